@@ -22,7 +22,7 @@ await build({
     codeSplitting: {
       groups: [
         // What `--version` needs, too; and with all that it imports what every dissection does, which a file for each use of it would cut in thirty.
-        { name: 'start', test: /cli.(exit-code|pager|plain-words|stderr|version|write-all)\.ts$/, priority: 1 },
+        { name: 'start', test: /cli.(exit-code|pager|plain-words|redirection|stderr|version|write-all)\.ts$/, priority: 1 },
         { name: 'run', test: /cli.commands.dissect\.ts$/ },
       ],
     },

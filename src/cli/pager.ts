@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { fstatSync, statSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
+import { redirection } from './redirection.ts';
 import { writeAll } from './write-all.ts';
 
 const STDOUT = 1;
@@ -36,7 +37,7 @@ class Pager {
   allow(captures: readonly string[]): void {
     const command = process.env['PAGER'] ?? 'less';
     if (/^\s*(cat)?\s*$/.test(command) || !captures.every(isFile)) return;
-    if (isTerminal(STDOUT)) this.#command = command;
+    if (redirection === null && isTerminal(STDOUT)) this.#command = command;
   }
 
   /** Takes what is for stdout; false where nothing is paged. Throws an `OutputError` where the reader has gone. */

@@ -1,5 +1,6 @@
 import { matchingFiles } from './matching-files.ts';
 import { pager } from './pager.ts';
+import { redirection } from './redirection.ts';
 import type { RunSettings } from './run.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -47,6 +48,7 @@ export function capturesOf(captures: readonly string[], input: () => StandardInp
 
 /** A socket isn't taken for a capture: it is what programs leave open that have nothing to say. */
 function standardInput(): StandardInput {
+  if (redirection !== null) return 'other';
   const { fstatSync } = process.getBuiltinModule('node:fs');
   try {
     const stats = fstatSync(STDIN);

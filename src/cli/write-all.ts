@@ -1,5 +1,7 @@
 import { writeSync } from 'node:fs';
+import { redirection } from './redirection.ts';
 
+const [STDOUT, STDERR] = [1, 2];
 /** How long to sleep before a full non-blocking pipe is tried again. */
 const RETRY_MILLIS = 1;
 
@@ -29,6 +31,10 @@ export class OutputError extends Error {
  * can't be done; part of the bytes may have been written then. `output` is what errors call it.
  */
 export function writeAll(fd: number, bytes: Uint8Array, start: number, end: number, output = 'stdout'): void {
+  if (redirection !== null && (fd === STDOUT || fd === STDERR)) {
+    redirection[fd === STDOUT ? 'stdout' : 'stderr'](bytes.subarray(start, end));
+    return;
+  }
   let at = start;
   while (at < end) {
     try {

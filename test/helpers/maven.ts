@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { TOOL_CACHE } from './tool-cache.ts';
 
-/** Where fetched jars stay between runs: beside the other tools' caches, outside the repository. */
-const CACHE = join('node_modules', '.cache', 'kafka-dissect', 'jars');
+const CACHE = join(TOOL_CACHE, 'jars');
 const FETCH_TIMEOUT_MS = 5 * 60_000;
 
 /** Why `command` (`mvn`, `java`) can't be used here, or null. */
@@ -33,11 +33,10 @@ export function mavenJar(coordinates: string): string {
   // Test files run side by side: each fetches into a folder of its own and the whole jar is put in place at once.
   const partial = mkdtempSync(join(CACHE, 'partial-'));
   try {
-    const result = spawnSync(
-      'mvn',
-      ['-q', '-B', 'dependency:copy', `-Dartifact=${coordinates}`, `-DoutputDirectory=${join(process.cwd(), partial)}`],
-      { encoding: 'utf8', timeout: FETCH_TIMEOUT_MS },
-    );
+    const result = spawnSync('mvn', ['-q', '-B', 'dependency:copy', `-Dartifact=${coordinates}`, `-DoutputDirectory=${partial}`], {
+      encoding: 'utf8',
+      timeout: FETCH_TIMEOUT_MS,
+    });
     if (!readdirSync(partial).includes(name)) throw new Error(`Maven didn't bring ${coordinates}: ${result.stdout}${result.stderr}`);
     renameSync(join(partial, name), path);
   } finally {

@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 
-/** Where fetched tools stay between runs: beside the other tools' caches, outside the repository. */
-const CACHE = resolve('node_modules', '.cache', 'kafka-dissect');
+/** Where fetched tools stay between runs: outside node_modules, which `npm ci` empties. */
+export const TOOL_CACHE = resolve(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'kafka-dissect-tests');
 const FETCH_TIMEOUT_MS = 5 * 60_000;
 
 /**
@@ -11,7 +12,7 @@ const FETCH_TIMEOUT_MS = 5 * 60_000;
  * and the whole folder is put in place at once. What `fill` throws leaves nothing behind.
  */
 export function cachedFolder(name: string, fill: (partial: string) => void): string {
-  const folder = join(CACHE, name);
+  const folder = join(TOOL_CACHE, name);
   if (existsSync(folder)) return folder;
   mkdirSync(dirname(folder), { recursive: true });
   const partial = mkdtempSync(`${folder}-partial-`);

@@ -100,7 +100,7 @@ const modes: readonly (readonly string[])[] = [
 for (const mode of modes) {
   test(`nothing that a terminal could act on: ${mode.join(' ')}`, async (t) => {
     const path = scratchFile(t, `\u001b[2J\u202e${mode.length}.pcap`, attackingCapture());
-    const { code, stdout, stderr } = await runCli([...mode, path], { environment: { COLUMNS: '120' } });
+    const { code, stdout, stderr } = await runCli([...mode, path]);
     t.true(code === 0 || code === 1, stderr);
     t.true(stdout.length > 100, stdout);
     t.notRegex(stdout, UNSAFE);
