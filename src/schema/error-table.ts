@@ -1,0 +1,599 @@
+import { apiNames } from './api-keys.ts';
+import { errorNames } from './error-codes.ts';
+
+/** What an error code means to an operator. Sources: `Errors.java` of Kafka 4.2, and how its brokers and Java clients handle each code. */
+export interface ErrorFacts {
+  /**
+   * `success`: success in disguise, or a normal step of the protocol. `retriable`: routine if a retry succeeds; besides Kafka's
+   * `RetriableException`s, these are the errors that clients recover from by themselves, as by rejoining a group.
+   */
+  readonly kind: 'success' | 'retriable' | 'failure';
+  /** A clause that can follow a colon. */
+  readonly meaning: string;
+  /** A sentence; null for a failure. */
+  readonly routineWhen: string | null;
+  readonly action: string;
+  /** JSON names of the request fields that explain it, at any depth. Not every version has all of them. */
+  readonly fields: readonly string[];
+}
+
+const success = (meaning: string, routineWhen: string): ErrorFacts => ({
+  kind: 'success',
+  meaning,
+  routineWhen,
+  action: 'Nothing.',
+  fields: [],
+});
+const retriable = (meaning: string, routineWhen: string, action: string): ErrorFacts => ({
+  kind: 'retriable',
+  meaning,
+  routineWhen,
+  action,
+  fields: [],
+});
+const failure = (meaning: string, action: string): ErrorFacts => ({ kind: 'failure', meaning, routineWhen: null, action, fields: [] });
+
+const ONCE = 'It is rare, and the retry succeeds.';
+const LEADER_MOVED = 'The leader just changed, as in a rolling restart, and the retry succeeds.';
+const COORDINATOR_MOVED = 'The coordinator just started or moved to another broker, and the retry succeeds.';
+const CONTROLLER_MOVED = 'Another controller just became active.';
+const ISR_RECOVERS = "The ISR recovers within seconds, well inside the producer's delivery.timeout.ms.";
+const REJOINS = 'It happens once, and the member rejoins.';
+const NEW_SESSION = 'It happens once, and the client opens a new session.';
+
+const READ_MESSAGE = "Read the error message in the response, or the broker's log.";
+const CHECK_ACLS = "List the principal's ACLs with kafka-acls --list. Add the missing ALLOW, or remove the DENY that overrides it.";
+const CHECK_REPLICAS = 'Run kafka-topics --describe --under-replicated-partitions, and check the brokers missing from the ISR.';
+const CHECK_MIN_ISR = 'Bring back the brokers missing from the ISR, and check that min.insync.replicas is below the replication factor.';
+const CHECK_CONTROLLER = 'If it lasts, check that the cluster has one stable active controller.';
+const CHECK_METADATA = 'If it lasts, check that this broker receives metadata from the controller.';
+const CHECK_QUORUM = "Compare the controllers' ids and configs with kafka-metadata-quorum describe --replication.";
+const CHECK_MEMBER = 'If it repeats, look for pauses of the consumer longer than its session timeout or max.poll.interval.ms.';
+const CHECK_PRODUCER = 'Give each producer its own transactional.id, and end transactions within transaction.timeout.ms.';
+const CHECK_RECONNECTS = 'If it repeats, look for timeouts and dropped connections of this client.';
+
+const UNKNOWN_CODE = failure('kafka-dissect does not know this error code', "Look it up in the protocol guide of the broker's release.");
+
+/** By error name, in the order of the codes. */
+export const errorTable: Readonly<Record<string, ErrorFacts>> = {
+  UNKNOWN_SERVER_ERROR: failure('the broker hit an unexpected exception', "Look for the stack trace in the broker's log at that time."),
+  NONE: success('the request succeeded', 'Always.'),
+  OFFSET_OUT_OF_RANGE: failure(
+    "the offset is before the start or past the end of the partition's log",
+    "Compare the offset with the log start offset and the topic's retention. auto.offset.reset decides where a consumer resumes.",
+  ),
+  CORRUPT_MESSAGE: retriable(
+    'a record batch failed its CRC check or is malformed',
+    ONCE,
+    'Check the client library and any proxy on the path. Brokers before 2.4 also return it for a record without a key in a compacted topic.',
+  ),
+  UNKNOWN_TOPIC_OR_PARTITION: retriable(
+    'the broker knows no such topic or partition',
+    'The topic was just created or deleted, or the client is checking whether it exists.',
+    'Check the spelling, the partition count, and that the client uses the right cluster.',
+  ),
+  INVALID_FETCH_SIZE: failure('the fetch size is invalid', "Check the consumer's fetch.max.bytes and max.partition.fetch.bytes."),
+  LEADER_NOT_AVAILABLE: retriable(
+    'the partition has no leader',
+    "It ends within seconds of a topic's creation or a leader election.",
+    'Run kafka-topics --describe --unavailable-partitions, and start the brokers that hold those replicas.',
+  ),
+  NOT_LEADER_OR_FOLLOWER: retriable(
+    "this broker is not the partition's leader",
+    LEADER_MOVED,
+    'If it lasts, check that each advertised listener reaches its own broker, not a load balancer in front of all.',
+  ),
+  REQUEST_TIMED_OUT: retriable(
+    'the broker could not complete the request within its timeout',
+    ONCE,
+    'Check the load of the brokers and the controller. The operation may still have taken effect.',
+  ),
+  BROKER_NOT_AVAILABLE: failure('the broker is not available', 'Check that the broker is running and registered.'),
+  REPLICA_NOT_AVAILABLE: retriable(
+    'a replica of the partition is not available',
+    'A broker is restarting, or the partition is being reassigned.',
+    CHECK_REPLICAS,
+  ),
+  MESSAGE_TOO_LARGE: failure(
+    "a batch is larger than the topic's max.message.bytes",
+    "Raise the topic's max.message.bytes (its default is the broker's message.max.bytes), or send smaller records.",
+  ),
+  STALE_CONTROLLER_EPOCH: retriable('the request came from a former controller', CONTROLLER_MOVED, CHECK_CONTROLLER),
+  OFFSET_METADATA_TOO_LARGE: failure(
+    "the commit's metadata is larger than offset.metadata.max.bytes",
+    "Commit less metadata, or raise the broker's offset.metadata.max.bytes.",
+  ),
+  NETWORK_EXCEPTION: retriable(
+    'a connection closed before the response arrived',
+    ONCE,
+    'Check the connections between the brokers, and any proxy on the path.',
+  ),
+  COORDINATOR_LOAD_IN_PROGRESS: retriable(
+    'the coordinator is still loading its state',
+    COORDINATOR_MOVED,
+    'If it lasts, check the size of __consumer_offsets and __transaction_state, and that the log cleaner is running.',
+  ),
+  COORDINATOR_NOT_AVAILABLE: retriable(
+    'no coordinator is available',
+    "It ends within seconds of a broker's restart, or of the cluster's first group or transaction.",
+    'Check that __consumer_offsets (groups) or __transaction_state (transactions) has leaders and a large enough ISR. They cannot be created while offsets.topic.replication.factor or transaction.state.log.replication.factor exceeds the number of brokers.',
+  ),
+  NOT_COORDINATOR: retriable(
+    'this broker is not the coordinator',
+    COORDINATOR_MOVED,
+    'If it lasts, check the leaders of __consumer_offsets or __transaction_state, and that each advertised listener reaches its own broker.',
+  ),
+  INVALID_TOPIC_EXCEPTION: failure(
+    'the topic name is illegal, or the operation is not allowed on this topic',
+    'Use at most 249 of the characters a-z, A-Z, 0-9, ".", "_" and "-". Clients cannot produce to internal topics.',
+  ),
+  RECORD_LIST_TOO_LARGE: failure(
+    "a batch is larger than the topic's segment.bytes",
+    "Raise the topic's segment.bytes, or send smaller batches.",
+  ),
+  NOT_ENOUGH_REPLICAS: retriable('the ISR is smaller than min.insync.replicas, so nothing was written', ISR_RECOVERS, CHECK_MIN_ISR),
+  NOT_ENOUGH_REPLICAS_AFTER_APPEND: retriable(
+    'the records were written, but the ISR fell below min.insync.replicas',
+    ISR_RECOVERS,
+    CHECK_MIN_ISR,
+  ),
+  INVALID_REQUIRED_ACKS: failure('acks must be 0, 1 or all', "Correct the producer's acks."),
+  ILLEGAL_GENERATION: retriable('the group has rebalanced since this member joined', REJOINS, CHECK_MEMBER),
+  INCONSISTENT_GROUP_PROTOCOL: failure(
+    'the member has no assignor or protocol type in common with the group',
+    'Give all members a common partition.assignment.strategy, and different applications different group ids.',
+  ),
+  INVALID_GROUP_ID: failure('the group id is empty or invalid', "Set the client's group.id."),
+  UNKNOWN_MEMBER_ID: retriable('the coordinator does not know this member of the group', REJOINS, CHECK_MEMBER),
+  INVALID_SESSION_TIMEOUT: failure(
+    "session.timeout.ms is outside the broker's group.min.session.timeout.ms and group.max.session.timeout.ms",
+    "Change the consumer's session.timeout.ms, or the broker's bounds.",
+  ),
+  REBALANCE_IN_PROGRESS: retriable(
+    'the group is rebalancing',
+    'A member joined or left, and the others rejoin within seconds.',
+    'If rebalances repeat, find the member that keeps restarting or exceeds max.poll.interval.ms.',
+  ),
+  INVALID_COMMIT_OFFSET_SIZE: failure(
+    'the commit is too large for __consumer_offsets',
+    'Commit fewer partitions or less metadata at once, or raise max.message.bytes of __consumer_offsets.',
+  ),
+  TOPIC_AUTHORIZATION_FAILED: failure('the principal is not authorized for the topic', CHECK_ACLS),
+  GROUP_AUTHORIZATION_FAILED: failure('the principal is not authorized for the group', CHECK_ACLS),
+  CLUSTER_AUTHORIZATION_FAILED: failure('the principal is not authorized for this cluster operation', CHECK_ACLS),
+  INVALID_TIMESTAMP: failure(
+    "a record's timestamp is outside the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms",
+    "Check the producer's clock, and that its timestamps are in milliseconds.",
+  ),
+  UNSUPPORTED_SASL_MECHANISM: failure(
+    'the listener does not offer this SASL mechanism',
+    "Set the client's sasl.mechanism to one that the response lists, or add it to sasl.enabled.mechanisms.",
+  ),
+  ILLEGAL_SASL_STATE: failure(
+    'the listener expects no SASL request at this point',
+    "Check that the client's security.protocol matches the listener's.",
+  ),
+  UNSUPPORTED_VERSION: failure(
+    'the broker does not support this API version or feature',
+    "Upgrade the older side or enable the feature, and remove any fixed protocol version from the client's config.",
+  ),
+  TOPIC_ALREADY_EXISTS: success('the topic already exists', 'An application creates its topics at every start.'),
+  INVALID_PARTITIONS: failure(
+    'the partition count is invalid',
+    'Ask for at least one partition. The count of an existing topic can only grow.',
+  ),
+  INVALID_REPLICATION_FACTOR: failure(
+    'the replication factor is below 1 or above the number of available brokers',
+    'Lower the replication factor, or start the missing brokers.',
+  ),
+  INVALID_REPLICA_ASSIGNMENT: failure('the replica assignment is invalid', 'Name only registered brokers, each once per partition.'),
+  INVALID_CONFIG: failure("a config's name or value is invalid", READ_MESSAGE),
+  NOT_CONTROLLER: retriable('this node is not the active controller', CONTROLLER_MOVED, CHECK_CONTROLLER),
+  INVALID_REQUEST: failure('the broker considers the request invalid', READ_MESSAGE),
+  UNSUPPORTED_FOR_MESSAGE_FORMAT: failure(
+    "the topic's message format is too old for this request",
+    "Raise the topic's message.format.version: idempotence and transactions need 0.11.",
+  ),
+  POLICY_VIOLATION: failure(
+    'a policy of the cluster forbids the request',
+    'Read the error message. Custom policies are set by create.topic.policy.class.name and alter.config.policy.class.name.',
+  ),
+  OUT_OF_ORDER_SEQUENCE_NUMBER: retriable(
+    "the batch does not follow the producer's last written batch",
+    'An earlier batch in flight failed, and the producer resends both in order.',
+    'If no batch failed before it, acknowledged records may be lost: look for an unclean leader election.',
+  ),
+  DUPLICATE_SEQUENCE_NUMBER: success('the batch had already been written', 'An idempotent producer retried after losing a response.'),
+  INVALID_PRODUCER_EPOCH: failure('the transaction timed out, or another producer took over the transactional.id', CHECK_PRODUCER),
+  INVALID_TXN_STATE: failure(
+    "the operation is not allowed in the transaction's current state",
+    'Check whether the transaction timed out (transaction.timeout.ms), and restart the producer.',
+  ),
+  INVALID_PRODUCER_ID_MAPPING: failure(
+    'the producer id is not assigned to this transactional.id',
+    'Restart the producer. Idle ids expire after transactional.id.expiration.ms.',
+  ),
+  INVALID_TRANSACTION_TIMEOUT: failure(
+    "transaction.timeout.ms is above the broker's transaction.max.timeout.ms",
+    "Lower the producer's timeout, or raise the broker's maximum.",
+  ),
+  CONCURRENT_TRANSACTIONS: retriable(
+    'the previous transaction is still completing',
+    'One transaction directly follows another.',
+    "If it lasts, check the leaders and ISR of __transaction_state and of the transaction's partitions.",
+  ),
+  TRANSACTION_COORDINATOR_FENCED: retriable(
+    'the marker came from a former transaction coordinator',
+    COORDINATOR_MOVED,
+    'Check the leaders of __transaction_state.',
+  ),
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: failure('the principal is not authorized for the transactional.id', CHECK_ACLS),
+  SECURITY_DISABLED: failure('the cluster has no authorizer', 'Set authorizer.class.name if the cluster should have ACLs.'),
+  OPERATION_NOT_ATTEMPTED: retriable(
+    'another part of the same request failed',
+    'The other error is routine.',
+    'Look at the other errors in the response.',
+  ),
+  KAFKA_STORAGE_ERROR: retriable(
+    'the broker could not access the log directory on its disk',
+    'A replica is moving between log directories.',
+    "Check the broker's log and disks: one may be full or have failed.",
+  ),
+  LOG_DIR_NOT_FOUND: failure("the directory is not in the broker's log.dirs", 'Use an absolute path that kafka-log-dirs --describe lists.'),
+  SASL_AUTHENTICATION_FAILED: failure(
+    'the broker rejected the credentials',
+    'Check the user and the password or token. Each SCRAM mechanism has its own credential.',
+  ),
+  UNKNOWN_PRODUCER_ID: retriable(
+    'the broker has no state for this producer id',
+    'Retention deleted the last records of an idle producer.',
+    "If it repeats, check the topic's retention and producer.id.expiration.ms.",
+  ),
+  REASSIGNMENT_IN_PROGRESS: failure(
+    'a partition reassignment is in progress',
+    'Wait until kafka-reassign-partitions --list is empty, and try again.',
+  ),
+  DELEGATION_TOKEN_AUTH_DISABLED: failure(
+    'delegation tokens are not enabled',
+    'Set delegation.token.secret.key on all brokers and controllers.',
+  ),
+  DELEGATION_TOKEN_NOT_FOUND: failure('the delegation token does not exist', 'Create a new token.'),
+  DELEGATION_TOKEN_OWNER_MISMATCH: failure(
+    'the principal is neither owner nor renewer of the token',
+    "Authenticate as the token's owner or one of its renewers.",
+  ),
+  DELEGATION_TOKEN_REQUEST_NOT_ALLOWED: failure(
+    'token requests are not allowed on anonymous or token-authenticated connections',
+    'Authenticate with SASL credentials or a client certificate.',
+  ),
+  DELEGATION_TOKEN_AUTHORIZATION_FAILED: failure("the principal is not authorized for this user's tokens", CHECK_ACLS),
+  DELEGATION_TOKEN_EXPIRED: failure('the delegation token has expired', 'Create a new token, and renew it before it expires.'),
+  INVALID_PRINCIPAL_TYPE: failure('the principal type is not supported', 'Write the principal as User:NAME.'),
+  NON_EMPTY_GROUP: failure('the group still has members', "Stop the group's consumers first."),
+  GROUP_ID_NOT_FOUND: failure(
+    'there is no such group, or it is of another type',
+    'Compare the id with kafka-groups --list. Empty groups expire after offsets.retention.minutes.',
+  ),
+  FETCH_SESSION_ID_NOT_FOUND: retriable(
+    'the broker no longer has the fetch session',
+    NEW_SESSION,
+    'If it repeats, sessions are being evicted: raise max.incremental.fetch.session.cache.slots.',
+  ),
+  INVALID_FETCH_SESSION_EPOCH: retriable("client and broker disagree on the fetch session's epoch", NEW_SESSION, CHECK_RECONNECTS),
+  LISTENER_NOT_FOUND: retriable(
+    "the partition's leader lacks the listener that the client uses",
+    'A broker is restarting, or a listener is being added to one broker after another.',
+    'Give all brokers the same listener names.',
+  ),
+  TOPIC_DELETION_DISABLED: failure('delete.topic.enable is false', 'Set delete.topic.enable=true if topics may be deleted.'),
+  FENCED_LEADER_EPOCH: retriable(
+    "the client's leader epoch is older than the broker's",
+    LEADER_MOVED,
+    'If it lasts, check that the client can refresh its metadata.',
+  ),
+  UNKNOWN_LEADER_EPOCH: retriable("the client's leader epoch is newer than the broker's", LEADER_MOVED, CHECK_METADATA),
+  UNSUPPORTED_COMPRESSION_TYPE: failure(
+    "the request's version is too old for the compression type",
+    'Upgrade the client (zstd needs Produce v7 and Fetch v10), or change compression.type.',
+  ),
+  STALE_BROKER_EPOCH: retriable(
+    'the broker has registered again since this epoch',
+    'A broker just restarted.',
+    'If it lasts, check that no two brokers share a node.id.',
+  ),
+  OFFSET_NOT_AVAILABLE: retriable("the new leader's high watermark has not caught up yet", LEADER_MOVED, CHECK_REPLICAS),
+  MEMBER_ID_REQUIRED: success(
+    'the coordinator assigned a member id to join with',
+    'Always: it is the first step of joining a group (KIP-394).',
+  ),
+  PREFERRED_LEADER_NOT_AVAILABLE: retriable(
+    'the preferred replica is offline or not in the ISR',
+    'Its broker is restarting or catching up.',
+    'Repeat the election when the replica is back in the ISR.',
+  ),
+  GROUP_MAX_SIZE_REACHED: failure(
+    'the group has reached its maximum size',
+    'Run fewer members, or raise group.max.size (group.consumer.max.size for the consumer protocol).',
+  ),
+  FENCED_INSTANCE_ID: failure('another member took over the group.instance.id', 'Give each consumer its own group.instance.id.'),
+  ELIGIBLE_LEADERS_NOT_AVAILABLE: retriable(
+    'no replica that could become leader is online',
+    ONCE,
+    'Start a broker that holds a replica of the partition.',
+  ),
+  ELECTION_NOT_NEEDED: success(
+    'the partition needs no leader election',
+    'Always: it already has the leader that the election would choose.',
+  ),
+  NO_REASSIGNMENT_IN_PROGRESS: success('there is no reassignment to cancel', 'The reassignment had already finished.'),
+  GROUP_SUBSCRIBED_TO_TOPIC: failure(
+    'the group is still subscribed to the topic',
+    "Stop the group's consumers before deleting its offsets.",
+  ),
+  INVALID_RECORD: failure(
+    "a record failed the broker's validation",
+    'Read recordErrors in the response. A common cause is a record without a key in a compacted topic.',
+  ),
+  UNSTABLE_OFFSET_COMMIT: retriable(
+    'an offset commit of an open transaction is pending',
+    'The transaction ends within seconds.',
+    'If it lasts, find the open transaction with kafka-transactions list.',
+  ),
+  THROTTLING_QUOTA_EXCEEDED: retriable(
+    'the client exceeded its controller_mutation_rate quota',
+    'The client waits for throttleTimeMs and then succeeds.',
+    'Create or delete partitions more slowly, or raise the quota.',
+  ),
+  PRODUCER_FENCED: failure('another producer took over the transactional.id, or the transaction timed out', CHECK_PRODUCER),
+  RESOURCE_NOT_FOUND: failure('the resource does not exist', READ_MESSAGE),
+  DUPLICATE_RESOURCE: failure('the request names the same resource twice', 'Send one request for each change to a resource.'),
+  UNACCEPTABLE_CREDENTIAL: failure('the SCRAM credential is not acceptable', 'Use a non-empty user name, and 4096 to 16384 iterations.'),
+  INCONSISTENT_VOTER_SET: failure('the sender or the recipient is not a voter', CHECK_QUORUM),
+  INVALID_UPDATE_VERSION: failure('the version in the update is invalid', READ_MESSAGE),
+  FEATURE_UPDATE_FAILED: failure('the controller could not update the features', READ_MESSAGE),
+  PRINCIPAL_DESERIALIZATION_FAILURE: failure(
+    'the controller could not read the principal of a forwarded request',
+    'Use the same principal.builder.class on brokers and controllers.',
+  ),
+  SNAPSHOT_NOT_FOUND: retriable(
+    'the metadata snapshot does not exist',
+    'A newer snapshot replaced it during the download.',
+    CHECK_CONTROLLER,
+  ),
+  POSITION_OUT_OF_RANGE: failure(
+    'the position is outside the metadata snapshot',
+    'Read the logs of the fetching node and of the active controller.',
+  ),
+  UNKNOWN_TOPIC_ID: retriable(
+    'the broker knows no topic with this id',
+    'The topic was just created or deleted.',
+    'If the topic was deleted and created again, restart the clients that still use the old id.',
+  ),
+  DUPLICATE_BROKER_REGISTRATION: retriable(
+    'a broker with this node.id is still registered',
+    'A killed broker restarted within broker.session.timeout.ms.',
+    'If it lasts, check that no two brokers share a node.id.',
+  ),
+  BROKER_ID_NOT_REGISTERED: failure('no broker with this id is registered', "Check the broker's id, and whether it was unregistered."),
+  INCONSISTENT_TOPIC_ID: retriable(
+    "the topic id in the request differs from the log's",
+    'The topic was just deleted and created again.',
+    "If it lasts, compare partition.metadata in the broker's log directory with kafka-topics --describe.",
+  ),
+  INCONSISTENT_CLUSTER_ID: failure(
+    'the two nodes have different cluster ids',
+    "Compare cluster.id in their meta.properties, and check the controllers' addresses.",
+  ),
+  TRANSACTIONAL_ID_NOT_FOUND: failure('the transactional.id does not exist', 'Compare the id with kafka-transactions list.'),
+  FETCH_SESSION_TOPIC_ID_ERROR: retriable(
+    'the fetch session mixes topic ids and names',
+    NEW_SESSION,
+    'If it lasts, finish upgrading the brokers.',
+  ),
+  INELIGIBLE_REPLICA: retriable(
+    'the proposed ISR contains a broker that is fenced, shutting down or restarted',
+    'A broker is starting or stopping.',
+    "If it lasts, check that broker's heartbeats to the controller.",
+  ),
+  NEW_LEADER_ELECTED: success(
+    'the ISR change succeeded and moved the leadership',
+    'Always: it completes a reassignment away from the leader.',
+  ),
+  OFFSET_MOVED_TO_TIERED_STORAGE: success(
+    'the offset is only in tiered storage',
+    "A new follower skips ahead to the leader's local log (KIP-405).",
+  ),
+  FENCED_MEMBER_EPOCH: retriable('the member was fenced, and must give up its partitions and rejoin', REJOINS, CHECK_MEMBER),
+  UNRELEASED_INSTANCE_ID: failure(
+    'another member still uses the group.instance.id',
+    "Give each consumer its own group.instance.id. After a crash, wait for the old member's session to expire.",
+  ),
+  UNSUPPORTED_ASSIGNOR: failure(
+    'the broker does not have this assignor',
+    "Set group.remote.assignor to one of the broker's group.consumer.assignors.",
+  ),
+  STALE_MEMBER_EPOCH: retriable(
+    'the member epoch changed while the request was in flight',
+    'The group is rebalancing, and the retry after the next heartbeat succeeds.',
+    CHECK_MEMBER,
+  ),
+  MISMATCHED_ENDPOINT_TYPE: failure(
+    'the client took a broker for a controller, or the reverse',
+    'Use bootstrap.servers for brokers and bootstrap.controllers for controllers.',
+  ),
+  UNSUPPORTED_ENDPOINT_TYPE: failure('the endpoint type is not supported', 'Send the request to a broker.'),
+  UNKNOWN_CONTROLLER_ID: failure('the controller id is not known', CHECK_QUORUM),
+  UNKNOWN_SUBSCRIPTION_ID: retriable(
+    'the telemetry subscription is out of date',
+    'The client metrics config changed, and the client fetches it again.',
+    'If it repeats, check who keeps changing the client metrics config.',
+  ),
+  TELEMETRY_TOO_LARGE: failure(
+    'the metrics are larger than telemetry.max.bytes',
+    "Subscribe to fewer metrics, or raise the broker's telemetry.max.bytes.",
+  ),
+  INVALID_REGISTRATION: failure(
+    "the controller rejected the broker's registration",
+    "Read the active controller's log, and check the broker's log directories.",
+  ),
+  TRANSACTION_ABORTABLE: failure(
+    'the transaction failed and must be aborted',
+    "Abort the transaction and send its records again. If it repeats, read the broker's log.",
+  ),
+  INVALID_RECORD_STATE: failure(
+    'the acknowledged record is not acquired by this member',
+    'Acknowledge records within share.record.lock.duration.ms, or raise it.',
+  ),
+  SHARE_SESSION_NOT_FOUND: retriable('the broker no longer has the share session', NEW_SESSION, CHECK_RECONNECTS),
+  INVALID_SHARE_SESSION_EPOCH: retriable("client and broker disagree on the share session's epoch", NEW_SESSION, CHECK_RECONNECTS),
+  FENCED_STATE_EPOCH: failure("the share group's state epoch is out of date", "Check whether the share group's offsets were just reset."),
+  INVALID_VOTER_KEY: failure("the voter's id or directory id does not match the recipient's", CHECK_QUORUM),
+  DUPLICATE_VOTER: failure('the controller is already a voter', CHECK_QUORUM),
+  VOTER_NOT_FOUND: failure('the controller is not a voter', CHECK_QUORUM),
+  INVALID_REGULAR_EXPRESSION: failure(
+    'the pattern is not a valid RE2/J regular expression',
+    'Correct the pattern. RE2/J has no lookaround and no backreferences.',
+  ),
+  REBOOTSTRAP_REQUIRED: retriable(
+    'the client must start again from its bootstrap.servers',
+    'Brokers were replaced or changed their addresses.',
+    'If it repeats, check advertised.listeners and any proxy on the path.',
+  ),
+  STREAMS_INVALID_TOPOLOGY: failure('the Kafka Streams topology is invalid', READ_MESSAGE),
+  STREAMS_INVALID_TOPOLOGY_EPOCH: failure('the topology epoch is invalid', 'Run the same topology on all instances of the application.'),
+  STREAMS_TOPOLOGY_FENCED: failure("the member's topology is out of date", 'Run the same topology on all instances of the application.'),
+  SHARE_SESSION_LIMIT_REACHED: retriable(
+    'the broker has reached its limit of share sessions',
+    ONCE,
+    'Run fewer share consumers, or raise group.share.max.share.sessions.',
+  ),
+  GROUP_DELETION_FAILED: failure('the group could not be deleted', READ_MESSAGE),
+  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: failure('the topology description could not be updated', READ_MESSAGE),
+  CONTROLLER_ID_NOT_REGISTERED: failure('no controller with this id is registered', CHECK_QUORUM),
+};
+
+const NO_SUCH_GROUP = success(
+  'there is no such group of this type',
+  'An admin client checks whether the group exists, or tries one group type after another.',
+);
+const TELEMETRY_TOO_SOON = retriable('the request came before the push interval was over', ONCE, 'If it repeats, upgrade the client.');
+const TRANSACTIONAL_ID = { fields: ['transactionalId'] };
+const INSTANCE_ID = { fields: ['groupInstanceId'] };
+
+/** What differs from {@link errorTable}, by API name and error name. */
+export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partial<ErrorFacts>>>>> = {
+  Produce: {
+    REQUEST_TIMED_OUT: {
+      meaning: 'the ISR did not replicate the records within the timeout',
+      action: CHECK_REPLICAS,
+      fields: ['acks', 'timeoutMs'],
+    },
+    INVALID_REQUIRED_ACKS: { fields: ['acks'] },
+    INVALID_PRODUCER_EPOCH: TRANSACTIONAL_ID,
+    INVALID_TXN_STATE: TRANSACTIONAL_ID,
+  },
+  Fetch: { OFFSET_OUT_OF_RANGE: { fields: ['fetchOffset'] } },
+  Metadata: {
+    REPLICA_NOT_AVAILABLE: success('a follower is offline, but the partition has a leader', 'A broker is restarting.'),
+    INVALID_REPLICATION_FACTOR: { meaning: 'the topic cannot be auto-created with more replicas than there are brokers' },
+  },
+  OffsetCommit: { FENCED_INSTANCE_ID: INSTANCE_ID },
+  OffsetFetch: { GROUP_ID_NOT_FOUND: success('the group has no committed offsets', 'The group is new.') },
+  FindCoordinator: { COORDINATOR_NOT_AVAILABLE: { fields: ['keyType'] } },
+  JoinGroup: {
+    INCONSISTENT_GROUP_PROTOCOL: { fields: ['protocolType', 'name'] },
+    INVALID_GROUP_ID: { fields: ['groupId'] },
+    INVALID_SESSION_TIMEOUT: { fields: ['sessionTimeoutMs'] },
+    FENCED_INSTANCE_ID: INSTANCE_ID,
+  },
+  Heartbeat: {
+    REBALANCE_IN_PROGRESS: { kind: 'success', meaning: 'the coordinator asks the member to rejoin for a rebalance' },
+    FENCED_INSTANCE_ID: INSTANCE_ID,
+  },
+  LeaveGroup: { UNKNOWN_MEMBER_ID: success('the member is already out of the group', 'A consumer closes after its session has expired.') },
+  SyncGroup: { FENCED_INSTANCE_ID: INSTANCE_ID },
+  DescribeGroups: { GROUP_ID_NOT_FOUND: NO_SUCH_GROUP },
+  SaslHandshake: { UNSUPPORTED_SASL_MECHANISM: { fields: ['mechanism'] } },
+  ApiVersions: {
+    UNSUPPORTED_VERSION: success(
+      'the broker asks for an older version of ApiVersions',
+      'The client is newer than the broker, and falls back (KIP-511).',
+    ),
+    INVALID_REQUEST: { fields: ['clientSoftwareName', 'clientSoftwareVersion'] },
+  },
+  CreateTopics: {
+    REQUEST_TIMED_OUT: { fields: ['timeoutMs'] },
+    INVALID_PARTITIONS: { fields: ['numPartitions'] },
+    INVALID_REPLICATION_FACTOR: { fields: ['replicationFactor'] },
+    INVALID_REPLICA_ASSIGNMENT: { fields: ['brokerIds'] },
+    POLICY_VIOLATION: { fields: ['numPartitions', 'replicationFactor'] },
+  },
+  DeleteRecords: {
+    OFFSET_OUT_OF_RANGE: {
+      ...failure('the offset is negative or above the high watermark', 'Use an offset up to the high watermark, or -1 for all records.'),
+      fields: ['offset'],
+    },
+    POLICY_VIOLATION: failure("the topic's cleanup.policy does not allow deleting records", 'Add "delete" to cleanup.policy first.'),
+  },
+  InitProducerId: {
+    // KIP-679
+    CLUSTER_AUTHORIZATION_FAILED: {
+      meaning: 'an idempotent producer needs WRITE on at least one topic, or IDEMPOTENT_WRITE on the cluster',
+    },
+    INVALID_TRANSACTION_TIMEOUT: { fields: ['transactionTimeoutMs'] },
+    PRODUCER_FENCED: TRANSACTIONAL_ID,
+  },
+  AddOffsetsToTxn: { INVALID_PRODUCER_EPOCH: TRANSACTIONAL_ID, PRODUCER_FENCED: TRANSACTIONAL_ID },
+  EndTxn: { INVALID_PRODUCER_EPOCH: TRANSACTIONAL_ID, INVALID_TXN_STATE: TRANSACTIONAL_ID, PRODUCER_FENCED: TRANSACTIONAL_ID },
+  DescribeAcls: {
+    SECURITY_DISABLED: success('the cluster has no authorizer, and so no ACLs', 'A console or MirrorMaker checks for ACLs.'),
+  },
+  AlterReplicaLogDirs: { LOG_DIR_NOT_FOUND: { fields: ['path'] } },
+  CreatePartitions: { INVALID_PARTITIONS: { meaning: 'the partition count can only grow', fields: ['count'] } },
+  AlterPartitionReassignments: { INVALID_REPLICA_ASSIGNMENT: { fields: ['replicas'] } },
+  DescribeUserScramCredentials: {
+    RESOURCE_NOT_FOUND: success('the user has no SCRAM credentials', 'kafka-configs --describe asks for them for any user.'),
+  },
+  AlterUserScramCredentials: {
+    UNSUPPORTED_SASL_MECHANISM: failure('the SCRAM mechanism is unknown', 'Use SCRAM-SHA-256 or SCRAM-SHA-512.'),
+    UNACCEPTABLE_CREDENTIAL: { fields: ['iterations'] },
+  },
+  AlterPartition: {
+    INVALID_UPDATE_VERSION: retriable(
+      "the leader's partition epoch is out of date",
+      'The controller changed the partition at the same time.',
+      CHECK_METADATA,
+    ),
+  },
+  UpdateFeatures: { INVALID_UPDATE_VERSION: { fields: ['feature', 'maxVersionLevel'] } },
+  BrokerRegistration: { DUPLICATE_BROKER_REGISTRATION: { fields: ['brokerId'] }, INCONSISTENT_CLUSTER_ID: { fields: ['clusterId'] } },
+  ConsumerGroupHeartbeat: {
+    FENCED_INSTANCE_ID: { fields: ['instanceId'] },
+    UNRELEASED_INSTANCE_ID: { fields: ['instanceId'] },
+    UNSUPPORTED_ASSIGNOR: { fields: ['serverAssignor'] },
+    INVALID_REGULAR_EXPRESSION: { fields: ['subscribedTopicRegex'] },
+  },
+  // `DescribeConsumerGroupsHandler` goes on with DescribeGroups after either.
+  ConsumerGroupDescribe: {
+    GROUP_ID_NOT_FOUND: NO_SUCH_GROUP,
+    UNSUPPORTED_VERSION: success('the consumer group protocol is not enabled', 'The admin client falls back to DescribeGroups.'),
+  },
+  GetTelemetrySubscriptions: { THROTTLING_QUOTA_EXCEEDED: TELEMETRY_TOO_SOON },
+  PushTelemetry: {
+    UNSUPPORTED_COMPRESSION_TYPE: failure(
+      'the broker does not accept this compression for metrics',
+      'Upgrade the client, or set enable.metrics.push=false.',
+    ),
+    THROTTLING_QUOTA_EXCEEDED: TELEMETRY_TOO_SOON,
+  },
+  ShareGroupDescribe: { GROUP_ID_NOT_FOUND: NO_SUCH_GROUP },
+  StreamsGroupDescribe: { GROUP_ID_NOT_FOUND: NO_SUCH_GROUP },
+};
+
+/** What `code` means in a response of this API. A code that no known release has counts as a failure. */
+export function errorFacts(apiKey: number, code: number): ErrorFacts {
+  const name = errorNames.get(code) ?? '';
+  const general = errorTable[name] ?? UNKNOWN_CODE;
+  const specific = errorsByApi[apiNames.get(apiKey) ?? '']?.[name];
+  return specific === undefined ? general : { ...general, ...specific };
+}
