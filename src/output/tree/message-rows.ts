@@ -1,0 +1,280 @@
+import { contentBuffer, redactedText } from '../../decode/content.ts';
+import { type Decoded, ENTRY_WORDS, Word } from '../../decode/decoded.ts';
+import type { MessageContext } from '../../decode/message-context.ts';
+import { tagContent } from '../../decode/unknown-tags.ts';
+import { auxAt, bodyEntry, childEntries, nextAt, nodeAt } from '../../decode/walk.ts';
+import { isUtf8 } from '../../platform/node.ts';
+import { Kind, type MessagePlan, type PlanNode } from '../../schema/plan.ts';
+import { numberText } from '../number-text.ts';
+import { safeText } from '../safe-text.ts';
+import { quoteUtf8 } from '../text.ts';
+import { counted } from '../words.ts';
+import { type RecordOptions, RecordRows } from './record-rows.ts';
+import { type Content, type TreeField, TreeRow, treeField, treeFields, UNKNOWN_CODE } from './tree-row.ts';
+
+export interface RowOptions extends RecordOptions {
+  /** The message is made up, the smallest legal instance: the texts say "sample". */
+  readonly sample: boolean;
+}
+
+/** What else there is to say about a message beside its tape. */
+export interface MessageFacts {
+  /** Where the message should end, counted from the size prefix. */
+  readonly endOffset: number;
+  /** Tape indexes of the fields whose contents must not be shown. */
+  readonly redacted: ReadonlySet<number> | null;
+  /** Tape indexes of the elements of arrays that aren't printed: the array says how many. */
+  readonly leftOut: ReadonlySet<number> | null;
+  /** Why bytes are missing, in words; null if none are. */
+  readonly missing: string | null;
+  /** Says what fields mean; null where nobody knows. */
+  readonly context: MessageContext | null;
+}
+
+/** Takes rows, parents before their children. The optional members let it reuse what it made of the same bytes before. */
+export interface RowSink {
+  row(row: TreeRow): void;
+  /** A body whose rows are always the same for its tape: `walk` makes them. */
+  body?(decoded: Decoded, walk: () => void): void;
+  /** For elements whose rows depend on their bytes alone. Where `print` returns false, the rows follow, and then `printed`. */
+  readonly elements?: {
+    print(decoded: Decoded, index: number, depth: number): boolean;
+    printed(decoded: Decoded, index: number, depth: number): void;
+  };
+}
+
+const lengthFields = {
+  uvarint: treeField('length', 'uvarint'),
+  varint: treeField('length', 'varint'),
+  int32: treeField('length', 'int32'),
+};
+const presenceField = treeField('presence', 'int8', { about: '-1 for null, else the struct follows' });
+const trailingField = treeField('trailing bytes', '', { style: 'bad', about: 'behind the end of the body' });
+const undecodedField = treeField('not decoded', '', { style: 'bad', hasValue: false });
+const fieldsByPlan = new WeakMap<MessagePlan, readonly TreeField[]>();
+
+/** Makes the rows of a message's tree. They go as far as the tape does, and end with what is missing, contradictory or left over. */
+export function messageRows(decoded: Decoded, facts: MessageFacts, options: RowOptions, sink: RowSink): void {
+  new TapeWalk(decoded, facts, options, sink).message(facts);
+}
+
+/** Walks one tape: that of a message, or of data inside one. */
+class TapeWalk {
+  readonly #decoded: Decoded;
+  readonly #options: RowOptions;
+  readonly #sink: RowSink;
+  readonly #fields: readonly TreeField[];
+  readonly #redacted: ReadonlySet<number> | null;
+  readonly #leftOut: ReadonlySet<number> | null;
+  readonly #context: MessageContext | null;
+  readonly #foldDepth: number;
+  #elements: RowSink['elements'];
+
+  constructor(decoded: Decoded, facts: Pick<MessageFacts, 'redacted' | 'leftOut' | 'context'>, options: RowOptions, sink: RowSink) {
+    const { plan } = decoded;
+    this.#decoded = decoded;
+    this.#options = options;
+    this.#sink = sink;
+    this.#fields = fieldsByPlan.get(plan) ?? treeFields(plan);
+    fieldsByPlan.set(plan, this.#fields);
+    this.#redacted = facts.redacted;
+    this.#leftOut = facts.leftOut;
+    this.#context = plan.hasContext ? facts.context : null;
+    this.#foldDepth = options.depth ?? Number.POSITIVE_INFINITY;
+  }
+
+  message(facts: MessageFacts): void {
+    const decoded = this.#decoded;
+    const { tape, tapeLength } = decoded;
+    const sink = this.#sink;
+    const isSelfContained = this.#leftOut === null && this.#context === null;
+    if (isSelfContained && this.#redacted === null) this.#elements = sink.elements;
+    const row = new TreeRow(this.#fields[tape[0] as number] as TreeField, 0, true, tape[Word.start], decoded.length);
+    row.expectedEnd = facts.endOffset;
+    row.remark = '';
+    sink.row(row);
+    const isWhole = decoded.error === null && decoded.trailingBytes === 0;
+    for (let index = ENTRY_WORDS; this.#foldDepth > 0 && index < tapeLength; index = nextAt(decoded, index)) {
+      const walk = () => this.#entry(index, 1, isWhole && nextAt(decoded, index) >= tapeLength, 0);
+      if (sink.body && isSelfContained && decoded.lasting === tape && index === bodyEntry(decoded)) sink.body(decoded, walk);
+      else walk();
+    }
+    if (!isWhole) sink.row(this.#remainder(facts));
+  }
+
+  /** The entries inside `index`; `ends` says that no other row of their depth follows. */
+  children(index: number, depth: number, ends: boolean): void {
+    const decoded = this.#decoded;
+    const leftOut = this.#leftOut;
+    const until = leftOut === null ? nextAt(decoded, index) : this.#shownUntil(index, leftOut);
+    for (let child = index + ENTRY_WORDS, ordinal = 0; child < until; ordinal++) {
+      const next = nextAt(decoded, child);
+      if (!leftOut?.has(child)) this.#entry(child, depth, ends && next >= until, ordinal);
+      child = next;
+    }
+  }
+
+  /** Where the last child ends that isn't left out. */
+  #shownUntil(index: number, leftOut: ReadonlySet<number>): number {
+    let until = index;
+    for (const child of childEntries(this.#decoded, index)) if (!leftOut.has(child)) until = nextAt(this.#decoded, child);
+    return until;
+  }
+
+  #entry(index: number, depth: number, isLast: boolean, ordinal: number): void {
+    const decoded = this.#decoded;
+    const { tape } = decoded;
+    const node = nodeAt(decoded, index);
+    const row = new TreeRow(this.#fields[node.id] as TreeField, depth, isLast, tape[index + Word.start], tape[index + Word.end]);
+    row.index = ordinal;
+    this.#value(row, node, index);
+    this.#sink.row(row);
+    if (depth >= this.#foldDepth) return;
+    if (node.kind === Kind.bytes || node.kind === Kind.records) this.#embedded(node, index, depth + 1);
+    if (node.kind < Kind.array) return;
+    const elements = node.kind === Kind.struct && row.field.isElement ? this.#elements : undefined;
+    if (elements?.print(decoded, index, depth)) return;
+    if (node.kind === Kind.array) this.#sink.row(this.#arrayLength(row, node, index));
+    else if (node.kind === Kind.struct && node.nullable) this.#sink.row(this.#presence(row, index));
+    this.children(index, depth + 1, true);
+    elements?.printed(decoded, index, depth);
+  }
+
+  /** The rows below bytes whose meaning is known. */
+  #embedded(node: PlanNode, index: number, depth: number): void {
+    if (this.#context === null) return;
+    const rows = new RecordRows(this.#context, this.#options, {
+      row: (row) => this.#sink.row(row),
+      fields: (data, redacted, level, ends) =>
+        new TapeWalk(data, { redacted, leftOut: null, context: null }, this.#options, this.#sink).children(bodyEntry(data), level, ends),
+    });
+    if (node.kind === Kind.records) rows.batches(this.#decoded, index, depth);
+    else rows.meaning(`${node.name}Decoded`, this.#context.consumerData(this.#decoded, index), depth, true);
+  }
+
+  #hasChildren(index: number): boolean {
+    return nextAt(this.#decoded, index) > index + ENTRY_WORDS;
+  }
+
+  #countChildren(index: number, counts: (child: number) => boolean): number {
+    let count = 0;
+    for (const child of childEntries(this.#decoded, index)) if (counts(child)) count++;
+    return count;
+  }
+
+  #arrayLength({ start, depth }: TreeRow, { compact, varintLength }: PlanNode, index: number): TreeRow {
+    const { bytes, origin } = this.#decoded;
+    const count = auxAt(this.#decoded, index);
+    let end = start + 4;
+    if (compact || varintLength) for (end = start + 1; (bytes[origin + end - 1] as number) > 0x7f; ) end++;
+    const field = compact ? lengthFields.uvarint : varintLength ? lengthFields.varint : lengthFields.int32;
+    const row = new TreeRow(field, depth + 1, !this.#hasChildren(index), start, end);
+    row.value = compact ? count + 1 : count;
+    if (compact) row.note = ' (compact, n+1)';
+    if (count === 1) row.remark = this.#options.sample ? 'one sample element follows' : '1 element follows';
+    else if (count >= 0) row.remark = `${count} elements follow`;
+    return row;
+  }
+
+  #presence({ start, depth }: TreeRow, index: number): TreeRow {
+    const { bytes, origin } = this.#decoded;
+    const row = new TreeRow(presenceField, depth + 1, !this.#hasChildren(index), start, start + 1);
+    row.value = ((bytes[origin + start] as number) << 24) >> 24;
+    return row;
+  }
+
+  #value(row: TreeRow, node: PlanNode, index: number): void {
+    const aux = auxAt(this.#decoded, index);
+    switch (node.kind) {
+      case Kind.struct:
+        this.#struct(row, index, node.nullable && aux < 0);
+        break;
+      case Kind.array:
+        this.#array(row, index, aux);
+        break;
+      case Kind.string:
+      case Kind.bytes:
+      case Kind.records:
+        this.#sized(row, node, index, aux);
+        break;
+      case Kind.tag:
+        this.#tag(row, index, aux);
+        break;
+      default:
+        this.#number(row, node, index, aux);
+    }
+  }
+
+  #struct(row: TreeRow, index: number, isNull: boolean): void {
+    if (row.field.hasValue) row.value = isNull ? 'null' : 'struct';
+    if (isNull || row.depth < this.#foldDepth) return;
+    const fields = this.#countChildren(index, (child) => nodeAt(this.#decoded, child).kind !== Kind.tags);
+    row.note = `, ${counted(fields, 'field')}`;
+  }
+
+  #array(row: TreeRow, index: number, count: number): void {
+    const leftOut = this.#leftOut;
+    row.value = count < 0 ? 'null' : count === 1 ? '1 element' : `${count} elements`;
+    const filtered = leftOut === null ? 0 : this.#countChildren(index, (child) => leftOut.has(child));
+    if (filtered > 0) row.warning = `, ${filtered} left out by filters`;
+  }
+
+  #number(row: TreeRow, { kind, names, about }: PlanNode, index: number, aux: number): void {
+    const isOnTape = (kind <= Kind.int32 && kind !== Kind.bool) || kind === Kind.tags || kind === Kind.varint;
+    row.value = isOnTape ? aux : numberText(this.#decoded, index);
+    if (names !== null && aux !== 0) row.code = names.get(aux) ?? UNKNOWN_CODE;
+    const topic = kind === Kind.uuid ? this.#context?.topicName(this.#decoded, index) : null;
+    if (typeof topic === 'string') row.note = ` (${safeText(topic)})`;
+    if (this.#options.sample && row.start === 0 && kind === Kind.int32) row.remark = `${about}, patched after encoding`;
+  }
+
+  #sized(row: TreeRow, { kind, name, compact }: PlanNode, index: number, from: number): void {
+    const decoded = this.#decoded;
+    const { bytes, origin } = decoded;
+    const length = from < 0 ? -1 : row.end - from;
+    row.length = compact ? length + 1 : length;
+    if (from < 0) row.value = 'null';
+    else if (this.#redacted?.has(index)) row.value = redactedText(length);
+    else if (kind === Kind.records) row.value = length === 0 ? 'empty' : counted(length, 'byte');
+    // As a string, a broker's error message is never cut.
+    else if (kind === Kind.string && name.endsWith('ErrorMessage')) row.value = quoteUtf8(bytes, origin + from, origin + row.end);
+    else {
+      const isText = kind === Kind.string || (isRecord(decoded) && isUtf8(contentBuffer(decoded, index)));
+      row.value = this.#content(isText ? 'text' : 'hex', from, row.end);
+    }
+  }
+
+  #tag(row: TreeRow, index: number, tag: number): void {
+    const { bytes, origin } = this.#decoded;
+    const from = Math.min(row.end, tagContent(bytes, origin, row.start));
+    const isKnown = this.#hasChildren(index);
+    row.index = tag;
+    row.value = isKnown ? nodeAt(this.#decoded, index + ENTRY_WORDS).name : this.#content('hex', from, row.end);
+    row.note = ` (tag=${tag}, size=${row.end - from})`;
+    if (isKnown) row.remark = 'known tagged field';
+  }
+
+  #content(form: Content['form'], start: number, end: number): Content | string {
+    const { bytes, origin } = this.#decoded;
+    return form === 'hex' && start === end ? 'empty' : { form, bytes, start: origin + start, end: origin + end };
+  }
+
+  /** The last row of a message that isn't whole: where decoding stopped and why, or the bytes behind its body. */
+  #remainder({ endOffset, missing }: MessageFacts): TreeRow {
+    const { error, length, trailingBytes } = this.#decoded;
+    if (error === null) {
+      const row = new TreeRow(trailingField, 1, true, length - trailingBytes, length);
+      row.value = this.#content('hex', row.start, length);
+      return row;
+    }
+    const row = new TreeRow(undecodedField, 1, true, error.offset, Math.max(endOffset, error.offset));
+    const why = error.code === 'truncated' && missing !== null ? ` (${missing})` : '';
+    row.error = `${error.path === '' ? '' : `${error.path}: `}${error.message}${why}`;
+    return row;
+  }
+}
+
+/** Keys and values are whatever their users put there: most often text. */
+function isRecord({ plan }: Decoded): boolean {
+  return plan.name === 'Record' || plan.name === 'Message';
+}

@@ -1,0 +1,135 @@
+import { type Decoded, ENTRY_WORDS, Word } from '../../decode/decoded.ts';
+import type { MessageContext } from '../../decode/message-context.ts';
+import type { Meaning } from '../../decode/records/own-records.ts';
+import type { RecordBatch } from '../../decode/records/record-batch.ts';
+import type { RecordsShown } from '../../decode/records/record-values.ts';
+import type { RecordsField } from '../../decode/records/records-field.ts';
+import { auxAt, bodyEntry, nodeAt } from '../../decode/walk.ts';
+import { Kind } from '../../schema/plan.ts';
+import { safeText } from '../safe-text.ts';
+import { type TreeField, TreeRow, treeField } from './tree-row.ts';
+
+export interface RecordOptions {
+  /** Levels below the message's own row; what lies deeper is folded into its first row. Null for all. */
+  readonly depth: number | null;
+  /** Nothing of records and secrets where not given. */
+  readonly shown?: RecordsShown;
+  /** The frame holds only the headers of its batches: there are no records to read, and no checksums to verify. */
+  readonly headersOnly?: boolean;
+}
+
+interface Sink {
+  row(row: TreeRow): void;
+  /** Makes rows of the fields of `data`; `ends` says that no other row of their depth follows. */
+  fields(data: Decoded, redacted: ReadonlySet<number> | null, depth: number, ends: boolean): void;
+}
+
+const element = (name: string) => treeField(name, name, { isElement: true });
+const headings = { batch: element('RecordBatch'), record: element('Record'), legacy: element('Message') };
+
+/** Makes the rows below a field of bytes: batches, their records, and what Kafka's own data mean. */
+export class RecordRows {
+  readonly #context: MessageContext;
+  readonly #sink: Sink;
+  readonly #shown: RecordsShown;
+  readonly #foldDepth: number;
+  readonly #headersOnly: boolean;
+
+  constructor(context: MessageContext, options: RecordOptions, sink: Sink) {
+    this.#context = context;
+    this.#sink = sink;
+    this.#shown = options.shown ?? { showRecords: false, showSecrets: false };
+    this.#foldDepth = options.depth ?? Number.POSITIVE_INFINITY;
+    this.#headersOnly = options.headersOnly ?? false;
+  }
+
+  batches(decoded: Decoded, index: number, depth: number): void {
+    const field = this.#context.records(decoded, index);
+    if (field === null) return;
+    let ordinal = 0;
+    for (const batch of field.batches()) {
+      const { isLegacy, header, isLast, endOffset } = batch;
+      const row = heading(isLegacy ? headings.legacy : headings.batch, header, endOffset, depth, isLast);
+      row.index = ordinal++;
+      row.remark = `${this.#headersOnly || batch.isChecksumValid ? '' : 'WRONG CHECKSUM, '}${batchFacts(batch)}`;
+      this.#sink.row(row);
+      // A legacy message has its key and value among its own fields.
+      if (depth >= this.#foldDepth || (this.#headersOnly && isLegacy)) continue;
+      const listsRecords = !this.#headersOnly && !(isLegacy && batch.codec === 0);
+      this.#sink.fields(header, this.#hidden(field, header), depth + 1, !(listsRecords && batch.holdsRecords));
+      if (listsRecords) this.#records(field, batch, depth + 1);
+    }
+    const rest = field.partialBytes;
+    if (field.error !== null) this.#problem(`not decoded: ${field.error}`, depth);
+    else if (rest > 0) this.#problem(`${rest} bytes of a batch that is cut off, as brokers do at the size they were given`, depth);
+  }
+
+  /** The rows of data that stand in bytes, below a heading that says what they are. */
+  meaning(name: string, meaning: Meaning | null, depth: number, isLast: boolean): void {
+    if (meaning === null) return;
+    const { type, version, data } = meaning;
+    const field = treeField(name, data?.plan.name ?? type ?? '');
+    const row = data === null ? new TreeRow(field, depth, isLast) : heading(field, data, endOf(data), depth, isLast);
+    if (data === null) row.value = type ?? '';
+    row.remark = `${type === null || data === null ? '' : `${type}, `}version ${version}`;
+    this.#sink.row(row);
+    if (data !== null) this.#sink.fields(data, this.#context.secretsOf(meaning, this.#shown), depth + 1, true);
+  }
+
+  #records(field: RecordsField, batch: RecordBatch, depth: number): void {
+    let ordinal = 0;
+    for (const record of batch.records()) {
+      const { decoded, isLast, offset, timestamp } = record;
+      const row = heading(batch.isLegacy ? headings.legacy : headings.record, decoded, endOf(decoded), depth, isLast);
+      row.index = ordinal++;
+      row.remark = `offset ${offset}${timestamp === null ? '' : `, ${timeOf(timestamp)}`}`;
+      this.#sink.row(row);
+      if (depth >= this.#foldDepth) continue;
+      const { key = null, value = null } = this.#context.meaningOf(field, batch, record) ?? {};
+      this.#sink.fields(decoded, this.#hidden(field, decoded), depth + 1, key === null && value === null);
+      this.meaning('KeyDecoded', key, depth + 1, value === null);
+      this.meaning('ValueDecoded', value, depth + 1, true);
+    }
+    if (batch.error !== null) this.#problem(`not decoded: ${batch.error}`, depth);
+  }
+
+  #hidden(field: RecordsField, decoded: Decoded): ReadonlySet<number> | null {
+    return this.#context.showsBytes(field, this.#shown) ? null : contents(decoded);
+  }
+
+  #problem(text: string, depth: number): void {
+    this.#sink.row(new TreeRow(treeField(safeText(text), '', { style: 'bad', hasValue: false }), depth, true));
+  }
+}
+
+function heading(field: TreeField, data: Decoded, end: number, depth: number, isLast: boolean): TreeRow {
+  const row = new TreeRow(field, depth, isLast, data.tape[bodyEntry(data) + Word.start], end);
+  row.value = 'struct';
+  return row;
+}
+
+function endOf(decoded: Decoded): number {
+  return decoded.tape[bodyEntry(decoded) + Word.end] as number;
+}
+
+/** What no number of the header says in words. */
+function batchFacts(batch: RecordBatch): string {
+  const facts = [batch.compression === 'none' ? 'not compressed' : `${batch.compression}: its records have offsets of their own`];
+  if (batch.isTransactional) facts.push('of a transaction');
+  if (batch.isControl) facts.push("Kafka's own control batch");
+  return facts.join(', ');
+}
+
+/** Keys, values and headers. */
+function contents(decoded: Decoded): ReadonlySet<number> {
+  const found = new Set<number>();
+  for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {
+    if (nodeAt(decoded, index).kind === Kind.bytes && auxAt(decoded, index) >= 0) found.add(index);
+  }
+  return found;
+}
+
+function timeOf(timestamp: bigint): string {
+  const time = new Date(Number(timestamp));
+  return Number.isNaN(time.getTime()) || timestamp < 0n ? `timestamp ${timestamp}` : time.toISOString();
+}
