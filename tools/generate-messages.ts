@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FieldDefinition, MessageDefinition } from '../src/schema/definition.ts';
 import { mavenJar } from '../test/helpers/maven.ts';
+import { bodyTypes } from './body-types.ts';
 import { readKafkaDefinitions } from './kafka-definitions.ts';
 import { aheadOf, isGenerated, KAFKA_RELEASES, kafkaClients, kafkaLibrary, OWN_TOPICS } from './kafka-releases.ts';
 import { unionOfDefinitions } from './union-of-definitions.ts';
@@ -46,25 +47,30 @@ function write(name: string, releases: readonly string[], lines: readonly string
 }
 
 const releases = KAFKA_RELEASES.map((release) => readKafkaDefinitions(mavenJar(kafkaClients(release))).filter(isGenerated));
+const messages = unionOfDefinitions([...releases, aheadOf(releases[0] ?? [])]);
 write('messages.ts', KAFKA_RELEASES, [
   '/** Every request and response of Kafka, and the data in them, in the versions of all these releases, as Kafka defines them, but without the texts. */',
   'export const messages: readonly MessageDefinition[] = [',
-  ...unionOfDefinitions([...releases, aheadOf(releases[0] ?? [])]).flatMap(messageLines),
+  ...messages.flatMap(messageLines),
   '];',
 ]);
 
 // The newest release alone: brokers read what older ones wrote.
 const [newest] = KAFKA_RELEASES;
+const ownRecords = OWN_TOPICS.map(([topic, library]) => ({
+  topic,
+  records: unionOfDefinitions([readKafkaDefinitions(mavenJar(kafkaLibrary(library, newest)))]),
+}));
 write(
   'records.ts',
   [newest],
   [
     "/** What the records of Kafka's own topics hold. */",
     'export const ownRecords: Readonly<Record<string, readonly MessageDefinition[]>> = {',
-    ...OWN_TOPICS.flatMap(([topic, library]) => {
-      const definitions = readKafkaDefinitions(mavenJar(kafkaLibrary(library, newest)));
-      return [` ${topic}:[`, ...unionOfDefinitions([definitions]).flatMap(messageLines), ' ],'];
-    }),
+    ...ownRecords.flatMap(({ topic, records }) => [` ${topic}:[`, ...records.flatMap(messageLines), ' ],']),
     '};',
   ],
 );
+
+const metadataRecords = ownRecords.flatMap(({ records }) => records).filter(({ type }) => type === 'metadata');
+writeFileSync(join(FOLDER, 'bodies.ts'), bodyTypes([...messages, ...metadataRecords]));

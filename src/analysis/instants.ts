@@ -1,6 +1,7 @@
-import { nanosBetween, type PacketPosition } from '../capture/packet.ts';
+import { nanosBetween, type PacketPosition, type PacketTime } from '../capture/packet.ts';
 import { captureName } from '../printed/capture-name.ts';
 import type { PacketRef } from '../printed/rows.ts';
+import { millisBetween } from '../printed/time.ts';
 
 /** Whether one packet came after another: by their times, or by their numbers where a time is missing. */
 export function isAfter(one: PacketPosition, other: PacketPosition): boolean {
@@ -37,4 +38,23 @@ export class PacketNames {
   captureOf(at: PacketPosition): string | null {
     return this.#captures.length === 1 ? null : captureName(this.#captures, at.capture);
   }
+}
+
+export interface Span {
+  readonly first: PacketPosition;
+  readonly last: PacketPosition;
+}
+
+/** From the earliest to the latest of some spans or packets; there must be at least one. */
+export function spanOf(items: readonly (Span | PacketPosition)[]): Span {
+  const packets = items.flatMap((item) => ('first' in item ? [item.first, item.last] : [item]));
+  return {
+    first: packets.reduce((one, other) => (isAfter(one, other) ? other : one)),
+    last: packets.reduce((one, other) => (isAfter(other, one) ? other : one)),
+  };
+}
+
+/** Milliseconds between two times; NaN where one is missing, so that every comparison with it is false. */
+export function elapsed(from: PacketTime | null, to: PacketTime | null): number {
+  return millisBetween(from, to) ?? Number.NaN;
 }

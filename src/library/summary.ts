@@ -1,9 +1,15 @@
+import { PacketNames } from '../analysis/instants.ts';
+import { findingRows } from '../analysis/queries/findings.ts';
+import { ClusterReader } from '../analysis/read/cluster-reader.ts';
+import { allReaders } from '../analysis/read/index.ts';
+import { rules } from '../analysis/rules/index.ts';
 import { Summary } from '../analysis/summary/summary.ts';
 import { Filter } from '../filters/filter.ts';
 import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
 import { inputName } from '../platform/open-source.ts';
 import type { SummaryRow } from '../printed/rows.ts';
 import type { Answer } from './answer.ts';
+import { both } from './both.ts';
 import { observe } from './reading.ts';
 import type { ReadSettings } from './settings.ts';
 
@@ -27,11 +33,16 @@ export function summaryAnswer(
 ): Answer<SummaryRow> {
   const filter = Filter.of(options);
   const summary = new Summary({ captures, filter, showSecrets });
+  const reader = new ClusterReader(allReaders, filter);
   return {
     filter,
     exchanges: { exchange() {} },
-    observer: summary,
+    observer: both(summary, reader),
     report: (diagnostics) => summary.report(diagnostics),
-    rows: (record) => summary.rows(record),
+    rows: (record) =>
+      summary
+        .rows(record)
+        .filter((row) => row.type !== 'finding' || !rules.some(({ code }) => code === row.code))
+        .toSpliced(1, 0, ...findingRows(reader.snapshot(record), new PacketNames(captures))),
   };
 }

@@ -14,3 +14,12 @@ export function grouped<Item>(items: Iterable<Item>, identity: (item: Item) => u
 export function unique<Row>(rows: readonly Row[], text: (row: Row) => string): string[] {
   return [...new Set(rows.map(text))];
 }
+
+export function sumOf<Item>(items: readonly Item[], amount: (item: Item) => number): number {
+  return items.reduce((sum, item) => sum + amount(item), 0);
+}
+
+/** The largest amount, at least 0. NaN is ignored. */
+export function maxOf<Item>(items: readonly Item[], amount: (item: Item) => number): number {
+  return items.reduce((max, item) => Math.max(max, amount(item) || 0), 0);
+}

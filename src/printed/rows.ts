@@ -138,6 +138,10 @@ export interface FindingRow {
   readonly resourceName?: string;
   /** Arguments of a command that shows the evidence, without the capture. */
   readonly see: readonly string[];
+  /** Unique in its run. Absent only in rows that an earlier release wrote, as is `causedBy`. */
+  readonly id?: string;
+  /** The id of the finding that explains this one. */
+  readonly causedBy?: string | null;
 }
 
 /** Resources that a client was not told about. */

@@ -8,7 +8,7 @@ export const keptFields: ReadonlySet<string> = new Set([
 /** The same of rows: names of codes and keys, times, places in captures. */
 export const keptMembers: ReadonlySet<string> = new Set([
   ...['code', 'severity', 'type', 'outcome', 'protocol', 'op', 'key', 'field', 'apiName', 'errorName', 'resourceTypeName', 'sourceName'],
-  ...['version', 'cipher', 'notAfter', 'reason', 'from'],
+  ...['version', 'cipher', 'notAfter', 'reason', 'from', 'id', 'causedBy'],
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],
 ]);
 

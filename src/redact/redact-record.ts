@@ -1,3 +1,4 @@
+import { messageOf, messageText, type TypedValue } from '../printed/message.ts';
 import { resourceTypes } from '../schema/enums.ts';
 import { keptMembers, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
@@ -55,6 +56,8 @@ function isList(value: readonly Json[] | JsonObject): value is readonly Json[] {
 }
 
 function redactText(member: string, text: string, holder: JsonObject, pseudonyms: Pseudonyms): string {
+  const message = messageOf(holder, member);
+  if (message !== null) return messageText(message, (value) => redactValue(value, pseudonyms));
   if (keptMembers.has(member) || LENGTH_ALONE.test(text)) return text;
   if (ENDPOINT_MEMBERS.has(member)) return pseudonyms.endpoint(text);
   if (HOST_MEMBERS.has(member)) return pseudonyms.host(text);
@@ -64,6 +67,11 @@ function redactText(member: string, text: string, holder: JsonObject, pseudonyms
   if (member === FINDING_TEXT) return redactQuoted(text, holder, pseudonyms);
   if (SENTENCES.has(member)) return redactSentence(text, holder, pseudonyms);
   return pseudonyms.of(memberKinds.get(member) ?? 'text', text);
+}
+
+function redactValue({ kind, value, shown }: TypedValue, pseudonyms: Pseudonyms): string {
+  const pseudonym = kind === 'host' || kind === 'endpoint' || kind === 'principal' ? pseudonyms[kind](value) : pseudonyms.of(kind, value);
+  return shown.startsWith('"') ? JSON.stringify(pseudonym) : pseudonym;
 }
 
 /** Names that the row has in members of their own get the same pseudonyms as there. */

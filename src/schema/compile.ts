@@ -30,7 +30,7 @@ const primitives: ReadonlyMap<string, Kind> = new Map([
 ]);
 
 /** `ResourceType` → `resourceType`, as Kafka's JSON converters do; the headers' `client_id` → `clientId`. */
-function jsonNameOf(name: string): string {
+export function jsonNameOf(name: string): string {
   const joined = name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
   return joined.charAt(0).toLowerCase() + joined.slice(1);
 }

@@ -1,4 +1,4 @@
-import { findingCodes } from '../../src/printed/findings.ts';
+import { findingCodes } from '../../src/analysis/findings/codes.ts';
 
 const MARKED = /(?<=^<!-- findings: from src\/printed\/findings\.ts, by npm run golden -->\n)(.*?)(?=^<!-- end of findings -->$)/ms;
 

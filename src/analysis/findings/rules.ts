@@ -1,4 +1,3 @@
-import { type FindingCode, findingCodes } from '../../printed/findings.ts';
 import type { FindingRow } from '../../printed/rows.ts';
 import { millisBetween, parseIsoTime } from '../../printed/time.ts';
 import { advertisedUnreachable } from './advertised.ts';
@@ -6,6 +5,7 @@ import { changeBrokeRequests } from './broken-requests.ts';
 import { configStorm, rightMissing } from './clients.ts';
 import { closedUnanswered, loginRanOut, loginWanted } from './closings.ts';
 import { clusterChanged, recordsDeleted, topicReplaced } from './cluster-changes.ts';
+import { type FindingCode, findingCodes } from './codes.ts';
 import { configsReplaced, configsReset } from './configs-reset.ts';
 import { brokerStopped, connectionRefused, healthChecks, serverSilent } from './connections.ts';
 import { brokersDisagree } from './disagreements.ts';
@@ -99,6 +99,6 @@ export function findingRows(evidence: Evidence): FindingRow[] {
 }
 
 function isGoingOn({ code, count, lastTime }: FindingRow, end: string | null): boolean {
-  if (!findingCodes[code].isFailure || count < FEWEST_FAILURES || lastTime === null || end === null) return false;
+  if (!findingCodes[code as FindingCode].isFailure || count < FEWEST_FAILURES || lastTime === null || end === null) return false;
   return (millisBetween(parseIsoTime(lastTime), parseIsoTime(end)) ?? END_MILLIS) < END_MILLIS;
 }

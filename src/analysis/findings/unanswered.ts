@@ -2,8 +2,8 @@ import type { Call } from '../../kafka/exchange.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { millisBetween } from '../../printed/time.ts';
 import { clientIdText } from '../cluster/cluster-view.ts';
-import type { Session } from '../cluster/session.ts';
 import { KEPT_ITEM_BYTES, type MemoryBudget } from '../memory-budget.ts';
+import type { Session } from '../read/session.ts';
 
 /** An idle connection that a firewall or load balancer forgets: none does so sooner by default. */
 export const IDLE_MILLIS = 60_000;

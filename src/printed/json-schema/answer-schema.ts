@@ -89,7 +89,7 @@ const capture = object<CaptureRow>({
 
 const finding = object<FindingRow>({
   type: constant('finding'),
-  code: oneOf<FindingCode>(Object.keys(findingCodes) as FindingCode[]),
+  code: oneOf<FindingCode>(findingCodes),
   severity: oneOf<FindingSeverity>(['problem', 'notice']),
   text: text('One sentence that needs no other row'),
   count: count(),
@@ -104,6 +104,8 @@ const finding = object<FindingRow>({
   resourceTypeName: optional(text()),
   resourceName: optional(text()),
   see: array(text(), 'Arguments of a command that shows the evidence'),
+  id: optional(text('Unique in its run')),
+  causedBy: optional(nullable(text('The id of the finding that explains this one'))),
 });
 
 const api = object<ApiRow>({

@@ -1,7 +1,10 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { readSaslToken, type SaslToken } from '../../decode/sasl.ts';
 import type { KafkaConnection } from '../../kafka/exchange.ts';
+import { hostOf } from '../../printed/address.ts';
 import type { Software } from '../../printed/rows.ts';
+import { utf8Text } from '../../wire/text.ts';
+import type { Client, Clients, Origin } from '../model/clients.ts';
 
 /** Who brokers take a client for that didn't authenticate. */
 const ANONYMOUS = 'User:ANONYMOUS';
@@ -29,7 +32,12 @@ export class Session {
   #bareToken: SaslToken | null = null;
   #user: string | null = null;
 
-  constructor({ fromStart, tls, certificateName }: KafkaConnection) {
+  readonly connection: KafkaConnection;
+  #sender: { readonly clientId: Uint8Array | null; readonly client: Client } | null = null;
+
+  constructor(connection: KafkaConnection) {
+    const { fromStart, tls, certificateName } = connection;
+    this.connection = connection;
     this.#fromStart = fromStart;
     if (tls === undefined || certificateName === null) this.#withoutSasl = ANONYMOUS;
     else this.#withoutSasl = certificateName === undefined ? null : `User:${certificateName}`;
@@ -39,6 +47,15 @@ export class Session {
   get principal(): string | null {
     if (this.usesSasl) return this.#user === null ? null : `User:${this.#user}`;
     return this.#fromStart && !this.#mayHaveMissed ? this.#withoutSasl : null;
+  }
+
+  /** The origin of a request on this connection. */
+  origin(clients: Clients, clientId: Uint8Array | null, apiKey: number, first: PacketPosition, last: PacketPosition): Origin {
+    const { client: endpoint, server } = this.connection;
+    // Requests with the same client id share its bytes.
+    if (this.#sender?.clientId !== clientId)
+      this.#sender = { clientId, client: clients.of(clientId && utf8Text(clientId), hostOf(endpoint)) };
+    return { client: this.#sender.client, endpoint, principal: this.principal, server, apiKey, first, last };
   }
 
   /** Bytes of the connection are missing. */

@@ -1,0 +1,87 @@
+import { hostOf } from '../../printed/address.ts';
+import { type Message, message, messageText, plain, typed } from '../../printed/message.ts';
+import { apiNames } from '../../schema/api-keys.ts';
+import { codeName } from '../../schema/enums.ts';
+import { errorNames } from '../../schema/error-codes.ts';
+import type { Origin } from '../model/clients.ts';
+
+// The parts of findings' sentences.
+
+const TIME_UNITS = [
+  ['day', 86_400_000],
+  ['hour', 3_600_000],
+  ['minute', 60_000],
+  ['second', 1000],
+] as const;
+const BYTE_UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
+const LISTED = 3;
+/** Default ids of client libraries. They decide how a client is described, never a verdict. */
+const DEFAULT_ID = /^(adminclient|consumer|producer|rdkafka|sarama|kgo|kafkajs|kafka-python|aiokafka|segmentio|kafka-node-client)\b/;
+
+export const topic = (name: string) => typed('topic', name);
+export const group = (name: string) => typed('group', name);
+export const principal = (name: string) => typed('principal', name);
+/** Any other text from the capture: an error message, a transactional id. */
+export const quoted = (text: string) => typed('text', text);
+export const endpoint = (address: string) => typed('endpoint', address, address);
+/** An address without its port. */
+export const host = (address: string) => typed('host', hostOf(address), hostOf(address));
+export const api = (apiKey: number) => plain(codeName(apiNames, apiKey));
+export const error = (code: number) => plain(codeName(errorNames, code));
+
+export function clientId(id: string | null): Message {
+  return id === null ? plain('a client without an id') : typed('client', id);
+}
+
+/** `"terraform"`; with principal and host where the id names nobody: `"adminclient-1" ("User:alice", 10.0.0.8)`. */
+export function sender({ client, principal: user }: Pick<Origin, 'client' | 'principal'>): Message {
+  if (client.id && !DEFAULT_ID.test(client.id)) return clientId(client.id);
+  const login = user === null || user === 'User:ANONYMOUS' ? '' : message`${principal(user)}, `;
+  return message`${clientId(client.id)} (${login}${host(client.host)})`;
+}
+
+/** `topic "orders"`, `broker "1"`, `all brokers`. */
+export function resource(typeName: string, name: string): Message {
+  if (typeName === 'BROKER' && name === '') return plain('all brokers');
+  if (typeName.startsWith('UNKNOWN')) return message`resource ${typed('resource', name)} of unknown type`;
+  const kind = typeName === 'TOPIC' ? 'topic' : typeName === 'GROUP' ? 'group' : 'resource';
+  const isNodeId = typeName.startsWith('BROKER') && /^\d+$/.test(name);
+  return message`${plain(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? plain(`"${name}"`) : typed(kind, name)}`;
+}
+
+/** `once`, `24 times` */
+export function times(count: number): Message {
+  return count === 1 ? plain('once') : count === 2 ? plain('twice') : counted(count, 'time');
+}
+
+/** `3 connections` */
+export function counted(count: number, noun: string): Message {
+  return plain(`${count} ${noun}${count === 1 ? '' : 's'}`);
+}
+
+/** `7 days`, `1.5 hours`, `200 ms`: in the largest unit that it reaches. */
+export function duration(millis: number): Message {
+  if (Number.isNaN(millis)) return plain('an unknown time');
+  const [name, unit] = TIME_UNITS.find(([, length]) => millis >= length) ?? ['ms', 1];
+  const amount = Number((millis / unit).toFixed(1));
+  return name === 'ms' ? message`${amount} ms` : counted(amount, name);
+}
+
+/** `50 MiB`, `1000 bytes` */
+export function bytes(count: number): Message {
+  if (count < 1024) return counted(count, 'byte');
+  const unit = Math.min(Math.floor(Math.log2(count) / 10), BYTE_UNITS.length - 1);
+  return plain(`${Number((count / 1024 ** unit).toFixed(1))} ${BYTE_UNITS[unit]}`);
+}
+
+/** `a, b, c and 7 more`, each once. */
+export function listed(items: readonly Message[]): Message {
+  const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
+  const shown = all.length > LISTED + 1 ? [...all.slice(0, LISTED), message`${all.length - LISTED} more`] : all;
+  return shown.flatMap((item, index) => [index === 0 ? '' : index === shown.length - 1 ? ' and ' : ', ', ...item]);
+}
+
+/** Clauses with a separator between them; those that are false or null are left out. */
+export function joined(separator: string, ...clauses: readonly (Message | false | null | undefined)[]): Message {
+  return clauses.flatMap((clause) => (clause ? [separator, ...clause] : [])).slice(1);
+}

@@ -1,0 +1,23 @@
+import { exactPattern } from '../../printed/exact-pattern.ts';
+
+// The arguments of commands that show the evidence of findings.
+
+/** One line for each exchange of these APIs: `Produce,Fetch`, `all`. */
+export function lines(apis: string, ...filters: readonly (readonly string[])[]): string[] {
+  return ['-f', 'line', '--api', apis, ...filters.flat()];
+}
+
+/** Chooses the client with this id; nothing where there are several ids, or none. */
+export function byClient(ids: string | null | readonly (string | null)[]): string[] {
+  const [id, ...others] = new Set([ids].flat());
+  return id && others.length === 0 ? ['--client-id', exactPattern(id)] : [];
+}
+
+export function byResource(typeName: string, name: string): string[] {
+  const type = /^UNKNOWN\((.*)\)$/.exec(typeName)?.[1] ?? typeName.toLowerCase();
+  return ['--resource', `${type}:${name === '' && typeName === 'BROKER' ? '' : exactPattern(name)}`];
+}
+
+export function byKey(key: string): string[] {
+  return ['--key', exactPattern(key)];
+}

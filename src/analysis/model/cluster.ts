@@ -1,0 +1,34 @@
+import type { SummaryRecord } from '../../printed/records.ts';
+import type { Instant } from '../../printed/time.ts';
+import { Limits } from './bounded.ts';
+import { Brokers } from './brokers.ts';
+import { Clients } from './clients.ts';
+import { Topics } from './topics.ts';
+
+/** How far the captures had been read when a query began. */
+export interface CaptureState {
+  readonly record: SummaryRecord | null;
+  /** The earliest and the latest packet; null where none has a time. */
+  readonly start: Instant | null;
+  readonly end: Instant | null;
+  /** A filter chose the exchanges, so that nothing follows from the absence of one. */
+  readonly isFiltered: boolean;
+}
+
+/** All that captures show of a cluster and its clients. Readers write it; rules and queries only read it. */
+export class Cluster {
+  capture: CaptureState = { record: null, start: null, end: null, isFiltered: false };
+  readonly limits = new Limits();
+  readonly brokers = new Brokers(this.limits);
+  readonly clients = new Clients(this.limits);
+  readonly topics = new Topics(this.limits);
+}
+
+/** Computes once for each query what several rules need. */
+export function derived<Value>(derive: (cluster: Cluster) => Value): (cluster: Cluster) => Value {
+  const values = new WeakMap<CaptureState, Value>();
+  return (cluster) => {
+    if (!values.has(cluster.capture)) values.set(cluster.capture, derive(cluster));
+    return values.get(cluster.capture) as Value;
+  };
+}

@@ -1,0 +1,104 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_PARTITION_STATES, MAX_SUMMARY_ROWS, MAX_TOPIC_NAMES } from '../../limits.ts';
+import { millisBetween } from '../../printed/time.ts';
+import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
+
+/** `Uuid.ZERO_UUID`: no topic id. */
+const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
+/** Brokers learn of a change one after the other: for so long, one that contradicts it is taken to be stale. */
+const STALE_MILLIS = 2000;
+
+export interface PartitionState {
+  /** -1 for none. */
+  readonly leader: number;
+  /** -1 where the message has none. */
+  readonly leaderEpoch: number;
+  readonly isr: readonly number[];
+  /** Empty where they aren't known. */
+  readonly replicas: readonly number[];
+  /** When it was first seen, and from which server. */
+  readonly since: PacketPosition;
+  readonly server: string;
+}
+
+export interface PartitionChange {
+  readonly topic: string;
+  readonly partition: number;
+  readonly from: PartitionState;
+  readonly to: PartitionState;
+}
+
+/** Topics and the state of their partitions. A topic is referred to by its name or its id: the name of an id may come later. */
+export class Topics {
+  /** Of leader, ISR or replicas. */
+  readonly changes: BoundedList<PartitionChange>;
+  readonly #names: BoundedMap<string, string>;
+  readonly #ids: BoundedMap<string, string>;
+  readonly #states: BoundedMap<string, PartitionState>;
+  readonly #partitionCounts: BoundedMap<string, number>;
+  readonly #changed = new WeakSet<PartitionState>();
+
+  constructor(limits: Limits) {
+    this.changes = new BoundedList(limits, 'changes of partitions', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
+    this.#names = new BoundedMap<string, string>(limits, 'topic names', MAX_TOPIC_NAMES, textLength);
+    this.#ids = new BoundedMap(limits, 'topic ids', MAX_TOPIC_NAMES);
+    this.#states = new BoundedMap(limits, 'states of partitions', MAX_PARTITION_STATES);
+    this.#partitionCounts = new BoundedMap(limits, 'topics', MAX_TOPIC_NAMES);
+  }
+
+  /** A message has both the id and the name of a topic. */
+  named(id: string | undefined, name: string | null): void {
+    if (id === undefined || id === NO_ID || !name || this.#names.get(id) === name) return;
+    this.#names.set(id, name);
+    this.#ids.set(name, id);
+  }
+
+  /** The name of a topic, or its id if no name is known so far. */
+  name(topic: string): string {
+    return this.#names.get(topic) ?? topic;
+  }
+
+  /** The latest id of the topic with this name. */
+  id(name: string): string | null {
+    return this.#ids.get(name) ?? null;
+  }
+
+  counted(name: string, partitions: number): void {
+    this.#partitionCounts.set(name, partitions);
+  }
+
+  partitionCount(topic: string): number | null {
+    return this.#partitionCounts.get(this.name(topic)) ?? null;
+  }
+
+  /** The latest state of a partition. */
+  partition(topic: string, partition: number): PartitionState | undefined {
+    const name = this.name(topic);
+    return this.#states.get(`${partition} ${name}`) ?? this.#states.get(`${partition} ${this.id(name)}`);
+  }
+
+  /** The state of a partition, as the controller decided it or as a broker has it in its cache. */
+  stated(topic: string, partition: number, to: PartitionState, source: 'controller' | 'broker'): void {
+    const from = this.partition(topic, partition);
+    if (from !== undefined) {
+      if (isSameState(from, to) || (source === 'broker' && this.#isStale(to, from))) return;
+      this.changes.push({ topic, partition, from, to });
+      this.#changed.add(to);
+    }
+    this.#states.set(`${partition} ${this.name(topic)}`, to);
+  }
+
+  #isStale(state: PartitionState, known: PartitionState): boolean {
+    if (state.leaderEpoch >= 0 && known.leaderEpoch >= 0 && state.leaderEpoch !== known.leaderEpoch)
+      return state.leaderEpoch < known.leaderEpoch;
+    return this.#changed.has(known) && (millisBetween(known.since, state.since) ?? STALE_MILLIS) < STALE_MILLIS;
+  }
+}
+
+function isSameState(one: PartitionState, other: PartitionState): boolean {
+  return one.leader === other.leader && isSameSet(one.isr, other.isr) && isSameSet(one.replicas, other.replicas);
+}
+
+function isSameSet(one: readonly number[], other: readonly number[]): boolean {
+  return one.length === other.length && one.every((node, index) => node === other[index] || other.includes(node));
+}

@@ -1,0 +1,8 @@
+import { partitionStates } from './metadata.ts';
+import type { Reader } from './reader.ts';
+
+/** All that findings need. A query that needs less takes fewer readers, and fewer APIs are decoded. */
+export const allReaders: readonly Reader[] = [
+  // In the order in which they see an exchange.
+  partitionStates,
+];

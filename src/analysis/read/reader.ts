@@ -1,0 +1,46 @@
+import { type Bodies, viewOf } from '../../decode/views.ts';
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import { addressOf } from '../../printed/address.ts';
+import { apiNames } from '../../schema/api-keys.ts';
+import { utf8Text } from '../../wire/text.ts';
+import type { Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Session } from './session.ts';
+
+/** `Produce`, `Metadata`, … */
+export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
+
+/** An exchange as a reader gets it. Borrowed, but for `origin`. */
+export interface ReadExchange<Name extends Api = Api> {
+  readonly origin: Origin;
+  /** Null where it is missing, cut or malformed. */
+  readonly request: Bodies[`${Name}Request`] | null;
+  readonly response: Bodies[`${Name}Response`] | null;
+  /** As the filter left it. */
+  readonly decoded: DecodedExchange;
+  readonly session: Session;
+}
+
+export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster) => void;
+
+/** Turns the exchanges of some APIs, in any version, into events of the model. `every` takes those of all APIs. */
+export type Reader = { readonly [Name in Api]?: Read<Name> } & { readonly every?: Read };
+
+/** The function of a reader for one API. */
+export function readOf(reader: Reader, apiKey: number): Read | undefined {
+  return reader[apiNames.get(apiKey) as Api] as Read | undefined;
+}
+
+/** Lets a reader read the requests that brokers forward to the controller (KIP-590). `decoded` stays the Envelope. */
+export function forwardedTo(reader: Reader): Read<'Envelope'> {
+  return ({ origin, decoded, session }, cluster) => {
+    const { forwarded } = decoded;
+    const read = forwarded && readOf(reader, forwarded.apiKey);
+    if (!read) return;
+    const { apiKey, clientId, clientAddress, principal } = forwarded;
+    const endpoint = clientAddress === null ? origin.endpoint : addressOf(clientAddress);
+    const client = cluster.clients.of(clientId && utf8Text(clientId), clientAddress === null ? origin.client.host : endpoint);
+    const [request, response] = [viewOf<`${Api}Request`>(forwarded.request), viewOf<`${Api}Response`>(forwarded.response)];
+    read({ origin: { ...origin, client, endpoint, principal, apiKey }, request, response, decoded, session }, cluster);
+  };
+}

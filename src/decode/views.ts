@@ -1,0 +1,120 @@
+import type { Bodies } from '../schema/messages/bodies.ts';
+import { Kind, type PlanNode } from '../schema/plan.ts';
+import { int32 } from '../wire/bytes.ts';
+import { contentBuffer, float64At, textAt, uuidAt } from './content.ts';
+import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
+import { auxAt, bodyEntry, memberEntry, NO_ENTRY, nextAt } from './walk.ts';
+
+export type { Bodies };
+
+/** A struct on a tape. Each struct of a plan has a subclass with a getter for each field. */
+class View {
+  readonly $message: Decoded;
+  readonly $entry: number;
+
+  constructor(message: Decoded, entry: number) {
+    this.$message = message;
+    this.$entry = entry;
+  }
+}
+
+type Read = (message: Decoded, entry: number) => unknown;
+
+const bodyReaders = new WeakMap<PlanNode, Read>();
+
+/**
+ * The body of a message as a typed object; null unless it was decoded to its end. It borrows the message, and each access reads the tape again.
+ * An int64 is a number, exact up to 2^53.
+ */
+export function viewOf<Name extends keyof Bodies>(message: Decoded | null): Bodies[Name] | null {
+  return message === null || message.error !== null ? null : (partialViewOf(message) as Bodies[Name]);
+}
+
+/** A body in which any field may be missing. */
+export type Cut<Body> = Body extends Buffer
+  ? Body
+  : Body extends (infer Item)[]
+    ? Cut<Item>[]
+    : { [Field in keyof Body]?: Cut<Body[Field]> };
+
+/** Like {@link viewOf}, for as much of the body as was decoded. */
+export function partialViewOf<Name extends keyof Bodies>(message: Decoded): Cut<Bodies[Name]> {
+  const { body } = message.plan;
+  let read = bodyReaders.get(body);
+  if (read === undefined) {
+    read = readerOf(body);
+    bodyReaders.set(body, read);
+  }
+  const entry = bodyEntry(message);
+  return (entry === NO_ENTRY ? {} : read(message, entry)) as Cut<Bodies[Name]>;
+}
+
+/** The tape entry of a view, or of one of its fields. */
+export function entryOf<Struct extends object>(struct: Struct, field?: keyof Struct & string): number {
+  const { $message, $entry } = struct as View;
+  return field === undefined ? $entry : memberEntry($message, $entry, field);
+}
+
+function readerOf(node: PlanNode): Read {
+  switch (node.kind) {
+    case Kind.bool:
+      return (message, entry) => auxAt(message, entry) !== 0;
+    case Kind.int64:
+      return int64Number;
+    case Kind.float64:
+      return float64At;
+    case Kind.uuid:
+      return uuidAt;
+    case Kind.string:
+      return textAt;
+    case Kind.bytes:
+    case Kind.records:
+      return (message, entry) => (auxAt(message, entry) < 0 ? null : contentBuffer(message, entry));
+    case Kind.array:
+      return arrayReader(readerOf(node.element as PlanNode));
+    case Kind.struct:
+      return structReader(node);
+    default:
+      return auxAt;
+  }
+}
+
+function int64Number({ bytes, origin, tape }: Decoded, entry: number): number {
+  const start = origin + (tape[entry + Word.start] as number);
+  return int32(bytes, start) * 2 ** 32 + (int32(bytes, start + 4) >>> 0);
+}
+
+function arrayReader(readElement: Read): Read {
+  return (message, entry) => {
+    if (auxAt(message, entry) < 0) return null;
+    const elements: unknown[] = [];
+    const end = nextAt(message, entry);
+    for (let child = entry + ENTRY_WORDS; child < end; child = nextAt(message, child)) elements.push(readElement(message, child));
+    return elements;
+  };
+}
+
+function structReader({ fields }: PlanNode): Read {
+  class Struct extends View {}
+  const define = (field: PlanNode, find: (message: Decoded, struct: number) => number) => {
+    const read = readerOf(field);
+    Object.defineProperty(Struct.prototype, field.jsonName, {
+      get(this: View) {
+        const entry = find(this.$message, this.$entry);
+        return entry === NO_ENTRY ? undefined : read(this.$message, entry);
+      },
+    });
+  };
+  for (const [position, field] of fields.entries()) {
+    if (field.kind !== Kind.tags) define(field, (message, struct) => nthChild(message, struct, position));
+    for (const tagged of field.known.values()) define(tagged, (message, struct) => memberEntry(message, struct, tagged.jsonName));
+  }
+  return (message, entry) => (auxAt(message, entry) < 0 ? null : new Struct(message, entry));
+}
+
+function nthChild(message: Decoded, struct: number, position: number): number {
+  const end = nextAt(message, struct);
+  let child = struct + ENTRY_WORDS;
+  for (let left = position; left > 0 && child < end; left--) child = nextAt(message, child);
+  return child < end ? child : NO_ENTRY;
+}

@@ -1,0 +1,66 @@
+/** What a value from a capture is, and so which pseudonym `--redact` gives it. */
+export type ValueKind =
+  | 'client'
+  | 'topic'
+  | 'group'
+  | 'resource'
+  | 'cluster'
+  | 'user'
+  | 'principal'
+  | 'host'
+  | 'endpoint'
+  | 'value'
+  | 'text';
+
+/** A value from a capture. */
+export interface TypedValue {
+  readonly kind: ValueKind;
+  readonly value: string;
+  /** As the sentence has it: quoted, or with a unit. */
+  readonly shown: string;
+}
+
+/** A sentence, or a part of one: our own words, and values from a capture. */
+export type Message = readonly (string | TypedValue)[];
+
+/** A string must be a literal, so that a name can't get into a sentence without its kind. */
+type Part<Given> = string extends Given ? never : Given;
+
+/** The tag of a template: ``message`${topic(name)} has ${count} partitions` ``. */
+export function message<const Parts extends readonly (Message | number | string)[]>(
+  words: TemplateStringsArray,
+  ...parts: { [Index in keyof Parts]: Part<Parts[Index]> }
+): Message {
+  return words.flatMap((word, index) => {
+    const part: Message | number | string = parts[index] ?? [];
+    return typeof part === 'object' ? [word, ...part] : [`${word}${part}`];
+  });
+}
+
+/** Text that `--redact` keeps: our own words, names of codes, config keys. */
+export function plain(text: string): Message {
+  return [text];
+}
+
+/** A value from a capture; in double quotes, as JSON has it, unless `shown` says otherwise. */
+export function typed(kind: ValueKind, value: string, shown: string = JSON.stringify(value)): Message {
+  return [{ kind, value, shown }];
+}
+
+export function messageText(parts: Message, show: (value: TypedValue) => string = ({ shown }) => shown): string {
+  return parts.map((part) => (typeof part === 'string' ? part : show(part))).join('');
+}
+
+type Messages = Readonly<Record<string, Message | null>>;
+
+const MESSAGES = Symbol('messages');
+
+/** Attaches the messages from which members of a row were made. They are not enumerable: the row stays plain data. */
+export function withMessages<Row extends object>(row: Row, messages: Messages): Row {
+  return Object.defineProperty(row, MESSAGES, { value: messages });
+}
+
+/** The message from which a member of a row was made, if any. */
+export function messageOf(row: object, member: string): Message | null {
+  return (row as { [MESSAGES]?: Messages })[MESSAGES]?.[member] ?? null;
+}
