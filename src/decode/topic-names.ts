@@ -1,8 +1,9 @@
 import { MAX_TOPIC_NAMES } from '../limits.ts';
+import { metadataLogApis } from '../schema/api-keys.ts';
 import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
 import { textAt, uuidAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
-import { memberEntry, NO_ENTRY } from './walk.ts';
+import { bodyEntry, memberEntry, NO_ENTRY, nextAt } from './walk.ts';
 
 /** The topic of KRaft's metadata, which has the same id everywhere (`Uuid.METADATA_TOPIC_ID`). */
 export const METADATA_TOPIC = '__cluster_metadata';
@@ -53,6 +54,17 @@ export class TopicNames {
     }
     return nodes;
   }
+}
+
+/** Whether a request is a Fetch or FetchSnapshot of KRaft's metadata log, which names no other topic (`RaftUtil.hasValidTopicPartition`). */
+export function fetchesMetadataLog(request: Decoded): boolean {
+  const topics = metadataLogApis.has(request.plan.apiKey) ? memberEntry(request, bodyEntry(request), 'topics') : NO_ENTRY;
+  const topic = topics + ENTRY_WORDS;
+  if (topics === NO_ENTRY || topic === nextAt(request, topics)) return false;
+  const id = memberEntry(request, topic, 'topicId');
+  if (id === NO_ENTRY) return textAt(request, nameEntry(request, topic)) === METADATA_TOPIC;
+  // Nearly all other ids differ in the first byte, and need no string.
+  return request.bytes[request.origin + (request.tape[id + Word.start] as number)] === 0 && uuidAt(request, id) === METADATA_TOPIC_ID;
 }
 
 function nameEntry(decoded: Decoded, struct: number): number {

@@ -5,7 +5,11 @@ import type { Conversation } from './conversation.ts';
 import type { Frame, Reason } from './exchange.ts';
 import type { FrameFacts, FrameUse } from './frame-splitter.ts';
 import type { FramedDirection, FramedDirectionConsumer } from './framed-direction.ts';
+import type { PendingRequest } from './pending.ts';
+import type { ScanOrder } from './record-scan.ts';
 
+/** A frame up to this size that comes in one piece is copied faster than it is scanned. */
+const UNSCANNED_BYTES = 1024;
 /** How a TLS record with an alert begins (RFC 8446, section 5.1): as a frame it would have 350 MB. */
 const TLS_ALERT = 0x1503;
 
@@ -46,6 +50,13 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
       streamOffset: from,
       bytes: length,
     });
+  }
+
+  /** How to scan this side's frame of an exchange that is asked for, of which `available` bytes are there; null to collect it whole. */
+  protected scanOrder(request: PendingRequest, frame: FrameFacts, available: number): ScanOrder | null {
+    if (4 + frame.size <= Math.min(available, UNSCANNED_BYTES) && !this.isTooLarge(frame)) return null;
+    const steps = this.conversation.options.scanSteps?.(request, this.#side === 'client' ? 'request' : 'response');
+    return steps ? { steps, maxBytes: this.mostBytes } : null;
   }
 
   /** A frame that was asked for is larger than what is to be kept of one. */
@@ -94,13 +105,13 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
   /** A frame of those bytes. */
   protected borrowedFrame(
     bytes: Uint8Array,
-    { size, first, offset }: FrameFacts,
+    { size, first, offset, omittedBytes }: FrameFacts,
     last: PacketPosition | null,
     damage: Reason | null,
   ): Frame {
     const { conversation } = this;
     const seq = conversation.seqAt(this.#side, offset);
-    const frame: Frame = { bytes, size, first: copyPosition(first), last, streamOffset: offset, seq, damage };
+    const frame: Frame = { bytes, omittedBytes, size, first: copyPosition(first), last, streamOffset: offset, seq, damage };
     if (conversation.connection.tls === undefined || seq === null) return frame;
     const lastSeq = conversation.seqAt(this.#side, offset + 4 + size - 1);
     return lastSeq === null ? frame : { ...frame, encryptedBytes: (lastSeq + 1 - seq) | 0 };

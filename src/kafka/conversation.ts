@@ -1,6 +1,8 @@
 import { copyPosition, nanosBetween, type PacketPosition, packetNamed } from '../capture/packet.ts';
 import type { Diagnostic, DiagnosticSink, Side } from '../diagnostics.ts';
 import { MAX_KEPT_BYTES, MAX_PENDING_BYTES, MAX_PENDING_REQUESTS } from '../limits.ts';
+import type { ScanStep } from '../schema/scan-steps.ts';
+import type { MessageSide } from '../schema/schemas.ts';
 import type { CloseCause, Direction, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
 import type { ClientIds } from './client-ids.ts';
 import type { AnswerSink, Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
@@ -14,8 +16,10 @@ import { Turns } from './turns.ts';
 export interface KafkaOptions {
   /** The APIs whose exchanges are asked for. */
   asksFor(apiKey: number): boolean;
-  /** Others that are asked for, by who sends them; none where not given. */
-  readonly asksForClient?: (apiKey: number, clientId: Uint8Array | null) => boolean;
+  /** Others that are asked for on some connections; none where not given. */
+  readonly asksOn?: (connection: KafkaConnection, apiKey: number) => boolean;
+  /** How to scan a frame whose records aren't needed; null, or not given, for one that is needed whole. */
+  readonly scanSteps?: (request: PendingRequest, side: MessageSide) => readonly ScanStep[] | null;
   readonly maxFrameBytes: number;
   readonly oracle: FrameOracle;
   readonly exchanges: ExchangeSink;

@@ -47,6 +47,11 @@ export type Reason =
 export interface Frame {
   /** The frame's own copy, size prefix first; shorter than `size + 4` where bytes are missing: it ends at the first that is. */
   readonly bytes: Uint8Array;
+  /**
+   * Bytes of records that are left out of `bytes`. Above 0, `bytes` are not those of the wire: records fields hold batch headers only, and
+   * lengths are adjusted (`record-scan.ts`). Frames that are printed are never scanned.
+   */
+  readonly omittedBytes?: number;
   /** Value of the size prefix: bytes of the frame without it. */
   readonly size: number;
   /** Packet with the first byte. */

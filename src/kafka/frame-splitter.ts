@@ -1,11 +1,12 @@
 import { assignPosition, isLater, noPosition, type PacketPosition } from '../capture/packet.ts';
 import { int32 } from '../wire/bytes.ts';
 import type { Reason } from './exchange.ts';
+import { RecordScan, type ScanOrder } from './record-scan.ts';
 import type { SpareBuffers } from './spare-buffers.ts';
 
 /** What to do with a frame whose head is there. */
 export const FrameUse = { skip: 0, collect: 1 } as const;
-export type FrameUse = (typeof FrameUse)[keyof typeof FrameUse];
+export type FrameUse = (typeof FrameUse)[keyof typeof FrameUse] | ScanOrder;
 
 /** The frame at work. */
 export interface FrameFacts {
@@ -19,6 +20,8 @@ export interface FrameFacts {
   readonly passed: number;
   /** The bytes that come with it are a copy of its own, to be kept by whoever wants them; else they are borrowed. */
   readonly ownsBytes: boolean;
+  /** Bytes of records that a scan left out of the bytes that come with it. */
+  readonly omittedBytes: number;
 }
 
 /** Takes the frames of one direction. Ranges are borrowed, but see {@link FrameFacts.ownsBytes}; `start` is that of the size prefix. */
@@ -27,7 +30,7 @@ export interface FrameConsumer {
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
   /** The head is there. */
   head(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
-  /** A frame ended; `bytes[start, end)` is all of it if it was collected, else empty. */
+  /** A frame ended; `bytes[start, end)` is all of it if it was collected, what a scan kept of it, or else empty. */
   whole(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
   /** Bytes of the frame at work are missing, whose head was there; `bytes[start, end)` is what came before, if it was collected. */
   damaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
@@ -53,6 +56,8 @@ export class FrameSplitter implements FrameFacts {
   offset = 0;
   passed = 0;
   ownsBytes = false;
+  omittedBytes = 0;
+  #scan: RecordScan | null = null;
   /** Bytes of the frame at work that are still to come, once its head is there. */
   #remaining = 0;
   #head = NOTHING;
@@ -75,17 +80,18 @@ export class FrameSplitter implements FrameFacts {
 
   /** Bytes of the frame at work that will only be counted. */
   get unwanted(): number {
+    if (this.#scan !== null) return this.#scan.unwanted;
     return this.#collected === null ? this.#remaining : 0;
   }
 
   /** Memory that the frame at work takes. */
   get keptBytes(): number {
-    return this.#head.length + (this.#collected === null ? 0 : this.#collected.length);
+    return this.#head.length + ((this.#collected ?? this.#scan?.bytes)?.length ?? 0);
   }
 
   /** Gives up what came of the frame at work; its other bytes are counted down, if its size is known. */
   giveUp(): void {
-    if (this.#collected !== null || this.#headLength >= 4) this.gap(0, 'evicted');
+    if (this.#collected !== null || this.#scan !== null || this.#headLength >= 4) this.#damage(0, 'evicted');
     if (this.#headLength === 0) this.#head = NOTHING;
   }
 
@@ -105,6 +111,7 @@ export class FrameSplitter implements FrameFacts {
   skip(length: number): void {
     if (length === this.#remaining) this.gap(length, 'gap');
     else {
+      this.#scan?.gap(length);
       this.#remaining -= length;
       this.passed += length;
     }
@@ -112,6 +119,13 @@ export class FrameSplitter implements FrameFacts {
 
   /** Bytes are missing. Returns whether the place of the next frame is still known. */
   gap(length: number, cause: Reason): boolean {
+    if (length >= this.#remaining || !this.#scan?.gap(length)) return this.#damage(length, cause);
+    this.#remaining -= length;
+    this.passed += length;
+    return true;
+  }
+
+  #damage(length: number, cause: Reason): boolean {
     const rest = this.#rest;
     this.cut(cause);
     this.passed += length;
@@ -128,11 +142,13 @@ export class FrameSplitter implements FrameFacts {
 
   /** The frame at work, if there is one, ends here: with the stream, or by a gap. */
   cut(cause: Reason): void {
+    if (this.#scan !== null) this.#endScan(this.#scan);
     const [remaining, headLength, collected, collectedLength] = [this.#remaining, this.#headLength, this.#collected, this.#collectedLength];
     this.#forgetFrame();
     if (remaining > 0) {
       this.#consumer.damaged(collected ?? NOTHING, 0, collectedLength, this, cause);
       if (collected !== null) this.#spare.give(collected);
+      this.omittedBytes = 0;
     } else if (headLength > 0) {
       this.size = headLength < 4 ? -1 : int32(this.#head, 0);
       this.#consumer.headDamaged(this.#head, 0, headLength, this, cause);
@@ -150,9 +166,11 @@ export class FrameSplitter implements FrameFacts {
     const taken = Math.min(this.#remaining, end - at);
     if (isLater(position, this.#latest)) assignPosition(this.#latest, position);
     if (this.#collected !== null) this.#collect(bytes, at, at + taken);
+    else this.#scan?.data(bytes, at, at + taken);
     this.#remaining -= taken;
     this.passed += taken;
     if (this.#remaining === 0) this.#finish(this.#latest);
+    else if (this.#scan?.isTooLarge) this.#damage(0, 'frame-too-large');
     return at + taken;
   }
 
@@ -169,6 +187,11 @@ export class FrameSplitter implements FrameFacts {
     const frameEnd = at + 4 + size;
     this.size = size;
     const use = this.#consumer.head(bytes, at, available, this);
+    if (typeof use === 'object') {
+      this.#scan = new RecordScan(use, 4 + size, this.#spare);
+      this.#remaining = 4 + size;
+      return at;
+    }
     const until = Math.min(end, frameEnd);
     this.passed += until - at;
     if (frameEnd <= end) {
@@ -212,6 +235,10 @@ export class FrameSplitter implements FrameFacts {
     const use = this.#consumer.head(this.#head, 0, length, this);
     this.#remaining = 4 + size - length;
     if (use === FrameUse.collect) this.#startCollecting(this.#head, 0, length, size);
+    else if (use !== FrameUse.skip) {
+      this.#scan = new RecordScan(use, 4 + size, this.#spare);
+      this.#scan.data(this.#head, 0, length);
+    }
     if (this.#head.length > FIRST_HEAD_BYTES) this.#head = NOTHING;
     if (this.#remaining === 0) this.#finish(this.#latest);
     return at;
@@ -241,7 +268,17 @@ export class FrameSplitter implements FrameFacts {
     this.#collectedLength = needed;
   }
 
+  /** What the scan kept is handed on like a collected frame. */
+  #endScan(scan: RecordScan): void {
+    scan.finish();
+    this.#scan = null;
+    this.#collected = scan.bytes;
+    this.#collectedLength = scan.length;
+    this.omittedBytes = scan.omittedBytes;
+  }
+
   #finish(position: PacketPosition): void {
+    if (this.#scan !== null) this.#endScan(this.#scan);
     const collected = this.#collected;
     const length = this.#collectedLength;
     this.#collected = null;
@@ -250,6 +287,7 @@ export class FrameSplitter implements FrameFacts {
     this.#consumer.whole(collected ?? NOTHING, 0, length, this, position);
     if (collected !== null && !this.ownsBytes) this.#spare.give(collected);
     this.ownsBytes = false;
+    this.omittedBytes = 0;
   }
 
   #lose(at: number): number {

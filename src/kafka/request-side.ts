@@ -63,7 +63,8 @@ export class RequestSide extends ConversationSide {
     if (this.#isToken(bytes, start, available, frame.size)) return this.#token(frame);
     const request = this.#begin(bytes, start, available, frame);
     if (!request?.isAsked) return FrameUse.skip;
-    if (!this.isTooLarge(frame)) return FrameUse.collect;
+    const scan = this.scanOrder(request, frame, available);
+    if (scan !== null || !this.isTooLarge(frame)) return scan ?? FrameUse.collect;
     this.reportTooLarge(frame);
     this.conversation.requestFrame(request, this.frameOf(bytes, start, start + available, frame, null, 'frame-too-large'));
     return FrameUse.skip;
@@ -131,7 +132,7 @@ export class RequestSide extends ConversationSide {
       after: null,
       keptBytes: 0,
       apiKey,
-      isAsked: isAsked || conversation.options.asksForClient?.(apiKey, clientId) === true,
+      isAsked: isAsked || conversation.options.asksOn?.(conversation.connection, apiKey) === true,
       ordinal: this.#requests++,
       gapsBefore: conversation.responseGaps,
       last: null,

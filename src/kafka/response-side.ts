@@ -90,9 +90,10 @@ export class ResponseSide extends ConversationSide {
   }
 
   #use(request: PendingRequest, bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
+    const scan = request.isAsked && this.#candidates.length <= 1 ? this.scanOrder(request, frame, available) : null;
+    if (scan !== null) return scan;
     const isAsked = request.isAsked || this.#candidates.some((each) => each.isAsked);
     if (isAsked && this.isTooLarge(frame)) {
-      this.reportTooLarge(frame);
       this.damaged(bytes, start, start + available, frame, 'frame-too-large');
       return FrameUse.skip;
     }
@@ -121,7 +122,8 @@ export class ResponseSide extends ConversationSide {
     const request = this.#answered;
     this.#answered = null;
     this.#candidates = NO_REQUESTS;
-    if (cause !== 'frame-too-large') this.reportCut(frame, cause);
+    if (cause === 'frame-too-large') this.reportTooLarge(frame);
+    else this.reportCut(frame, cause);
     if (request === null) return;
     const { conversation } = this;
     this.#noteOrder(request, frame);

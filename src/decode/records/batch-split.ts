@@ -1,13 +1,5 @@
-import { MAGIC } from '../../schema/record-batch.ts';
+import { batchProblem, LOG_OVERHEAD, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
 import { int32 } from '../../wire/bytes.ts';
-
-/** Offset and length, which stand before what the length counts. */
-export const LOG_OVERHEAD = 12;
-export const MAGIC_OFFSET = 16;
-/** Bytes of a batch before its records. */
-export const BATCH_HEADER_BYTES = 61;
-/** What a message of magic 0 has behind its length at least. */
-const LEAST_MESSAGE_BYTES = 14;
 
 /** Finds one batch after the other, as `ByteBufferLogInputStream` does. */
 export class BatchSplit {
@@ -33,9 +25,7 @@ export class BatchSplit {
     if (start + LOG_OVERHEAD > this.#until) return false;
     const size = int32(bytes, start + LOG_OVERHEAD - 4);
     const magic = start + MAGIC_OFFSET < this.#until ? (bytes[start + MAGIC_OFFSET] as number) : 0;
-    const least = magic === MAGIC ? BATCH_HEADER_BYTES - LOG_OVERHEAD : LEAST_MESSAGE_BYTES;
-    if (magic > MAGIC) this.error = `a batch of format ${magic}, which isn't known`;
-    else if (size < least) this.error = `a batch of ${size} bytes, fewer than its header has`;
+    this.error = batchProblem(magic, size);
     if (this.error !== null || start + LOG_OVERHEAD + size > this.#until) return false;
     this.end = start + LOG_OVERHEAD + size;
     return true;

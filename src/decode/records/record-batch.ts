@@ -1,4 +1,5 @@
 import { crc32 } from '../../platform/zlib.ts';
+import { BATCH_HEADER_BYTES, LOG_OVERHEAD, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
 import { compressionTypes } from '../../schema/enums.ts';
 import { LEGACY_MAGIC_MAX, legacyMessage, MAGIC, record, recordBatch } from '../../schema/record-batch.ts';
 import { uint32 } from '../../wire/bytes.ts';
@@ -8,7 +9,7 @@ import type { DataDecoder } from '../data-decoder.ts';
 import { type Decoded, Word } from '../decoded.ts';
 import type { StructValue } from '../values.ts';
 import { auxAt, bodyEntry, memberEntry } from '../walk.ts';
-import { BATCH_HEADER_BYTES, BatchSplit, LOG_OVERHEAD, MAGIC_OFFSET } from './batch-split.ts';
+import { BatchSplit } from './batch-split.ts';
 import { unpack } from './unpack.ts';
 
 const BATCH_CRC_OFFSET = 17;

@@ -1,5 +1,6 @@
 import { type Decoded, ENTRY_WORDS, Word } from '../../decode/decoded.ts';
-import { BATCH_HEADER_BYTES, BatchSplit, MAGIC_OFFSET } from '../../decode/records/batch-split.ts';
+import { BatchSplit } from '../../decode/records/batch-split.ts';
+import { BATCH_HEADER_BYTES, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
 import { Kind, type PlanNode } from '../../schema/plan.ts';
 import type { Region } from '../theme.ts';
 

@@ -21,7 +21,7 @@ function fetched(
     clientId,
     request: {
       ...{ replicaId: 2, maxWaitMs: 500, minBytes: 0, maxBytes: 1 << 20, isolationLevel: 0, sessionId: 0, sessionEpoch: -1 },
-      ...{ topics: [], forgottenTopicsData: [], rackId: '' },
+      ...{ topics: [{ topicId: METADATA_TOPIC, partitions: [] }], forgottenTopicsData: [], rackId: '' },
     },
     response: {
       ...{ throttleTimeMs: 0, errorCode: 0, sessionId: 0 },
@@ -67,13 +67,13 @@ test('each change of a config in the metadata log is told, with its time and the
   t.is(changes[1]?.notBefore?.slice(0, 23), timeAt(5.005).slice(0, 23));
 });
 
-test('a record that several brokers fetch is one change, and what other clients fetch is not read', async (t) => {
+test('a record that several brokers fetch is one change, whatever their client ids', async (t) => {
   const changes = await changesIn(
     { client: '10.0.0.2:42000', says: [fetched(2, 'raft-client-2', [3, 1, retention('1000')])] },
     { client: '10.0.0.3:42000', says: [fetched(3, 'raft-client-3', [3, 1, retention('1000')])] },
-    { client: '10.0.0.4:42000', says: [fetched(4, 'consumer', [8, 1, retention('5')])] },
+    { client: '10.0.0.4:42000', says: [fetched(4, 'observer', [8, 1, retention('5')])] },
   );
-  t.is(changes.length, 1);
+  t.is(changes.length, 2);
 });
 
 test('a password in the metadata log is not shown', async (t) => {
@@ -89,7 +89,7 @@ test('configs of a snapshot are what later changes begin from', async (t) => {
     version: 0,
     at: 1,
     clientId: 'raft-client-2',
-    request: { replicaId: 2, maxBytes: 1 << 20, topics: [] },
+    request: { replicaId: 2, maxBytes: 1 << 20, topics: [{ name: '__cluster_metadata', partitions: [] }] },
     response: {
       ...{ throttleTimeMs: 0, errorCode: 0 },
       topics: [

@@ -1,0 +1,148 @@
+import {
+  Attribute,
+  batchProblem,
+  countedBytes,
+  LENGTH_OFFSET,
+  LOG_OVERHEAD,
+  MAGIC_OFFSET,
+  MESSAGE_ATTRIBUTES_OFFSET,
+  MESSAGE_HEADER_BYTES,
+} from '../../schema/batch-layout.ts';
+import { MAGIC } from '../../schema/record-batch.ts';
+import { int16, int32, uint32 } from '../../wire/bytes.ts';
+import { BatchSplit } from './batch-split.ts';
+import { unpack } from './unpack.ts';
+
+/** Offsets in a batch header (`DefaultRecordBatch.java`). */
+const At = { attributes: 21, lastOffsetDelta: 23, maxTimestamp: 35, producerId: 43, producerEpoch: 51, baseSequence: 53, count: 57 };
+const MESSAGE_TIMESTAMP_OFFSET = 18;
+
+/** The header of a record batch, or of a message of magic 0 or 1. What a format lacks is -1. */
+export interface BatchHeader {
+  /** Of the whole batch on the wire. */
+  readonly bytes: number;
+  readonly records: number;
+  readonly baseOffset: number;
+  readonly lastOffset: number;
+  /** Code of `compressionTypes`. */
+  readonly codec: number;
+  readonly isTransactional: boolean;
+  /** A transaction marker, or a record of KRaft's own. */
+  readonly isControl: boolean;
+  /** Milliseconds since 1970, by the producer's clock unless the topic has LogAppendTime. */
+  readonly maxTimestamp: number;
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly baseSequence: number;
+}
+
+/** A cursor over the batch headers of a records field, which it borrows: `while (batches.next())`. */
+export class BatchHeaders implements BatchHeader {
+  bytes = 0;
+  records = 0;
+  /** Why some batch was not counted; known when {@link next} has returned false. */
+  problem: string | null = null;
+  #at = 0;
+  #next: number;
+  #magic = MAGIC;
+  #attributes = 0;
+  readonly #field: Uint8Array;
+  readonly #end: number;
+  readonly #isScanned: boolean;
+
+  /** The field's content is `field[start, end)`. `isScanned`: its frame has `omittedBytes`. */
+  constructor(field: Uint8Array, start: number, end: number, isScanned: boolean) {
+    this.#field = field;
+    this.#next = start;
+    this.#end = end;
+    this.#isScanned = isScanned;
+  }
+
+  /** Moves to the next batch that is whole and has a valid count. */
+  next(): boolean {
+    const field = this.#field;
+    for (let at = this.#next; at + MAGIC_OFFSET < this.#end; at = this.#next) {
+      const length = int32(field, at + LENGTH_OFFSET);
+      this.#magic = field[at + MAGIC_OFFSET] as number;
+      const problem = batchProblem(this.#magic, length);
+      this.problem ??= problem;
+      this.bytes = LOG_OVERHEAD + length;
+      const next = at + (this.#isScanned ? countedBytes(field, at, this.bytes) : this.bytes);
+      if (problem !== null || next > this.#end) break;
+      this.#at = at;
+      this.#next = next;
+      if (this.#magic === MAGIC ? this.#countBatch() : this.#countMessage()) return true;
+    }
+    return false;
+  }
+
+  /** The field ends inside a batch, as a Fetch response may at its size limit; known when {@link next} has returned false. */
+  get isPartial(): boolean {
+    return this.#next < this.#end;
+  }
+
+  get baseOffset(): number {
+    return this.#int64(0) - (this.#magic === MAGIC ? 0 : this.records - 1);
+  }
+
+  get lastOffset(): number {
+    return this.#int64(0) + (this.#magic === MAGIC ? int32(this.#field, this.#at + At.lastOffsetDelta) : 0);
+  }
+
+  get codec(): number {
+    return this.#attributes & Attribute.codec;
+  }
+
+  get isTransactional(): boolean {
+    return (this.#attributes & Attribute.transactional) !== 0;
+  }
+
+  get isControl(): boolean {
+    return (this.#attributes & Attribute.control) !== 0;
+  }
+
+  get maxTimestamp(): number {
+    return this.#magic === 0 ? -1 : this.#int64(this.#magic === MAGIC ? At.maxTimestamp : MESSAGE_TIMESTAMP_OFFSET);
+  }
+
+  get producerId(): number {
+    return this.#magic === MAGIC ? this.#int64(At.producerId) : -1;
+  }
+
+  get producerEpoch(): number {
+    return this.#magic === MAGIC ? int16(this.#field, this.#at + At.producerEpoch) : -1;
+  }
+
+  get baseSequence(): number {
+    return this.#magic === MAGIC ? int32(this.#field, this.#at + At.baseSequence) : -1;
+  }
+
+  #int64(offset: number): number {
+    return int32(this.#field, this.#at + offset) * 2 ** 32 + uint32(this.#field, this.#at + offset + 4);
+  }
+
+  /** Compaction leaves fewer records than offsets, never more. */
+  #countBatch(): boolean {
+    this.#attributes = int16(this.#field, this.#at + At.attributes);
+    this.records = int32(this.#field, this.#at + At.count);
+    const offsets = int32(this.#field, this.#at + At.lastOffsetDelta) + 1;
+    if (this.records >= 0 && this.records <= offsets) return true;
+    this.problem ??= `a batch claims ${this.records} records in ${offsets} offsets`;
+    return false;
+  }
+
+  /** A compressed message holds others in its value. */
+  #countMessage(): boolean {
+    const field = this.#field;
+    this.#attributes = (field[this.#at + MESSAGE_ATTRIBUTES_OFFSET] as number) & Attribute.codec;
+    this.records = 1;
+    if (this.codec === 0) return true;
+    const key = this.#at + (this.#magic === 0 ? MESSAGE_TIMESTAMP_OFFSET : MESSAGE_HEADER_BYTES);
+    const value = Math.min(this.#next, key + 4 + Math.max(0, int32(field, key)) + 4);
+    const { bytes, error } = unpack(this.codec, Buffer.from(field.buffer, field.byteOffset + value, this.#next - value));
+    const inner = new BatchSplit(bytes, 0, bytes.length);
+    for (this.records = 0; inner.next(); ) this.records++;
+    this.problem ??= error ?? inner.error;
+    return error === null && inner.error === null;
+  }
+}

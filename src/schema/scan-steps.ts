@@ -1,0 +1,84 @@
+import { Kind, type MessagePlan, type PlanNode } from './plan.ts';
+
+/** What follows a step's number. */
+export const Follows = {
+  nothing: 0,
+  /** So many bytes. */
+  content: 1,
+  /** So many bytes of record batches. */
+  records: 2,
+  /** So many times the steps before `jump`. */
+  elements: 3,
+  /** The array's next element, at `jump`, if it has one more. This step has no number. */
+  nextElement: 4,
+} as const;
+export type Follows = (typeof Follows)[keyof typeof Follows];
+
+/** The `numberBytes` of an unsigned varint: its first byte. */
+export const VARINT = 1;
+
+/** Fields of fixed size, then a length or count. */
+export interface ScanStep {
+  readonly fixedBytes: number;
+  readonly numberBytes: 0 | typeof VARINT | 2 | 4;
+  /** 1 for compact lengths, which are sent plus one (KIP-482). */
+  readonly bias: number;
+  readonly follows: Follows;
+  jump: number;
+}
+
+const fixedSizes: Partial<Record<Kind, number>> = {
+  [Kind.bool]: 1,
+  [Kind.int8]: 1,
+  [Kind.int16]: 2,
+  [Kind.uint16]: 2,
+  [Kind.int32]: 4,
+  [Kind.uint32]: 4,
+  [Kind.int64]: 8,
+  [Kind.float64]: 8,
+  [Kind.uuid]: 16,
+};
+
+const compiled = new WeakMap<MessagePlan, readonly ScanStep[] | null>();
+
+/** A plan flattened to its lengths, for a walk that can pause at any byte; null for a message without records. */
+export function scanSteps(plan: MessagePlan): readonly ScanStep[] | null {
+  if (!compiled.has(plan)) compiled.set(plan, plan.nodes.some(({ kind }) => kind === Kind.records) ? flatten(plan) : null);
+  return compiled.get(plan) ?? null;
+}
+
+function flatten(plan: MessagePlan): ScanStep[] {
+  const steps: ScanStep[] = [];
+  let fixedBytes = 0;
+  const step = (follows: Follows, numberBytes: ScanStep['numberBytes'], bias = 0) => {
+    const added = { fixedBytes, numberBytes, bias, follows, jump: 0 };
+    fixedBytes = 0;
+    steps.push(added);
+    return added;
+  };
+  const length = (follows: Follows, { compact, kind }: PlanNode) =>
+    compact ? step(follows, VARINT, 1) : step(follows, kind === Kind.string ? 2 : 4);
+  const repeat = (count: ScanStep, addElement: () => void) => {
+    const first = steps.length;
+    addElement();
+    step(Follows.nextElement, 0).jump = first;
+    count.jump = steps.length;
+  };
+  const addTaggedField = () => {
+    step(Follows.nothing, VARINT);
+    step(Follows.content, VARINT);
+  };
+  const add = (node: PlanNode): void => {
+    const { kind } = node;
+    const size = fixedSizes[kind];
+    if (size !== undefined) fixedBytes += size;
+    else if (kind === Kind.string || kind === Kind.bytes) length(Follows.content, node);
+    else if (kind === Kind.records) length(Follows.records, node);
+    else if (kind === Kind.array) repeat(length(Follows.elements, node), () => add(node.element as PlanNode));
+    else if (kind === Kind.tags) repeat(step(Follows.elements, VARINT), addTaggedField);
+    else if (kind === Kind.struct && !node.nullable) node.fields.forEach(add);
+    else throw new Error(`${plan.name}.${node.name} can't be scanned`);
+  };
+  add(plan.root);
+  return steps;
+}

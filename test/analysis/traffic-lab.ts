@@ -1,0 +1,145 @@
+import { gzipSync } from 'node:zlib';
+import type { EncodableStruct } from '../../src/encode/encode.ts';
+import { recordBatch } from '../helpers/record-batch.ts';
+import { metadata, type Said } from './lab.ts';
+
+// Produce, Fetch and commits for the captures of lab.ts. A place is `orders-0`.
+
+export interface BatchOptions {
+  readonly offset?: number;
+  readonly valueBytes?: number;
+  /** 0x10 transactional, 0x30 a transaction marker, 1 to 4 a codec. */
+  readonly attributes?: number;
+  readonly producerId?: number;
+  readonly sequence?: number;
+  /** Milliseconds since 1970. */
+  readonly timestamp?: number;
+}
+
+/** A batch of magic 2. Its checksum isn't valid. */
+export function batch(records: number, options: BatchOptions = {}): Buffer {
+  const { offset = 0, valueBytes = 10, attributes = 0, producerId = -1, sequence = -1, timestamp = -1 } = options;
+  const bytes = Buffer.from(
+    recordBatch(offset, timestamp, Array(records).fill({ key: null, value: Buffer.alloc(valueBytes, 'v') })),
+    'base64',
+  );
+  bytes.writeInt16BE(attributes, 21);
+  bytes.writeBigInt64BE(BigInt(producerId), 43);
+  bytes.writeInt32BE(sequence, 53);
+  return bytes;
+}
+
+/** A message of magic 0 or 1; with `inner` ones, compressed by gzip. */
+export function legacyMessage(magic: 0 | 1, offset: number, inner: readonly Buffer[] = []): Buffer {
+  const value = inner.length === 0 ? Buffer.alloc(40, 'v') : gzipSync(Buffer.concat(inner));
+  const header = Buffer.alloc(magic === 0 ? 26 : 34, 0xff);
+  header.writeBigInt64BE(BigInt(offset));
+  header.writeInt32BE(header.length + value.length - 12, 8);
+  header.set([magic, inner.length === 0 ? 0 : 1], 16);
+  header.writeInt32BE(value.length, header.length - 4);
+  return Buffer.concat([header, value]);
+}
+
+/** The id that a topic has in the lab. */
+export const idOf = (topic: string): string => Buffer.from(topic.padEnd(16, '#').slice(0, 16)).toString('base64url');
+
+function placeOf(place: string) {
+  const dash = place.lastIndexOf('-');
+  const [name, index] = [place.slice(0, dash), Number(place.slice(dash + 1))];
+  return { topic: { name, topic: name, topicId: idOf(name) }, partition: { index, partition: index, partitionIndex: index } };
+}
+
+/** Fields of each partition by its place; `records` are batches. */
+export type Places = Readonly<Record<string, Readonly<Record<string, unknown>> & { readonly records?: readonly Buffer[] }>>;
+
+/** The topics of any message, under each name that Kafka has for their fields. */
+export function topicsOf(places: Places, defaults: EncodableStruct = {}): EncodableStruct[] {
+  return Object.entries(places).map(([place, { records = [], ...fields }]) => {
+    const { topic, partition } = placeOf(place);
+    const partitions = [
+      { ...partition, errorCode: 0, errorMessage: null, ...defaults, ...fields, records: Buffer.concat(records).toString('base64') },
+    ];
+    return { ...topic, partitions, partitionData: partitions, partitionResponses: partitions };
+  });
+}
+
+/** Produce: each place has `records`, and may have the response's `errorCode` and `baseOffset`. */
+export function produce(at: number, places: Places, { acks = -1, ...more }: Partial<Said> & { readonly acks?: number } = {}): Said {
+  const topics = topicsOf(places, { baseOffset: 0, logAppendTimeMs: -1, logStartOffset: 0, recordErrors: [] });
+  const request = { transactionalId: null, acks, timeoutMs: 30_000, topicData: topics };
+  return {
+    api: 0,
+    version: 9,
+    at,
+    clientId: 'writer',
+    request,
+    response: acks === 0 ? null : { responses: topics, throttleTimeMs: 0 },
+    ...more,
+  };
+}
+
+/** Fetch: `asked` places have `fetchOffset`; `answered` ones `highWatermark` and `records`. `fields` go into both bodies. */
+export function fetch(
+  at: number,
+  asked: Places,
+  answered: Places,
+  { fields, ...more }: Partial<Said> & { readonly fields?: EncodableStruct } = {},
+): Said {
+  const topics = topicsOf(asked, {
+    fetchOffset: 0,
+    currentLeaderEpoch: -1,
+    lastFetchedEpoch: -1,
+    logStartOffset: -1,
+    partitionMaxBytes: 1 << 20,
+  });
+  const responses = topicsOf(answered, {
+    highWatermark: -1,
+    lastStableOffset: -1,
+    logStartOffset: 0,
+    abortedTransactions: null,
+    preferredReadReplica: -1,
+  });
+  const limits = { maxWaitMs: 500, minBytes: 1, maxBytes: 1 << 26 };
+  const request = {
+    replicaId: -1,
+    ...limits,
+    isolationLevel: 0,
+    sessionId: 0,
+    sessionEpoch: -1,
+    topics,
+    forgottenTopicsData: [],
+    rackId: '',
+    ...fields,
+  };
+  return {
+    api: 1,
+    version: 12,
+    at,
+    clientId: 'reader',
+    request,
+    response: { throttleTimeMs: 0, errorCode: 0, sessionId: 0, responses, ...fields },
+    ...more,
+  };
+}
+
+/** OffsetCommit, or with `api` 28 and `version` 3 TxnOffsetCommit of producer 7: each place has `committedOffset`. */
+export function commit(at: number, groupId: string, places: Places, more: Partial<Said> = {}): Said {
+  const topics = topicsOf(places, { committedLeaderEpoch: -1, committedMetadata: '' });
+  const transaction = { transactionalId: 'txn', producerId: 7, producerEpoch: 0 };
+  const request = { groupId, generationIdOrMemberEpoch: 1, memberId: 'member-1', groupInstanceId: null, topics, ...transaction };
+  return { api: 8, version: 8, at, clientId: 'reader', request, response: { throttleTimeMs: 0, topics }, ...more };
+}
+
+/** Metadata with the names and ids of topics. */
+export function topicNames(at: number, ...names: readonly string[]): Said {
+  const said = metadata(at, [[1, '10.0.0.1', 9092]]);
+  const topics = names.map((name) => ({
+    errorCode: 0,
+    name,
+    topicId: idOf(name),
+    isInternal: false,
+    partitions: [],
+    topicAuthorizedOperations: 0,
+  }));
+  return { ...said, response: { ...said.response, topics } };
+}
