@@ -252,6 +252,7 @@ export class Interpreter {
   /** Reads a signed varint, in zigzag: 0, -1, 1, -2 (`ByteUtils.readVarint`). Where it fails there is an `error`. */
   private signedVarint(at: number): number {
     const value = this.varint(at, at);
+    if (value <= MAX_INT32) return (value >> 1) ^ -(value & 1);
     return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
   }
 

@@ -7,6 +7,7 @@ import { ConsumerProtocol, type Meaning, OwnRecords, ownSecrets, type RecordMean
 import type { BatchDecoders, BatchRecord, RecordBatch } from './records/record-batch.ts';
 import { batchValue, meaningValue, type RecordsShown, recordValue, showsBytes } from './records/record-values.ts';
 import { RecordsField } from './records/records-field.ts';
+import { UnpackedBytes } from './records/unpacked-bytes.ts';
 import { METADATA_TOPIC, TopicNames } from './topic-names.ts';
 import type { StructValue } from './values.ts';
 import { auxAt, nodeAt } from './walk.ts';
@@ -46,6 +47,7 @@ export class MessageContext {
   readonly #consumers = new ConsumerProtocol();
   readonly #headers = new DataDecoder();
   readonly #records = new DataDecoder();
+  readonly #unpacked = new UnpackedBytes();
   readonly #maxUnpackedBytes: number;
   #around: Surroundings = nothingAround(null, null);
 
@@ -82,7 +84,13 @@ export class MessageContext {
     const { bytes, origin, tape } = decoded;
     const end = origin + (tape[index + Word.end] as number);
     const report = (problem: string, offset: number) => this.report?.(decoded, problem, offset);
-    const decoders = { headers: this.#headers, records: this.#records, unpackedBytes, maxUnpackedBytes: this.#maxUnpackedBytes };
+    const decoders = {
+      headers: this.#headers,
+      records: this.#records,
+      unpacked: this.#unpacked,
+      unpackedBytes,
+      maxUnpackedBytes: this.#maxUnpackedBytes,
+    };
     around.decoders = decoders;
     const field = new RecordsField(topic, report, decoders, bytes, origin, origin + auxAt(decoded, index), end);
     // A part of a snapshot may begin anywhere (FetchSnapshot).
@@ -92,6 +100,11 @@ export class MessageContext {
   /** What a record means that Kafka wrote itself; null for users' own. */
   meaningOf(field: RecordsField, batch: RecordBatch, record: BatchRecord): RecordMeaning | null {
     return this.#own.meaningOf(batch, record, field.topic);
+  }
+
+  /** Whether Kafka itself wrote a batch: control records, or those of an internal topic. */
+  isInternal({ topic }: RecordsField, batch: RecordBatch): boolean {
+    return batch.isControl || (topic !== null && OwnRecords.topics.has(topic));
   }
 
   /** Whether a message holds records of Kafka's own topics. */

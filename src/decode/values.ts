@@ -1,6 +1,6 @@
 import { codeName } from '../schema/enums.ts';
 import { Kind } from '../schema/plan.ts';
-import { contentBuffer, contentBytes, float64At, int64At, redactedText, textAt, uuidAt, varlongAt } from './content.ts';
+import { contentBuffer, contentBytes, float64At, integerAt, redactedText, textAt, uuidAt, varlongAt } from './content.ts';
 import type { Decoded } from './decoded.ts';
 import { auxAt, bodyEntry, childEntries, NO_ENTRY, nodeAt } from './walk.ts';
 
@@ -87,9 +87,9 @@ function entryValue(decoded: Decoded, index: number, choice: Choice): Value {
     case Kind.uint32:
       return aux >>> 0;
     case Kind.int64:
-      return safeInteger(int64At(decoded, index));
+      return integerAt(decoded, index);
     case Kind.varlong:
-      return safeInteger(varlongAt(decoded, index));
+      return varlongAt(decoded, index);
     case Kind.float64:
       return finite(float64At(decoded, index));
     case Kind.uuid:
@@ -111,12 +111,6 @@ function entryValue(decoded: Decoded, index: number, choice: Choice): Value {
 function elements(decoded: Decoded, array: number, leftOut: Entries): number[] {
   const children = [...childEntries(decoded, array)];
   return leftOut === null ? children : children.filter((child) => !leftOut.has(child));
-}
-
-/** As a number, where that holds it without loss. */
-export function safeInteger(value: bigint): number | bigint {
-  const number = Number(value);
-  return Number.isSafeInteger(number) ? number : value;
 }
 
 /** What JSON can't say as a number, Kafka's JSON says as a text. */

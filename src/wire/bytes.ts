@@ -3,6 +3,11 @@
  * a whole header. Beyond the array's end the missing bytes read as 0.
  */
 
+/** A DataView of the same bytes. Fast to use but slow to make: not for single fields. */
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
 /** The two bytes at `offset`, 0 to 65,535. */
 export function uint16(bytes: Uint8Array, offset: number): number {
   return ((bytes[offset] as number) << 8) | (bytes[offset + 1] as number);

@@ -31,7 +31,7 @@ export function* configsIn(message: Decoded, index: number, context: MessageCont
     const data = meaning.value?.data;
     if (!data) continue;
     const member = (name: string) => memberEntry(data, bodyEntry(data), name);
-    const where = { offset: record.offset, timestamp: record.timestamp ?? 0n };
+    const where = { offset: BigInt(record.offset), timestamp: BigInt(record.timestamp ?? 0) };
     if (data.plan.name === 'ConfigRecord') {
       const type = auxAt(data, member('resourceType'));
       const [name, key, value] = [textAt(data, member('resourceName')), textAt(data, member('name')), textAt(data, member('value'))];

@@ -9,6 +9,8 @@ const HEADER_BYTES = 7;
 /** A block that was left as it is. */
 const PLAIN_BLOCK = 0x80000000;
 const LEAST_MATCH_BYTES = 4;
+/** A length of 15 continues in the bytes that follow, up to one that isn't 255. */
+const CONTINUED = 15;
 
 /**
  * Unpacks an LZ4 frame (lz4_Frame_format.md 1.6.4). Its checksums are passed over: the batch has its own, and clients of old wrote wrong ones
@@ -24,7 +26,7 @@ export function unpackLz4(bytes: Buffer, into: UnpackedBytes): void {
     if (word === 0) return;
     const start = at + 4;
     const end = start + (word % PLAIN_BLOCK);
-    if (word >= PLAIN_BLOCK) into.append(bytes, start, end);
+    if (word >= PLAIN_BLOCK) into.literals(start, end);
     else unpackBlock(bytes, start, end, into);
     at = end + ((flags & BLOCK_CHECKSUMS) === 0 ? 0 : 4);
   }
@@ -34,26 +36,24 @@ export function unpackLz4(bytes: Buffer, into: UnpackedBytes): void {
 function unpackBlock(bytes: Buffer, start: number, end: number, into: UnpackedBytes): void {
   if (end > bytes.length) throw new UnpackError('an LZ4 block ends too early');
   let at = start;
-  // A length of 15 goes on in the bytes that follow, up to one that isn't 255.
-  const lengthFrom = (nibble: number): number => {
-    let length = nibble;
-    if (nibble < 15) return length;
-    for (let more = 255; more === 255; length += more) {
-      if (at >= end) throw new UnpackError('an LZ4 block ends in a length');
-      more = bytes[at++] as number;
-    }
-    return length;
-  };
   while (at < end) {
     const token = bytes[at++] as number;
-    const literals = lengthFrom(token >> 4);
+    let literals = token >> 4;
+    for (let more = literals === CONTINUED; more; more = bytes[at++] === 255) literals += lengthByte(bytes, at, end);
     if (at + literals > end) throw new UnpackError('literals of an LZ4 block end too early');
-    into.append(bytes, at, at + literals);
+    into.literals(at, at + literals);
     at += literals;
     if (at === end) return;
     if (at + 2 > end) throw new UnpackError('an LZ4 block ends in a match');
-    const distance = bytes.readUInt16LE(at);
+    const distance = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
     at += 2;
-    into.repeat(distance, lengthFrom(token & 15) + LEAST_MATCH_BYTES);
+    let length = token & 15;
+    for (let more = length === CONTINUED; more; more = bytes[at++] === 255) length += lengthByte(bytes, at, end);
+    into.repeat(distance, length + LEAST_MATCH_BYTES);
   }
+}
+
+function lengthByte(bytes: Buffer, at: number, end: number): number {
+  if (at >= end) throw new UnpackError('an LZ4 block ends in a length');
+  return bytes[at] as number;
 }

@@ -55,10 +55,10 @@ export class OwnRecords {
 
   /** What a record means; null where a user wrote it. `topic` is null where it isn't known. */
   meaningOf(batch: RecordBatch, record: BatchRecord, topic: string | null): RecordMeaning | null {
-    const [key, value] = [fieldOf(record, 'key'), fieldOf(record, 'value')];
-    if (batch.isControl) return this.#control(key, value);
+    if (batch.isControl) return this.#control(fieldOf(record, 'key'), fieldOf(record, 'value'));
     const definitions = topic === null ? undefined : this.#definitions.get(topic);
     if (definitions === undefined) return null;
+    const [key, value] = [fieldOf(record, 'key'), fieldOf(record, 'value')];
     return topic === METADATA_TOPIC ? this.#metadata(definitions, value) : this.#coordinator(definitions, key, value);
   }
 

@@ -4,13 +4,14 @@ import { compressionTypes } from '../../schema/enums.ts';
 import { LEGACY_MAGIC_MAX, legacyMessage, MAGIC, record, recordBatch } from '../../schema/record-batch.ts';
 import { uint32 } from '../../wire/bytes.ts';
 import { crc32c } from '../../wire/crc32c.ts';
-import { contentBuffer, int64At, varlongAt } from '../content.ts';
+import { addIntegers, contentBuffer, type Integer, integerAt, varlongAt } from '../content.ts';
 import type { DataDecoder } from '../data-decoder.ts';
 import { type Decoded, Word } from '../decoded.ts';
 import type { StructValue } from '../values.ts';
 import { auxAt, bodyEntry, memberEntry } from '../walk.ts';
 import { BatchSplit } from './batch-split.ts';
 import { unpack } from './unpack.ts';
+import type { UnpackedBytes } from './unpacked-bytes.ts';
 
 const BATCH_CRC_OFFSET = 17;
 const BATCH_ATTRIBUTES_OFFSET = 21;
@@ -26,9 +27,9 @@ const DELETE_HORIZON = 0x40;
 export interface BatchRecord {
   /** A `Record`, or a `Message` where the batch is one. */
   readonly decoded: Decoded;
-  readonly offset: bigint;
+  readonly offset: Integer;
   /** Milliseconds since 1970; null for magic 0, which has none. */
-  readonly timestamp: bigint | null;
+  readonly timestamp: Integer | null;
   /** Nothing follows it in its batch. */
   readonly isLast: boolean;
 }
@@ -37,6 +38,7 @@ export interface BatchRecord {
 export interface BatchDecoders {
   readonly headers: DataDecoder;
   readonly records: DataDecoder;
+  readonly unpacked: UnpackedBytes;
   /** Bytes unpacked of the message so far, those of the fields before this one included. */
   unpackedBytes: number;
   /** When they are as many, further batches are told by their headers alone. */
@@ -94,6 +96,12 @@ export class RecordBatch {
     return this.magic > 0 && (this.attributes & LOG_APPEND_TIME) !== 0;
   }
 
+  /** Kafka's names (`TimestampType.java`). */
+  get timestampType(): string {
+    if (this.magic === 0) return 'NoTimestampType';
+    return this.isLogAppendTime ? 'LogAppendTime' : 'CreateTime';
+  }
+
   get isTransactional(): boolean {
     return !this.isLegacy && (this.attributes & TRANSACTIONAL) !== 0;
   }
@@ -121,8 +129,8 @@ export class RecordBatch {
   }
 
   /** A number of the header. */
-  number(member: string): bigint {
-    return int64At(this.header, this.#member(member));
+  number(member: string): Integer {
+    return integerAt(this.header, this.#member(member));
   }
 
   /** The records as far as they are sound. Where they are compressed their tapes have offsets in what was unpacked. */
@@ -145,8 +153,8 @@ export class RecordBatch {
         this.error ??= `record ${index} of ${count}: ${problem}`;
         return;
       }
-      const offset = baseOffset + BigInt(auxAt(decoded, memberEntry(decoded, body, 'offsetDelta')));
-      const timestamp = appendTime ?? baseTimestamp + varlongAt(decoded, memberEntry(decoded, body, 'timestampDelta'));
+      const offset = addIntegers(baseOffset, auxAt(decoded, memberEntry(decoded, body, 'offsetDelta')));
+      const timestamp = appendTime ?? addIntegers(baseTimestamp, varlongAt(decoded, memberEntry(decoded, body, 'timestampDelta')));
       at = origin + (decoded.tape[body + Word.end] as number);
       yield { decoded, offset, timestamp, isLast: at >= end && index === count - 1 && this.error === null };
     }
@@ -164,7 +172,7 @@ export class RecordBatch {
       const packed = contentBuffer(header, this.#member('value'));
       const { bytes, start, end } = this.#content(packed, 0, 0, packed.length);
       // Offsets inside magic 1 count from the first, and that of the whole is the last one's (KIP-31).
-      const shift = this.magic === 0 ? 0n : offset - lastOffset(bytes, start, end);
+      const shift = this.magic === 0 ? 0 : addIntegers(offset, -lastOffset(bytes, start, end));
       const appendTime = this.isLogAppendTime ? timestamp : null;
       const split = new BatchSplit(bytes, start, end);
       while (split.next()) {
@@ -174,9 +182,14 @@ export class RecordBatch {
           return;
         }
         const body = bodyEntry(decoded);
-        const own = this.magic === 0 ? null : int64At(decoded, memberEntry(decoded, body, 'timestamp'));
-        const inner = int64At(decoded, memberEntry(decoded, body, 'offset'));
-        yield { decoded, offset: inner + shift, timestamp: appendTime ?? own, isLast: split.end === end && this.error === null };
+        const own = this.magic === 0 ? null : integerAt(decoded, memberEntry(decoded, body, 'timestamp'));
+        const inner = integerAt(decoded, memberEntry(decoded, body, 'offset'));
+        yield {
+          decoded,
+          offset: addIntegers(inner, shift),
+          timestamp: appendTime ?? own,
+          isLast: split.end === end && this.error === null,
+        };
       }
       if (split.error !== null || split.start < end) this.error ??= split.error ?? 'the last message is cut off';
     }
@@ -190,15 +203,15 @@ export class RecordBatch {
       this.error = `not unpacked: the message holds more than ${decoders.maxUnpackedBytes} bytes of records`;
       return { bytes, origin: 0, start: 0, end: 0 };
     }
-    const unpacked = unpack(this.codec, Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start));
+    const unpacked = unpack(this.codec, Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start), decoders.unpacked);
     decoders.unpackedBytes += unpacked.bytes.length;
     this.error = unpacked.error;
     return { bytes: unpacked.bytes, origin: 0, start: 0, end: unpacked.bytes.length };
   }
 
   /** The members that stand behind its records in JSON; known when these were read. */
-  get tail(): StructValue {
-    return this.error === null ? {} : { recordsError: this.error };
+  get tail(): StructValue | null {
+    return this.error === null ? null : { recordsError: this.error };
   }
 
   #member(name: string): number {

@@ -1,7 +1,7 @@
 import { isUtf8 } from '../../platform/node.ts';
 import { contentBuffer, redactedText } from '../content.ts';
 import type { Decoded } from '../decoded.ts';
-import { bodyValue, type StructValue, safeInteger } from '../values.ts';
+import { bodyValue, type StructValue } from '../values.ts';
 import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../walk.ts';
 import { type Meaning, OwnRecords, ownSecrets, type RecordMeaning } from './own-records.ts';
 import type { BatchRecord, RecordBatch } from './record-batch.ts';
@@ -14,12 +14,6 @@ export interface RecordsShown {
   readonly showSecrets: boolean;
 }
 
-/** Kafka's names (`TimestampType.java`). */
-function timestampType(batch: RecordBatch): string {
-  if (batch.magic === 0) return 'NoTimestampType';
-  return batch.isLogAppendTime ? 'LogAppendTime' : 'CreateTime';
-}
-
 /** A batch's members before its records, called as Kafka's documentation and classes call them. */
 export function batchValue(batch: RecordBatch): StructValue {
   const { crc = null, magic = null, attributes = null, ...header } = bodyValue(batch.header, null) ?? {};
@@ -29,7 +23,7 @@ export function batchValue(batch: RecordBatch): StructValue {
     crcIsValid: batch.isChecksumValid,
     attributes,
     compression: batch.compression,
-    timestampType: timestampType(batch),
+    timestampType: batch.timestampType,
   };
   if (batch.isLegacy) {
     const { offset = null, messageSize = null, timestamp } = header;
@@ -41,7 +35,7 @@ export function batchValue(batch: RecordBatch): StructValue {
     ...common,
     isTransactional: batch.isTransactional,
     isControlBatch: batch.isControl,
-    deleteHorizonMs: batch.hasDeleteHorizon ? safeInteger(batch.number('baseTimestamp')) : null,
+    deleteHorizonMs: batch.hasDeleteHorizon ? batch.number('baseTimestamp') : null,
     ...rest,
   };
 }
@@ -55,7 +49,7 @@ export function showsBytes(topic: string | null, { showRecords, showSecrets }: R
 export function recordValue(record: BatchRecord, meaning: RecordMeaning | null, topic: string | null, shown: RecordsShown): StructValue {
   const { decoded, offset, timestamp } = record;
   const body = bodyEntry(decoded);
-  const value: StructValue = { offset: safeInteger(offset), ...(timestamp === null ? {} : { timestamp: safeInteger(timestamp) }) };
+  const value: StructValue = timestamp === null ? { offset } : { offset, timestamp };
   const isShown = showsBytes(topic, shown);
   setBytes(value, 'key', decoded, memberEntry(decoded, body, 'key'), isShown);
   setBytes(value, 'value', decoded, memberEntry(decoded, body, 'value'), isShown);

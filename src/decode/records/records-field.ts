@@ -59,8 +59,8 @@ export class RecordsField {
     this.partialBytes = this.#end - split.start;
   }
   /** The members that stand behind its batches in JSON; known behind them. */
-  get tail(): StructValue {
+  get tail(): StructValue | null {
     if (this.error !== null) return { recordsError: this.error };
-    return this.partialBytes === 0 ? {} : { partialBatchBytes: this.partialBytes };
+    return this.partialBytes === 0 ? null : { partialBatchBytes: this.partialBytes };
   }
 }

@@ -5,6 +5,8 @@ const STREAM_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00
 const STREAM_HEADER_BYTES = 16;
 /** Literals of more bytes than this have their length in the one to four bytes that follow. */
 const SHORT_LITERALS = 60;
+const LITERALS = 0;
+const SHORT_COPY = 1;
 
 /** Unpacks a stream of snappy-java's, or what librdkafka and others send: one block without anything around it. */
 export function unpackSnappy(bytes: Buffer, into: UnpackedBytes): void {
@@ -24,36 +26,29 @@ export function unpackSnappy(bytes: Buffer, into: UnpackedBytes): void {
 /** A block (format_description.txt of google/snappy): its length when unpacked, then a row of literals and copies, told by two bits. */
 function unpackBlock(bytes: Buffer, start: number, end: number, into: UnpackedBytes): void {
   let at = start;
-  // Little-endian; what lies behind the end reads as 0, and is found out below.
-  const number = (count: number): number => {
-    let value = 0;
-    for (let i = 0; i < count; i++) value += (bytes[at++] ?? 0) * 2 ** (8 * i);
-    return value;
-  };
   while ((bytes[at] ?? 0) > 0x7f) at++;
   at++;
   while (at < end) {
     const tag = bytes[at++] as number;
     const high = tag >> 2;
-    switch (tag & 3) {
-      case 0: {
-        const length = 1 + (high < SHORT_LITERALS ? high : number(high - SHORT_LITERALS + 1));
-        if (at + length > end) throw new UnpackError('literals of a snappy block end too early');
-        into.append(bytes, at, at + length);
-        at += length;
-        break;
-      }
-      case 1: {
-        const distance = (tag >> 5) * 256 + number(1);
-        into.repeat(distance, (high & 7) + 4);
-        break;
-      }
-      case 2:
-        into.repeat(number(2), high + 1);
-        break;
-      default:
-        into.repeat(number(4), high + 1);
-    }
+    const kind = tag & 3;
+    const operandBytes = kind === LITERALS ? Math.max(0, high - SHORT_LITERALS + 1) : 1 << (kind - 1);
+    const operand = littleEndian(bytes, at, operandBytes);
+    at += operandBytes;
+    if (kind === LITERALS) {
+      const length = 1 + (high < SHORT_LITERALS ? high : operand);
+      if (at + length > end) throw new UnpackError('literals of a snappy block end too early');
+      into.literals(at, at + length);
+      at += length;
+    } else if (kind === SHORT_COPY) into.repeat((tag >> 5) * 256 + operand, (high & 7) + 4);
+    else into.repeat(operand, high + 1);
   }
   if (at > end) throw new UnpackError('a snappy block ends too early');
+}
+
+/** Bytes past the end read as 0. */
+function littleEndian(bytes: Buffer, at: number, count: number): number {
+  let value = 0;
+  for (let i = 0; i < count; i++) value |= (bytes[at + i] ?? 0) << (8 * i);
+  return value >>> 0;
 }

@@ -15,15 +15,15 @@ const codecs: ReadonlyMap<number, Codec> = new Map([
   [4, unpackZstd],
 ]);
 
-/** What was unpacked, and in words why it isn't all. */
+/** What was unpacked, borrowed until the next batch is, and in words why it isn't all. */
 export interface Unpacked {
   readonly bytes: Buffer;
   readonly error: string | null;
 }
 
 /** Unpacks the records of a batch that are compressed: as much as is sound, and no more than {@link MAX_UNPACKED_BATCH_BYTES}. */
-export function unpack(codec: number, bytes: Buffer): Unpacked {
-  const into = new UnpackedBytes(MAX_UNPACKED_BATCH_BYTES);
+export function unpack(codec: number, bytes: Buffer, into = new UnpackedBytes()): Unpacked {
+  into.begin(bytes);
   const unpackBy = codecs.get(codec);
   if (unpackBy === undefined) return { bytes: into.bytes, error: `compression ${codec} isn't known` };
   try {

@@ -13,7 +13,7 @@ const MAX_MOVED_BYTES = 2 ** 32;
 /** Unpacks a Zstandard frame (RFC 8878). Those of Kafka's clients don't say how much they hold: it is counted while it comes. */
 export function unpackZstd(bytes: Buffer, into: UnpackedBytes): void {
   if (bytes.length < 6 || bytes.readUInt32LE(0) !== FRAME_MAGIC) throw new UnpackError('no zstd frame');
-  const frame = Uint8Array.from(bytes);
+  const frame = new Uint8Array(bytes);
   const { blocksAt, contentBytes } = readHeader(bytes);
   const blocks = blockCount(bytes, blocksAt);
   let windowBytes = contentBytes;
@@ -26,7 +26,7 @@ export function unpackZstd(bytes: Buffer, into: UnpackedBytes): void {
   }
   if (windowBytes > 2 * MAX_UNPACKED_BATCH_BYTES) throw new UnpackError(`a zstd window of ${windowBytes} bytes is more than is unpacked`);
   if (blocks * windowBytes > MAX_MOVED_BYTES) throw new UnpackError(`a zstd frame of ${blocks} blocks, too small for its window`);
-  new Decompress((part) => into.append(part, 0, part.length)).push(frame, true);
+  new Decompress((part) => into.append(part)).push(frame, true);
 }
 
 /** Where the first block is, and what the frame says that it holds, 0 where it doesn't (section 3.1.1.1). */

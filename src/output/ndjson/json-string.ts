@@ -1,3 +1,6 @@
+import type { ByteBuffer } from '../byte-buffer.ts';
+import { safeJson } from '../safe-text.ts';
+
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const LOWER_U = 0x75;
@@ -15,6 +18,28 @@ const SHORT_ESCAPES = Uint8Array.from(
 );
 
 const HEX = Uint8Array.from(Buffer.from('0123456789abcdef'));
+
+/** Appends `safeJson(text)`, without making that string where nothing needs an escape. */
+export function appendJsonText(out: ByteBuffer, text: string): void {
+  const data = out.room(text.length + 2);
+  let to = out.length;
+  data[to++] = QUOTE;
+  for (let i = 0; i < text.length; i++) {
+    const unit = text.charCodeAt(i);
+    if (PLAIN[unit] !== 1) {
+      out.utf8(safeJson(text));
+      return;
+    }
+    data[to++] = unit;
+  }
+  data[to++] = QUOTE;
+  out.length = to;
+}
+
+/** Appends the UTF-8 of `bytes[start, end)` as a JSON string. */
+export function appendJsonString(out: ByteBuffer, bytes: Uint8Array, start: number, end: number): void {
+  out.length = writeJsonString(out.room(jsonStringRoom(end - start)), out.length, bytes, start, end);
+}
 
 /** Most bytes that {@link writeJsonString} writes for `length` bytes. */
 export function jsonStringRoom(length: number): number {

@@ -1,9 +1,14 @@
-import type { Value } from '../../decode/values.ts';
+import type { StructValue, Value } from '../../decode/values.ts';
 import { safeText } from '../safe-text.ts';
 
 /** A value's JSON, safe on a terminal. Unlike `JSON.stringify` it takes bigints, which are integers as others are. */
 export function valueJson(value: Value): string {
   return safeText(plainJson(value));
+}
+
+/** The members of a struct that has some, each after a comma, to continue an open object. */
+export function membersJson(members: StructValue): string {
+  return `,${valueJson(members).slice(1, -1)}`;
 }
 
 function plainJson(value: Value): string {

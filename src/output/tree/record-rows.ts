@@ -82,7 +82,7 @@ export class RecordRows {
       const { decoded, isLast, offset, timestamp } = record;
       const row = heading(batch.isLegacy ? headings.legacy : headings.record, decoded, endOf(decoded), depth, isLast);
       row.index = ordinal++;
-      row.remark = `offset ${offset}${timestamp === null ? '' : `, ${timeOf(timestamp)}`}`;
+      row.remark = `offset ${offset}${timestamp === null ? '' : `, ${timeOf(BigInt(timestamp))}`}`;
       this.#sink.row(row);
       if (depth >= this.#foldDepth) continue;
       const { key = null, value = null } = this.#context.meaningOf(field, batch, record) ?? {};

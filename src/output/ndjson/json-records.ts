@@ -1,0 +1,165 @@
+import { contentBuffer, contentBytes, integerAt } from '../../decode/content.ts';
+import { type Decoded, ENTRY_WORDS } from '../../decode/decoded.ts';
+import type { MessageContext } from '../../decode/message-context.ts';
+import type { BatchRecord, RecordBatch } from '../../decode/records/record-batch.ts';
+import type { RecordsShown } from '../../decode/records/record-values.ts';
+import type { RecordsField } from '../../decode/records/records-field.ts';
+import { auxAt, bodyEntry, memberEntry, nextAt } from '../../decode/walk.ts';
+import { isUtf8 } from '../../platform/node.ts';
+import { recordBatch } from '../../schema/record-batch.ts';
+import { type ByteBuffer, type Literal, literal } from '../byte-buffer.ts';
+import { appendJsonString } from './json-string.ts';
+import { membersJson, valueJson } from './value-json.ts';
+
+const COMMA = 0x2c;
+const BRACE_CLOSE = 0x7d;
+const BRACKET_CLOSE = 0x5d;
+
+const BATCHES = literal(',"recordBatches":[');
+const BATCH_FIELDS = recordBatch.fields.map(({ name, type }, i) => ({
+  name,
+  type,
+  member: literal(`${i === 0 ? '{' : ','}"${name.charAt(0).toLowerCase()}${name.slice(1)}":`),
+}));
+const CRC_VALID = literal(',"crcIsValid":true');
+const CRC_INVALID = literal(',"crcIsValid":false');
+const RECORDS = literal(',"records":[');
+const OFFSET = literal('{"offset":');
+const TIMESTAMP = literal(',"timestamp":');
+const KEY = bytesMember(',', 'key');
+const VALUE = bytesMember(',', 'value');
+const HEADERS = literal(',"headers":[');
+const HEADER_KEY = bytesMember('{', 'key');
+
+/**
+ * Writes record batches straight from their tapes, one record at a time, since there may be millions. The same as the JSON of `batchValue` and
+ * `recordValue`, which write the rare cases: message formats 0 and 1, and Kafka's internal records.
+ */
+export class JsonRecords {
+  readonly #out: ByteBuffer;
+  readonly #shown: RecordsShown;
+  /** The members that spell out a batch's attributes, by their low byte: the other is unused. */
+  readonly #attributes = new Map<number, Literal>();
+
+  constructor(out: ByteBuffer, shown: RecordsShown) {
+    this.#out = out;
+    this.#shown = shown;
+  }
+
+  /** Appends `,"recordBatches":[…]` to an open object. */
+  write(context: MessageContext, field: RecordsField): void {
+    const out = this.#out;
+    out.literal(BATCHES);
+    let count = 0;
+    for (const batch of field.batches()) {
+      if (count++ > 0) out.byte(COMMA);
+      this.#batch(context, field, batch);
+      out.spill();
+    }
+    out.byte(BRACKET_CLOSE);
+    if (field.tail !== null) out.utf8(membersJson(field.tail));
+  }
+
+  #batch(context: MessageContext, field: RecordsField, batch: RecordBatch): void {
+    const out = this.#out;
+    if (batch.isLegacy) out.utf8(valueJson(context.batchValue(batch)).slice(0, -1));
+    else this.#header(batch);
+    out.literal(RECORDS);
+    const isPlain = !batch.isLegacy && !context.isInternal(field, batch);
+    let count = 0;
+    for (const record of batch.records()) {
+      if (count++ > 0) out.byte(COMMA);
+      if (isPlain) this.#record(record);
+      else out.utf8(valueJson(context.recordValue(field, batch, record, this.#shown)));
+      out.spill();
+    }
+    out.byte(BRACKET_CLOSE);
+    if (batch.tail !== null) out.utf8(membersJson(batch.tail));
+    out.byte(BRACE_CLOSE);
+  }
+
+  #header(batch: RecordBatch): void {
+    const out = this.#out;
+    const { header } = batch;
+    let entry = bodyEntry(header);
+    for (const { name, type, member } of BATCH_FIELDS) {
+      entry += ENTRY_WORDS;
+      const aux = auxAt(header, entry);
+      out.literal(member);
+      out.integer(type === 'int64' ? integerAt(header, entry) : type === 'uint32' ? aux >>> 0 : aux);
+      if (name === 'Crc') out.literal(batch.isChecksumValid ? CRC_VALID : CRC_INVALID);
+      else if (name === 'Attributes') this.#spellAttributes(batch);
+    }
+  }
+
+  #spellAttributes(batch: RecordBatch): void {
+    let members = this.#attributes.get(batch.attributes & 0xff);
+    if (members === undefined) {
+      const { compression, timestampType, isTransactional, isControl: isControlBatch } = batch;
+      members = literal(`${membersJson({ compression, timestampType, isTransactional, isControlBatch })},"deleteHorizonMs":`);
+      this.#attributes.set(batch.attributes & 0xff, members);
+    }
+    this.#out.literal(members);
+    if (batch.hasDeleteHorizon) this.#out.integer(batch.number('baseTimestamp'));
+    else this.#out.ascii('null');
+  }
+
+  #record({ decoded, offset, timestamp }: BatchRecord): void {
+    const out = this.#out;
+    out.literal(OFFSET);
+    out.integer(offset);
+    if (timestamp !== null) {
+      out.literal(TIMESTAMP);
+      out.integer(timestamp);
+    }
+    const key = memberEntry(decoded, bodyEntry(decoded), 'key');
+    const value = nextAt(decoded, key);
+    const headers = nextAt(decoded, value);
+    this.#bytes(KEY, decoded, key);
+    this.#bytes(VALUE, decoded, value);
+    out.literal(HEADERS);
+    for (let header = headers + ENTRY_WORDS; header < nextAt(decoded, headers); header = nextAt(decoded, header)) {
+      if (header > headers + ENTRY_WORDS) out.byte(COMMA);
+      this.#bytes(HEADER_KEY, decoded, header + ENTRY_WORDS);
+      this.#bytes(VALUE, decoded, header + 2 * ENTRY_WORDS);
+      out.byte(BRACE_CLOSE);
+      out.spill();
+    }
+    out.byte(BRACKET_CLOSE);
+    out.byte(BRACE_CLOSE);
+  }
+
+  #bytes(member: BytesMember, decoded: Decoded, entry: number): void {
+    const out = this.#out;
+    if (auxAt(decoded, entry) < 0) out.literal(member.asNull);
+    else if (this.#shown.showRecords) this.#content(member, contentBuffer(decoded, entry));
+    else {
+      out.literal(member.beforeSize);
+      out.integer(contentBytes(decoded, entry));
+      out.literal(member.afterSize);
+    }
+  }
+
+  #content(member: BytesMember, bytes: Buffer): void {
+    this.#out.literal(member.name);
+    if (isUtf8(bytes)) appendJsonString(this.#out, bytes, 0, bytes.length);
+    else {
+      this.#out.utf8(`"${bytes.toString('base64')}"`);
+      this.#out.literal(member.afterBase64);
+    }
+  }
+}
+
+type BytesMember = ReturnType<typeof bytesMember>;
+
+/** The fixed text around a key or value. */
+function bytesMember(separator: string, name: string) {
+  const member = `${separator}"${name}":`;
+  return {
+    name: literal(member),
+    asNull: literal(`${member}null`),
+    beforeSize: literal(`${member}"<redacted, `),
+    afterSize: literal(` bytes>","${name}Redacted":true`),
+    afterBase64: literal(`,"${name}Encoding":"base64"`),
+  };
+}
