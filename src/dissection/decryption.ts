@@ -1,12 +1,28 @@
+import type { DiagnosticSink } from '../diagnostics.ts';
 import { canDecrypt } from '../platform/ciphers.ts';
+import type { StreamSinkFactory } from '../tcp/stream-sink.ts';
 import { KeyLog } from '../tls/key-log.ts';
 import { SecretStore } from '../tls/secret-store.ts';
+import type { TlsSink } from '../tls/tls-facts.ts';
 import { TlsStage } from '../tls/tls-stage.ts';
-import type { DecryptionOptions } from './encrypted-traffic.ts';
 import { KeyLogFile } from './key-log-file.ts';
 
 /** Milliseconds between two looks at key logs that may have grown. */
 const POLL_MILLIS = 50;
+
+/** How a run reads encrypted connections. */
+export interface DecryptionOptions {
+  /** Paths of key logs. */
+  readonly keyLogs: readonly string[];
+  /** The captures are still being written, and so may the key logs be. */
+  isLive(): Promise<boolean>;
+  /** Takes what was decrypted. */
+  readonly inner: StreamSinkFactory;
+  readonly sink: TlsSink;
+  readonly diagnostics: DiagnosticSink;
+  /** Something that had waited for its secrets was passed on, while packets were waited for. */
+  resumed(): void;
+}
 
 /** The secrets of a run and the stage that reads with them. Apart from the rest, since few captures need it. */
 export class Decryption {

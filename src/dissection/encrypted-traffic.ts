@@ -1,23 +1,7 @@
 import type { SecretsSink } from '../capture/pcapng-reader.ts';
-import type { DiagnosticSink } from '../diagnostics.ts';
 import type { StreamSink, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
-import type { TlsSink } from '../tls/tls-facts.ts';
-import type { Decryption } from './decryption.ts';
+import type { Decryption, DecryptionOptions } from './decryption.ts';
 import { HeldStream } from './held-stream.ts';
-
-/** How a run reads encrypted connections. */
-export interface DecryptionOptions {
-  /** Paths of key logs. */
-  readonly keyLogs: readonly string[];
-  /** The captures are still being written, and so may the key logs be. */
-  isLive(): Promise<boolean>;
-  /** Takes what was decrypted. */
-  readonly inner: StreamSinkFactory;
-  readonly sink: TlsSink;
-  readonly diagnostics: DiagnosticSink;
-  /** Something that had waited for its secrets was passed on, while packets were waited for. */
-  resumed(): void;
-}
 
 /**
  * Where connections go that turn out to be encrypted. What reads them is loaded when the first one comes, which must be awaited: until then, which

@@ -145,3 +145,7 @@ export function layerOfNextHeader(nextHeader: number): Layer {
       return layerOfIpProtocol(nextHeader);
   }
 }
+
+/** How a header names what it carries. */
+export const Carried = { unknown: 0, etherType: 1, ipProtocol: 2, udpPort: 3 } as const;
+export type Carried = (typeof Carried)[keyof typeof Carried];

@@ -1,10 +1,7 @@
 import type { Packet } from '../capture/packet.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
+import { Carried } from './layer.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
-
-/** How a header names what it carries. */
-export const Carried = { unknown: 0, etherType: 1, ipProtocol: 2, udpPort: 3 } as const;
-export type Carried = (typeof Carried)[keyof typeof Carried];
 
 /** Kinds that are named; the rest is counted. */
 const NAMED_KINDS = 3;

@@ -3,8 +3,7 @@ import { MAX_RECORD_BYTES } from '../limits.ts';
 import { uint16 } from '../wire/bytes.ts';
 import { foldInternetSum } from '../wire/checksum.ts';
 import { SummedBuffer } from '../wire/summed-buffer.ts';
-import { Layer, layerOfEtherType, layerOfIpProtocol, layerOfNextHeader } from './layer.ts';
-import { Carried } from './other-traffic.ts';
+import { Carried, Layer, layerOfEtherType, layerOfIpProtocol, layerOfNextHeader } from './layer.ts';
 import { Checksum, type Segment } from './segment.ts';
 
 const noPacket = emptyPacket();

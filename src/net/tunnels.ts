@@ -1,6 +1,5 @@
 import { uint16, uint32 } from '../wire/bytes.ts';
-import { Layer, layerOfEtherType } from './layer.ts';
-import { Carried } from './other-traffic.ts';
+import { Carried, Layer, layerOfEtherType } from './layer.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
 
 /** The tunnel that a UDP destination port stands for (IANA; 8472 is what Linux used for VXLAN before it had a number); others carry no TCP. */

@@ -1,42 +1,13 @@
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
-import { paint, type Style, type Theme } from '../theme.ts';
+import { paint, type Theme } from '../theme.ts';
 import { unwrapped, wrapText } from '../wrap.ts';
-import { GAP, INDENT, type Layout, layoutOf } from './layout.ts';
+import { type Cell, GAP, INDENT, type Layout, layoutOf, type Table } from './layout.ts';
+
+export type { Cell, Column, Table } from './layout.ts';
 
 /** Ends a line of a command that goes on in the next. */
 const GOES_ON = ' \\';
-
-/** A column of a table. */
-export interface Column {
-  readonly heading: string;
-  readonly isNumber?: boolean;
-  /** Left out where the terminal has no room for whole lines with it. */
-  readonly isExtra?: boolean;
-}
-
-/** A cell: text, which may hold bytes from the wire, and how it looks. */
-export interface Cell {
-  readonly text: string;
-  readonly style: Style;
-  /** Wrapped so that a shell still takes it as one command. */
-  readonly isCommand?: boolean;
-}
-
-/**
- * A table with a title, which may hold bytes from the wire too. The last column may be `prose`: text of any length, which stands beside the
- * other cells where there is room, else below them.
- */
-export interface Table {
-  readonly title: string;
-  /** Follows the title, as far as the line has room. */
-  readonly note?: string;
-  readonly columns: readonly Column[];
-  readonly prose?: boolean;
-  readonly rows: readonly (readonly Cell[])[];
-  /** What to type to see more: printed on a terminal, below the rows. */
-  readonly footers?: readonly Cell[];
-}
 
 /** Prints tables: everything is measured and wrapped as plain text, and coloured last. Nothing is cut. */
 export class TablePrinter {
