@@ -29,3 +29,11 @@ export interface ConnectionFacts {
   readonly endedBy: 'client' | 'server' | null;
   readonly unacknowledged: Unacknowledged | null;
 }
+
+/** The connections of a run, which can be queried at any moment. */
+export interface WatchedConnections {
+  /** In the order in which they began. Positions are valid until the next packet is read. */
+  facts(): ConnectionFacts[];
+  /** How many are missing from the facts because of `MAX_WATCHED_CONNECTIONS`. */
+  readonly dropped: number;
+}

@@ -1,7 +1,8 @@
 import { assignPosition, copyPosition, nanosBetween, noPosition, type PacketPosition } from '../capture/packet.ts';
+import type { DiagnosticSink } from '../diagnostics.ts';
 import { MAX_WATCHED_CONNECTIONS } from '../limits.ts';
 import { type Segment, type SegmentSink, TcpFlag } from '../net/segment.ts';
-import type { ConnectionFacts } from './connection-facts.ts';
+import type { ConnectionFacts, WatchedConnections } from './connection-facts.ts';
 import { FlowKey, FlowTable } from './flow-table.ts';
 import type { Direction } from './stream-sink.ts';
 
@@ -13,17 +14,18 @@ const NANOS_PER_MILLI = 1e6;
 const NOTHING = new Uint8Array(0);
 
 /** Watches how connections begin and end on their way to the {@link Reassembler}, which cares for their bytes alone. */
-export class ConnectionWatch implements SegmentSink {
+export class ConnectionWatch implements SegmentSink, WatchedConnections {
+  dropped = 0;
   readonly #next: SegmentSink;
   readonly #table = new FlowTable<Watched>();
-  readonly #all: Watched[] = [];
+  #all: Watched[] = [];
 
   constructor(next: SegmentSink) {
     this.#next = next;
   }
 
   segment(segment: Segment): void {
-    this.#find(segment)?.segment(segment, this.#table.direction);
+    this.#find(segment).segment(segment, this.#table.direction);
     this.#next.segment(segment);
   }
 
@@ -32,13 +34,28 @@ export class ConnectionWatch implements SegmentSink {
     return this.#all.filter(({ isTwin }) => !isTwin).map((watched) => watched.facts());
   }
 
-  #find(segment: Segment): Watched | null {
+  /** Reports the connections that were dropped at the limit, if any were. */
+  report(diagnostics: DiagnosticSink): void {
+    if (this.dropped === 0) return;
+    const message = `more than ${MAX_WATCHED_CONNECTIONS} connections: findings about connecting and closing leave out ${this.dropped}, uneventful ones first`;
+    diagnostics.report({ code: 'answer-limited', message, count: this.dropped });
+  }
+
+  /** Drops a quarter of the connections, so that one sort serves many: the least telling, and of those the oldest. */
+  #makeRoom(): void {
+    const dropped = new Set(this.#all.toSorted((a, b) => a.interest - b.interest).slice(0, Math.ceil(MAX_WATCHED_CONNECTIONS / 4)));
+    for (const watched of dropped) this.#table.remove(watched);
+    this.#all = this.#all.filter((watched) => !dropped.has(watched));
+    this.dropped += dropped.size;
+  }
+
+  #find(segment: Segment): Watched {
     const known = this.#table.find(segment);
     const isOpening = (segment.flags & (TcpFlag.syn | TcpFlag.ack)) === TcpFlag.syn;
     if (known !== null && !(isOpening && !known.isOpenedBy(segment))) return known;
     // Nothing of the new one is to be counted to another that had its addresses and ports before.
     if (known !== null) this.#table.remove(known);
-    if (this.#all.length >= MAX_WATCHED_CONNECTIONS) return null;
+    if (this.#all.length >= MAX_WATCHED_CONNECTIONS) this.#makeRoom();
     const watched = new Watched(segment, this.#all.at(-1)?.isOpenedBeyond(segment) === true);
     this.#all.push(watched);
     this.#table.add(watched);
@@ -82,9 +99,18 @@ class Watched {
     this.#lastSeen = copyPosition(segment.packet);
   }
 
-  /** Whether a SYN is this connection's, sent again. */
-  isOpenedBy({ seq }: Segment): boolean {
-    return seq === this.#syn;
+  /** 0 where it was served and its client closed it, 1 where it is being served, 2 where it may have failed. */
+  get interest(): number {
+    if (this.isTwin) return 0;
+    if (this.#bytes[1] === 0 || this.#endedBy === 'server' || this.#sent > 1) return 2;
+    return this.#endedBy === null ? 1 : 0;
+  }
+
+  /** Whether a SYN is this connection's: retransmitted, or seen again behind a firewall that rewrites sequence numbers. */
+  isOpenedBy({ seq, packet }: Segment): boolean {
+    if (seq === this.#syn) return true;
+    const isOpening = this.#answer !== 'refused' && this.#endedBy === null && this.#bytes[0] === 0;
+    return isOpening && nanosBetween(this.#first, packet) < RESENT_NANOS;
   }
 
   /** Whether a SYN between other endpoints is this connection's, behind a host that translates addresses: it passes there at once. */
@@ -104,7 +130,7 @@ class Watched {
       this.#bytes[direction] = (this.#bytes[direction] as number) + payloadLength;
       if (direction === 0) this.#clientSent(segment);
     }
-    if (direction === 1 && this.#attempts === 0) this.#answer = 'accepted';
+    if (direction === 1 && (this.#attempts === 0 || payloadLength > 0)) this.#answer = 'accepted';
     if (direction === 1 && this.#sent > 0 && ((segment.ack - this.#waitingSeq) | 0) > 0) this.#sent = 0;
     assignPosition(this.#lastSeen, packet);
   }

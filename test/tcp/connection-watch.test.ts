@@ -3,17 +3,20 @@ import { MAX_WATCHED_CONNECTIONS } from '../../src/limits.ts';
 import { ConnectionWatch } from '../../src/tcp/connection-watch.ts';
 import { segmentsOf } from '../helpers/segment-table.ts';
 
-test('as many connections are watched as MAX_WATCHED_CONNECTIONS says, and the segments of all are passed on', (t) => {
+test('beyond MAX_WATCHED_CONNECTIONS, early and late failures are kept, and the drop is reported', (t) => {
   let passed = 0;
   const watch = new ConnectionWatch({ segment: () => passed++ });
-  const rows = Array.from({ length: MAX_WATCHED_CONNECTIONS + 1 }, (_, i) => [`> 0 SYN port=${i + 1}`, `> 1 abc port=${i + 1}`]).flat();
-  // The ports of the first are used again.
-  rows.push('> 0 SYN port=1 isn=70000', '> 1 defg port=1');
+  const rows = Array.from({ length: MAX_WATCHED_CONNECTIONS + 1 }, (_, i) => {
+    const isRefused = i === 0 || i === MAX_WATCHED_CONNECTIONS;
+    return (isRefused ? ['> 0 SYN', '< 0 RST ack=1'] : ['< 1 abc']).map((row) => `${row} port=${10_000 + i}`);
+  }).flat();
   for (const segment of segmentsOf(rows)) watch.segment(segment);
   const facts = watch.facts();
-  t.deepEqual([facts.length, passed], [MAX_WATCHED_CONNECTIONS, rows.length]);
-  t.is(facts.at(-1)?.client, `0.0.0.1:${MAX_WATCHED_CONNECTIONS}`);
-  t.true(facts.every(({ attempts, clientBytes }) => attempts === 1 && clientBytes === 3));
+  t.deepEqual([facts.length + watch.dropped, passed], [MAX_WATCHED_CONNECTIONS + 1, rows.length]);
+  t.deepEqual([facts[0]?.answer, facts.at(-1)?.answer], ['refused', 'refused']);
+  const reported: unknown[] = [];
+  watch.report({ report: ({ code, count }) => reported.push([code, count]) });
+  t.deepEqual(reported, [['answer-limited', MAX_WATCHED_CONNECTIONS / 4]]);
 });
 
 test('a connection that the capture has before and after a translation of addresses is told once', (t) => {
