@@ -68,7 +68,11 @@ export function fetchesMetadataLog(request: Decoded): boolean {
 }
 
 function nameEntry(decoded: Decoded, struct: number): number {
-  return NAMES.map((member) => memberEntry(decoded, struct, member)).find((entry) => entry !== NO_ENTRY) ?? NO_ENTRY;
+  for (const member of NAMES) {
+    const entry = memberEntry(decoded, struct, member);
+    if (entry !== NO_ENTRY) return entry;
+  }
+  return NO_ENTRY;
 }
 
 function has(fields: readonly PlanNode[], names: readonly string[], kind: Kind): boolean {

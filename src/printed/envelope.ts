@@ -19,35 +19,39 @@ import {
 } from './records.ts';
 import { isoTime, millisBetween } from './time.ts';
 
+/** Optional members may be undefined instead of absent: V8 builds an object literal without spreads many times faster. */
+export type Sparse<T> = { [Name in keyof T]: undefined extends T[Name] ? T[Name] | undefined : T[Name] };
+
 /** The members of a record before its bodies, in order. `captures` are the names of the captures, by index. */
 export function recordHead(
   decoded: DecodedExchange,
   captures: readonly string[],
-): Omit<ExchangeRecord, 'request' | 'response' | 'error' | 'unknownTags'> {
+): Sparse<Omit<ExchangeRecord, 'request' | 'response' | 'error' | 'unknownTags'>> {
   const { exchange, reason } = decoded;
   const { connection, request, response } = exchange;
+  const requestFrame = frameRecord(request, decoded.captureName, captures);
   return {
     type: 'exchange',
     schemaVersion: SCHEMA_VERSION,
     status: decoded.status,
-    ...(reason === null ? {} : { reason }),
+    reason: reason ?? undefined,
     number: decoded.number,
     id: exchangeId(exchange),
     capture: decoded.captureName,
-    time: isoTime(request.first),
+    time: requestFrame.time,
     latencyMs: latencyMillis(exchange),
-    ...(exchange.waited ? { waited: waitedRecord(exchange.waited) } : {}),
+    waited: exchange.waited ? waitedRecord(exchange.waited) : undefined,
     stream: connection.stream,
     client: connection.client,
     server: connection.server,
-    ...(connection.proxiedFor === undefined ? {} : { proxiedFor: connection.proxiedFor }),
-    ...(connection.tls === undefined ? {} : { tls: connection.tls }),
+    proxiedFor: connection.proxiedFor,
+    tls: connection.tls,
     apiKey: exchange.apiKey,
     apiName: codeName(apiNames, exchange.apiKey),
     apiVersion: exchange.apiVersion,
     correlationId: exchange.correlationId,
     clientId: exchange.clientId && utf8Text(exchange.clientId),
-    requestFrame: frameRecord(request, decoded.captureName, captures),
+    requestFrame,
     responseFrame: response && frameRecord(response, decoded.captureName, captures),
   };
 }

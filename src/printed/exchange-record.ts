@@ -3,7 +3,7 @@ import type { MessageContext } from '../decode/message-context.ts';
 import { secretEntries } from '../decode/secrets.ts';
 import { bodyValue, type StructValue } from '../decode/values.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
-import { forwardedHead, recordHead, recordTail } from './envelope.ts';
+import { forwardedHead, recordHead, recordTail, type Sparse } from './envelope.ts';
 import type { ExchangeRecord } from './records.ts';
 
 /** What a record needs to know beside its exchange. */
@@ -19,12 +19,18 @@ export interface RecordOptions {
 /** The exchange as a plain object that owns all it holds: what a line of NDJSON parses to. */
 export function exchangeRecord(decoded: DecodedExchange, options: RecordOptions): ExchangeRecord {
   return {
-    ...recordHead(decoded, options.captures),
+    ...withoutUndefined(recordHead(decoded, options.captures)),
     request: bodyOf(decoded.request, decoded.leftOut?.request ?? null, decoded.context, options),
     response: bodyOf(decoded.response, decoded.leftOut?.response ?? null, decoded.context, options),
     ...forwardedPart(decoded, options),
     ...recordTail(decoded),
   };
+}
+
+function withoutUndefined<T>(sparse: Sparse<T>): T {
+  const defined: Partial<Sparse<T>> = {};
+  for (const name in sparse) if (sparse[name] !== undefined) defined[name] = sparse[name];
+  return defined as T;
 }
 
 function bodyOf(

@@ -32,7 +32,12 @@ const primitives: ReadonlyMap<string, Kind> = new Map([
 /** `ResourceType` → `resourceType`, as Kafka's JSON converters do; the headers' `client_id` → `clientId`. */
 export function jsonNameOf(name: string): string {
   const joined = name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
-  return joined.charAt(0).toLowerCase() + joined.slice(1);
+  return interned(joined.charAt(0).toLowerCase() + joined.slice(1));
+}
+
+/** V8 interns property keys, and compares interned strings by address: members are looked up by name on every hot path. */
+function interned(text: string): string {
+  return Object.keys({ [text]: true })[0] as string;
 }
 
 interface NodeFacts {

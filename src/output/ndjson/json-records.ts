@@ -9,7 +9,7 @@ import { isUtf8 } from '../../platform/node.ts';
 import { recordBatch } from '../../schema/record-batch.ts';
 import { type ByteBuffer, type Literal, literal } from '../byte-buffer.ts';
 import { appendJsonString } from './json-string.ts';
-import { membersJson, valueJson } from './value-json.ts';
+import { appendJson, appendMembers, openObject } from './value-json.ts';
 
 const COMMA = 0x2c;
 const BRACE_CLOSE = 0x7d;
@@ -57,12 +57,12 @@ export class JsonRecords {
       out.spill();
     }
     out.byte(BRACKET_CLOSE);
-    if (field.tail !== null) out.utf8(membersJson(field.tail));
+    appendMembers(out, field.tail);
   }
 
   #batch(context: MessageContext, field: RecordsField, batch: RecordBatch): void {
     const out = this.#out;
-    if (batch.isLegacy) out.utf8(valueJson(context.batchValue(batch)).slice(0, -1));
+    if (batch.isLegacy) openObject(out, context.batchValue(batch));
     else this.#header(batch);
     out.literal(RECORDS);
     const isPlain = !batch.isLegacy && !context.isInternal(field, batch);
@@ -70,11 +70,11 @@ export class JsonRecords {
     for (const record of batch.records()) {
       if (count++ > 0) out.byte(COMMA);
       if (isPlain) this.#record(record);
-      else out.utf8(valueJson(context.recordValue(field, batch, record, this.#shown)));
+      else appendJson(out, context.recordValue(field, batch, record, this.#shown));
       out.spill();
     }
     out.byte(BRACKET_CLOSE);
-    if (batch.tail !== null) out.utf8(membersJson(batch.tail));
+    appendMembers(out, batch.tail);
     out.byte(BRACE_CLOSE);
   }
 
@@ -96,7 +96,8 @@ export class JsonRecords {
     let members = this.#attributes.get(batch.attributes & 0xff);
     if (members === undefined) {
       const { compression, timestampType, isTransactional, isControl: isControlBatch } = batch;
-      members = literal(`${membersJson({ compression, timestampType, isTransactional, isControlBatch })},"deleteHorizonMs":`);
+      const json = JSON.stringify({ compression, timestampType, isTransactional, isControlBatch });
+      members = literal(`,${json.slice(1, -1)},"deleteHorizonMs":`);
       this.#attributes.set(batch.attributes & 0xff, members);
     }
     this.#out.literal(members);

@@ -11,6 +11,7 @@ import type { DiagnosticRecord, SummaryRecord } from '../../printed/records.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { safeJson } from '../safe-text.ts';
 import { JsonBody } from './json-body.ts';
+import { appendMembers, openObject } from './value-json.ts';
 
 /**
  * Appends records as lines of JSON to a buffer. Every line is valid JSON and safe to look at, whatever was on the wire: control and bidi
@@ -31,15 +32,14 @@ export class NdjsonPrinter implements DiagnosticSink {
 
   exchange(exchange: DecodedExchange): void {
     const out = this.#out;
-    out.utf8(members(recordHead(exchange, this.#captures)));
+    openObject(out, recordHead(exchange, this.#captures));
     out.ascii(',"request":');
     const { request, response, forwarded, leftOut, context } = exchange;
     this.#body(request, leftOut === null ? null : leftOut.request, context);
     out.ascii(',"response":');
     this.#body(response, leftOut === null ? null : leftOut.response, context);
     if (forwarded !== null) this.#forwarded(forwarded, context);
-    const tail = recordTail(exchange);
-    if (Object.keys(tail).length > 0) out.utf8(`,${members(tail).slice(1)}`);
+    appendMembers(out, recordTail(exchange));
     out.ascii('}\n');
   }
 
@@ -53,7 +53,8 @@ export class NdjsonPrinter implements DiagnosticSink {
 
   #forwarded(forwarded: Forwarded, context: MessageContext | null): void {
     const out = this.#out;
-    out.utf8(`,"forwarded":${members(forwardedHead(forwarded))}`);
+    out.ascii(',"forwarded":');
+    openObject(out, forwardedHead(forwarded));
     out.ascii(',"request":');
     this.#body(forwarded.request, null, context);
     out.ascii(',"response":');
@@ -69,9 +70,4 @@ export class NdjsonPrinter implements DiagnosticSink {
   #line(record: DiagnosticRecord | SummaryRecord): void {
     this.#out.utf8(`${safeJson(record)}\n`);
   }
-}
-
-/** An object's JSON, still open. */
-function members(value: object): string {
-  return safeJson(value).slice(0, -1);
 }

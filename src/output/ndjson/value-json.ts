@@ -1,20 +1,59 @@
-import type { StructValue, Value } from '../../decode/values.ts';
-import { safeText } from '../safe-text.ts';
+import { type ByteBuffer, type Literal, literal } from '../byte-buffer.ts';
+import { appendJsonText } from './json-string.ts';
 
-/** A value's JSON, safe on a terminal. Unlike `JSON.stringify` it takes bigints, which are integers as others are. */
-export function valueJson(value: Value): string {
-  return safeText(plainJson(value));
+const COMMA = 0x2c;
+const BRACE_OPEN = 0x7b;
+const BRACE_CLOSE = 0x7d;
+const BRACKET_OPEN = 0x5b;
+const BRACKET_CLOSE = 0x5d;
+
+/** `,"name":` by name. */
+const members = new Map<string, Literal>();
+
+/**
+ * Appends a value's JSON, safe on a terminal. Unlike `JSON.stringify` it takes bigints. Member names are cached and not escaped: they must be
+ * ours or the schema's, never text from a capture.
+ */
+export function appendJson(out: ByteBuffer, value: unknown): void {
+  if (typeof value === 'string') appendJsonText(out, value);
+  else if (typeof value === 'bigint' || (typeof value === 'number' && Number.isSafeInteger(value))) out.integer(value);
+  else if (typeof value !== 'object' || value === null) out.ascii(JSON.stringify(value));
+  else if (Array.isArray(value)) appendArray(out, value);
+  else {
+    openObject(out, value);
+    out.byte(BRACE_CLOSE);
+  }
 }
 
-/** The members of a struct that has some, each after a comma, to continue an open object. */
-export function membersJson(members: StructValue): string {
-  return `,${valueJson(members).slice(1, -1)}`;
+/** Appends an object without its closing brace. */
+export function openObject(out: ByteBuffer, object: object): void {
+  const start = out.length;
+  appendMembers(out, object);
+  if (out.length === start) out.byte(BRACE_OPEN);
+  else out.room(0)[start] = BRACE_OPEN;
 }
 
-function plainJson(value: Value): string {
-  if (typeof value === 'bigint') return String(value);
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
-  if (Array.isArray(value)) return `[${value.map(plainJson).join(',')}]`;
-  const members = Object.entries(value).map(([name, member]) => `${JSON.stringify(name)}:${plainJson(member)}`);
-  return `{${members.join(',')}}`;
+/** Continues an open object with these members, except the undefined ones. */
+export function appendMembers(out: ByteBuffer, object: object | null): void {
+  for (const name in object) {
+    const value: unknown = object[name as keyof object];
+    if (value === undefined) continue;
+    out.literal(members.get(name) ?? addMember(name));
+    appendJson(out, value);
+  }
+}
+
+function addMember(name: string): Literal {
+  const member = literal(`,"${name}":`);
+  members.set(name, member);
+  return member;
+}
+
+function appendArray(out: ByteBuffer, elements: readonly unknown[]): void {
+  out.byte(BRACKET_OPEN);
+  for (let i = 0; i < elements.length; i++) {
+    if (i > 0) out.byte(COMMA);
+    appendJson(out, elements[i]);
+  }
+  out.byte(BRACKET_CLOSE);
 }
