@@ -12,6 +12,7 @@ export interface CaptureArguments {
   readonly interface?: string | undefined;
   readonly filter?: string | undefined;
   readonly keylog?: readonly string[] | undefined;
+  readonly showSecrets?: boolean | undefined;
   readonly maxFrame: number;
   readonly strict?: boolean | undefined;
   readonly quiet?: boolean | undefined;
@@ -67,6 +68,7 @@ export async function runSettings(parsed: CaptureArguments, words: readonly (str
   const reading = {
     captures: captureNames(parsed, words),
     keyLogs: parsed.keylog ?? [],
+    showSecrets: parsed.showSecrets,
     maxFrameBytes: parsed.maxFrame,
     strict: parsed.strict ?? false,
     quiet: parsed.quiet ?? false,

@@ -1,6 +1,7 @@
 import { DEFAULT_CONFIG } from '../schema/enums.ts';
 import { textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS } from './decoded.ts';
+import { isUnmarkedSecret } from './secrets.ts';
 import { auxAt, childEntries, memberEntry, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
 /** One config of a resource. */
@@ -16,6 +17,7 @@ export interface DescribedConfig {
   readonly value: string | null;
   /** Null in version 0. */
   readonly source: number | null;
+  /** Marked so, or named like a secret. */
   readonly isSensitive: boolean;
 }
 
@@ -39,23 +41,28 @@ export function* describedConfigs(response: Decoded, result: number, leftOut: Re
 
 /** Reads a config in one pass over its members: they are many. Null where decoding stopped before it said whether it is sensitive. */
 function configAt(response: Decoded, entry: number): DescribedConfig | null {
-  let key = '';
-  let value: string | null = null;
+  let key = NO_ENTRY;
+  let value = NO_ENTRY;
   let source: number | null = null;
   const until = Math.min(nextAt(response, entry), response.tapeLength);
   for (let member = entry + ENTRY_WORDS; member < until; member = nextAt(response, member)) {
     switch (nodeAt(response, member).jsonName) {
       case 'name':
-        key = textAt(response, member) ?? '';
+        key = member;
         break;
       case 'value':
-        value = textAt(response, member);
+        value = member;
         break;
       case 'configSource':
         source = auxAt(response, member);
         break;
       case 'isSensitive':
-        return { key, value, source, isSensitive: auxAt(response, member) !== 0 };
+        return {
+          key: textAt(response, key) ?? '',
+          value: textAt(response, value),
+          source,
+          isSensitive: auxAt(response, member) !== 0 || isUnmarkedSecret(response, key, value),
+        };
     }
   }
   return null;

@@ -53,7 +53,9 @@ export function isLastToken(mechanism: string | null, token: Buffer): boolean {
 function plainToken(token: Buffer): SaslToken {
   const first = token.indexOf(NUL);
   const second = token.indexOf(NUL, first + 1);
-  return first < 0 || second < 0 ? SAYS_NOTHING : { ...SAYS_NOTHING, user: token.toString('utf8', first + 1, second), exposesSecret: true };
+  return first < 0 || second < 0
+    ? SAYS_NOTHING
+    : { ...SAYS_NOTHING, user: token.toString('utf8', first + 1, second) || null, exposesSecret: true };
 }
 
 /**

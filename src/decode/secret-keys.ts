@@ -13,10 +13,33 @@ const SECRET_KEYS: readonly RegExp[] = [
   /(^|\.)basic\.auth\.user\.info$/i,
 ];
 
+/** The last three letters of the keys above, but for `certificates`, which ends like every `.bytes`. */
+const ENDINGS = new Set(['ord', 'swd', 'ase', 'ret', 'ets', 'ken', 'ial', 'als', 'key', 'fig', 'ain', 'nfo'].map(endingOf));
+const CERTIFICATES = endingOf('ate');
+
+function endingOf(letters: string): number {
+  return endingAt(Buffer.from(letters), letters.length);
+}
+
+/** The three bytes before `end` in lower case, as one number. */
+function endingAt(bytes: Uint8Array, end: number): number {
+  return ((bytes[end - 3] as number) << 16) | ((bytes[end - 2] as number) << 8) | (bytes[end - 1] as number) | 0x202020;
+}
+
+/** Rules out nearly all keys without decoding them. The key ends at `bytes[end]`. */
+export function mayBeSecretKey(bytes: Uint8Array, end: number): boolean {
+  return ENDINGS.has(endingAt(bytes, end)) || endingAt(bytes, end - 1) === CERTIFICATES;
+}
+
+/** Whether a config's name says that its value is a secret, whatever the broker says. */
+export function isSecretKey(key: string): boolean {
+  return SECRET_KEYS.some((pattern) => pattern.test(key));
+}
+
 /**
  * Whether the value of a resource's config must not be shown. A broker takes each config of its own that it doesn't define for a secret
  * (`KafkaConfig.maybeSensitive`): plugins have their passwords there, by whatever name.
  */
 export function isSecretConfig(resourceType: number, key: string): boolean {
-  return SECRET_KEYS.some((pattern) => pattern.test(key)) || (resourceType === BROKER && !isPlainBrokerConfig(key));
+  return isSecretKey(key) || (resourceType === BROKER && !isPlainBrokerConfig(key));
 }

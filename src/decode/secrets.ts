@@ -1,9 +1,9 @@
 import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE } from '../schema/api-keys.ts';
 import { TOPIC } from '../schema/enums.ts';
 import { Kind, type PlanNode } from '../schema/plan.ts';
-import { textAt } from './content.ts';
+import { contentBytes, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
-import { isSecretConfig } from './secret-keys.ts';
+import { isSecretConfig, isSecretKey, mayBeSecretKey } from './secret-keys.ts';
 import { auxAt, NO_ENTRY, nodeAt } from './walk.ts';
 
 /** Fields that hold secrets whatever their value, by API. An envelope holds a whole message, with all that may be in it. */
@@ -20,11 +20,11 @@ const saslFields: readonly string[] = ['authBytes'];
 const NO_NODE = -1;
 
 /** APIs whose messages hold configs: CreateTopics, DescribeConfigs, AlterConfigs, IncrementalAlterConfigs. */
-const configApis: ReadonlySet<number> = new Set([19, DESCRIBE_CONFIGS, 33, 44]);
+export const configApis: ReadonlySet<number> = new Set([19, DESCRIBE_CONFIGS, 33, 44]);
 
 /**
- * Tape indexes of the fields whose contents must not be shown; null where there are none. Null values are no secrets. A config that says
- * whether it is sensitive is believed, its synonyms with it, and hidden where decoding stopped before it could say; elsewhere the key
+ * Tape indexes of the fields whose contents must not be shown; null where there are none. Null values are no secrets. A described config is
+ * hidden with its synonyms where it is marked as sensitive, has a secret's name, or was cut before the mark; in a request the key
  * decides ({@link isSecretConfig}). With `showSecrets` only SASL tokens are hidden.
  */
 export function secretEntries(decoded: Decoded, showSecrets: boolean): ReadonlySet<number> | null {
@@ -75,23 +75,27 @@ function entriesOf(decoded: Decoded, jsonNames: readonly string[]): ReadonlySet<
   return orNull(found);
 }
 
-/** Values, and those of their synonyms, of the structs `config` that call themselves sensitive. One pass: `IsSensitive` stands between. */
+/** Values, and those of their synonyms, of the structs `config` that are sensitive by mark or name. One pass: `IsSensitive` stands between. */
 function sensitiveValues(decoded: Decoded, config: PlanNode): ReadonlySet<number> | null {
   const { tape, tapeLength } = decoded;
+  const name = idOf(config, 'name');
   const value = idOf(config, 'value');
   const flag = idOf(config, 'isSensitive');
   const synonym = member(config, 'synonyms')?.element ?? null;
   const synonymValue = synonym === null ? NO_NODE : idOf(synonym, 'value');
   const found = new Set<number>();
+  let key = NO_ENTRY;
   let undecided = NO_ENTRY;
   let isSensitive = false;
   for (let index = 0; index < tapeLength; index += ENTRY_WORDS) {
     // Every entry of a response passes here: `npm run bench -- --only dense`.
     const id = tape[index] as number;
-    if (id === value) {
+    if (id === name) {
+      key = index;
+    } else if (id === value) {
       undecided = (tape[index + Word.aux] as number) < 0 ? NO_ENTRY : index;
     } else if (id === flag) {
-      isSensitive = tape[index + Word.aux] !== 0;
+      isSensitive = tape[index + Word.aux] !== 0 || isUnmarkedSecret(decoded, key, undecided);
       if (isSensitive && undecided !== NO_ENTRY) found.add(undecided);
       undecided = NO_ENTRY;
     } else if (id === synonymValue && isSensitive && (tape[index + Word.aux] as number) >= 0) {
@@ -100,6 +104,12 @@ function sensitiveValues(decoded: Decoded, config: PlanNode): ReadonlySet<number
   }
   if (undecided !== NO_ENTRY) found.add(undecided);
   return orNull(found);
+}
+
+/** Whether the entries `key` and `value` of a described config are a secret by name. An empty value is none. */
+export function isUnmarkedSecret(decoded: Decoded, key: number, value: number): boolean {
+  if (value === NO_ENTRY || !mayBeSecretKey(decoded.bytes, decoded.origin + (decoded.tape[key + Word.end] as number))) return false;
+  return contentBytes(decoded, value) > 0 && isSecretKey(textAt(decoded, key) ?? '');
 }
 
 /** Values of the structs `config` whose name is that of a secret. What CreateTopics sets is of topics; the others name the type before. */

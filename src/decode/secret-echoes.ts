@@ -1,0 +1,39 @@
+import { contentBuffer, contentBytes } from './content.ts';
+import { type Decoded, ENTRY_WORDS } from './decoded.ts';
+import { configApis, secretEntries } from './secrets.ts';
+import { nodeAt } from './walk.ts';
+
+/** The tokens of a JAAS config, a list or a sentence. */
+const WORD = /[^ \t\r\n"'`=,;:()[\]{}<>]+/g;
+/** Shorter parts of a secret occur in any sentence. */
+const MIN_PART_BYTES = 4;
+/** Each whole secret costs a pass over each message; further ones are masked by their words. */
+const MAX_WHOLE_SECRETS = 64;
+const MASK = 0x2a;
+
+/**
+ * Overwrites with asterisks, in the response's own bytes, what its error messages repeat of the request's secrets. Kafka quotes a whole value
+ * (`ConfigException`) or the token at which parsing failed (`JaasConfig`). Lengths stay, and so does the tape. Returns whether anything changed.
+ */
+export function maskEchoedSecrets(request: Decoded, response: Decoded): boolean {
+  const entries = configApis.has(request.plan.apiKey) ? secretEntries(request, false) : null;
+  if (entries === null) return false;
+  const secrets = [...new Set(Array.from(entries, (entry) => contentBuffer(request, entry).toString('latin1').trim()))];
+  const isLong = (text: string) => text.length >= MIN_PART_BYTES;
+  const wholes = secrets.filter(isLong).slice(0, MAX_WHOLE_SECRETS);
+  const words = new Set([...secrets, ...secrets.flatMap((secret) => secret.match(WORD) ?? []).filter(isLong)]);
+  let isChanged = false;
+  for (let index = 0; index < response.tapeLength; index += ENTRY_WORDS) {
+    if (nodeAt(response, index).jsonName !== 'errorMessage' || contentBytes(response, index) === 0) continue;
+    const bytes = contentBuffer(response, index);
+    const text = bytes.toString('latin1');
+    for (const secret of wholes) {
+      for (let at = text.indexOf(secret); at >= 0; at = text.indexOf(secret, at + secret.length)) bytes.fill(MASK, at, at + secret.length);
+    }
+    for (const { 0: word, index: at } of text.matchAll(WORD)) {
+      if (words.has(word) || words.has(word.replace(/\.$/, ''))) bytes.fill(MASK, at, at + word.length);
+    }
+    isChanged ||= bytes.toString('latin1') !== text;
+  }
+  return isChanged;
+}
