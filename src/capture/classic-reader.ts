@@ -90,7 +90,9 @@ export class ClassicReader extends RecordReader {
       packet.nanos = fraction * this.#nanosPerFraction;
     } else this.#carry(seconds, fraction);
     if (capturedLength > originalLength) this.reportLengths(capturedLength);
-    this.#lastSeconds = seconds;
+    // A record of zeros has no time: it wasn't captured in 1970.
+    if (packet.fileOffset < this.#zerosEnd && capturedLength === 0) packet.seconds = Number.NaN;
+    else this.#lastSeconds = seconds;
     if (packet.number === 1) this.#firstSeconds = seconds;
     return Step.packet;
   }
@@ -125,14 +127,14 @@ export class ClassicReader extends RecordReader {
     return Chain.found;
   }
 
-  /** Whether the zeros at the window's start are no records: they go on for long. Null where it takes more bytes to tell. */
+  /** Whether the zeros at the window's start are no records: they go on for long, or to the end of the file. Null where it takes more bytes to tell. */
   #isCrash(): boolean | null {
     const { bytes, start, end, ended } = this.window;
     const offset = this.window.offsetOf(start);
     if (offset < this.#zerosEnd) return false;
     const zeros = countZeros(bytes, start, end);
     if (zeros >= CRASH_BYTES) return true;
-    if (start + zeros === end && !ended) return null;
+    if (start + zeros === end) return ended ? true : null;
     this.#zerosEnd = offset + zeros;
     return false;
   }

@@ -88,6 +88,7 @@ export class JoinedReader implements CaptureReader {
 /** A reader for the format whose file header stands at the window's start. */
 async function readerOf(window: SlidingWindow, packet: Packet, sinks: CaptureSinks): Promise<RecordReader> {
   packet.extract = null;
+  packet.hasOtherTap = false;
   await window.require(SNIFF_BYTES);
   if (formatOfMagic(window.buffer.view, window.start) === 'pcapng')
     return new PcapngReader(window, packet, sinks.diagnostics, sinks.secrets);

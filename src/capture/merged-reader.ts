@@ -1,5 +1,6 @@
+import { WAIT_NANOS_ALONE } from '../limits.ts';
 import type { MergedCapture } from './merged-capture.ts';
-import { emptyPacket, type Packet, Step } from './packet.ts';
+import { emptyPacket, nanosBetween, type Packet, Step } from './packet.ts';
 import type { CaptureReader } from './record-reader.ts';
 
 /** Opens a capture's reader; one that can't be opened any more is reported, and null. */
@@ -38,6 +39,8 @@ export class MergedReader implements CaptureReader {
       if (one.ready) {
         one.ready = false;
         copyPacket(reader.packet, this.packet);
+        const other = this.#waiting.at(-1);
+        this.packet.hasOtherTap = reader.packet.hasOtherTap || (other !== undefined && nanosBetween(one, other) < WAIT_NANOS_ALONE);
         return Step.packet;
       }
       const step = reader.next();

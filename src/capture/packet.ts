@@ -40,6 +40,8 @@ export interface Packet extends PacketPosition {
   fileOffset: number;
   /** In an extract, where something was left out of the packet or of its connection before it; else null. */
   extract: ExtractNote | null;
+  /** Another interface or file covers the same time: it may hold what this one lost, at the times of another clock. */
+  hasOtherTap: boolean;
 }
 
 /** A packet with nothing in it, for a reader to fill. */
@@ -56,6 +58,7 @@ export function emptyPacket(): Packet {
     fcsBytes: 0,
     fileOffset: 0,
     extract: null,
+    hasOtherTap: false,
   };
 }
 

@@ -287,6 +287,7 @@ export class PcapngReader extends RecordReader {
     packet.end = offset + dataOffset + capturedLength;
     packet.originalLength = originalLength;
     packet.linkType = described.linkType;
+    packet.hasOtherTap = this.#interfaces.length > 1;
     packet.fcsBytes = described.fcsBytes;
     packet.fine = described.unitsPerSecond > 1_000_000;
     packet.fileOffset = this.window.offsetOf(offset);

@@ -16,8 +16,9 @@ const HAS_DESCRIPTOR = 0x08;
 const DESCRIPTOR_BYTES = [12, 16, 20, 24];
 const STORED = 0;
 const DEFLATED = 8;
-/** The size stands elsewhere. */
+/** The size stands in the extra field of Zip64. */
 const LARGE = 0xffffffff;
+const ZIP64 = 1;
 
 /** The files of a zip archive, by the headers in front of them and not by the directory at its end: it may come through a pipe. */
 export async function* zippedFiles(input: SlidingWindow, warn: SourceWarning): AsyncGenerator<ArchivedFile, void> {
@@ -30,7 +31,7 @@ export async function* zippedFiles(input: SlidingWindow, warn: SourceWarning): A
     }
     const { name, flags, method, checksum, size } = await readHeader(input);
     const hasDescriptor = (flags & HAS_DESCRIPTOR) !== 0;
-    const isSized = size !== LARGE && (size > 0 || !hasDescriptor);
+    const isSized = size !== null && (size > 0 || !hasDescriptor);
     const end = isSized ? input.offsetOf(input.start) + size : null;
     const problem = problemOf((flags & ENCRYPTED) !== 0, method, isSized);
     const isInflated = problem === null && method === DEFLATED;
@@ -54,7 +55,15 @@ async function readHeader(input: SlidingWindow) {
   const nameAt = input.start + HEADER_BYTES;
   const name = Buffer.from(input.bytes.subarray(nameAt, nameAt + nameBytes)).toString();
   input.start = nameAt + nameBytes + extraBytes;
-  return { name, flags, method, checksum, size };
+  return { name, flags, method, checksum, size: size === LARGE ? zip64Size(input.buffer.view, nameAt + nameBytes, input.start) : size };
+}
+
+/** The compressed size, which follows the original size (section 4.5.3), out of the extra fields `[start, end)`; null where they lack it. */
+function zip64Size(view: DataView, start: number, end: number): number | null {
+  for (let at = start; at + 20 <= end; at += 4 + view.getUint16(at + 2, true)) {
+    if (view.getUint16(at, true) === ZIP64) return Number(view.getBigUint64(at + 12, true));
+  }
+  return null;
 }
 
 function problemOf(isEncrypted: boolean, method: number, isSized: boolean): string | null {

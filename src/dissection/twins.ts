@@ -50,7 +50,7 @@ export class Twins {
       ...(twin.client === client ? [] : [`${twin.client} and ${client} are one client`]),
       ...(twin.server === server ? [] : [`${twin.server} and ${server} are one server`]),
     ];
-    this.#addresses = addresses.join(', ');
+    this.#addresses = addresses.join(', ') || `${client} → ${server} has two sets of sequence numbers`;
   }
 
   /** Says how many exchanges were there twice. */

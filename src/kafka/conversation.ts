@@ -78,12 +78,13 @@ export class Conversation implements Keeper {
     counts: FrameCounts,
     kept: KeptBytes,
     diagnostics: DiagnosticSink,
+    connection = connectionOf(tcp, client),
   ) {
     this.#tcp = tcp;
     this.#client = client;
     this.#kept = kept;
     this.clientIds = kept.clientIds;
-    this.connection = connectionOf(tcp, client);
+    this.connection = connection;
     this.options = options;
     this.counts = counts;
     this.#diagnostics = diagnostics;
@@ -321,6 +322,7 @@ export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnec
     server: tcp.endpoint((1 - client) as Direction),
     fromStart: tcp.opener !== null,
   };
+  if (tcp.lifetime?.opened) connection.opened = tcp.lifetime.opened;
   if (proxiedFor !== undefined) connection.proxiedFor = proxiedFor;
   if (headerBytes !== undefined) connection.headerBytes = headerBytes;
   if (twin) connection.twin = { stream: twin.stream, client: twin.endpoint(client), server: twin.endpoint((1 - client) as Direction) };

@@ -20,6 +20,8 @@ export interface KafkaConnection extends ConnectionName {
   readonly twin?: ConnectionName;
   /** The capture holds the connection's beginning (SYN). */
   readonly fromStart: boolean;
+  /** The first packet of that handshake. */
+  readonly opened?: PacketPosition;
   /** Where it was decrypted. */
   readonly tls?: Encryption;
   /** Whom a certificate says the client is; null where it showed none, absent where that isn't known. */
@@ -98,9 +100,18 @@ export interface Exchange {
   readonly reason: Reason | null;
 }
 
+/** How a connection ended: by whose FIN or RST. */
+export interface Closing {
+  readonly by: 'client' | 'server';
+  readonly isReset: boolean;
+  readonly at: PacketPosition;
+}
+
 /** Takes exchanges in the order in which they became complete, or were given up. */
 export interface ExchangeSink {
   exchange(exchange: Exchange): void;
+  /** Comes behind the connection's last exchange. */
+  closed?(connection: KafkaConnection, closing: Closing): void;
 }
 
 /** Header-level facts of a request of any API, and of its answer. */

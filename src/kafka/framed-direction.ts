@@ -55,6 +55,16 @@ export class FramedDirection implements Keeper {
     return this.#unsorted === null ? this.splitter.isInFrame && isAsked(this.splitter.first) : this.#unsorted.hasOpen(isAsked);
   }
 
+  /** Stream offset of the next byte. */
+  get offset(): number {
+    return this.splitter.passed + (this.#unsorted?.length ?? 0);
+  }
+
+  /** The next byte begins a frame. */
+  get isBetweenFrames(): boolean {
+    return this.#unsorted === null && !this.splitter.isInFrame;
+  }
+
   get keptBytes(): number {
     return (this.#unsorted?.keptBytes ?? 0) + this.splitter.keptBytes;
   }

@@ -1,8 +1,18 @@
 import { assignPosition, noPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
 import type { DiagnosticCode, Side } from '../diagnostics.ts';
-import type { CloseCause, Direction, GapCause, PositionTest, StreamSink, Suspicion, TcpConnection } from '../tcp/stream-sink.ts';
+import type {
+  CloseCause,
+  Direction,
+  GapCause,
+  PositionTest,
+  StreamSink,
+  Suspension,
+  Suspicion,
+  TcpConnection,
+} from '../tcp/stream-sink.ts';
 import { Conversation, closeReason, connectionOf, type FrameCounts, type KafkaOptions } from './conversation.ts';
 import { EarlyDiagnostics } from './early-diagnostics.ts';
+import type { KafkaConnection } from './exchange.ts';
 import { type ForeignProtocol, foreignProtocol } from './foreign-protocol.ts';
 import { RequestFinder, ResponseFinder } from './frame-finder.ts';
 import { FramedDirection } from './framed-direction.ts';
@@ -42,6 +52,15 @@ interface Sides {
   readonly second: FramedDirection;
 }
 
+/** Where an evicted connection stood. */
+interface Resumption {
+  readonly client: Direction;
+  readonly connection: KafkaConnection;
+  /** By direction: bytes so far, and whether a frame begins there. */
+  readonly passed: readonly [number, number];
+  readonly isBetweenFrames: readonly [boolean, boolean];
+}
+
 function framedOf(sides: Sides, direction: Direction): FramedDirection {
   return direction === 0 ? sides.first : sides.second;
 }
@@ -69,29 +88,53 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   readonly #lastPosition = noPosition();
   readonly #diagnostics: EarlyDiagnostics;
 
-  constructor(tcp: TcpConnection, options: KafkaOptions, counts: KafkaCounts, kept: KeptBytes) {
+  constructor(tcp: TcpConnection, options: KafkaOptions, counts: KafkaCounts, kept: KeptBytes, resumption?: Resumption) {
     this.#tcp = tcp;
     this.#options = options;
     this.#counts = counts;
     this.#kept = kept;
     this.#diagnostics = new EarlyDiagnostics(options.diagnostics);
     const client = tcp.opener;
-    if (client === null) this.#undecided = new Undecided(kept, options.oracle);
+    if (resumption !== undefined) this.#resume(resumption);
+    else if (client === null) this.#undecided = new Undecided(kept, options.oracle);
     else {
       this.#sides = this.#makeSides(client, this.#beginning(client), this.#beginning((1 - client) as Direction));
       framedOf(this.#sides, client).splitter.passed = tcp.headerBytes ?? 0;
     }
   }
 
-  /** Null where the next byte of a direction begins a frame, as its first byte does. */
-  #beginning(direction: Direction): Unsorted | null {
-    return this.#tcp.beginsWhole(direction)
-      ? null
-      : { buffer: new SeekBuffer(this.#kept.spare), passed: 0, skippedBytes: 0, skippedFrom: 0 };
+  suspend(): Suspension | null {
+    if (!this.#isKafka || this.#sides === null) return null;
+    const { client, conversation, first, second } = this.#sides;
+    const resumption: Resumption = {
+      client,
+      connection: conversation.connection,
+      passed: [first.offset, second.offset],
+      isBetweenFrames: [first.isBetweenFrames && !conversation.tokensFollow, second.isBetweenFrames && !conversation.tokensFollow],
+    };
+    // The closure must not hold on to this stream.
+    const [options, counts, kept] = [this.#options, this.#counts, this.#kept];
+    return {
+      isIdle: conversation.pending.size === 0 && !resumption.isBetweenFrames.includes(false),
+      open: (tcp) => new KafkaStream(tcp, options, counts, kept, resumption),
+    };
   }
 
-  #makeSides(client: Direction, requests: Unsorted | null, responses: Unsorted | null): Sides {
-    const conversation = new Conversation(this.#tcp, client, this.#options, this.#counts, this.#kept, this.#diagnostics);
+  #resume({ client, connection, passed, isBetweenFrames }: Resumption): void {
+    const beginning = (direction: Direction) => this.#beginning(direction, isBetweenFrames[direction]);
+    this.#sides = this.#makeSides(client, beginning(client), beginning((1 - client) as Direction), connection);
+    [this.#sides.first.splitter.passed, this.#sides.second.splitter.passed] = passed;
+    this.#isKafka = true;
+    this.#diagnostics.open();
+  }
+
+  /** Null where the next byte of a direction begins a frame, as its first byte does. */
+  #beginning(direction: Direction, beginsFrame = this.#tcp.beginsWhole(direction)): Unsorted | null {
+    return beginsFrame ? null : { buffer: new SeekBuffer(this.#kept.spare), passed: 0, skippedBytes: 0, skippedFrom: 0 };
+  }
+
+  #makeSides(client: Direction, requests: Unsorted | null, responses: Unsorted | null, connection?: KafkaConnection): Sides {
+    const conversation = new Conversation(this.#tcp, client, this.#options, this.#counts, this.#kept, this.#diagnostics, connection);
     const { oracle, maxFrameBytes } = this.#options;
     const requestFinder = new RequestFinder(oracle, maxFrameBytes);
     const requestSide = new RequestSide(conversation, requestFinder, this, requests === null);
@@ -204,9 +247,14 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     }
     for (const framed of [framedOf(sides, client), framedOf(sides, server)]) framed.end(closeReason(cause));
     conversation.giveUpPending(cause, this.#tcp.hasPackets(server));
+    const { lifetime } = this.#tcp;
+    if (!lifetime?.closed) return;
+    const by = lifetime.closedBy === client ? 'client' : 'server';
+    this.#options.exchanges.closed?.(conversation.connection, { by, isReset: cause === 'reset', at: lifetime.closed });
   }
 
   isKafka(): void {
+    if (this.#isKafka) return;
     this.#isKafka = true;
     this.#counts.kafka++;
     // Counted as TLS when it was handed over to be decrypted.

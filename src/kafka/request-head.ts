@@ -7,6 +7,9 @@ export const FIXED_HEAD_BYTES = 14;
 /** Size prefix, API key, version and correlation id: all of a header of version 0, and enough to pair by. */
 export const PAIRING_HEAD_BYTES = 12;
 const TRANSACTIONAL_ID_SINCE = 3;
+/** Room for the longest client id and transactional id, and as much for tagged fields, of which Kafka defines none in headers. */
+const MAX_HEAD_BYTES = 128 << 10;
+const MAX_HEADER_TAGS = 64;
 
 /** Where the parts of a request stand, in bytes from its size prefix. */
 export interface RequestHead {
@@ -39,19 +42,37 @@ export function requestHeadBytes(bytes: Uint8Array, start: number, available: nu
   return Math.min(frame, acks < 0 ? behindClientId : acks + 2);
 }
 
-/**
- * Offset of Produce's acks, or of the first byte that must be there to say where they are; -1 where a header has tagged fields or the
- * transactional id is longer than 126 bytes, both legal and never seen: the acks of such a request count as not known.
- */
+/** Offset of Produce's acks, or of two bytes that must be there to say where they are; -1 where that is beyond {@link MAX_HEAD_BYTES}. */
 function acksAt(bytes: Uint8Array, start: number, available: number, behindClientId: number): number {
   const version = int16(bytes, start + 6);
-  if (version < TRANSACTIONAL_ID_SINCE) return behindClientId;
-  const isFlexible = requestHeaderVersion(PRODUCE, version) === 2;
-  const idAt = behindClientId + (isFlexible ? 1 : 0);
-  if (available < idAt + 2) return idAt;
-  if (!isFlexible) return idAt + 2 + Math.max(0, int16(bytes, start + idAt));
-  const [tags, idLength] = [bytes[start + behindClientId] as number, bytes[start + idAt] as number];
-  return tags === 0 && idLength < 0x80 ? idAt + 1 + Math.max(0, idLength - 1) : -1;
+  if (version < TRANSACTIONAL_ID_SINCE || available < behindClientId + 2) return behindClientId;
+  if (requestHeaderVersion(PRODUCE, version) !== 2) return behindClientId + 2 + Math.max(0, int16(bytes, start + behindClientId));
+  const idLength = bytes[start + behindClientId + 1] as number;
+  if (bytes[start + behindClientId] === 0 && idLength < 0x80) return behindClientId + 2 + Math.max(0, idLength - 1);
+  return acksBehindTags(bytes.subarray(start, start + available), behindClientId);
+}
+
+/** The same for a header with tagged fields (KIP-482) or a long transactional id, both rare. */
+function acksBehindTags(head: Uint8Array, tagsAt: number): number {
+  let at = tagsAt;
+  const varint = (): number => {
+    let value = 0;
+    for (let shift = 0; shift < 35; shift += 7) {
+      const byte = head[at++] ?? 0;
+      value += (byte & 0x7f) * 2 ** shift;
+      if (byte < 0x80) break;
+    }
+    return value;
+  };
+  const tags = varint();
+  if (tags > MAX_HEADER_TAGS) return -1;
+  for (let tag = 0; tag < tags; tag++) {
+    varint();
+    const size = varint();
+    at += size;
+  }
+  const idBytes = Math.max(0, varint() - 1);
+  return at + idBytes > MAX_HEAD_BYTES ? -1 : at + idBytes;
 }
 
 /** Whether a request is a Produce that asks for no answer (acks 0); false where its head doesn't tell. */

@@ -14,12 +14,16 @@ import { NO_REQUESTS, type PendingRequest } from './pending.ts';
 const HEAD_BYTES = 8;
 /** ApiVersions responses larger than this aren't looked into: real ones have a kilobyte. */
 const MAX_API_VERSIONS_BYTES = 64 << 10;
+/** Requests with one id that a response is compared with: each costs a decoding. */
+const MAX_CANDIDATES = 64;
+/** The better one first. */
+const PLAUSIBLE: readonly Fit[] = [Fit.yes, Fit.unknown];
 
 /** Takes the frames that a broker sends, and finds for each the request that it answers. */
 export class ResponseSide extends ConversationSide {
   /** The request that the response at work answers; null if its bytes are passed over. */
   #answered: PendingRequest | null = null;
-  /** All with the same id that it may answer, since answers or requests were lost; empty where there is no doubt. */
+  /** All with the same id that it may answer; empty where there is no doubt. */
   #candidates: readonly PendingRequest[] = NO_REQUESTS;
 
   constructor(conversation: Conversation) {
@@ -50,20 +54,20 @@ export class ResponseSide extends ConversationSide {
     }
     conversation.counts.responses++;
     const correlationId = int32(bytes, start + 4);
-    const candidates = conversation.hasLosses ? this.#candidatesFor(correlationId) : NO_REQUESTS;
-    const oldest = candidates[0] ?? conversation.pending.oldestWithId(correlationId);
-    if (oldest === null) {
+    const candidates = conversation.hasLosses || conversation.idsAmbiguous ? this.#candidatesFor(correlationId) : NO_REQUESTS;
+    // Where a client waits for each response, those to its earlier requests with this id were lost.
+    const request = candidates.at(conversation.idsAmbiguous ? 0 : -1) ?? conversation.pending.oldestWithId(correlationId);
+    if (request === null) {
       this.reportFrame('response-without-request', frame, `a response with correlation id ${correlationId} has no request`);
       return FrameUse.skip;
     }
-    this.#answered = oldest;
-    conversation.turns.throttleMs = throttleMillis(bytes, start, available, oldest);
-    const isDoubtful = candidates.length > 1 ? conversation.mayBeLost(oldest) || conversation.requestsLost : conversation.requestsLost;
-    if (isDoubtful) this.#candidates = candidates;
-    const use = this.#use(oldest, bytes, start, available, frame);
+    this.#answered = request;
+    conversation.turns.throttleMs = throttleMillis(bytes, start, available, request);
+    if (candidates.length > 1 || conversation.requestsLost) this.#candidates = candidates;
+    const use = this.#use(request, bytes, start, available, frame);
     // What isn't collected can't speak for another.
     if (use === FrameUse.skip) this.#candidates = NO_REQUESTS;
-    return this.#isTakenAlone(oldest, frame) ? FrameUse.collect : use;
+    return this.#isTakenAlone(request, frame) ? FrameUse.collect : use;
   }
 
   /** Whether somebody takes the answer without its request. */
@@ -80,13 +84,16 @@ export class ResponseSide extends ConversationSide {
     return this.conversation.mayBeLost(next) && pending.hasId(int32(bytes, start + 4)) ? null : next;
   }
 
-  /** The requests that a response with that id may answer, oldest first: brokers answer in order, so that one passed over was answered in a gap. */
+  /** The requests that a response with that id may answer, the likeliest first: brokers answer in order, so one that was passed over comes last. */
   #candidatesFor(correlationId: number): readonly PendingRequest[] {
     const { conversation } = this;
     const all = conversation.pending.withId(correlationId);
     if (all.length < 2) return all;
-    const left = all.filter((request) => !(conversation.pending.isPassedOver(request) && conversation.mayBeLost(request)));
-    return left.length === 0 ? all.slice() : left;
+    const next = all.findIndex((request) => !conversation.pending.isPassedOver(request));
+    if (next < 0) return all.slice(0, MAX_CANDIDATES);
+    if (!conversation.idsAmbiguous) return all.slice(Math.max(next, all.length - MAX_CANDIDATES));
+    const passedOver = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.mayBeLost(request));
+    return [...all.slice(next, next + MAX_CANDIDATES), ...passedOver];
   }
 
   #use(request: PendingRequest, bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
@@ -145,24 +152,24 @@ export class ResponseSide extends ConversationSide {
 
   /** The request that a whole response answers: where there is doubt, the one that it speaks of; null if that can't be told. */
   #take(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): PendingRequest | null {
-    const [oldest, candidates] = [this.#answered, this.#candidates];
+    const [likeliest, candidates] = [this.#answered, this.#candidates];
     this.#answered = null;
     this.#candidates = NO_REQUESTS;
-    if (oldest === null || candidates.length === 0) return oldest;
-    const { oracle } = this.conversation.options;
-    const fits = candidates.map((request) => oracle.answers(bytes, start, end, request));
-    const fitting = candidates.filter((_, i) => fits[i] === Fit.yes);
-    // Where a client waits for each answer, that of the one before was lost.
-    if (fitting.length === 1 || (fitting.length > 1 && !this.conversation.idsAmbiguous)) return fitting.at(-1) ?? null;
-    if (fitting.length === 0) {
-      const other = candidates.find((_, i) => fits[i] !== Fit.no);
-      if (other !== undefined) return other;
+    if (likeliest === null || candidates.length === 0) return likeliest;
+    const { conversation } = this;
+    const fitOf = (request: PendingRequest) => conversation.options.oracle.answers(bytes, start, end, request);
+    if (!conversation.requestsLost && !candidates.some((request) => conversation.mayBeLost(request))) {
+      return candidates.find((request) => PLAUSIBLE.includes(fitOf(request))) ?? likeliest;
     }
+    const fits = candidates.map(fitOf);
+    const best = [...PLAUSIBLE, Fit.malformed].find((fit) => fits.includes(fit));
+    const fitting = candidates.filter((_, i) => fits[i] === best);
+    if (fitting.length === 1 || (fitting.length > 1 && !conversation.idsAmbiguous)) return fitting.at(-1) ?? null;
     const which = fitting.length === 0 ? 'answers no request' : `may answer any of ${fitting.length} requests`;
     this.reportFrame(
       'response-without-request',
       frame,
-      `a response ${which} with correlation id ${oldest.correlationId}, after bytes were lost`,
+      `a response ${which} with correlation id ${likeliest.correlationId}, after bytes were lost`,
     );
     return null;
   }

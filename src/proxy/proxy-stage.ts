@@ -125,6 +125,7 @@ function behindHeader(tcp: TcpConnection, client: Direction, { length, source }:
     stream: tcp.stream,
     opener: client,
     twin: tcp.twin ?? null,
+    lifetime: tcp.lifetime,
     redirected: tcp.redirected ?? null,
     headerBytes: length,
     ...(source === null ? {} : { proxiedFor: source }),

@@ -1,12 +1,22 @@
-import { assignPosition, noPosition, type PacketPosition } from '../capture/packet.ts';
+import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../capture/packet.ts';
 import { MAX_HELD_BYTES } from '../limits.ts';
 import { Checksum, type Segment, TcpFlag } from '../net/segment.ts';
 import { Delivery } from './delivery.ts';
+import type { EvictedConnection } from './evicted-connections.ts';
 import type { FlowKey } from './flow-table.ts';
 import { GivenUpRanges } from './given-up-ranges.ts';
 import { type HalfStream, MAX_WINDOW_BYTES } from './half-stream.ts';
 import { HeldSegment } from './held-segment.ts';
-import type { CloseCause, Direction, PositionTest, Redirected, StreamSink, StreamSinkFactory, TcpConnection } from './stream-sink.ts';
+import type {
+  CloseCause,
+  Direction,
+  Lifetime,
+  PositionTest,
+  Redirected,
+  StreamSink,
+  StreamSinkFactory,
+  TcpConnection,
+} from './stream-sink.ts';
 
 const CONTROL_FLAGS = TcpFlag.syn | TcpFlag.fin | TcpFlag.rst;
 const IN_ORDER_FLAGS = CONTROL_FLAGS | TcpFlag.ack;
@@ -31,6 +41,11 @@ export class Connection implements TcpConnection {
   partOf: Connection | null = null;
   /** The other way round. */
   otherHalf: Connection | null = null;
+  /** Another connection between the same endpoints at the same time, with other sequence numbers. See `rivals.ts`. */
+  rival: Connection | null = null;
+  /** The packet with which its rival began, until this one shows that it goes on. */
+  displaced: { readonly at: PacketPosition; readonly isBySyn: boolean } | null = null;
+  lifetime: Lifetime = { opened: null, closed: null, closedBy: 0 };
   /** Ended, and still to be found. */
   isRemembered = false;
   /** Ordinal of the last packet over all connections, for eviction. */
@@ -46,10 +61,9 @@ export class Connection implements TcpConnection {
   /** Bytes that came after the end, and weren't looked at. The reassembler takes them out. */
   bytesAfterEnd = 0;
   readonly #delivery: Delivery;
+  #isCopy = false;
   /** Packets so far. */
   #packets = 0;
-  /** Capture that held the SYN. */
-  #synCapture = -1;
   /** When the last packet with data came. */
   #lastSeconds = 0;
   /** The last packet that wasn't in order: where losses noticed at the end are said to be. */
@@ -59,6 +73,68 @@ export class Connection implements TcpConnection {
     this.stream = stream;
     this.key = key;
     this.#delivery = new Delivery(this, sinks);
+  }
+
+  /** Goes on where an evicted connection stood. `sinks` serves where that had sent nothing. */
+  static resume(evicted: EvictedConnection, sinks: StreamSinkFactory): Connection {
+    const connection = new Connection(evicted.stream, evicted.key, evicted.sinks ?? sinks);
+    connection.opener = evicted.opener;
+    connection.lifetime = evicted.lifetime;
+    connection.#lastSeconds = evicted.lastSeconds;
+    for (const direction of [0, 1] as const) {
+      const half = connection.#delivery.half(direction);
+      half.startAt(evicted.first[direction], evicted.opener !== null);
+      half.next = evicted.next[direction];
+      half.sawSeq(half.first, half.next);
+      half.hasPackets = true;
+    }
+    if (evicted.sinks !== null) connection.#delivery.openSink();
+    return connection;
+  }
+
+  /** Passes on what is held, and gives what it takes to {@link resume} after an eviction; null where that can't be done. */
+  suspend(): EvictedConnection | null {
+    const delivery = this.#delivery;
+    while (this.waiting) this.makeRoom();
+    const [a, b] = [delivery.half(0), delivery.half(1)];
+    const isPlain = [a, b].every((half) => half.open && half.hasPackets && !half.ended) && this.otherHalf === null && this.rival === null;
+    if (this.closed || !isPlain) return null;
+    const sinks = delivery.sink?.suspend?.() ?? null;
+    if (sinks === null && delivery.sink !== null) return null;
+    const { key, stream, opener, lifetime } = this;
+    return {
+      key,
+      chained: null,
+      stream,
+      opener,
+      lifetime,
+      lastSeconds: this.#lastSeconds,
+      first: [a.first, b.first],
+      next: [a.next, b.next],
+      sinks,
+    };
+  }
+
+  /** How far a segment's numbers are from this connection's, by the worse of the two. */
+  distanceTo(segment: Segment): number {
+    const direction = this.key.directionOf(segment) as Direction;
+    const bySeq = this.#delivery.half(direction).distanceTo(segment.seq);
+    const byAck = (segment.flags & TcpFlag.ack) === 0 ? -1 : this.#delivery.half((1 - direction) as Direction).distanceTo(segment.ack);
+    return bySeq < 0 && byAck < 0 ? Number.POSITIVE_INFINITY : Math.max(bySeq, byAck);
+  }
+
+  /** Whether a segment brings bytes beyond those seen so far. */
+  isAdvancedBy(segment: Segment): boolean {
+    const half = this.#delivery.half(this.key.directionOf(segment) as Direction);
+    return segment.payloadLength > 0 && (!half.seen || ((segment.seq + segment.payloadLength - half.highestSeen) | 0) > 0);
+  }
+
+  get hasData(): boolean {
+    return this.#delivery.sink !== null || this.waiting;
+  }
+
+  isSilentAt(now: PacketPosition): boolean {
+    return this.#isLongSince(now, SILENCE_SECONDS);
   }
 
   endpoint(direction: Direction): string {
@@ -100,9 +176,17 @@ export class Connection implements TcpConnection {
   /** Programs that set their numbers may begin all connections with the same ones: behind a SYN, the client must have said the same, too. */
   get twin(): TcpConnection | null {
     const before = this.openedBefore;
-    if (before === null) return null;
+    if (before === null) return this.#repeatsRival ? this.rival : null;
     const [said, saidBefore] = [this.#delivery.half(0), before.#delivery.half(0)];
     return !said.synSeen || saidBefore.passed?.hasOneOf(said.passed) ? before : null;
+  }
+
+  /** Behind a firewall that rewrites sequence numbers, the same bytes come again. Only one of the two is the copy. */
+  get #repeatsRival(): boolean {
+    const { rival } = this;
+    if (rival === null || rival.#isCopy || rival.closed) return false;
+    this.#isCopy ||= this.#delivery.half(0).passed?.beginsLikeOneOf(rival.#delivery.half(0).passed) === true;
+    return this.#isCopy;
   }
 
   beginsWhole(direction: Direction): boolean {
@@ -173,6 +257,7 @@ export class Connection implements TcpConnection {
     const delivery = this.#delivery;
     const half = delivery.half(direction);
     half.hasPackets = true;
+    if (segment.packet.hasOtherTap) delivery.expectsLateCopies = true;
     if (delivery.closed) {
       this.#afterEnd(segment, direction);
       return true;
@@ -258,12 +343,13 @@ export class Connection implements TcpConnection {
   #irregular(segment: Segment, direction: Direction): void {
     const half = this.#delivery.half(direction);
     const other = this.#delivery.half((1 - direction) as Direction);
-    if (this.#isOfEarlierConnection(segment, half, other)) return;
+    if (this.#isOfEarlierConnection(segment, half, other) || this.#isStrayAck(segment, direction)) return;
     const syn = (segment.flags & TcpFlag.syn) !== 0;
     const seq = syn ? (segment.seq + 1) | 0 : segment.seq;
     const damaged = !this.#isPlainAck(segment, half, other) && this.#isDamaged(segment, half);
     if (!damaged) {
       if (syn) this.#synchronise(segment, seq, direction);
+      else if ((segment.flags & CONTROL_FLAGS) !== 0) this.#noteClosing(segment, direction);
       if ((segment.flags & TcpFlag.ack) !== 0) this.#acknowledge(segment, other, half, seq, direction);
       if ((segment.flags & TcpFlag.rst) === 0) half.sawSeq(seq, (seq + segment.payloadLength) | 0);
       if (segment.payloadLength === 0 && (segment.flags & TcpFlag.rst) === 0 && this.#isBeforeBeginning(half, seq))
@@ -284,6 +370,18 @@ export class Connection implements TcpConnection {
     if (half.seen || half.synSeen || !other.synSeen || other.highestSeen !== other.synNext) return false;
     const ahead = (ack - other.synNext) | 0;
     return payloadLength === 0 && (flags & (CONTROL_FLAGS | TcpFlag.ack)) === TcpFlag.ack && (ahead < 0 || ahead > 0xffff);
+  }
+
+  /** A bare acknowledgment of which neither number can be this connection's. */
+  #isStrayAck(segment: Segment, direction: Direction): boolean {
+    const isBare = segment.payloadLength === 0 && (segment.flags & IN_ORDER_FLAGS) === TcpFlag.ack;
+    return isBare && this.#strangeNumbers(segment, direction, MAX_HELD_BYTES) === 2;
+  }
+
+  #noteClosing({ packet }: Segment, direction: Direction): void {
+    if (this.lifetime.closed !== null) return;
+    this.lifetime.closed = copyPosition(packet);
+    this.lifetime.closedBy = direction;
   }
 
   /** An acknowledgment that can do no harm: its checksum needn't be looked at. */
@@ -308,7 +406,7 @@ export class Connection implements TcpConnection {
     // Where both sides open it (RFC 9293, section 3.5), neither is known to be the client.
     const isMutual = !isAnswer && this.opener !== null && this.opener !== direction;
     this.opener = isMutual ? null : isAnswer ? ((1 - direction) as Direction) : direction;
-    if (this.#synCapture < 0) this.#synCapture = segment.packet.capture;
+    this.lifetime.opened ??= copyPosition(segment.packet);
     this.#beginAt(direction, first);
   }
 
@@ -354,7 +452,8 @@ export class Connection implements TcpConnection {
     if (segment.payloadLength < 2 || (segment.flags & CONTROL_FLAGS) !== 0 || (segment.flags & TcpFlag.ack) === 0) return false;
     if (delivery.wasIgnored || (half.checksumsMatter && segment.checksum() === Checksum.wrong)) return false;
     if (this.isOver && this.#differsFromCopy(segment, half)) return true;
-    if (!this.#isLongSince(segment.packet, SILENCE_SECONDS)) return this.#strangeNumbers(segment, direction, MAX_HELD_BYTES) === 2;
+    if (this.#strangeNumbers(segment, direction, MAX_HELD_BYTES) === 2) return true;
+    if (!this.isSilentAt(segment.packet)) return false;
     if (this.#strangeNumbers(segment, direction, MAX_WINDOW_BYTES) > 0) return true;
     return half.open && ((segment.seq - half.next) | 0) < 0 && this.#isLongSince(segment.packet, COPY_SECONDS);
   }
@@ -468,7 +567,10 @@ export class Connection implements TcpConnection {
     const late = damaged
       ? 0
       : this.#beforeBeginning(segment, seq, until, direction) + (half.givenUp === null ? 0 : half.givenUp.take(seq, until));
-    if (late > 0) this.#delivery.openSink().suspect(direction, 'late', late, segment.packet);
+    if (late > 0) {
+      this.#delivery.expectsLateCopies = true;
+      this.#delivery.openSink().suspect(direction, 'late', late, segment.packet);
+    }
     if (damaged && ((end - half.next) | 0) <= 0) this.#delivery.openSink().suspect(direction, 'damaged-copy', length, segment.packet);
     if (!damaged && half.skipped !== null) half.skipped.fill(seq, until);
     // One byte before the next one is a keep-alive's (RFC 9293, section 3.8.4), of any value.

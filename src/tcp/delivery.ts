@@ -27,6 +27,8 @@ export class Delivery {
   #wasIgnored = false;
   /** The file's order is known to be that of time: a direction without SYN may begin where it was first seen. */
   isForward = false;
+  /** There is a second tap, or bytes have come too late before: holes get the long wait. */
+  expectsLateCopies = false;
   /** Null until the first byte or gap is passed on, and once closed. */
   sink: StreamSink | null = null;
   /**
@@ -170,7 +172,7 @@ export class Delivery {
       if (now !== null) {
         // As with a hole that is waited for: what wasn't acknowledged will be sent again.
         const isAcked = half.ackSeen && ((half.acked - hole.to) | 0) >= 0;
-        if ((!isAcked && this.#maySendAgain(direction)) || !isLong(hole.position, hole.arrival, now, arrival)) return;
+        if ((!isAcked && this.#maySendAgain(direction)) || !this.#isLong(hole.position, hole.arrival, now, arrival)) return;
       }
       this.#giveUpSkipped(direction, skipped);
     }
@@ -345,7 +347,15 @@ export class Delivery {
         sinceArrival = half.holeAckedArrival;
       }
     } else if (this.#answersUnseen(head, direction)) return nanosBetween(since, now) >= WAIT_NANOS_UNSEEN;
-    return isLong(since, sinceArrival, now, arrival);
+    return this.#isLong(since, sinceArrival, now, arrival);
+  }
+
+  /** A wait that is over, in packets of the connection and capture time. */
+  #isLong(since: PacketPosition, sinceArrival: number, now: PacketPosition, arrival: number): boolean {
+    const packets = arrival - sinceArrival;
+    const nanos = nanosBetween(since, now);
+    if (packets >= WAIT_PACKETS_ALONE || nanos >= WAIT_NANOS_ALONE) return true;
+    return !this.expectsLateCopies && packets >= WAIT_PACKETS && nanos >= WAIT_NANOS;
   }
 
   /** It acknowledges bytes that the other direction hasn't come to yet, as far as the capture shows. */
@@ -464,13 +474,6 @@ export class Delivery {
     if (missing > 1) this.#passGap(direction, until, 'gap', position);
     else if (missing === 1) half.next = until;
   }
-}
-
-/** A wait that is over, in packets of the connection and capture time. */
-function isLong(since: PacketPosition, sinceArrival: number, now: PacketPosition, arrival: number): boolean {
-  const packets = arrival - sinceArrival;
-  const nanos = nanosBetween(since, now);
-  return (packets >= WAIT_PACKETS && nanos >= WAIT_NANOS) || packets >= WAIT_PACKETS_ALONE || nanos >= WAIT_NANOS_ALONE;
 }
 
 function hasSkipped(half: HalfStream): boolean {

@@ -90,6 +90,12 @@ export class HalfStream {
     return ((seq - this.next) | 0) > (isOver ? 0 : most);
   }
 
+  /** How far a number is from where this direction stands; -1 where that isn't known. */
+  distanceTo(seq: number): number {
+    if (!this.seen && !this.ackSeen) return -1;
+    return Math.abs((seq - (this.seen ? this.highestSeen : this.acked)) | 0);
+  }
+
   /** Takes an acknowledgment of this direction; one of bytes that can't have been sent is passed over. */
   sawAck(ack: number, packet: PacketPosition, arrival: number): void {
     if (this.isBeyond(ack)) return;

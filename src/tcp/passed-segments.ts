@@ -21,6 +21,13 @@ export class PassedSegments {
     return false;
   }
 
+  /** Whether the first of these has the content of one of the others, whatever their sequence numbers. */
+  beginsLikeOneOf(others: PassedSegments | null): boolean {
+    const ring = others === null ? [] : others.#ring;
+    for (let at = 0; at < ring.length; at += 3) if (ring[at + 1] === this.#ring[1] && ring[at + 2] === this.#ring[2]) return true;
+    return false;
+  }
+
   /** The sum of the segment passed on with these borders; -1 where none is remembered. */
   recall(seq: number, length: number): number {
     const ring = this.#ring;

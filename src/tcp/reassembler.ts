@@ -1,12 +1,21 @@
-import { type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { copyPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
-import { MAX_CONNECTIONS, MAX_ENDED_CONNECTIONS, MAX_HELD_BYTES, MAX_HELD_BYTES_TOTAL, MAX_HELD_SEGMENTS } from '../limits.ts';
+import {
+  MAX_CONNECTIONS,
+  MAX_ENDED_CONNECTIONS,
+  MAX_EVICTED_CONNECTIONS,
+  MAX_HELD_BYTES,
+  MAX_HELD_BYTES_TOTAL,
+  MAX_HELD_SEGMENTS,
+} from '../limits.ts';
 import { type Segment, type SegmentSink, TcpFlag } from '../net/segment.ts';
 import { Connection } from './connection.ts';
 import { Copies } from './copies.ts';
 import { EndedConnections } from './ended-connections.ts';
+import { EvictedConnections } from './evicted-connections.ts';
 import { FlowKey, FlowTable } from './flow-table.ts';
 import { Redirects } from './redirects.ts';
+import { isReplaced, ownerOf } from './rivals.ts';
 import type { Direction, PositionTest, StreamSinkFactory } from './stream-sink.ts';
 
 /** Segments between two looks at what waits. */
@@ -15,6 +24,7 @@ const WAITING_CHECKED_EVERY = 1024;
 export interface ReassemblerLimits {
   readonly connections: number;
   readonly endedConnections: number;
+  readonly evictedConnections: number;
   readonly heldBytes: number;
   readonly heldSegments: number;
   readonly heldBytesTotal: number;
@@ -23,6 +33,7 @@ export interface ReassemblerLimits {
 const defaultLimits: ReassemblerLimits = {
   connections: MAX_CONNECTIONS,
   endedConnections: MAX_ENDED_CONNECTIONS,
+  evictedConnections: MAX_EVICTED_CONNECTIONS,
   heldBytes: MAX_HELD_BYTES,
   heldSegments: MAX_HELD_SEGMENTS,
   heldBytesTotal: MAX_HELD_BYTES_TOTAL,
@@ -43,6 +54,7 @@ export class Reassembler implements SegmentSink {
   readonly #table = new FlowTable<Connection>();
   /** Ended connections still in the table. */
   readonly #ended = new EndedConnections();
+  readonly #evicted: EvictedConnections;
   readonly #waiting = new Set<Connection>();
   readonly #copies = new Copies();
   readonly #redirects = new Redirects();
@@ -53,28 +65,26 @@ export class Reassembler implements SegmentSink {
     this.#sinks = sinks;
     this.#diagnostics = diagnostics;
     this.#limits = { ...defaultLimits, ...limits };
+    this.#evicted = new EvictedConnections(this.#limits.evictedConnections);
   }
 
   segment(segment: Segment): void {
-    let connection = this.#table.find(segment);
+    let connection = this.#table.find(segment) ?? this.#resume(segment);
     let direction: Direction = 0;
     if (connection !== null) {
       direction = this.#table.direction;
       if (connection.partOf !== null) {
         connection = connection.partOf;
         direction = (1 - direction) as Direction;
+      } else if (connection.rival !== null) {
+        connection = this.#chooseRival(segment, connection, connection.rival);
+        direction = connection.key.directionOf(segment) as Direction;
       }
-      if ((segment.flags & TcpFlag.syn) === 0) {
-        if (connection.isSucceededBy(segment, direction)) {
-          connection = this.#succeed(connection, segment);
-          direction = 0;
-        }
-      } else if (!connection.accepts(segment, direction)) {
-        connection.flush('closed', segment.packet);
-        this.#forget(connection);
-        connection = null;
+      const isSyn = (segment.flags & TcpFlag.syn) !== 0;
+      if (isSyn ? !connection.accepts(segment, direction) : connection.isSucceededBy(segment, direction)) {
+        connection = this.#displace(connection, segment, isSyn);
         direction = 0;
-      } else if ((segment.flags & TcpFlag.ack) === 0 && connection.closed) connection.repeatedAs = this.#nextStream++;
+      } else if (isSyn && (segment.flags & TcpFlag.ack) === 0 && connection.closed) connection.repeatedAs = this.#nextStream++;
     }
     if (connection === null) {
       connection = this.#redirected(segment);
@@ -96,20 +106,51 @@ export class Reassembler implements SegmentSink {
   end(): void {
     this.#copies.report(this.#diagnostics);
     const open = this.#open();
-    open.sort((a, b) => a.stream - b.stream);
-    for (const connection of open) connection.flush('capture-ended');
+    open.sort((a, b) => a.stream - b.stream || a.lastUsed - b.lastUsed);
+    for (const connection of open) this.#retire(connection);
   }
 
-  /** Goes on with another connection of the same number, as Wireshark's stays where no SYN tells. */
-  #succeed(connection: Connection, segment: Segment): Connection {
-    if (!connection.isOver) this.#reportJump(connection, segment.packet);
-    connection.flush('capture-ended', segment.packet);
+  #chooseRival(segment: Segment, one: Connection, other: Connection): Connection {
+    const owner = ownerOf(segment, one, other);
+    const rival = owner === one ? other : one;
+    if (owner.isAdvancedBy(segment)) owner.displaced = null;
+    if (isReplaced(rival, segment)) this.#retire(rival);
+    return owner;
+  }
+
+  /**
+   * Opens another connection between the same endpoints; without a SYN it keeps the stream number, as in Wireshark. Null where a SYN follows a
+   * connection that is over: it is like any first one.
+   */
+  #displace(before: Connection, segment: Segment, isBySyn: boolean): Connection | null {
+    if (before.rival !== null) this.#retire(before.rival);
+    before.displaced = { at: copyPosition(segment.packet), isBySyn };
+    if (before.isOver || before.otherHalf !== null || isReplaced(before, segment)) this.#retire(before);
+    if (isBySyn && before.closed) return null;
+    const next = this.#openConnection(segment, isBySyn ? this.#nextStream++ : (before.repeatedAs ?? before.stream));
+    if (!before.closed) [before.rival, next.rival] = [next, before];
+    return next;
+  }
+
+  /** Ends a connection whose own end isn't in the capture. */
+  #retire(connection: Connection): void {
+    const { displaced } = connection;
+    if (displaced?.isBySyn === false && !connection.isOver) this.#reportJump(connection, displaced.at);
+    connection.flush(displaced?.isBySyn ? 'closed' : 'capture-ended', displaced?.at);
     this.#forget(connection);
-    return this.#openConnection(segment, connection.repeatedAs ?? connection.stream);
+  }
+
+  /** Takes up the evicted connection between a segment's endpoints, and finds it in the table; null where there is none. */
+  #resume(segment: Segment): Connection | null {
+    const evicted = this.#evicted.take(segment);
+    if (evicted === null) return null;
+    this.#makeRoom();
+    this.#table.add(Connection.resume(evicted, this.#sinks));
+    return this.#table.find(segment);
   }
 
   #openConnection(segment: Segment, stream = this.#nextStream++): Connection {
-    if (this.#table.size - this.#ended.size >= this.#limits.connections) this.#evict();
+    this.#makeRoom();
     this.connections++;
     const connection = new Connection(stream, new FlowKey(segment), this.#sinks);
     const before = this.#redirects.openedBy(segment);
@@ -137,15 +178,20 @@ export class Reassembler implements SegmentSink {
     return this.#table.all().filter((connection) => !connection.closed && connection.partOf === null);
   }
 
-  /** Gives up the sixteenth of the connections that was silent for longest: one sort serves many. */
-  #evict(): void {
+  /** At the limit, evicts the sixteenth of the connections that was silent for longest: one sort serves many. */
+  #makeRoom(): void {
+    if (this.#table.size - this.#ended.size < this.#limits.connections) return;
     const open = this.#open();
     open.sort((a, b) => a.lastUsed - b.lastUsed);
     for (const connection of open.slice(0, Math.ceil(open.length / 16))) {
-      if (connection.matters) this.#reportEviction(connection);
+      const { matters } = connection;
+      const evicted = connection.suspend();
+      if (evicted !== null) this.#evicted.add(evicted);
+      if (matters && !evicted?.sinks?.isIdle) this.#reportEviction(connection);
       connection.flush('evicted');
       this.#forget(connection);
     }
+    for (const forgotten of this.#evicted.takeExcess()) if (forgotten.sinks?.isIdle) this.#reportEviction(forgotten);
   }
 
   #reportAfterEnd(connection: Connection, position: PacketPosition, direction: Direction): void {
@@ -172,12 +218,12 @@ export class Reassembler implements SegmentSink {
     });
   }
 
-  #reportEviction(connection: Connection): void {
+  #reportEviction({ stream, key }: Pick<Connection, 'stream' | 'key'>): void {
     this.#diagnostics.report({
       code: 'connection-evicted',
       message: `more than ${this.#limits.connections} connections at once: this one, silent for longest, is given up`,
-      stream: connection.stream,
-      connection: `${connection.endpoint(0)} → ${connection.endpoint(1)}`,
+      stream,
+      connection: `${key.endpoint(0)} → ${key.endpoint(1)}`,
     });
   }
 
@@ -191,6 +237,8 @@ export class Reassembler implements SegmentSink {
   #forget(connection: Connection): void {
     this.#table.remove(connection);
     if (connection.otherHalf !== null) this.#table.remove(connection.otherHalf);
+    if (connection.rival !== null) connection.rival.rival = null;
+    connection.rival = null;
     this.#ended.delete(connection);
     this.#count(connection);
   }

@@ -17,6 +17,21 @@ export interface Encryption {
 /** The two addresses of a server whose connections a host redirects, as for the sidecar of a service mesh: where requests go to, and where answers come from. */
 export type Redirected = readonly [to: string, from: string];
 
+/** When a connection was opened and closed, as far as the capture has shown it yet. */
+export interface Lifetime {
+  /** The first packet of its handshake. */
+  opened: PacketPosition | null;
+  /** The first FIN or RST, and who sent it. */
+  closed: PacketPosition | null;
+  closedBy: Direction;
+}
+
+/** What a sink leaves behind when its connection is evicted. */
+export interface Suspension extends StreamSinkFactory {
+  /** Nothing is under way, so that nothing is lost. */
+  readonly isIdle: boolean;
+}
+
 /** A TCP connection as its stage sees it. */
 export interface TcpConnection {
   /** Number from 0, as Wireshark counts `tcp.stream`. */
@@ -31,6 +46,7 @@ export interface TcpConnection {
   seqAt(direction: Direction, streamOffset: number): number | null;
   /** The capture holds a packet that this endpoint sent. */
   hasPackets(direction: Direction): boolean;
+  readonly lifetime?: Readonly<Lifetime> | undefined;
   /** Where its bytes were decrypted. */
   readonly tls?: Encryption;
   /** Name in the certificate that the opener showed (RFC 2253); null where it showed none, absent where that isn't known. */
@@ -93,6 +109,8 @@ export interface StreamSink {
    * stands before it.
    */
   end(direction: Direction, unheard?: PacketPosition): void;
+  /** Called before an eviction: gives what opens the next sink, should the connection go on. Null or absent where it can't be resumed. */
+  suspend?(): Suspension | null;
   /** Nothing more comes. Called once. */
   close(cause: CloseCause): void;
   /** Whether a request may still become known, or be answered, that began with a packet for which `isAsked` holds. */

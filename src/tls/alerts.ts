@@ -30,8 +30,14 @@ const alerts = new Map<number, { name: string; words: string }>([
 /** close_notify, user_canceled and no_renegotiation end or go on with what is well. */
 const HARMLESS: readonly number[] = [0, 90, 100];
 
-/** The name of an alert in the specification, and what it means in words; null for those that tell of no trouble. */
-export function alertMeaning(code: number): { name: string; words: string } | null {
+/** TLS 1.2 has no certificate_required: servers send handshake_failure (RFC 5246, section 7.4.6) or, as Java does, bad_certificate. */
+const FOR_NO_CERTIFICATE: readonly number[] = [40, 42];
+
+/** The name of an alert, and what it means; null for harmless ones. `lacksCertificate`: it answers a client's empty list of certificates. */
+export function alertMeaning(code: number, lacksCertificate = false): { name: string; words: string } | null {
   if (HARMLESS.includes(code)) return null;
-  return alerts.get(code) ?? { name: `alert_${code}`, words: `stopped with alert ${code}` };
+  const alert = alerts.get(code) ?? { name: `alert_${code}`, words: `stopped with alert ${code}` };
+  return lacksCertificate && FOR_NO_CERTIFICATE.includes(code)
+    ? { ...alert, words: 'requires a client certificate, and the client sent none' }
+    : alert;
 }

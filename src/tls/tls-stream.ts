@@ -63,6 +63,8 @@ export class TlsStream implements StreamSink {
   #first: PacketPosition | null = null;
   #certificate: CertificateFacts | null = null;
   #clientCertificate: CertificateFacts | null = null;
+  /** The client was asked for a certificate, and sent an empty list. */
+  #lacksCertificate = false;
   #alert: TlsAlert | null = null;
   #isTold = false;
   /** Secrets may still be waited for. */
@@ -333,6 +335,7 @@ export class TlsStream implements StreamSink {
       stream: tcp.stream,
       opener: tcp.opener,
       twin: tcp.twin ?? null,
+      lifetime: tcp.lifetime,
       redirected: tcp.redirected ?? null,
       tls: { version: versionNames.get(version ?? 0) ?? '', cipher: suite?.name ?? '' },
       ...(certificateName === undefined ? {} : { certificateName }),
@@ -366,6 +369,7 @@ export class TlsStream implements StreamSink {
       if (hello !== null) session.greeted(hello);
     } else if (type === Message.certificate) {
       const certificate = readCertificate(body, session.version === TLS_1_3);
+      if (direction === this.#client) this.#lacksCertificate = body.every((byte) => byte === 0);
       if (direction === this.#client) this.#clientCertificate ??= certificate;
       else this.#certificate ??= certificate;
     } else if (type === Message.finished && session.version === TLS_1_3) {
@@ -375,7 +379,7 @@ export class TlsStream implements StreamSink {
   }
 
   #alerted(direction: Direction, code: number, position: PacketPosition): void {
-    const meaning = alertMeaning(code);
+    const meaning = alertMeaning(code, this.#lacksCertificate && direction !== this.#client);
     if (meaning !== null) this.#alert ??= { from: this.#sender(direction), code, ...meaning, at: copyPosition(position) };
   }
 
@@ -384,6 +388,8 @@ export class TlsStream implements StreamSink {
     const [first, second] = this.#sides;
     if (first.hasOpened || second.hasOpened) return false;
     const { client, server, suite, hasSecrets } = this.#session;
+    // Before TLS 1.3 a side's alerts are in clear until its own ChangeCipherSpec (RFC 5246, section 7.1).
+    if (server !== null && first.isSealed !== second.isSealed && first.failures + second.failures <= MAX_FAILURES) return false;
     if (server !== null && suite === null) return true;
     if (client !== null && !hasSecrets) return true;
     const most = client === null ? MAX_GUESSED_RECORDS : MAX_FAILURES;

@@ -5,7 +5,7 @@ import type { Diagnostic } from '../../src/diagnostics.ts';
 import type { ByteSource } from '../../src/platform/byte-source.ts';
 
 /** A packet as it was read, on its own: its captured bytes in hexadecimal. */
-export type ReadPacket = Omit<Packet, 'bytes' | 'buffer' | 'start' | 'end' | 'extract'> & { data: string };
+export type ReadPacket = Omit<Packet, 'bytes' | 'buffer' | 'start' | 'end' | 'extract' | 'hasOtherTap'> & { data: string };
 
 /** All that a capture gave. */
 export interface ReadResult {
@@ -62,7 +62,7 @@ export async function readBytes(bytes: Uint8Array, chunkSizes?: readonly number[
 
 /** An owned copy. */
 export function own(packet: Packet): ReadPacket {
-  const { bytes, buffer, start, end, extract, ...rest } = packet;
+  const { bytes, buffer, start, end, extract, hasOtherTap, ...rest } = packet;
   return { ...rest, data: Buffer.from(bytes.subarray(start, end)).toString('hex') };
 }
 

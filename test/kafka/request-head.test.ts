@@ -78,7 +78,14 @@ const acks = [
   { title: 'Produce 2 with acks -1', bytes: request(0, 2, 7, [255, 255, 0, 0, 0, 9]), unanswered: false },
   { title: 'Produce 3 with acks 0', bytes: request(0, 3, 7, [0, 1, 65, 0, 0, 0, 0]), unanswered: true },
   { title: 'Produce 9 with acks 0', bytes: request(0, 9, 7, [0, 0, 0, 0, 0, 0]), unanswered: true },
-  { title: 'Produce 9 with acks 0 and tagged fields in its header', bytes: request(0, 9, 7, [1, 0, 0, 0, 0, 0]), unanswered: false },
+  { title: 'Produce 9 with acks 0 and tagged fields in its header', bytes: request(0, 9, 7, [1, 0, 2, 9, 9, 0, 0, 0]), unanswered: true },
+  { title: 'Produce 9 with acks 1 and tagged fields in its header', bytes: request(0, 9, 7, [1, 0, 2, 0, 0, 0, 0, 1]), unanswered: false },
+  {
+    title: 'Produce 9 with acks 0 and a long transactional id',
+    bytes: request(0, 9, 7, [0, 0x81, 1, ...Array(128).fill(65), 0, 0]),
+    unanswered: true,
+  },
+  { title: 'Produce 9 with a tagged field of 4 GB', bytes: request(0, 9, 7, [1, 0, 255, 255, 255, 255, 15, 0, 0, 0]), unanswered: false },
   { title: 'Fetch with zeros where Produce has its acks', bytes: request(1, 2, 7, [0, 0, 0, 0, 0, 9]), unanswered: false },
 ];
 for (const { title, bytes, unanswered } of acks) {

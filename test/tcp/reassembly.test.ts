@@ -473,7 +473,17 @@ const reuse: Row[] = [
   {
     title: 'data of other numbers on both sides is of another connection, where neither end nor beginning were captured',
     segments: ['> 1 abc ack=1', '< 1 xyz ack=4', '> 900000000 def ack=-900000000', '< -900000000 uvw ack=900000003'],
+    comesOut: ['>abc', '<xyz', '>def', '<uvw', 'capture-ended', 'capture-ended'],
+  },
+  {
+    title: 'a port that is used again ten minutes later, without a handshake and with higher numbers, begins another connection',
+    segments: ['> 0 SYN', '< 0 SYN', '> 1 abc', '< 1 xyz', '> 800000000 def ack=700000000 t=600', '< 700000000 uvw ack=800000003'],
     comesOut: ['>abc', '<xyz', 'capture-ended', '>def', '<uvw', 'capture-ended'],
+  },
+  {
+    title: 'a connection goes on after a stray SYN and its challenge ACK',
+    segments: ['> 0 SYN', '< 0 SYN', '> 1 abc', '< 1 xyz', '> 700000 SYN noack', '< 4 ack=4', '> 4 def ack=4', '< 4 uvw ack=7'],
+    comesOut: ['>abc', '<xyz', '>def', '<uvw', 'capture-ended'],
   },
   {
     title: 'a connection whose numbers went round in a day goes on',
