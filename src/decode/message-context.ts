@@ -42,7 +42,7 @@ interface Surroundings {
 export class MessageContext {
   readonly topics = new TopicNames();
   /** Told of records that can't be read, each time they are looked at. */
-  report: ((message: Decoded, problem: string, offset: number) => void) | null = null;
+  report: ((message: Decoded, problem: string, offset: number | null) => void) | null = null;
   readonly #own = new OwnRecords();
   readonly #consumers = new ConsumerProtocol();
   readonly #headers = new DataDecoder();

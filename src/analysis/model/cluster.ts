@@ -3,7 +3,9 @@ import type { Instant } from '../../printed/time.ts';
 import { Limits } from './bounded.ts';
 import { Brokers } from './brokers.ts';
 import { Clients } from './clients.ts';
+import { Offsets } from './offsets.ts';
 import { Topics } from './topics.ts';
+import { Traffic } from './traffic.ts';
 
 /** How far the captures had been read when a query began. */
 export interface CaptureState {
@@ -22,6 +24,8 @@ export class Cluster {
   readonly brokers = new Brokers(this.limits);
   readonly clients = new Clients(this.limits);
   readonly topics = new Topics(this.limits);
+  readonly traffic = new Traffic(this.limits, this.topics);
+  readonly offsets = new Offsets(this.limits, this.traffic.resolution);
 }
 
 /** Computes once for each query what several rules need. */

@@ -6,7 +6,7 @@ import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Call, KafkaConnection } from '../../kafka/exchange.ts';
 import type { SummaryRecord } from '../../printed/records.ts';
 import { parseIsoTime } from '../../printed/time.ts';
-import { API_VERSIONS, apiNames, recordApis, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../schema/api-keys.ts';
+import { API_VERSIONS, apiNames, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../schema/api-keys.ts';
 import { Cluster } from '../model/cluster.ts';
 import { logins } from './logins.ts';
 import { names } from './metadata.ts';
@@ -28,7 +28,7 @@ export class ClusterReader implements TrafficObserver {
   constructor(readers: readonly Reader[], filter: Filter | null) {
     this.#filter = filter;
     this.#filtered = readsByApi(readers);
-    this.apis = new Set([...this.#unfiltered.keys(), ...this.#filtered.keys()].filter((apiKey) => !recordApis.has(apiKey)));
+    this.apis = new Set([...this.#unfiltered.keys(), ...this.#filtered.keys()]);
   }
 
   /** The model as it is now, for queries. Reading may go on afterwards. */

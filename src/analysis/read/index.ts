@@ -1,8 +1,14 @@
+import { commits } from './commits.ts';
+import { fetches } from './fetch.ts';
 import { partitionStates } from './metadata.ts';
+import { produces } from './produce.ts';
 import type { Reader } from './reader.ts';
 
 /** All that findings need. A query that needs less takes fewer readers, and fewer APIs are decoded. */
 export const allReaders: readonly Reader[] = [
   // In the order in which they see an exchange.
   partitionStates,
+  produces,
+  fetches,
+  commits,
 ];

@@ -10,6 +10,9 @@ import {
 } from '../../schema/batch-layout.ts';
 import { MAGIC } from '../../schema/record-batch.ts';
 import { int16, int32, uint32 } from '../../wire/bytes.ts';
+import { contentBytes } from '../content.ts';
+import type { Decoded } from '../decoded.ts';
+import { auxAt, NO_ENTRY } from '../walk.ts';
 import { BatchSplit } from './batch-split.ts';
 import { unpack } from './unpack.ts';
 
@@ -17,27 +20,64 @@ import { unpack } from './unpack.ts';
 const At = { attributes: 21, lastOffsetDelta: 23, maxTimestamp: 35, producerId: 43, producerEpoch: 51, baseSequence: 53, count: 57 };
 const MESSAGE_TIMESTAMP_OFFSET = 18;
 
-/** The header of a record batch, or of a message of magic 0 or 1. What a format lacks is -1. */
-export interface BatchHeader {
-  /** Of the whole batch on the wire. */
-  readonly bytes: number;
-  readonly records: number;
-  readonly baseOffset: number;
-  readonly lastOffset: number;
-  /** Code of `compressionTypes`. */
-  readonly codec: number;
-  readonly isTransactional: boolean;
-  /** A transaction marker, or a record of KRaft's own. */
-  readonly isControl: boolean;
-  /** Milliseconds since 1970, by the producer's clock unless the topic has LogAppendTime. */
-  readonly maxTimestamp: number;
-  readonly producerId: number;
-  readonly producerEpoch: number;
-  readonly baseSequence: number;
+/** The whole batches of a records field, in sum. What isn't there is -1. */
+export class Batches {
+  /** Batches and records, without transaction markers. */
+  count = 0;
+  records = 0;
+  /** On the wire, with transaction markers. */
+  bytes = 0;
+  firstOffset = -1;
+  nextOffset = -1;
+  /** A bit for each code of `compressionTypes`. */
+  codecs = 0;
+  /** These are of the first batch: a Produce has only one for a partition (`ProduceRequest.validateRecords`). */
+  maxTimestamp = -1;
+  producerId = -1;
+  producerEpoch = -1;
+  baseSequence = -1;
+  checksum = -1;
+  isTransactional = false;
+  /** Why a batch isn't counted. */
+  problem: string | null = null;
 }
 
-/** A cursor over the batch headers of a records field, which it borrows: `while (batches.next())`. */
-export class BatchHeaders implements BatchHeader {
+const NO_BATCHES: Batches = new Batches();
+const CUT = 'a batch is cut off';
+
+/** Sums the records field at a tape entry. `isScanned`: its frame has `omittedBytes`. */
+export function batchesAt(message: Decoded | null, entry: number, isScanned: boolean): Batches {
+  if (message === null || entry === NO_ENTRY) return { ...NO_BATCHES, problem: CUT };
+  const isProduced = message.plan.side === 'request';
+  const length = contentBytes(message, entry);
+  if (length === 0) return isProduced && isScanned ? { ...NO_BATCHES, problem: CUT } : NO_BATCHES;
+  const start = message.origin + auxAt(message, entry);
+  const batch = new BatchHeaders(message.bytes, start, start + length, isScanned);
+  const sum = new Batches();
+  while (batch.next()) {
+    if (sum.bytes === 0) {
+      sum.firstOffset = batch.baseOffset;
+      sum.maxTimestamp = batch.maxTimestamp;
+      sum.producerId = batch.producerId;
+      sum.producerEpoch = batch.producerEpoch;
+      sum.baseSequence = batch.baseSequence;
+      sum.checksum = batch.checksum;
+      sum.isTransactional = batch.isTransactional;
+    }
+    sum.bytes += batch.bytes;
+    sum.nextOffset = batch.lastOffset + 1;
+    if (batch.isControl) continue;
+    sum.count++;
+    sum.records += batch.records;
+    sum.codecs |= 1 << batch.codec;
+  }
+  sum.problem = batch.problem ?? (isProduced && batch.isPartial ? CUT : null);
+  return sum;
+}
+
+/** A cursor over the batch headers of a records field, which it borrows: `while (batches.next())`. What an old format lacks is -1. */
+export class BatchHeaders {
+  /** Of the whole batch on the wire. */
   bytes = 0;
   records = 0;
   /** Why some batch was not counted; known when {@link next} has returned false. */
@@ -101,8 +141,13 @@ export class BatchHeaders implements BatchHeader {
     return (this.#attributes & Attribute.control) !== 0;
   }
 
+  /** Milliseconds since 1970, by the producer's clock unless the topic has LogAppendTime. */
   get maxTimestamp(): number {
     return this.#magic === 0 ? -1 : this.#int64(this.#magic === MAGIC ? At.maxTimestamp : MESSAGE_TIMESTAMP_OFFSET);
+  }
+
+  get checksum(): number {
+    return int32(this.#field, this.#at + (this.#magic === MAGIC ? MAGIC_OFFSET + 1 : LOG_OVERHEAD));
   }
 
   get producerId(): number {

@@ -1,0 +1,46 @@
+import type { Percentiles } from '../../printed/rows.ts';
+
+/** So that a percentile is at most 4.4 % too high. */
+const STEPS_PER_DOUBLING = 16;
+
+/** A histogram of latencies small enough for each of 100,000 flows: an HdrHistogram takes tens of kilobytes. */
+export class CoarseLatency {
+  /** Step and count, in order of steps. */
+  #data: number[] = [];
+  #maxMicros = 0;
+
+  /** Ignores NaN, and responses recorded before their requests. */
+  add(nanos: number): void {
+    if (!(nanos >= 0)) return;
+    const micros = Math.round(nanos / 1000);
+    if (micros > this.#maxMicros) this.#maxMicros = micros;
+    this.#count(Math.ceil(Math.log2(micros || 1) * STEPS_PER_DOUBLING) | 0, 1);
+  }
+
+  joined(other: CoarseLatency): CoarseLatency {
+    const both = new CoarseLatency();
+    both.#maxMicros = Math.max(this.#maxMicros, other.#maxMicros);
+    for (const data of [this.#data, other.#data])
+      for (let at = 0; at < data.length; at += 2) both.#count(data[at] as number, data[at + 1] as number);
+    return both;
+  }
+
+  percentiles(): Percentiles | null {
+    const data = this.#data;
+    const total = data.reduce((sum, count, at) => (at % 2 === 1 ? sum + count : sum), 0);
+    const millis = (share: number) => {
+      let at = 0;
+      for (let below = data[1] as number; below < share * total; below += data[at + 1] as number) at += 2;
+      return Math.min(this.#maxMicros, Math.round(2 ** ((data[at] as number) / STEPS_PER_DOUBLING))) / 1000;
+    };
+    return total === 0 ? null : { p50: millis(0.5), p95: millis(0.95), p99: millis(0.99), max: this.#maxMicros / 1000 };
+  }
+
+  #count(step: number, count: number): void {
+    const data = this.#data;
+    let at = 0;
+    while (at < data.length && (data[at] as number) < step) at += 2;
+    if (at < data.length && data[at] === step) (data[at + 1] as number) += count;
+    else this.#data = data.slice(0, at).concat([step, count], data.slice(at));
+  }
+}

@@ -1,0 +1,84 @@
+import { MAX_RETRIED_BATCHES } from '../../limits.ts';
+import type { Batches, Produced } from './traffic-events.ts';
+
+/** A broker recognises a retry among a producer's last five batches (`ProducerStateEntry.NUM_BATCHES_TO_RETAIN`). */
+const RETAINED_BATCHES = 5;
+
+/** The batches of an idempotent producer that a partition was seen to accept, without a gap. */
+interface Run {
+  readonly epoch: number;
+  readonly firstSequence: number;
+  nextSequence: number;
+  lastOffset: number;
+  /** Base sequences of the latest ones. */
+  readonly recent: number[];
+}
+
+/** Forgets what wasn't set for long, in two generations. Retries follow within seconds, so that is no loss to report. */
+class Recent<Key, Value> {
+  #young = new Map<Key, Value>();
+  #old = new Map<Key, Value>();
+
+  get isEmpty(): boolean {
+    return this.#young.size + this.#old.size === 0;
+  }
+
+  get(key: Key): Value | undefined {
+    return this.#young.get(key) ?? this.#old.get(key);
+  }
+
+  set(key: Key, value: Value): void {
+    if (this.#young.size >= MAX_RETRIED_BATCHES) [this.#old, this.#young] = [this.#young, new Map()];
+    this.#young.set(key, value);
+  }
+
+  delete(key: Key): void {
+    this.#young.delete(key);
+    this.#old.delete(key);
+  }
+}
+
+/** Recognises a batch that is sent again, to whichever broker. `topic` is a number that stands for its topic. */
+export class Retries<Attempt> {
+  readonly #runs = new Recent<string, Run>();
+  readonly #failed = new Recent<string, Attempt>();
+
+  /** Whether the batch of an idempotent producer was counted as accepted before. Notes it if it `isAccepted` now. */
+  isDuplicate(topic: number, { partition, batches, baseOffset }: Produced, isAccepted: boolean): boolean {
+    const { producerId, producerEpoch: epoch, baseSequence: sequence, records } = batches;
+    if (producerId < 0 || sequence < 0) return false;
+    const key = `${topic} ${partition} ${producerId}`;
+    let run = this.#runs.get(key);
+    // A request without a response is reported when its connection ends, long after its retry.
+    if (!isAccepted) return run?.epoch === epoch && sequence >= run.firstSequence && sequence < run.nextSequence;
+    if (run?.epoch === epoch && baseOffset <= run.lastOffset && run.recent.includes(sequence)) return true;
+    if (run?.epoch !== epoch || run.nextSequence !== sequence) {
+      run = { epoch, firstSequence: sequence, nextSequence: 0, lastOffset: 0, recent: Array(RETAINED_BATCHES).fill(-1) };
+    }
+    run.nextSequence = sequence + records;
+    run.lastOffset = baseOffset;
+    run.recent.shift();
+    run.recent.push(sequence);
+    this.#runs.set(key, run);
+    return false;
+  }
+
+  /** An attempt that a retry may replace. */
+  failed(topic: number, { partition, batches }: Produced, attempt: Attempt): void {
+    this.#failed.set(keyOf(topic, partition, batches), attempt);
+  }
+
+  /** Takes out the failed attempt at the same batch. */
+  replaced(topic: number, { partition, batches }: Produced): Attempt | undefined {
+    if (this.#failed.isEmpty) return undefined;
+    const key = keyOf(topic, partition, batches);
+    const attempt = this.#failed.get(key);
+    if (attempt !== undefined) this.#failed.delete(key);
+    return attempt;
+  }
+}
+
+/** Without idempotence, a batch is known by its checksum, which covers its records and their timestamps. */
+function keyOf(topic: number, partition: number, { producerId, producerEpoch, baseSequence, checksum, records }: Batches): string {
+  return `${topic} ${partition} ${records} ${producerId < 0 ? checksum : `${producerId} ${producerEpoch} ${baseSequence}`}`;
+}

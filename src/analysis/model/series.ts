@@ -1,0 +1,216 @@
+import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
+import { MAX_SERIES_POINTS } from '../../limits.ts';
+
+/** Widths are powers of two, so the buckets of all series line up. */
+const FINEST_SECONDS = 1 / 256;
+const MOST_POINTS = 512;
+const FEWEST_POINTS = 4;
+/** V8 gives an array room for 16 more elements when it grows, which most series never use. */
+const EXACT_LENGTH = 16;
+
+/** Seconds since 1970, the time of all series; 0 for a packet without a time. */
+export function secondsOf({ seconds, nanos }: PacketTime): number {
+  return seconds + nanos / 1e9 || 0;
+}
+
+/** Shares {@link MAX_SERIES_POINTS} among the series that have more than a few. */
+export class Resolution {
+  #series = 0;
+
+  /** Whether a series that just grew to so many points must widen its buckets. */
+  isExceeded(points: number, wasWidened: boolean): boolean {
+    if (points === FEWEST_POINTS && !wasWidened) this.#series++;
+    return points > FEWEST_POINTS && points > Math.min(MOST_POINTS, MAX_SERIES_POINTS / this.#series);
+  }
+}
+
+export interface Bucket {
+  /** Its start. */
+  readonly time: number;
+  readonly seconds: number;
+  readonly records: number;
+  readonly bytes: number;
+}
+
+/** Records and bytes, summed in time buckets that widen as the capture goes on. */
+export class Counter {
+  /** Start, records and bytes of each bucket that isn't empty. */
+  #data: number[] = [];
+  #doublings = 0;
+  readonly #resolution: Resolution;
+
+  constructor(resolution: Resolution) {
+    this.#resolution = resolution;
+  }
+
+  add(time: number, records: number, bytes: number): void {
+    if (!this.#put(time, records, bytes)) return;
+    while (this.#resolution.isExceeded(this.#data.length / 3, this.#doublings > 0)) {
+      const data = this.#data;
+      this.#doublings++;
+      this.#data = [];
+      for (let at = 0; at < data.length; at += 3) this.#put(data[at] as number, data[at + 1] as number, data[at + 2] as number);
+    }
+  }
+
+  /** In order of time, without empty ones. */
+  buckets(): Bucket[] {
+    const data = this.#data;
+    const seconds = widthOf(this.#doublings);
+    const buckets: Bucket[] = [];
+    for (let at = 0; at < data.length; at += 3)
+      buckets.push({ time: data[at] as number, seconds, records: data[at + 1] as number, bytes: data[at + 2] as number });
+    return buckets;
+  }
+
+  joined(other: Counter): Counter {
+    const sum = new Counter(this.#resolution);
+    sum.#doublings = Math.max(this.#doublings, other.#doublings);
+    for (const { time, records, bytes } of [...this.buckets(), ...other.buckets()].sort(byTime)) sum.#put(time, records, bytes);
+    return sum;
+  }
+
+  /** Returns whether that took a new bucket. */
+  #put(time: number, records: number, bytes: number): boolean {
+    const data = this.#data;
+    const start = bucketOf(time, this.#doublings);
+    let at = data.length;
+    while (at > 0 && (data[at - 3] as number) > start) at -= 3;
+    if (at > 0 && data[at - 3] === start) {
+      (data[at - 2] as number) += records;
+      (data[at - 1] as number) += bytes;
+      return false;
+    }
+    if (at < data.length || at < EXACT_LENGTH) this.#data = data.slice(0, at).concat([start, records, bytes], data.slice(at));
+    else data.push(start, records, bytes);
+    return true;
+  }
+}
+
+export interface Point {
+  readonly time: number;
+  readonly value: number;
+}
+
+const NO_POINTS: number[] = [];
+
+/** An offset over time: its first value, and the last change in each time bucket. */
+export class Gauge {
+  /** The latest value, and when it was last seen; null if it never was. */
+  value: number | null = null;
+  seen: PacketPosition | null = null;
+  /** Time and value of each point. */
+  #data = NO_POINTS;
+  #doublings = 0;
+  readonly #resolution: Resolution;
+
+  constructor(resolution: Resolution) {
+    this.#resolution = resolution;
+  }
+
+  get first(): Point | null {
+    return this.value === null ? null : this.#point(0);
+  }
+
+  /** The latest change. */
+  get last(): Point | null {
+    return this.value === null ? null : this.#point(this.#data.length - 2);
+  }
+
+  set(at: PacketPosition, value: number): void {
+    this.seen = at;
+    if (value === this.value) return;
+    this.value = value;
+    if (!this.#put(secondsOf(at), value)) return;
+    while (this.#resolution.isExceeded(this.#data.length / 2, this.#doublings > 0)) {
+      const data = this.#data;
+      this.#doublings++;
+      this.#data = NO_POINTS;
+      for (let index = 0; index < data.length; index += 2) this.#put(data[index] as number, data[index + 1] as number);
+    }
+  }
+
+  points(): Point[] {
+    const points: Point[] = [];
+    for (let at = 0; at < this.#data.length; at += 2) points.push(this.#point(at));
+    return points;
+  }
+
+  /** The value at a time, interpolated within a widened bucket; null before the first. */
+  at(time: number): number | null {
+    let [low, high] = [0, this.#data.length / 2];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#data[2 * middle] as number) <= time) low = middle + 1;
+      else high = middle;
+    }
+    if (low === 0) return null;
+    if (2 * low === this.#data.length) return this.value;
+    const [from, to] = this.#rise(2 * low);
+    return time <= from.time ? from.value : Math.floor(from.value + ((to.value - from.value) * (time - from.time)) / (to.time - from.time));
+  }
+
+  /** When it last rose above a value; null if it isn't above it, or always was. */
+  passed(value: number): number | null {
+    let at = this.#data.length;
+    while (at > 0 && (this.#data[at - 1] as number) > value) at -= 2;
+    if (at === 0 || at === this.#data.length) return null;
+    const [from, to] = this.#rise(at);
+    return from.time + ((to.time - from.time) * (value + 1 - from.value)) / (to.value - from.value);
+  }
+
+  /** The same offset as another source saw it too. */
+  joined(other: Gauge): Gauge {
+    if (this.seen === null || other.seen === null) return this.seen === null ? other : this;
+    const [earlier, later] = secondsOf(this.seen) > secondsOf(other.seen) ? [other, this] : [this, other];
+    const both = new Gauge(this.#resolution);
+    both.#doublings = Math.min(this.#doublings, other.#doublings);
+    const latest = { time: secondsOf(later.seen as PacketPosition), value: later.value as number };
+    for (const { time, value } of [...[...earlier.points(), ...later.points()].sort(byTime), latest]) {
+      if (value !== both.value) both.#put(time, value);
+      both.value = value;
+    }
+    both.seen = later.seen;
+    return both;
+  }
+
+  /** From where to where the value moved in the bucket of the point at `at`. */
+  #rise(at: number): [from: Point, to: Point] {
+    const [{ time, value }, to] = [this.#point(at - 2), this.#point(at)];
+    return [{ time: this.#doublings === 0 ? to.time : Math.max(time, bucketOf(to.time, this.#doublings)), value }, to];
+  }
+
+  #point(at: number): Point {
+    return { time: this.#data[at] as number, value: this.#data[at + 1] as number };
+  }
+
+  /** Returns whether that took a new point. */
+  #put(time: number, value: number): boolean {
+    const data = this.#data;
+    const { length } = data;
+    const before = length === 0 ? time : (data[length - 2] as number);
+    const now = Math.max(time, before);
+    if (length > 2 && bucketOf(now, this.#doublings) <= before) {
+      data[length - 2] = now;
+      data[length - 1] = value;
+      return false;
+    }
+    if (length < EXACT_LENGTH) this.#data = data.concat([now, value]);
+    else data.push(now, value);
+    return true;
+  }
+}
+
+const widths = Array.from({ length: 96 }, (_, doublings) => FINEST_SECONDS * 2 ** doublings);
+
+function widthOf(doublings: number): number {
+  return widths[doublings] as number;
+}
+
+function bucketOf(time: number, doublings: number): number {
+  return Math.floor(time / widthOf(doublings)) * widthOf(doublings);
+}
+
+export function byTime(one: { readonly time: number }, other: { readonly time: number }): number {
+  return one.time - other.time;
+}

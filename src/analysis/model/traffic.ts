@@ -1,0 +1,294 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_FLOWS, MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
+import { PRODUCE } from '../../schema/api-keys.ts';
+import { errorFacts } from '../../schema/error-table.ts';
+import { isAfter } from '../instants.ts';
+import type { Limits } from './bounded.ts';
+import { type Origin, originText } from './clients.ts';
+import { CoarseLatency } from './coarse-latency.ts';
+import { Retries } from './retries.ts';
+import { Counter, Gauge, Resolution, secondsOf } from './series.ts';
+import type { Topics } from './topics.ts';
+import type { Batches, Fetched, PartitionEvent, Produced, Role, Watermarks } from './traffic-events.ts';
+
+/** REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND: the leader has appended the batch, and may yet commit it. */
+const appendedErrors: readonly number[] = [7, 20];
+/** The broker has the batch already (`Sender.completeBatch`). */
+const DUPLICATE_SEQUENCE_NUMBER = 46;
+const ACKS_ALL = -1;
+/** So many characters take the memory of one entry. */
+const ENTRY_TEXT = 256;
+
+/** What one client wrote to one topic, or read from it. */
+export interface Flow {
+  readonly role: Role;
+  readonly topic: string;
+  /** Where messages referred to the topic by its id. */
+  readonly topicId: string | null;
+  /** Of the latest request. */
+  origin: Origin;
+  first: PacketPosition;
+  principal: string | null;
+  group: string | null;
+  requests: number;
+  /** Of a producer, the accepted and the unconfirmed ones. */
+  records: number;
+  bytes: number;
+  batches: number;
+  recordsRefused: number;
+  /** Records fields in which a batch was malformed, or had lost its header. */
+  uncounted: number;
+  /** Partition results by error code. */
+  errors: Map<number, number> | null;
+  acks: number | null;
+  /** A bit for each code of `compressionTypes`. */
+  codecs: number;
+  readonly latency: CoarseLatency;
+  readonly volume: Counter;
+}
+
+/** What went into a partition and out of it. A count is null where no request of its kind was seen. */
+export interface PartitionLog {
+  readonly topic: string;
+  readonly partition: number;
+  readonly server: string;
+  /** The latest Produce that wasn't refused. */
+  producer: Origin | null;
+  recordsProduced: number | null;
+  recordsRefused: number | null;
+  recordsUnconfirmed: number | null;
+  bytesProduced: number | null;
+  bytesConsumed: number | null;
+  bytesReplicated: number | null;
+  logStartOffset: number | null;
+  readonly highWatermark: Gauge;
+  readonly lastStableOffset: Gauge;
+}
+
+/** The traffic under one name or id of a topic. */
+interface TopicTraffic {
+  readonly serial: number;
+  readonly topic: string;
+  readonly flows: Map<number, Flow>;
+  /** By partition, one for each server. */
+  readonly logs: Map<number, readonly PartitionLog[]>;
+}
+
+/** One sending of a batch, as it was counted. */
+interface Attempt {
+  readonly flow: Flow;
+  readonly log: PartitionLog;
+  readonly outcome: 'accepted' | 'refused' | 'unconfirmed';
+  readonly batches: Batches;
+  readonly time: number;
+}
+
+/**
+ * Counts Produce and Fetch. Which id is which topic, and which server is of which cluster, may be learned later: traffic-view.ts joins them.
+ * At a limit new entries are refused instead of old ones evicted, so that every total is complete.
+ */
+export class Traffic {
+  readonly resolution = new Resolution();
+  readonly #topics = new Map<string, TopicTraffic>();
+  readonly #retries = new Retries<Attempt>();
+  readonly #room = { flows: MAX_FLOWS, partitions: MAX_TRAFFIC_PARTITIONS };
+  readonly #limits: Limits;
+  readonly #states: Topics;
+
+  constructor(limits: Limits, states: Topics) {
+    this.#limits = limits;
+    this.#states = states;
+  }
+
+  topics(): Iterable<TopicTraffic> {
+    return this.#topics.values();
+  }
+
+  /** A partition at each server, under one name or id of its topic. */
+  logsOf(topic: string, partition: number): readonly PartitionLog[] {
+    return this.#topics.get(topic)?.logs.get(partition) ?? [];
+  }
+
+  /** A request or its response names a topic. Returns the flow for the events of its partitions; null at the limit. */
+  requested(origin: Origin, role: Role, topic: string, isId: boolean, latencyNanos: number): Flow | null {
+    const key = origin.client.serial * 3 + (role === 'producer' ? 0 : role === 'consumer' ? 1 : 2);
+    let flow = this.#topics.get(topic)?.flows.get(key);
+    if (flow?.origin === origin) return flow;
+    if (flow === undefined) {
+      if (!this.#take('flows', topic.length + originText(origin))) return null;
+      const known = this.#topic(topic);
+      flow = newFlow(origin, role, known.topic, isId, this.resolution);
+      known.flows.set(key, flow);
+    }
+    // A request without a response is reported late.
+    if (origin.last !== origin.first || isAfter(origin.last, flow.origin.last)) flow.origin = origin;
+    if (isAfter(flow.first, origin.first)) flow.first = origin.first;
+    flow.principal = origin.principal ?? flow.principal;
+    flow.requests++;
+    flow.latency.add(latencyNanos);
+    return flow;
+  }
+
+  /** A batch that is sent again counts once, with the outcome of its last attempt. */
+  produced(flow: Flow, event: Produced): void {
+    const { origin, acks, batches, errorCode } = event;
+    flow.acks = acks;
+    flow.codecs |= batches.codecs;
+    if (errorCode) this.failed(flow, errorCode);
+    if (batches.problem !== null) flow.uncounted++;
+    const log = this.#log(event);
+    if (log === null || batches.count === 0) return;
+    const { serial } = this.#topic(event.topic);
+    const outcome = outcomeOf(errorCode);
+    if (outcome !== 'refused' && this.#retries.isDuplicate(serial, event, outcome === 'accepted')) return;
+    const earlier = this.#retries.replaced(serial, event);
+    // A refused retry doesn't show what became of an attempt without a response.
+    const isStillOpen = earlier?.outcome === 'unconfirmed' && outcome === 'refused';
+    const attempt = isStillOpen ? earlier : { flow, log, outcome, batches, time: secondsOf(origin.first) };
+    if (earlier !== undefined) count(earlier, -1);
+    count(attempt, 1);
+    if (mayBeReplaced(event, outcome)) this.#retries.failed(serial, event, attempt);
+    if (outcome === 'accepted' || acks === 0) log.producer = origin;
+    if (errorCode === 0) this.#appended(log, event);
+  }
+
+  fetched(flow: Flow, event: Fetched): void {
+    const { errorCode, batches } = event;
+    if (errorCode !== 0) {
+      this.failed(flow, errorCode);
+      return;
+    }
+    flow.codecs |= batches.codecs;
+    if (batches.problem !== null) flow.uncounted++;
+    if (batches.bytes > 0) addVolume(flow, secondsOf(event.origin.last), batches, 1);
+    const log = this.watermarks(event);
+    if (log === null) return;
+    if (flow.role === 'follower') log.bytesReplicated = (log.bytesReplicated ?? 0) + batches.bytes;
+    else log.bytesConsumed = (log.bytesConsumed ?? 0) + batches.bytes;
+  }
+
+  failed(flow: Flow, errorCode: number): void {
+    if (!flow.errors?.has(errorCode) && !this.#take('flows', 0)) return;
+    flow.errors ??= new Map();
+    flow.errors.set(errorCode, (flow.errors.get(errorCode) ?? 0) + 1);
+  }
+
+  watermarks(event: Watermarks): PartitionLog | null {
+    const log = this.#log(event);
+    if (log === null) return null;
+    observe(log.highWatermark, event.origin, event.highWatermark);
+    observe(log.lastStableOffset, event.origin, event.lastStableOffset);
+    if (event.logStartOffset >= 0) log.logStartOffset = event.logStartOffset;
+    return log;
+  }
+
+  /** The high watermark has passed a batch that all in-sync replicas acknowledged: so lag is known even where nobody fetches. */
+  #appended({ highWatermark }: PartitionLog, { origin, topic, partition, acks, baseOffset, batches }: Produced): void {
+    const end = baseOffset + batches.records;
+    if (baseOffset < 0 || end <= (highWatermark.value ?? 0)) return;
+    if (acks !== ACKS_ALL && this.#states.partition(topic, partition)?.isr.length !== 1) return;
+    if (highWatermark.value === null) highWatermark.set(origin.first, baseOffset);
+    highWatermark.set(origin.last, end);
+  }
+
+  #log({ origin: { server }, topic, partition }: PartitionEvent): PartitionLog | null {
+    const logs = this.logsOf(topic, partition);
+    for (const log of logs) if (log.server === server) return log;
+    if (!this.#take('partitions', topic.length + logs.length)) return null;
+    const known = this.#topic(topic);
+    const log = newLog(known.topic, partition, server, this.resolution);
+    known.logs.set(partition, logs.concat(log));
+    return log;
+  }
+
+  #topic(topic: string): TopicTraffic {
+    let known = this.#topics.get(topic);
+    if (known === undefined) {
+      known = { serial: this.#topics.size, topic, flows: new Map(), logs: new Map() };
+      this.#topics.set(topic, known);
+    }
+    return known;
+  }
+
+  #take(what: 'flows' | 'partitions', text: number): boolean {
+    const hasRoom = this.#room[what] > 0;
+    if (hasRoom) this.#room[what] -= 1 + Math.floor(text / ENTRY_TEXT);
+    else this.#limits.drop(`Produce and Fetch results of further ${what}`);
+    return hasRoom;
+  }
+}
+
+/** Sets an offset that a response reports, unless it is lower than one that was seen while the request was in flight. */
+export function observe(gauge: Gauge, { first, last }: Origin, offset: number): void {
+  const isOvertaken = offset < (gauge.value ?? 0) && secondsOf(first) <= (gauge.last?.time ?? 0);
+  if (offset >= 0 && !isOvertaken) gauge.set(last, offset);
+}
+
+function outcomeOf(errorCode: number | null): Attempt['outcome'] {
+  if (errorCode === 0 || errorCode === DUPLICATE_SEQUENCE_NUMBER) return 'accepted';
+  return errorCode === null || appendedErrors.includes(errorCode) ? 'unconfirmed' : 'refused';
+}
+
+/** Without idempotence, an unconfirmed batch and its retry may both be in the log. */
+function mayBeReplaced({ batches, errorCode }: Produced, outcome: Attempt['outcome']): boolean {
+  if (outcome === 'unconfirmed') return batches.producerId >= 0;
+  return outcome === 'refused' && errorFacts(PRODUCE, errorCode ?? 0).kind === 'retriable';
+}
+
+function count({ flow, log, outcome, batches, time }: Attempt, sign: 1 | -1): void {
+  const records = sign * batches.records;
+  log.recordsProduced = (log.recordsProduced ?? 0) + (outcome === 'accepted' ? records : 0);
+  log.bytesProduced = (log.bytesProduced ?? 0) + (outcome === 'accepted' ? sign * batches.bytes : 0);
+  log.recordsRefused = (log.recordsRefused ?? 0) + (outcome === 'refused' ? records : 0);
+  log.recordsUnconfirmed = (log.recordsUnconfirmed ?? 0) + (outcome === 'unconfirmed' ? records : 0);
+  if (outcome === 'refused') flow.recordsRefused += records;
+  else addVolume(flow, time, batches, sign);
+}
+
+function addVolume(flow: Flow, time: number, { records, bytes, count }: Batches, sign: 1 | -1): void {
+  flow.records += sign * records;
+  flow.bytes += sign * bytes;
+  flow.batches += sign * count;
+  flow.volume.add(time, sign * records, sign * bytes);
+}
+
+function newFlow(origin: Origin, role: Role, topic: string, isId: boolean, resolution: Resolution): Flow {
+  return {
+    role,
+    topic,
+    topicId: isId ? topic : null,
+    origin,
+    first: origin.first,
+    principal: null,
+    group: null,
+    requests: 0,
+    records: 0,
+    bytes: 0,
+    batches: 0,
+    recordsRefused: 0,
+    uncounted: 0,
+    errors: null,
+    acks: null,
+    codecs: 0,
+    latency: new CoarseLatency(),
+    volume: new Counter(resolution),
+  };
+}
+
+function newLog(topic: string, partition: number, server: string, resolution: Resolution): PartitionLog {
+  return {
+    topic,
+    partition,
+    server,
+    producer: null,
+    recordsProduced: null,
+    recordsRefused: null,
+    recordsUnconfirmed: null,
+    bytesProduced: null,
+    bytesConsumed: null,
+    bytesReplicated: null,
+    logStartOffset: null,
+    highWatermark: new Gauge(resolution),
+    lastStableOffset: new Gauge(resolution),
+  };
+}

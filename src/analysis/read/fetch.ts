@@ -1,0 +1,85 @@
+import { fetchesMetadataLog } from '../../decode/topic-names.ts';
+import { partialViewOf } from '../../decode/views.ts';
+import { ByPartition, batchesOf, latencyNanos, reportProblem } from './partitions.ts';
+import type { Reader } from './reader.ts';
+
+/** `ListOffsetsRequest.LATEST_TIMESTAMP` and `CONSUMER_REPLICA_ID`; `IsolationLevel.READ_COMMITTED`. */
+const LATEST = -1;
+const CONSUMER = -1;
+const READ_COMMITTED = 1;
+const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 };
+
+/** Who reads what, and where the logs end. In a fetch session either message names only the partitions that changed (KIP-227). */
+export const fetches: Reader = {
+  Fetch({ origin, decoded }, { traffic }) {
+    if (decoded.request === null || fetchesMetadataLog(decoded.request)) return;
+    const request = partialViewOf<'FetchRequest'>(decoded.request);
+    const replicaId = request.replicaId ?? request.replicaState?.replicaId;
+    // From version 15 a follower names itself at the very end of its request (KIP-903).
+    if (replicaId === undefined && decoded.request.error !== null) return;
+    const role = (replicaId ?? CONSUMER) >= 0 ? 'follower' : 'consumer';
+    const response = decoded.response && partialViewOf<'FetchResponse'>(decoded.response);
+    const latency = latencyNanos(decoded);
+    for (const { topic: name, topicId } of request.topics ?? []) {
+      const topic = name ?? topicId;
+      const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
+      if (flow && response?.errorCode && response.responses?.length === 0) traffic.failed(flow, response.errorCode);
+    }
+    for (const { topic: name, topicId, partitions = [] } of response?.responses ?? []) {
+      const topic = name ?? topicId;
+      const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
+      if (!flow) continue;
+      for (const data of partitions) {
+        const { partitionIndex: partition, errorCode, highWatermark = -1, lastStableOffset = -1, logStartOffset = -1 } = data;
+        if (partition === undefined || errorCode === undefined) continue;
+        const batches = batchesOf(decoded, 'response', data);
+        reportProblem(decoded, 'response', partition, batches);
+        traffic.fetched(flow, { origin, topic, partition, errorCode, highWatermark, lastStableOffset, logStartOffset, batches });
+      }
+    }
+  },
+
+  ShareFetch({ origin, request, decoded }, { traffic }) {
+    const response = decoded.response && partialViewOf<'ShareFetchResponse'>(decoded.response);
+    const flowOf = (topic: string) => {
+      const flow = traffic.requested(origin, 'consumer', topic, true, latencyNanos(decoded));
+      if (flow !== null) flow.group = request?.groupId ?? flow.group;
+      return flow;
+    };
+    for (const { topicId } of request?.topics ?? []) {
+      const flow = flowOf(topicId);
+      if (flow && response?.errorCode) traffic.failed(flow, response.errorCode);
+    }
+    for (const { topicId: topic, partitions = [] } of response?.responses ?? []) {
+      const flow = topic && flowOf(topic);
+      if (!flow) continue;
+      for (const data of partitions) {
+        const { partitionIndex: partition, errorCode, acquiredRecords = [] } = data;
+        if (partition === undefined || errorCode === undefined) continue;
+        const sent = batchesOf(decoded, 'response', data);
+        reportProblem(decoded, 'response', partition, sent);
+        // Whole batches are sent, but a member gets only the records that it acquired (KIP-932).
+        const acquired = acquiredRecords.reduce(
+          (sum, { firstOffset = 0, lastOffset = -1 }) => sum + Math.max(0, lastOffset - firstOffset + 1),
+          0,
+        );
+        const batches = { ...sent, records: Math.min(sent.records, acquired) };
+        traffic.fetched(flow, { origin, topic, partition, errorCode, ...NO_WATERMARKS, batches });
+      }
+    }
+  },
+
+  ListOffsets({ origin, request, response }, { traffic }) {
+    if (request?.replicaId !== CONSUMER || response === null) return;
+    const asked = new ByPartition<number>();
+    for (const { name, partitions } of request.topics) for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
+    const isStable = request.isolationLevel === READ_COMMITTED;
+    for (const { name: topic, partitions } of response.topics) {
+      for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
+        if (errorCode !== 0 || asked.get(topic, partition) !== LATEST) continue;
+        const [highWatermark, lastStableOffset] = isStable ? [-1, offset] : [offset, -1];
+        traffic.watermarks({ origin, topic, partition, highWatermark, lastStableOffset, logStartOffset: -1 });
+      }
+    }
+  },
+};

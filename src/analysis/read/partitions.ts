@@ -1,0 +1,36 @@
+import { nanosBetween } from '../../capture/packet.ts';
+import { type Batches, batchesAt } from '../../decode/records/batch-headers.ts';
+import { entryOf } from '../../decode/views.ts';
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { MessageSide } from '../../schema/schemas.ts';
+
+/** The totals of the batches in a partition's view of a Produce request or a Fetch response. */
+export function batchesOf(decoded: DecodedExchange, side: MessageSide, partition: { readonly records?: unknown }): Batches {
+  const [message, frame] = side === 'request' ? [decoded.request, decoded.exchange.request] : [decoded.response, decoded.exchange.response];
+  return batchesAt(message, entryOf(partition, 'records'), Boolean(frame?.omittedBytes));
+}
+
+/** Reports batches that couldn't be counted. */
+export function reportProblem(decoded: DecodedExchange, side: MessageSide, partition: number, { problem }: Batches): void {
+  const message = problem === null ? null : decoded[side];
+  if (message !== null) decoded.context?.report?.(message, `partition ${partition} not fully counted: ${problem}`, null);
+}
+
+/** From the request's last byte to the response's; NaN without either. */
+export function latencyNanos({ exchange: { request, response } }: DecodedExchange): number {
+  return request.last && response?.last ? nanosBetween(request.last, response.last) : Number.NaN;
+}
+
+/** Finds the result for each partition of a request in its response, which may list them in any order. */
+export class ByPartition<Value> {
+  readonly #topics = new Map<string, Map<number, Value>>();
+
+  set(topic: string, partition: number, value: Value): void {
+    const partitions = this.#topics.get(topic) ?? new Map<number, Value>();
+    this.#topics.set(topic, partitions.set(partition, value));
+  }
+
+  get(topic: string, partition: number): Value | undefined {
+    return this.#topics.get(topic)?.get(partition);
+  }
+}
