@@ -8,6 +8,7 @@ export const findingCodes = [
   'answer-overdue',
   'answers-slow',
   'api-not-offered',
+  'assignment-empty',
   'began-at-end',
   'broker-stopped',
   'broker-unresponsive',

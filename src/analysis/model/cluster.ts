@@ -3,6 +3,8 @@ import type { Instant } from '../../printed/time.ts';
 import { Limits } from './bounded.ts';
 import { Brokers } from './brokers.ts';
 import { Clients } from './clients.ts';
+import { ExclusiveIds } from './exclusive-ids.ts';
+import { Groups } from './groups.ts';
 import { Offsets } from './offsets.ts';
 import { Topics } from './topics.ts';
 import { Traffic } from './traffic.ts';
@@ -26,6 +28,8 @@ export class Cluster {
   readonly topics = new Topics(this.limits);
   readonly traffic = new Traffic(this.limits, this.topics);
   readonly offsets = new Offsets(this.limits, this.traffic.resolution);
+  readonly groups = new Groups(this.limits, this.topics);
+  readonly exclusiveIds = new ExclusiveIds(this.limits);
 }
 
 /** Computes once for each query what several rules need. */

@@ -1,5 +1,7 @@
 import { commits } from './commits.ts';
+import { exclusiveIds } from './exclusive-ids.ts';
 import { fetches } from './fetch.ts';
+import { groupMembers } from './groups.ts';
 import { partitionStates } from './metadata.ts';
 import { produces } from './produce.ts';
 import type { Reader } from './reader.ts';
@@ -11,4 +13,6 @@ export const allReaders: readonly Reader[] = [
   produces,
   fetches,
   commits,
+  groupMembers,
+  exclusiveIds,
 ];

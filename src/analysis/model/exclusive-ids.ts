@@ -1,0 +1,49 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_GROUP_MEMBERS } from '../../limits.ts';
+import { BoundedMap, type Limits } from './bounded.ts';
+import type { Origin } from './clients.ts';
+
+/** An id that only one client may use at a time: the `group.instance.id` in a group, or without a group a `transactional.id`. */
+export interface ExclusiveId {
+  readonly group: string | null;
+  readonly id: string;
+}
+
+/** Requests of one client that were refused because another one had its id. */
+export interface Fencing extends ExclusiveId {
+  readonly origin: Origin;
+  readonly rival: Origin;
+  readonly errorCode: number;
+  count: number;
+  last: PacketPosition;
+}
+
+/** Who holds which exclusive id, and whom that fenced. */
+export class ExclusiveIds {
+  readonly fencings: BoundedMap<string, Fencing>;
+  readonly #holders: BoundedMap<string, { readonly holder: Origin; readonly previous: Origin | undefined }>;
+
+  constructor(limits: Limits) {
+    this.fencings = new BoundedMap(limits, 'fenced clients', MAX_GROUP_MEMBERS);
+    this.#holders = new BoundedMap(limits, 'transactional and instance ids', MAX_GROUP_MEMBERS);
+  }
+
+  /** The coordinator accepted a request with this id. */
+  held(holder: Origin, { group, id }: ExclusiveId): void {
+    const key = JSON.stringify([group, id]);
+    const previous = this.#holders.get(key)?.holder;
+    if (previous?.endpoint !== holder.endpoint) this.#holders.set(key, { holder, previous });
+  }
+
+  /** Counts only where a rival was seen: a producer is also fenced when its transaction times out. */
+  fenced(origin: Origin, { group, id }: ExclusiveId, errorCode: number): void {
+    const key = JSON.stringify([group, id]);
+    const { holder: rival, previous } = this.#holders.get(key) ?? {};
+    // Two processes with one client id on one host differ by their connections to the coordinator.
+    if (rival === undefined || (rival.client === origin.client && previous?.endpoint !== origin.endpoint)) return;
+    const { client, last } = origin;
+    const fencing = this.fencings.ensure(`${client.serial} ${key}`, () => ({ group, id, origin, rival, errorCode, count: 0, last }));
+    fencing.count++;
+    fencing.last = last;
+  }
+}

@@ -1,0 +1,165 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_GROUP_MEMBERS } from '../../limits.ts';
+import { grouped } from '../../printed/grouped.ts';
+import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
+import { type Client, type Origin, originText } from './clients.ts';
+import type { Topics } from './topics.ts';
+
+/** The default of `session.timeout.ms` and of `group.consumer.session.timeout.ms`. */
+const SESSION_TIMEOUT_MILLIS = 45_000;
+/** Clients cut the reason of a LeaveGroup to this length (`JoinGroupRequest.maybeTruncateReason`). */
+const REASON_LENGTH = 255;
+
+/** A group of which the capture shows a member, in any protocol. */
+export interface Group {
+  readonly id: string;
+  /** The highest generation or member epoch that a rebalance ended with. */
+  generation: number;
+  /** Those that were completed during the capture. */
+  rebalances: { readonly count: number; readonly first: PacketPosition; readonly last: PacketPosition } | null;
+  /** The last request of a member. */
+  latest: Origin;
+}
+
+/** One stay in a group: a consumer that leaves and joins again is a new member, even with the same member id. */
+export interface Member {
+  readonly group: Group;
+  /** Its first request in the capture. */
+  readonly origin: Origin;
+  /** That request was its join. */
+  readonly isNew: boolean;
+  latest: Origin;
+  /** 0 until it has been part of a generation. */
+  generation: number;
+  sessionTimeoutMillis: number;
+  /** How many partitions it has; null where that isn't known, as during a rebalance. */
+  assignment: { readonly partitions: number; readonly since: PacketPosition } | null;
+  /** It left, or learned that the coordinator had removed it. */
+  end: { readonly how: 'left' | 'removed'; readonly origin: Origin; readonly reason: string | null } | null;
+}
+
+/** Groups and their members. Committed offsets are part of the traffic. */
+export class Groups {
+  readonly #topics: Topics;
+  readonly #groups: BoundedMap<string, Group>;
+  readonly #members: BoundedList<Member>;
+  readonly #byMemberId: BoundedMap<string, Member>;
+  readonly #memberships: BoundedMap<string, true>;
+  /** By client and topic. The group is null where processes with one client id read the topic in several groups. */
+  readonly #subscriptions: BoundedMap<string, { readonly topic: string; group: Group | null }>;
+  /** The only group of a client, while none of its topics is known. */
+  readonly #onlyGroup = new WeakMap<Client, Group | null>();
+  #byGroup: Map<string, Member[]> | null = null;
+
+  constructor(limits: Limits, topics: Topics) {
+    this.#topics = topics;
+    this.#groups = new BoundedMap(limits, 'groups', MAX_GROUP_MEMBERS);
+    this.#members = new BoundedList(
+      limits,
+      'group members',
+      MAX_GROUP_MEMBERS,
+      ({ group, origin }) => group.id.length + originText(origin),
+    );
+    this.#byMemberId = new BoundedMap(limits, 'member ids', MAX_GROUP_MEMBERS);
+    this.#memberships = new BoundedMap(limits, 'clients of groups', MAX_GROUP_MEMBERS);
+    this.#subscriptions = new BoundedMap(limits, 'subscriptions', MAX_GROUP_MEMBERS);
+  }
+
+  /** A request of a member; `isNew` if it joins by it. */
+  seen(origin: Origin, groupId: string, memberId: string, generation: number, isNew = false): Member {
+    const known = isNew ? undefined : this.member(groupId, memberId);
+    const member = known ?? this.#add(origin, groupId, memberId, isNew);
+    member.generation = Math.max(member.generation, generation);
+    member.latest = origin;
+    member.group.latest = origin;
+    return member;
+  }
+
+  #add(origin: Origin, id: string, memberId: string, isNew: boolean): Member {
+    const { client } = origin;
+    const group = this.#groups.ensure(id, () => ({ id, generation: 0, rebalances: null, latest: origin }));
+    const member = {
+      group,
+      origin,
+      isNew,
+      latest: origin,
+      generation: 0,
+      sessionTimeoutMillis: SESSION_TIMEOUT_MILLIS,
+      assignment: null,
+      end: null,
+    };
+    this.#members.push(member);
+    this.#byMemberId.set(memberKey(id, memberId), member);
+    if (!this.isMember(client, id)) this.#onlyGroup.set(client, this.#onlyGroup.has(client) ? null : group);
+    this.#memberships.set(`${client.serial} ${id}`, true);
+    this.#byGroup = null;
+    return member;
+  }
+
+  /** The coordinator moved a member to its present generation. */
+  rebalanced({ group, generation, latest: { last } }: Member): void {
+    if (generation <= group.generation) return;
+    group.generation = generation;
+    group.rebalances = { count: (group.rebalances?.count ?? 0) + 1, first: group.rebalances?.first ?? last, last };
+  }
+
+  assigned(member: Member, partitions: number): void {
+    if (member.assignment?.partitions !== partitions) member.assignment = { partitions, since: member.latest.last };
+  }
+
+  ended(member: Member, how: 'left' | 'removed', reason?: string | null): void {
+    member.end ??= { how, origin: member.latest, reason: reason ? [...reason.slice(0, REASON_LENGTH)].join('') : null };
+  }
+
+  /** A member subscribes to a topic, is assigned a part of it or commits there. Null: its group isn't one of consumers. */
+  consumes({ group, origin: { client } }: Member, topic: string | null): void {
+    this.#onlyGroup.set(client, null);
+    if (topic === null) return;
+    const subscription = this.#subscriptions.ensure(`${client.serial} ${topic}`, () => ({ topic, group }));
+    if (subscription.group !== group) subscription.group = null;
+  }
+
+  member(groupId: string, memberId: string): Member | undefined {
+    return this.#byMemberId.get(memberKey(groupId, memberId));
+  }
+
+  all(): Iterable<Group> {
+    return this.#groups.values();
+  }
+
+  subscriptions(): Iterable<{ readonly topic: string; readonly group: Group | null }> {
+    return this.#subscriptions.values();
+  }
+
+  /** The group in which a client reads a topic, given by name or id; null where none or several are seen. */
+  groupOf(client: Client, topic: string): string | null {
+    const name = this.#topics.name(topic);
+    const [byName, byId] = [name, this.#topics.id(name) ?? topic].map((key) => this.#subscriptions.get(`${client.serial} ${key}`));
+    if (byName && byId && byName.group !== byId.group) return null;
+    return ((byName ?? byId)?.group ?? this.#onlyGroup.get(client))?.id ?? null;
+  }
+
+  /** At any time in the capture. */
+  isMember(client: Client, groupId: string): boolean {
+    return this.#memberships.has(`${client.serial} ${groupId}`);
+  }
+
+  /** At any time in the capture. */
+  hasMembers(groupId: string): boolean {
+    return this.#groups.has(groupId);
+  }
+
+  /** Past and present ones. Ask in queries, not while reading. */
+  membersOf(groupId: string): readonly Member[] {
+    this.#byGroup ??= new Map(grouped(this.#members.values(), ({ group }) => group.id).map((members) => [members[0].group.id, members]));
+    return this.#byGroup.get(groupId) ?? [];
+  }
+
+  rebalancesOf(groupId: string): number {
+    return this.#groups.get(groupId)?.rebalances?.count ?? 0;
+  }
+}
+
+function memberKey(groupId: string, memberId: string): string {
+  return `${groupId.length} ${groupId}${memberId}`;
+}

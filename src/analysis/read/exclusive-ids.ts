@@ -1,0 +1,42 @@
+import { firstError } from '../../decode/first-error.ts';
+import type { Bodies } from '../../decode/views.ts';
+import { auxAt, NO_ENTRY } from '../../decode/walk.ts';
+import type { Api, Read, Reader } from './reader.ts';
+
+/** INVALID_PRODUCER_EPOCH and PRODUCER_FENCED. */
+const fencesProducer = (code: number) => code === 47 || code === 90;
+/** FENCED_INSTANCE_ID and UNRELEASED_INSTANCE_ID. */
+const fencesMember = (code: number) => code === 82 || code === 111;
+
+const byProducer = (request: { transactionalId?: string | null }) => request.transactionalId;
+const byMember = (request: { groupInstanceId?: string | null }) => request.groupInstanceId;
+const inGroup = (request: { groupId: string }) => request.groupId;
+
+/** Who uses which `transactional.id` or `group.instance.id`, and who is fenced. */
+export const exclusiveIds: Reader = {
+  InitProducerId: uses<'InitProducerId'>(byProducer),
+  AddPartitionsToTxn: uses<'AddPartitionsToTxn'>((request) => request.v3AndBelowTransactionalId),
+  AddOffsetsToTxn: uses<'AddOffsetsToTxn'>(byProducer),
+  TxnOffsetCommit: uses<'TxnOffsetCommit'>(byProducer),
+  EndTxn: uses<'EndTxn'>(byProducer),
+  Produce: uses<'Produce'>(byProducer),
+  JoinGroup: uses<'JoinGroup'>(byMember, inGroup),
+  SyncGroup: uses<'SyncGroup'>(byMember, inGroup),
+  Heartbeat: uses<'Heartbeat'>(byMember, inGroup),
+  OffsetCommit: uses<'OffsetCommit'>(byMember, inGroup),
+  ConsumerGroupHeartbeat: uses<'ConsumerGroupHeartbeat'>((request) => request.instanceId, inGroup),
+};
+
+function uses<Name extends Api>(
+  idOf: (request: Bodies[`${Name}Request`]) => string | null | undefined,
+  groupOf?: (request: Bodies[`${Name}Request`]) => string,
+): Read<Name> {
+  return ({ origin, request, response, decoded }, cluster) => {
+    const id = request && idOf(request);
+    if (!id || response === null || decoded.response === null) return;
+    const used = { id, group: groupOf?.(request) ?? null };
+    const error = firstError(decoded.response, groupOf ? fencesMember : fencesProducer);
+    if (error !== NO_ENTRY) cluster.exclusiveIds.fenced(origin, used, auxAt(decoded.response, error));
+    else if ('errorCode' in response && response.errorCode === 0) cluster.exclusiveIds.held(origin, used);
+  };
+}

@@ -1,0 +1,54 @@
+import { grouped, sumOf, unique } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import { aboutGroup } from '../findings/rejoins.ts';
+import { type Rule, sentBy } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { elapsed, isAfter } from '../instants.ts';
+import type { Member } from '../model/groups.ts';
+
+/** In an incremental rebalance a new member waits until the others have revoked its partitions: two heartbeat intervals of 5 s (KIP-429, KIP-848). */
+const HANDOVER_MILLIS = 12_000;
+
+export const assignmentEmpty: Rule = {
+  code: 'assignment-empty',
+  docs: {
+    what: 'A member of a consumer group was assigned no partition, so it receives no records and no error.',
+    routineWhen: 'It is meant as a standby.',
+    action:
+      'A partition goes to one member only: add partitions, run fewer members, or use another group.id if each should get all records.',
+  },
+  *find({ groups, topics }) {
+    for (const subscriptions of grouped(groups.subscriptions(), ({ group }) => group?.id)) {
+      const [{ group }] = subscriptions;
+      if (group === null) continue;
+      const names = unique(subscriptions, ({ topic }) => topics.name(topic));
+      const partitions = sumOf(names, (name) => topics.partitionCount(name) ?? Number.NaN);
+      const members = groups.membersOf(group.id).filter(({ generation }) => generation > 0);
+      const empty = members.filter(({ assignment }) => assignment?.partitions === 0);
+      const since = empty.at(-1)?.assignment?.since;
+      if (since === undefined) continue;
+      const present = members.filter(({ origin, latest }) => !isAfter(origin.first, since) && isAfter(latest.last, since)).length;
+      const idle = empty.filter((member) => idleMillis(member) > (present > partitions ? 0 : HANDOVER_MILLIS));
+      const [member] = idle;
+      if (member === undefined) continue;
+      const who = say.listed(idle.map(({ origin }) => say.sender(origin)));
+      const subscribed = message`${names.length === 1 ? 'topic' : 'topics'} ${say.listed(names.map(say.topic))}`;
+      const why =
+        present > partitions
+          ? message`: the group has ${present} members for ${say.counted(partitions, 'partition')} of ${subscribed}`
+          : message`, which subscribes to ${subscribed}`;
+      yield {
+        message: message`No partition was assigned to ${who} in group ${say.group(group.id)}${why}`,
+        count: idle.length,
+        first: member.assignment?.since ?? since,
+        last: member.latest.last,
+        ...sentBy(member.origin),
+        ...aboutGroup(group),
+      };
+    }
+  },
+};
+
+function idleMillis({ assignment, latest }: Member): number {
+  return elapsed(assignment?.since ?? null, latest.last);
+}

@@ -1,0 +1,105 @@
+import type { EncodableStruct } from '../../src/encode/encode.ts';
+import { metadata, type Said, type Talk } from './lab.ts';
+
+// Requests of group "billing", which reads topic "orders", for the captures of lab.ts.
+
+const topicId = Buffer.from('orders'.padEnd(16, '#')).toString('base64url');
+const ORDERS = `000000010006${Buffer.from('orders').toString('hex')}`;
+const int32 = (value: number) => value.toString(16).padStart(8, '0');
+/** Version 0 of the consumer protocol, without user data. */
+const embedded = (hex: string) => Buffer.from(`0000${hex}ffffffff`, 'hex').toString('base64');
+
+export const range = (length: number) => Array.from({ length }, (_, index) => index);
+
+/** A connection that stays open; `port` tells it from the others. */
+export function by(clientId: string, port: number, ...says: readonly (Said | readonly Said[])[]): Talk {
+  return { client: `10.0.0.9:${40_000 + port}`, says: says.flat().map((said) => ({ ...said, clientId })), closedBy: null };
+}
+
+/** The same exchange with other fields. */
+export function changed(said: Said, request: EncodableStruct, response: EncodableStruct = {}): Said {
+  return { ...said, request: { ...said.request, ...request }, response: { ...said.response, ...response } };
+}
+
+function exchange(api: number, version: number, at: number, request: EncodableStruct, response: EncodableStruct = {}): Said {
+  const common = {
+    groupId: 'billing',
+    groupInstanceId: null,
+    protocolType: 'consumer',
+    protocolName: 'range',
+    throttleTimeMs: 0,
+    errorCode: 0,
+  };
+  return changed({ api, version, at, request: common, response: common }, request, response);
+}
+
+/** JoinGroup of a new member. */
+export function join(at: number, generationId: number, memberId = 'member-1'): Said {
+  const protocols = [{ name: 'range', metadata: embedded(ORDERS) }];
+  const request = { sessionTimeoutMs: 45_000, rebalanceTimeoutMs: 300_000, memberId: '', protocols, reason: null };
+  return exchange(11, 9, at, request, { generationId, leader: memberId, skipAssignment: false, memberId, members: [] });
+}
+
+export function sync(at: number, memberId: string, partitions: readonly number[]): Said {
+  const assignment = embedded(ORDERS + [partitions.length, ...partitions].map(int32).join(''));
+  return exchange(14, 5, at, { generationId: 1, memberId, assignments: [] }, { assignment });
+}
+
+export function heartbeat(at: number, memberId = 'member-1', errorCode = 0): Said {
+  return exchange(12, 4, at, { generationId: 1, memberId }, { errorCode });
+}
+
+export function leave(at: number, memberId = 'member-1', reason: string | null = null): Said {
+  const members = [{ memberId, groupInstanceId: null, reason, errorCode: 0 }];
+  return exchange(13, 5, at, { members }, { members });
+}
+
+/** ConsumerGroupHeartbeat that moves a member from one epoch to another. */
+export function epoch(at: number, from: number, to: number, partitions?: number[]): Said {
+  const member = { memberId: 'member-1', instanceId: null, rackId: null, rebalanceTimeoutMs: -1, serverAssignor: null };
+  const request = { ...member, memberEpoch: from, subscribedTopicNames: from === 0 ? ['orders'] : null, topicPartitions: null };
+  const assignment = partitions ? { topicPartitions: [{ topicId, partitions }] } : null;
+  return exchange(68, 0, at, request, { ...member, errorMessage: null, memberEpoch: to, heartbeatIntervalMs: 5000, assignment });
+}
+
+/** Metadata of "orders", with the leader of each partition. Broker 1 is the lab's server. */
+export function leaders(at: number, ...nodes: readonly number[]): Said {
+  const replicas = { leaderEpoch: 0, replicaNodes: [1, 2], isrNodes: [1, 2], offlineReplicas: [] };
+  const partitions = nodes.map((leaderId, partitionIndex) => ({ errorCode: 0, partitionIndex, leaderId, ...replicas }));
+  const topics = [{ errorCode: 0, name: 'orders', topicId, isInternal: false, partitions, topicAuthorizedOperations: 0 }];
+  return changed(
+    metadata(
+      at,
+      [1, 2].map((node) => [node, `10.0.0.${node}`, 9092]),
+    ),
+    {},
+    { topics },
+  );
+}
+
+export function initProducerId(at: number, transactionalId: string): Said {
+  return exchange(
+    22,
+    4,
+    at,
+    { transactionalId, transactionTimeoutMs: 60_000, producerId: -1, producerEpoch: -1 },
+    { producerId: 7, producerEpoch: 1 },
+  );
+}
+
+export function endTxn(at: number, transactionalId: string, errorCode = 0): Said {
+  return exchange(26, 3, at, { transactionalId, producerId: 7, producerEpoch: 0, committed: true }, { errorCode });
+}
+
+export function offsetFetch(at: number, committedOffset: number): Said {
+  const partitions = [{ partitionIndex: 0, committedOffset, committedLeaderEpoch: -1, metadata: '', errorCode: 0 }];
+  return exchange(9, 7, at, { topics: null, requireStable: false }, { topics: [{ name: 'orders', partitions }] });
+}
+
+/** `timestamp` is -2 for the log start, -1 for its end. */
+export function listOffsets(at: number, timestamp: number, offset: number): Said {
+  const topics = [
+    { name: 'orders', partitions: [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp, errorCode: 0, offset, leaderEpoch: 0 }] },
+  ];
+  return exchange(2, 5, at, { replicaId: -1, isolationLevel: 0, topics }, { topics });
+}
