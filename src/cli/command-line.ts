@@ -32,7 +32,7 @@ const LISTS: ReadonlyMap<string, string> = new Map([
 /** A regular expression stands alone: it may have commas of its own. */
 const REGEX = /^[^/,]*:?\/.*\/[a-z]*$/s;
 /** Looks like a value of `--error`, which may stand alone: a capture's name has a dot or a slash in it, or is `-`. */
-const ERROR_VALUE = /^(?:-?\d+|\w+)(?:,(?:-?\d+|\w+))*$/;
+const ERROR_VALUE = /^(?:(?:-\d+|\w+|[\w.]+\.\w+Exception)(?:,(?!$)|$))+$/;
 /** What the fingers of tcpdump's and tshark's users type, in our words. */
 const SHORTHANDS: ReadonlyMap<string, readonly Given[]> = new Map([
   ['json', [{ name: 'format', value: 'ndjson' }]],
