@@ -19,6 +19,8 @@ export interface ShownResource {
 }
 
 export interface ShownConfig {
+  readonly key: string;
+  readonly value: string | null;
   readonly text: string;
   readonly source: string | null;
 }
@@ -41,6 +43,6 @@ export function* shownResources({ response, leftOut }: DecodedExchange, showSecr
 function* configsOf(configs: ReturnType<typeof describedConfigs>, showSecrets: boolean): Generator<ShownConfig> {
   for (const { key, value, source, isSensitive } of configs) {
     const text = value !== null && isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : value;
-    yield { text: `${key}=${text}`, source: source === null ? null : codeName(configSources, source) };
+    yield { key, value: text, text: `${key}=${text}`, source: source === null ? null : codeName(configSources, source) };
   }
 }

@@ -17,6 +17,8 @@ import { missingReason, reasonText, statusText } from '../words.ts';
 import { together, wrapText } from '../wrap.ts';
 import { byteLayout } from './hex.ts';
 import { MessageTree } from './message-tree.ts';
+import { repeatLines } from './repeat-lines.ts';
+import type { Repeat } from './repeats.ts';
 
 /** Columns of a client id in an exchange's first line. */
 const CLIENT_ID_COLUMNS = 64;
@@ -74,11 +76,16 @@ export class TreePrinter {
     });
   }
 
-  print(decoded: DecodedExchange): void {
+  /** With `repeat`, the heading has the exchange's number, and only what is new gets its trees. */
+  print(decoded: DecodedExchange, repeat?: Repeat): void {
     if (!this.isFirst) this.line('');
     this.isFirst = false;
     const { exchange, request, response, leftOut, forwarded, context } = decoded;
-    for (const line of headlines(decoded, this.options)) this.line(line);
+    for (const line of headlines(decoded, this.options, repeat)) this.line(line);
+    if (repeat !== undefined) {
+      for (const line of repeatLines(decoded, repeat, this.options)) this.line(line);
+      if (!repeat.isNew) return;
+    }
     this.message(exchange, 'Request', exchange.request, request, leftOut?.request ?? null, context);
     if (forwarded !== null) {
       for (const line of wrappedParts(forwardedParts(forwarded, this.options), this.options)) this.line(line);
@@ -128,7 +135,7 @@ export class TreePrinter {
 }
 
 /** Who, when, how long: one line, or several where the terminal is too narrow. */
-function headlines({ exchange, start, status, reason, sasl }: DecodedExchange, options: TreeOptions): string[] {
+function headlines({ number, exchange, start, status, reason, sasl }: DecodedExchange, options: TreeOptions, repeat?: Repeat): string[] {
   const { theme, width, full, times = 'utc' } = options;
   const { connection, clientId } = exchange;
   const parts = [
@@ -139,11 +146,12 @@ function headlines({ exchange, start, status, reason, sasl }: DecodedExchange, o
     `client ${clientId === null ? 'null' : clientIdText(clientId, full)}`,
   ];
   if (connection.proxiedFor !== undefined) parts.splice(2, 0, `for ${safeText(connection.proxiedFor)}`);
+  if (repeat !== undefined) parts.unshift(`#${number}`);
   if (sasl !== null) parts.push(saslText(sasl));
   const latency = latencyText(exchange);
   if (latency !== null) parts.push(latency);
   const wait = waitText(exchange);
-  if (wait !== null) parts.push(wait);
+  if (wait !== null && repeat?.isNew !== false) parts.push(wait);
   if (status === 'complete') return wrappedParts(parts, options);
   const problem = paint(theme.bad, statusText(status, reason));
   if (width === null || columnsOf([...parts, statusText(status, reason)].join('  ')) <= width) {
