@@ -125,6 +125,8 @@ export interface Diagnostic {
   bytes?: number;
   /** How many things this stands for, 1 where absent. */
   count?: number;
+  /** The bytes were in flight when the capture began or ended, as in nearly every capture. */
+  atEdge?: boolean;
 }
 
 /** Takes diagnostics from the stages. */

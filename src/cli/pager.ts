@@ -22,7 +22,7 @@ interface Held {
 
 /**
  * Shows what is longer than the screen in the reader's pager: the command in PAGER, else less; `cat` and an empty PAGER mean none. What goes to
- * stderr is held back until then, so that it neither is mixed into the text nor buries a short answer, which comes last.
+ * stderr is held back until then, so that it follows the text.
  */
 class Pager {
   /** Null where nothing is paged. */
@@ -97,8 +97,13 @@ function fitsOnScreen(bytes: Uint8Array): boolean {
   return lines.reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / width)), 0) <= height;
 }
 
-function isFile(path: string): boolean {
-  return path !== '-' && (statSync(path, { throwIfNoEntry: false })?.isFile() ?? false);
+/** Whether a capture is a regular file, and so has an end. */
+export function isFile(path: string): boolean {
+  try {
+    return path !== '-' && statSync(path).isFile();
+  } catch {
+    return false;
+  }
 }
 
 /** Most output goes to a file, a pipe or /dev/null: those are known without node:tty, which takes a tenth of a small capture's time to load. */

@@ -23,6 +23,7 @@ export async function runAnswer<Row extends object>(
   parsed: AnswerCommandArguments,
   makeAnswer: MakeAnswer<Row>,
   show: ShowRows<Row>,
+  { isWholeSummary = false } = {},
 ): Promise<ExitCode> {
   const words = parsed._;
   const captures = captureNames(parsed, words);
@@ -33,5 +34,8 @@ export async function runAnswer<Row extends object>(
   const redactor = await redactorOf(parsed);
   const printer = await RowPrinter.create(parsed, show, redactor, captures);
   const settings = await runSettings(parsed, words);
-  return runDissection({ ...settings, filter: answer.filter, redactor }, answerOutput(answer, printer));
+  return runDissection(
+    { ...settings, filter: answer.filter, redactor, showsSummary: isWholeSummary && printer.isForEyes },
+    answerOutput(answer, printer),
+  );
 }

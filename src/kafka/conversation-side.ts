@@ -49,6 +49,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
       message: `${length} bytes passed over to find the next frame`,
       streamOffset: from,
       bytes: length,
+      atEdge: from === 0 && length <= this.mostBytes && !this.conversation.connection.fromStart,
     });
   }
 
@@ -83,7 +84,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
       return;
     }
     const what = frame.size < 0 ? 'a frame' : `a frame of ${4 + frame.size} bytes`;
-    this.#report('frame-incomplete', frame, there, `${what} ends after ${there} (${cause})`);
+    this.#report('frame-incomplete', frame, there, `${what} ends after ${there} (${cause})`, cause === 'capture-ended');
   }
 
   protected reportFrame(code: 'request-header-malformed' | 'response-without-request', frame: FrameFacts, message: string): void {
@@ -122,7 +123,8 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     frame: FrameFacts,
     bytes: number,
     message: string,
+    atEdge = false,
   ): void {
-    this.conversation.report(this.#side, frame.first, { code, message, streamOffset: frame.offset, bytes });
+    this.conversation.report(this.#side, frame.first, { code, message, streamOffset: frame.offset, bytes, atEdge });
   }
 }

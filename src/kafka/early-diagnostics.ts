@@ -19,8 +19,8 @@ export class EarlyDiagnostics implements DiagnosticSink {
   }
 
   /** Adds to the last one of its kind. */
-  #count({ code, connection, bytes = 0, count = 1 }: Diagnostic): boolean {
-    const last = this.#kept.findLast((each) => each.code === code && each.connection === connection);
+  #count({ code, connection, bytes = 0, count = 1, atEdge }: Diagnostic): boolean {
+    const last = this.#kept.findLast((each) => each.code === code && each.connection === connection && each.atEdge === atEdge);
     if (last === undefined) return false;
     last.count = (last.count ?? 1) + count;
     last.bytes = (last.bytes ?? 0) + bytes;

@@ -1,19 +1,48 @@
-import type { SummaryRecord } from '../printed/records.ts';
+import type { Losses, SummaryRecord } from '../printed/records.ts';
+import { commandText } from './command-text.ts';
 import { counted } from './words.ts';
+import { unwrapped, wrapText } from './wrap.ts';
 
-/** The closing record of a run, for the eye: a headline and one indented line for each kind of thing. */
+/** The closing summary: a headline, and one indented line for each kind of count. */
 export function summaryLines(summary: SummaryRecord): string[] {
   const { connections, frames, firstTime, lastTime } = summary;
-  const span = firstTime === null || lastTime === null ? 'no times' : `${firstTime} to ${lastTime}`;
-  const lost = Object.entries(summary.lost).map(([code, { count, bytes }]) => `${code} ${count}${bytes === 0 ? '' : ` (${bytes} bytes)`}`);
+  const span = firstTime === null || lastTime === null ? 'no timestamps' : `${firstTime} to ${lastTime}`;
+  const lost = lossTexts(summary.lost);
+  const edges = edgeBytes(summary.lost);
   if (connections.tls > 0) lost.push(`${counted(connections.tls, 'TLS connection')} not decrypted (see --keylog)`);
   return [
     `read ${counted(summary.packets, 'packet')}, ${counted(summary.bytes, 'byte')}, ${span}`,
     `  connections  ${connections.kafka} Kafka, ${connections.tls} TLS, ${connections.other} other`,
     `  frames       ${counted(frames.requests, 'request')}, ${counted(frames.responses, 'response')}`,
     `  exchanges    ${exchangesText(summary)}`,
-    `  lost         ${lost.length === 0 ? 'nothing' : lost.join(', ')}`,
+    ...(edges === 0 ? [] : [`  skipped      ${counted(edges, 'byte')} in flight when the capture began or ended (normal)`]),
+    `  lost         ${lost.join(', ') || (edges === 0 ? 'nothing' : 'nothing else')}`,
   ];
+}
+
+/** For a capture without DescribeConfigs: its APIs, and commands to try. `input` are the arguments that name the capture. */
+export function otherApisLines(apis: readonly string[], input: readonly string[], columns: number): string[] {
+  const command = (...words: string[]) => `    ${unwrapped(commandText(['kafka-dissect', ...words, ...input]))}`;
+  return [
+    'No DescribeConfigs in this capture.',
+    ...wrapText(`It has ${apis.join(', ')}. Try:`, columns - 2).map((line) => `  ${line}`),
+    command('summary'),
+    command('--api', 'all', '-f', 'line'),
+  ];
+}
+
+/** `tcp-gap 3 (1448 bytes)` for each code, without what the capture's edges explain. */
+export function lossTexts(lost: Losses): string[] {
+  return Object.entries(lost).flatMap(([code, loss]) => {
+    const count = loss.count - (loss.atEdges?.count ?? 0);
+    const bytes = loss.bytes - (loss.atEdges?.bytes ?? 0);
+    return count === 0 ? [] : [`${code} ${count}${bytes === 0 ? '' : ` (${counted(bytes, 'byte')})`}`];
+  });
+}
+
+/** Bytes of the exchanges that were in flight when the capture began or ended. */
+export function edgeBytes(lost: Losses): number {
+  return Object.values(lost).reduce((sum, { atEdges }) => sum + (atEdges?.bytes ?? 0), 0);
 }
 
 function exchangesText({ exchanges: { complete, partial, unanswered }, filteredOut = 0 }: SummaryRecord): string {

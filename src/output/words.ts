@@ -12,7 +12,7 @@ const reasonWords: Readonly<Record<Reason, string>> = {
   malformed: 'malformed',
   'version-unsupported': 'no schema for this version',
   evicted: 'too many open requests or connections',
-  'no-answer-asked': 'none was asked for (acks 0)',
+  'no-answer-asked': 'none expected (acks=0)',
   'frame-too-large': 'frame over the size limit',
 };
 

@@ -161,5 +161,17 @@ export interface SummaryRecord {
   /** Exchanges that filters kept back, where there are any. */
   readonly filteredOut?: number;
   /** Everything skipped, cut or missing, by diagnostic code. */
-  readonly lost: Readonly<Partial<Record<DiagnosticCode, { readonly count: number; readonly bytes: number }>>>;
+  readonly lost: Losses;
 }
+
+/** What was lost under one diagnostic code. */
+export interface Loss {
+  readonly count: number;
+  /** 0 where no bytes are concerned, or their number is unknown. */
+  readonly bytes: number;
+  /** The part of it that was in flight when the capture began or ended; absent if there is none. */
+  readonly atEdges?: { readonly count: number; readonly bytes: number };
+}
+
+/** Losses by diagnostic code. */
+export type Losses = Readonly<Partial<Record<DiagnosticCode, Loss>>>;

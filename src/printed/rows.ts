@@ -1,7 +1,8 @@
-import type { DiagnosticCode, Side } from '../diagnostics.ts';
+import type { Side } from '../diagnostics.ts';
 import type { ForeignProtocol } from '../kafka/foreign-protocol.ts';
 import type { CertificateFacts, TlsReason } from '../tls/tls-facts.ts';
 import type { FindingCode, FindingSeverity } from './findings.ts';
+import type { Losses } from './records.ts';
 
 // The rows that summary, timeline and diff print, one a line of NDJSON, with the members in this order. Packet numbers count from 1 as
 // Wireshark does; beside each stands the name of its capture where several are read. Times are UTC, null where the capture has none.
@@ -49,7 +50,7 @@ export interface CaptureRow {
   /** Of DescribeConfigs. */
   readonly exchanges: { readonly complete: number; readonly partial: number; readonly unanswered: number };
   /** Everything skipped, cut or missing, by diagnostic code. */
-  readonly lost: Readonly<Partial<Record<DiagnosticCode, { readonly count: number; readonly bytes: number }>>>;
+  readonly lost: Losses;
   /** Cluster ids that Metadata told. */
   readonly clusters: readonly string[];
   /** Kafka connections whose beginning isn't in the capture, so that their principals may not be known. */

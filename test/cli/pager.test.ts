@@ -28,10 +28,11 @@ for (const command of ['', 'summary ', 'explain DescribeConfigs # ', '--help # '
 }
 
 for (const command of ['timeline', '-f line']) {
-  test(`kafka-dissect ${command} prints less than a screen: the answer comes last, behind the warnings`, async (t) => {
+  test(`kafka-dissect ${command} prints less than a screen: the answer comes first, then the warnings`, async (t) => {
     const lines = await shownLines(`kafka_dissect ${command} ${CAPTURE}`);
-    t.true(lines[0]?.startsWith(WARNING), lines[0]);
-    const answer = lines.slice(lines.indexOf('') + 1);
+    const end = lines.lastIndexOf('');
+    t.true(lines[end + 1]?.startsWith(WARNING), lines[end + 1]);
+    const answer = lines.slice(0, end);
     t.true(answer.length > 0);
     t.false(answer.some((line) => /^(kafka-dissect: |paged: )/.test(line)));
   });

@@ -31,7 +31,7 @@ async function read(paths: readonly string[], filter: FilterOptions = {}): Promi
   const record = {
     report: (diagnostic: Parameters<typeof diagnosticRecord>[0]) => void diagnostics.push(diagnosticRecord(diagnostic, names)),
   };
-  const log = new DiagnosticLog({ report() {}, suppressed() {} }, record);
+  const log = new DiagnosticLog(record);
   const dissection = new Dissection(
     { captures, keyLogs: [], apis: 'all', filter: new Filter(filter), maxFrameBytes: MAX_FRAME_BYTES },
     { exchange: (exchange) => void exchanges.push(exchangeRecord(exchange, { captures: names, showSecrets: false })) },

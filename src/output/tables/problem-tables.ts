@@ -7,13 +7,13 @@ import type { Cells } from './cells.ts';
 import { listText, senderText } from './row-words.ts';
 import type { Cell, Table } from './table.ts';
 
-const TIMES = { heading: 'times', isNumber: true };
+const TIMES = { heading: 'count', isNumber: true };
 const FIRST_PACKET = { heading: 'first packet', isNumber: true };
 
 /** Who was refused what, and what would help. */
 export function refusalTable(rows: readonly RefusalRow[], cells: Cells): Table {
   return {
-    title: 'Refused',
+    title: 'DescribeConfigs errors',
     columns: [
       TIMES,
       { heading: 'client' },
@@ -25,7 +25,7 @@ export function refusalTable(rows: readonly RefusalRow[], cells: Cells): Table {
     prose: true,
     footers: cells.showFirst(rows),
     rows: rows.map((row) => {
-      const help = row.missingAcl === null ? row.hint : `needs ${row.missingAcl}`;
+      const help = row.missingAcl === null ? row.hint : `needs ACL ${row.missingAcl}`;
       return [
         timesCell(row.count, cells),
         cells.plain(senderText({ ...row, client: row.address })),
@@ -43,7 +43,7 @@ export function refusalTable(rows: readonly RefusalRow[], cells: Cells): Table {
 /** Requests in versions that the broker doesn't know. */
 export function unsupportedTable(rows: readonly UnsupportedRow[], cells: Cells): Table {
   return {
-    title: 'Versions that brokers do not know',
+    title: 'Unsupported API versions',
     columns: [TIMES, { heading: 'request' }, FIRST_PACKET, { heading: 'outcome' }],
     prose: true,
     footers: cells.showFirst(rows),
@@ -70,7 +70,7 @@ export function belowKafka4Table(rows: readonly BelowKafka4Row[], cells: Cells):
       cells.plain(countText(requests)),
       cells.known(clientId),
       cells.subject(`${apiName} v${apiVersion}`),
-      cells.notable(minimum === null ? 'another API: this one is gone' : `v${minimum} or later`),
+      cells.notable(minimum === null ? 'another API: this one was removed' : `v${minimum} or later`),
     ]),
   };
 }
@@ -78,7 +78,7 @@ export function belowKafka4Table(rows: readonly BelowKafka4Row[], cells: Cells):
 /** Connections that can't be read as Kafka. */
 export function notKafkaTable(rows: readonly NotKafkaRow[], cells: Cells): Table {
   return {
-    title: 'Connections that do not speak Kafka in plain text',
+    title: 'Non-Kafka connections',
     columns: [TIMES, { heading: 'protocol' }, { heading: 'server' }, FIRST_PACKET, { heading: 'clients' }],
     prose: true,
     rows: grouped(rows, ({ server, protocol }) => [server, protocol]).map((group) => {
@@ -93,7 +93,7 @@ export function notKafkaTable(rows: readonly NotKafkaRow[], cells: Cells): Table
 /** Secrets that anybody on the way could read. */
 export function exposureTable(rows: readonly ExposureRow[], cells: Cells): Table {
   return {
-    title: 'Secrets that crossed in plain text',
+    title: 'Secrets sent in plain text',
     columns: [TIMES, { heading: 'client' }, FIRST_PACKET, { heading: 'secret' }],
     prose: true,
     footers: cells.showFirst(rows),

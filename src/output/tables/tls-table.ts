@@ -6,11 +6,11 @@ import type { Table } from './table.ts';
 
 /** Encrypted connections: which of them were read, and why the others weren't. */
 export function tlsTable(rows: readonly TlsRow[], cells: Cells): Table {
-  const extras = ['name', 'version', 'cipher suite', 'certificate', 'valid until'].map((heading) => ({ heading, isExtra: true }));
+  const extras = ['SNI', 'version', 'cipher suite', 'certificate', 'valid until'].map((heading) => ({ heading, isExtra: true }));
   return {
     title: 'TLS connections',
     columns: [
-      { heading: 'times', isNumber: true },
+      { heading: 'count', isNumber: true },
       { heading: 'server' },
       { heading: 'first packet', isNumber: true },
       ...extras,

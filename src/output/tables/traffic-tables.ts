@@ -1,4 +1,5 @@
 import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../printed/rows.ts';
+import { edgeBytes, lossTexts } from '../closing-lines.ts';
 import { bytesText, countText, millisText } from '../quantities.ts';
 import { safeText } from '../safe-text.ts';
 import { counted } from '../words.ts';
@@ -7,52 +8,44 @@ import type { Cell, Table } from './table.ts';
 
 /** What was read, and what could not be seen. */
 export function captureTexts(row: CaptureRow, cells: Cells): Cell[] {
-  const { packets, bytes, connections, exchanges, clusters } = row;
-  const { complete, partial, unanswered } = exchanges;
-  const others = [
-    ...(connections.tls === 0 ? [] : [`${countText(connections.tls)} TLS`]),
-    ...(connections.other === 0 ? [] : [`${countText(connections.other)} other`]),
-  ];
-  const answers = [
-    `${countText(complete)} answered`,
-    ...(partial === 0 ? [] : [`${countText(partial)} partly`]),
-    ...(unanswered === 0 ? [] : [`${countText(unanswered)} not`]),
-  ];
+  const { packets, bytes, connections, clusters, withoutBeginning, lost } = row;
+  const kafka = `${countText(connections.kafka)} Kafka connection${connections.kafka === 1 ? '' : 's'}`;
+  const others = connections.other === 0 ? '' : `, ${countText(connections.other)} other`;
   const cluster = clusters.length === 0 ? '' : `; cluster ${clusters.map(safeText).join(', ')}`;
+  const edges = [
+    ...(withoutBeginning === 0 ? [] : [`${counted(withoutBeginning, 'connection')} began earlier`]),
+    ...(edgeBytes(lost) === 0 ? [] : [`${bytesText(edgeBytes(lost))} in flight skipped`]),
+  ];
   return [
     cells.heading(`${cells.times.span()}  ${countText(packets)} packets, ${bytesText(bytes)}`),
-    cells.plain(
-      `${[`${countText(connections.kafka)} Kafka connection${connections.kafka === 1 ? '' : 's'}`, ...others].join(', ')}; DescribeConfigs: ${answers.join(', ')}${cluster}`,
-    ),
+    cells.plain(kafka + others + cluster),
+    ...(edges.length === 0 ? [] : [cells.muted(`Capture edges (normal): ${edges.join(', ')}`)]),
     ...unseenTexts(row).map((text) => cells.bad(text)),
   ];
 }
 
-/** What a summary can't tell of, each in a sentence. */
-export function unseenTexts({ connections, lost, withoutBeginning }: CaptureRow): string[] {
-  const losses = Object.entries(lost).map(([code, { count, bytes }]) => `${code} ${count}${bytes === 0 ? '' : ` (${bytesText(bytes)})`}`);
+/** What is missing from a summary, apart from the capture's edges. */
+export function unseenTexts({ connections, lost }: CaptureRow): string[] {
+  const losses = lossTexts(lost);
   return [
     ...(losses.length === 0 ? [] : [`Lost: ${losses.join(', ')}`]),
-    ...(connections.tls === 0 ? [] : [`Not read: ${counted(connections.tls, 'encrypted connection')}`]),
-    ...(withoutBeginning === 0
-      ? []
-      : [`Not seen: the beginning of ${counted(withoutBeginning, 'connection')}, so that users may not be known there`]),
+    ...(connections.tls === 0 ? [] : [`Not decrypted: ${counted(connections.tls, 'TLS connection')} (see --keylog)`]),
   ];
 }
 
 /** Who asks for configs, and how often. */
 export function clientTable(rows: readonly ClientRow[], cells: Cells): Table {
   return {
-    title: 'Clients that read configs',
+    title: 'DescribeConfigs by client',
     columns: [
       { heading: 'client' },
       { heading: 'software' },
-      { heading: 'user', isExtra: true },
+      { heading: 'principal', isExtra: true },
       { heading: 'address', isExtra: true },
       { heading: 'requests', isNumber: true },
-      { heading: 'a minute', isNumber: true },
-      { heading: 'answers', isNumber: true },
-      { heading: 'resources each', isNumber: true, isExtra: true },
+      { heading: 'per min', isNumber: true },
+      { heading: 'received', isNumber: true },
+      { heading: 'resources/request', isNumber: true, isExtra: true },
       { heading: 'all keys', isNumber: true, isExtra: true },
       { heading: 'versions', isExtra: true },
       { heading: '' },
@@ -88,25 +81,26 @@ export function apiTable(rows: readonly ApiRow[], cells: Cells): Table {
   const frequent = [...rows].sort((one, other) => other.requests - one.requests);
   const time = (latency: Percentiles | null, which: keyof Percentiles) => cells.muted(latency === null ? '-' : millisText(latency[which]));
   return {
-    title: 'Requests',
+    title: 'Requests and latency',
     columns: [
-      { heading: '' },
+      { heading: 'API' },
       { heading: 'requests', isNumber: true },
-      { heading: 'unanswered', isNumber: true },
+      { heading: 'no response', isNumber: true },
       { heading: 'errors', isNumber: true },
-      { heading: 'half in', isNumber: true },
-      { heading: '95 % in', isNumber: true },
-      { heading: '99 % in', isNumber: true, isExtra: true },
-      { heading: 'longest', isNumber: true, isExtra: true },
-      { heading: 'broker took, half', isNumber: true, isExtra: true },
+      { heading: 'p50', isNumber: true },
+      { heading: 'p95', isNumber: true },
+      { heading: 'p99', isNumber: true, isExtra: true },
+      { heading: 'max', isNumber: true, isExtra: true },
+      { heading: 'broker p50', isNumber: true, isExtra: true },
       { heading: 'sent', isNumber: true, isExtra: true },
-      { heading: 'answers', isNumber: true, isExtra: true },
+      { heading: 'received', isNumber: true, isExtra: true },
     ],
     footers: cells.listFirst(frequent),
     rows: frequent.map((row) => [
       cells.plain(row.apiName),
       cells.plain(countText(row.requests)),
-      countCell(row.requests - row.answered, cells),
+      // Not marked as bad: it includes acks=0, and requests in flight when the capture ended.
+      cells.muted(countText(row.requests - row.answered)),
       row.errors === null ? cells.muted('') : countCell(row.errors, cells),
       time(row.latencyMs, 'p50'),
       time(row.latencyMs, 'p95'),

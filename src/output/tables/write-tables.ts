@@ -27,15 +27,15 @@ export function alterationTable(rows: readonly AlterationRow[], cells: Cells): T
 }
 
 /** Topics that were created with which configs, or were not. */
-export function createdTable(rows: readonly CreatedRow[], cells: Cells): Table {
+export function createdTable(title: string, rows: readonly CreatedRow[], cells: Cells): Table {
   return {
-    title: 'Topics created',
+    title,
     columns: [...COLUMNS, ...['topic', 'by', 'configs'].map((heading) => ({ heading }))],
     prose: true,
     footers: cells.showFirst(rows),
     rows: rows.map((row) => {
       const configs = Object.entries(row.configs).map(([key, value]) => configText(key, value));
-      return [...writeCells(row, row.topic, cells), outcomeCell(row, configs.join(', ') || "the broker's defaults", cells, false)];
+      return [...writeCells(row, row.topic, cells), outcomeCell(row, configs.join(', ') || 'broker defaults', cells, false)];
     }),
   };
 }
@@ -45,9 +45,9 @@ function writeCells(row: AlterationRow | CreatedRow, subject: string, cells: Cel
 }
 
 function outcomeCell({ errorName, validateOnly }: AlterationRow | CreatedRow, text: string, cells: Cells, isNotable: boolean): Cell {
-  if (errorName === null) return cells.notable(`no answer seen: ${text}`);
+  if (errorName === null) return cells.notable(`no response: ${text}`);
   if (errorName !== 'NONE') return cells.bad(`${errorName}: ${text}`);
-  if (validateOnly) return cells.muted(`only tried: ${text}`);
+  if (validateOnly) return cells.muted(`validate only: ${text}`);
   return isNotable ? cells.notable(text) : cells.good(text);
 }
 

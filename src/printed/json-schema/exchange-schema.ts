@@ -8,6 +8,7 @@ import {
   type ExchangeRecord,
   type ForwardedRecord,
   type FrameRecord,
+  type Loss,
   type SaslRecord,
   SCHEMA_VERSION,
   type SummaryRecord,
@@ -183,7 +184,16 @@ export const connectionCounts = object<SummaryRecord['connections']>({ kafka: co
 export const exchangeCounts = object<SummaryRecord['exchanges']>({ complete: count(), partial: count(), unanswered: count() });
 export const losses = partialRecord(
   codes,
-  object<{ readonly count: number; readonly bytes: number }>({ count: count(), bytes: count() }),
+  object<Loss>({
+    count: count(),
+    bytes: count(),
+    atEdges: optional(
+      object<Omit<Loss, 'atEdges'>>(
+        { count: count(), bytes: count() },
+        'The part of it that was in flight when the capture began or ended',
+      ),
+    ),
+  }),
   'Everything skipped, cut or missing, by diagnostic code',
 );
 
