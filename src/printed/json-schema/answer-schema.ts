@@ -31,6 +31,7 @@ import type {
 } from '../rows.ts';
 import { connectionCounts, exchangeCounts, losses } from './exchange-schema.ts';
 import {
+  added,
   array,
   boolean,
   constant,
@@ -69,7 +70,7 @@ const percentiles = (description: string) =>
   nullable(object<Percentiles>({ p50: number(), p95: number(), p99: number(), max: number() }, description));
 const operation = pattern<ChangeMembers['op']>('^(SET|DELETE|APPEND|SUBTRACT|REPLACE_ALL|UNKNOWN\\(-?[0-9]+\\))$');
 const changeMembers: Members<ChangeMembers> = { key: text(), op: operation, ...redactable };
-const errorMessage = nullable(text('What the broker said'));
+const errorMessage = added(nullable(text('What the broker said')));
 const error = { errorCode: nullable(integer()), errorName: nullable(text()), errorMessage };
 const millis = (description: string) => nullable(number(description));
 
@@ -140,13 +141,14 @@ const client = object<ClientRow>({
   requestBytes: count(),
   responseBytes: count(),
   storm: boolean('100 or more requests in some 60 seconds, and an all-keys share of 0.9 or more'),
-  packet: nullable(count('Of the first request')),
+  packet: added(nullable(count('Of the first request'))),
   capture: optional(text('Where several captures are read')),
 });
 
 const refusal = object<RefusalRow>({
   type: constant('refusal'),
   ...packetRef,
+  packet: added(packetRef.packet),
   clientId,
   address: text(),
   principal,

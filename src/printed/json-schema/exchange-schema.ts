@@ -16,6 +16,7 @@ import {
   type WaitedRecord,
 } from '../records.ts';
 import {
+  added,
   alsoAs,
   array,
   constant,
@@ -128,7 +129,7 @@ const exchangeMembers = object<ExchangeRecord>(
     status: oneOf(['complete', 'partial', 'unanswered']),
     reason: optional(oneOf(reasons, 'Present unless the exchange is complete')),
     number: count('From 1, in the order of printing without filters'),
-    id: pattern('^[a-z][a-z0-9]{15}$', 'Names the exchange for good, whichever captures and filters it is read with'),
+    id: added(pattern('^[a-z][a-z0-9]{15}$', 'Names the exchange for good, whichever captures and filters it is read with')),
     capture: text('Path as given, - for standard input'),
     time: nullable(time("Of the packet with the request's first byte; null where the capture has no times")),
     latencyMs: nullable(

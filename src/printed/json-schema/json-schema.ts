@@ -56,6 +56,11 @@ export function optional<T>(schema: Schema<T>): OptionalSchema<T> {
   return { json: schema.json, optional: true };
 }
 
+/** A member that is always printed, but that earlier releases with the same `schemaVersion` lack: their saved lines stay valid. */
+export function added<T>(schema: Schema<T>): Schema<T> {
+  return optional(schema);
+}
+
 export function array<T>(items: Schema<T>, description?: string): Schema<readonly T[]> {
   return described({ type: 'array', items: items.json }, description);
 }
