@@ -3,6 +3,7 @@
  * the frames that were extracted follow each other without a gap, and each keeps its place in the connection.
  */
 export interface ExtractNote {
+  /** None for {@link OMISSION_COMMENT}. */
   readonly parts: readonly ExtractedPart[];
   /** Bytes of the other direction that were left out before the acknowledged one. */
   readonly acknowledgedLeftOut: number;
@@ -18,6 +19,9 @@ export interface ExtractedPart {
 /** A section header's comment that begins so tells an extract from a capture. */
 export const EXTRACT_MARK = 'Extract by kafka-dissect';
 
+/** On a packet that was made anew: it belongs to the extract whole, and its numbers show no gap. */
+export const OMISSION_COMMENT = 'kafka-dissect left out what the client sent before this';
+
 const LEFT_OUT = 'Left out by kafka-dissect: ';
 const PART = /(\d+) before payload bytes (\d+) to (\d+)/g;
 const ACKNOWLEDGED = /(\d+) before the acknowledged byte/;
@@ -30,6 +34,7 @@ export function extractComment({ parts, acknowledgedLeftOut }: ExtractNote): str
 
 /** Reads {@link extractComment}; null where a comment says something else. */
 export function parseExtractComment(comment: string): ExtractNote | null {
+  if (comment === OMISSION_COMMENT) return { parts: [], acknowledgedLeftOut: 0 };
   if (!comment.startsWith(LEFT_OUT)) return null;
   const parts = [...comment.matchAll(PART)].map(([, leftOut, start, end]) => ({
     start: Number(start),

@@ -1,79 +1,101 @@
-import { closeSync, constants, fstatSync, ftruncateSync, openSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { ExtractedPackets } from '../extract/extracted-packets.ts';
 import { PcapngWriter } from '../extract/pcapng-writer.ts';
 import { RedactedPackets } from '../extract/redacted-packets.ts';
 import { writeExtract } from '../extract/write-extract.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
+import type { Closing, KafkaConnection } from '../kafka/exchange.ts';
+import { safeText } from '../output/safe-text.ts';
 import { counted } from '../output/words.ts';
 import { isFile } from '../platform/open-source.ts';
-import type { ExitCode } from './exit-code.ts';
+import type { SummaryRecord } from '../printed/records.ts';
+import { ExitCode } from './exit-code.ts';
 import { reportFailure } from './failure.ts';
+import { OutputFile } from './output-file.ts';
 import type { RunOutput, RunSettings } from './run.ts';
 import { writeStderr } from './stderr.ts';
-import { StdoutWriter } from './stdout-writer.ts';
+import type { StdoutWriter } from './stdout-writer.ts';
+import { StopSignals } from './stop-signals.ts';
 import { UsageError } from './usage-error.ts';
 import { packageVersion } from './version.ts';
-import { OutputError } from './write-all.ts';
-
-const STDOUT = 1;
 
 /** Writes the packets of exchanges to a file: those that were captured, once all was read; with pseudonyms others, made anew around each exchange. */
 export class ExtractOutput implements RunOutput {
   readonly diagnostics = null;
   readonly writer: StdoutWriter;
-  readonly #name: string;
-  readonly #descriptor: number;
+  readonly #file: OutputFile;
   readonly #settings: RunSettings;
   readonly #chosen = new ExtractedPackets();
   readonly #redacted: RedactedPackets | null;
   #exchanges = 0;
+  /** Null where the run failed before its end. */
+  #summary: SummaryRecord | null = null;
 
   /** `name` is the file's, or `-` for standard output. Throws {@link UsageError} where what is read can't be extracted from, or written there. */
   static async create(name: string, settings: RunSettings): Promise<ExtractOutput> {
-    const { captures, live, redactor } = settings;
+    const { captures, keyLogs, live, redactor } = settings;
     if (!redactor) for (const capture of captures) await refuseReadOnce(capture, live !== null);
-    return new ExtractOutput(name, openOutput(name, captures), settings);
+    return new ExtractOutput(new OutputFile(name, 'capture', [...captures, ...keyLogs]), settings);
   }
 
-  private constructor(name: string, descriptor: number, settings: RunSettings) {
-    this.#name = name;
-    this.#descriptor = descriptor;
+  private constructor(file: OutputFile, settings: RunSettings) {
+    this.#file = file;
     this.#settings = settings;
-    this.writer = new StdoutWriter(descriptor, name === '-' ? 'stdout' : name);
-    this.#redacted = settings.redactor ? new RedactedPackets(this.#begin()) : null;
+    this.writer = file.open();
+    const { redactor } = settings;
+    this.#redacted = redactor ? new RedactedPackets(this.#begin(), (decoded) => redactor.exchange(decoded)) : null;
   }
 
   exchange(decoded: DecodedExchange): void {
     this.#exchanges++;
-    const { redactor } = this.#settings;
-    if (this.#redacted !== null && redactor) this.#redacted.exchange(redactor.exchange(decoded));
-    else this.#chosen.add(decoded.exchange);
+    if (this.#redacted === null) this.#chosen.add(decoded.exchange);
+    else this.#redacted.exchange(decoded);
   }
 
-  end(): void {}
+  closed(connection: KafkaConnection, closing: Closing): void {
+    this.#redacted?.closed(connection, closing);
+  }
+
+  end(summary: SummaryRecord): void {
+    this.#summary = summary;
+  }
 
   /** Writes what is left to write, and gives the exit code of the run with that. */
   async finish(code: ExitCode): Promise<ExitCode> {
+    const abort = new AbortController();
+    const signals = new StopSignals(() => abort.abort());
     try {
-      const packets = this.#redacted?.count ?? (await writeExtract(this.#settings.captures, this.#chosen, this.#begin()));
-      this.writer.flush();
-      if (!this.#settings.quiet) {
-        const secrets = this.#chosen.needKeyLog ? '; it holds no TLS secrets: a key log is needed to read it' : '';
-        const what = `${counted(packets, 'packet')} of ${counted(this.#exchanges, 'exchange')}`;
-        writeStderr(`kafka-dissect: ${what} written to ${this.#name}${secrets}\n`);
-      }
+      if (this.#summary === null || code === ExitCode.outputFailed || !this.#file.accepts(this.#summary)) return code;
+      const packets = this.#redacted?.count ?? (await writeExtract(this.#settings.captures, this.#chosen, this.#begin(), abort.signal));
+      if (signals.exitCode !== null) return this.#fail('interrupted', signals.exitCode);
+      if (!this.#chosen.isComplete) return this.#fail('a capture changed while it was read; copy it first', ExitCode.unreadable);
+      this.#file.commit();
+      if (!this.#settings.quiet) this.#sayWritten(packets, code === ExitCode.interrupted || code === ExitCode.terminated);
       return code;
     } catch (error) {
       return reportFailure(error, null);
     } finally {
-      if (this.#descriptor !== STDOUT) closeSync(this.#descriptor);
+      signals.dispose();
+      this.#file.close();
     }
   }
 
-  /** Empties the file, which is as it was until then. */
+  #fail(reason: string, code: ExitCode): ExitCode {
+    writeStderr(`kafka-dissect: error: ${safeText(this.#file.name)} was not written: ${reason}\n`);
+    return code;
+  }
+
+  #sayWritten(packets: number, isInterrupted: boolean): void {
+    const clauses = [
+      `${counted(packets, 'packet')} of ${counted(this.#exchanges, 'exchange')} written to ${safeText(this.#file.name)}`,
+      ...(isInterrupted ? ['reading was interrupted, so later ones are missing'] : []),
+      ...(this.#chosen.needKeyLog ? ['it holds no TLS secrets: a key log is needed to read it'] : []),
+    ];
+    writeStderr(`kafka-dissect: ${clauses.join('; ')}\n`);
+  }
+
   #begin(): PcapngWriter {
-    if (this.#descriptor !== STDOUT && fstatSync(this.#descriptor).isFile()) ftruncateSync(this.#descriptor);
     const { writer } = this;
     const write = (block: Uint8Array) => {
       writer.buffer.all(block);
@@ -88,28 +110,8 @@ export class ExtractOutput implements RunOutput {
 
 /** Only files can be read twice. One that isn't there is told when it is read. */
 async function refuseReadOnce(capture: string, isLive: boolean): Promise<void> {
-  const isThere = capture === '-' || isLive || statSync(capture, { throwIfNoEntry: false }) !== undefined;
+  const isThere = capture === '-' || isLive || existsSync(capture);
   if (!isThere || (!isLive && (await isFile(capture)))) return;
   const name = capture === '-' ? 'standard input' : capture;
   throw new UsageError(`-w reads captures twice, and ${name} can't be: save it to a file first`);
-}
-
-/** Opens the file without touching what is in it, unless it is one of the captures. */
-function openOutput(name: string, captures: readonly string[]): number {
-  if (name === '-') {
-    if (process.stdout.isTTY)
-      throw new UsageError('-w - writes a capture to standard output, which is a terminal: name a file, or pipe it on');
-    return STDOUT;
-  }
-  const known = statSync(name, { throwIfNoEntry: false });
-  const same = captures.find((capture) => {
-    const read = statSync(capture, { throwIfNoEntry: false });
-    return known !== undefined && known.dev === read?.dev && known.ino === read.ino;
-  });
-  if (same !== undefined) throw new UsageError(`-w ${name} would write over ${same}, which is read: name another file`);
-  try {
-    return openSync(name, constants.O_WRONLY | constants.O_CREAT, 0o666);
-  } catch (error) {
-    throw new OutputError(error as NodeJS.ErrnoException, name);
-  }
 }

@@ -1,4 +1,3 @@
-import { closeSync, openSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { reportAnswer } from '../library/report.ts';
 import { filledPage } from '../output/page/fill-page.ts';
@@ -6,46 +5,24 @@ import { ReportCollector } from '../output/page/report-collector.ts';
 import type { SummaryRecord } from '../printed/records.ts';
 import type { Redactor } from '../redact/redactor.ts';
 import { emptyPage } from './empty-page.ts';
+import type { OutputFile } from './output-file.ts';
 import type { RunOutput } from './run.ts';
 import { StdoutWriter } from './stdout-writer.ts';
 import { UsageError } from './usage-error.ts';
-import { OutputError } from './write-all.ts';
-
-/** Writes a page to a file, or to standard output where none is named. Throws {@link OutputError} where that can't be done. */
-export function writePage(page: string, path: string | undefined): void {
-  const descriptor = path === undefined ? undefined : opened(path);
-  const writer = new StdoutWriter(descriptor);
-  writer.buffer.utf8(page);
-  writer.flush();
-  if (descriptor !== undefined) closeSync(descriptor);
-}
-
-function opened(path: string): number {
-  try {
-    return openSync(path, 'w');
-  } catch (error) {
-    throw new OutputError(error as NodeJS.ErrnoException);
-  }
-}
 
 /** Collects what a page shows, and writes it when nothing more comes. */
 export class PageOutput implements RunOutput {
   readonly writer = new StdoutWriter();
   readonly diagnostics = null;
   readonly #captures: readonly string[];
-  readonly #path: string | undefined;
+  readonly #file: OutputFile;
   readonly #redactor: Redactor | null;
   readonly #collector = new ReportCollector();
   readonly #answer: ReturnType<typeof reportAnswer>;
 
-  constructor(
-    captures: readonly string[],
-    filter: Parameters<typeof reportAnswer>[1],
-    path: string | undefined,
-    redactor: Redactor | null,
-  ) {
+  constructor(captures: readonly string[], filter: Parameters<typeof reportAnswer>[1], file: OutputFile, redactor: Redactor | null) {
     this.#captures = captures;
-    this.#path = path;
+    this.#file = file;
     this.#redactor = redactor;
     this.#answer = reportAnswer(captures, filter, {
       exchange: (exchange) => this.#collector.exchange(redactor?.exchange(exchange) ?? exchange),
@@ -77,10 +54,11 @@ export class PageOutput implements RunOutput {
     if (this.#collector.isFull) {
       throw new UsageError('this is too much for one page: choose fewer exchanges by --since and --until, --resource or --client-id');
     }
+    if (!this.#file.accepts(record)) return;
     const { summary, timeline } = this.#answer.rows(record);
     const redacted = <Row extends object>(rows: readonly Row[]) => rows.map((row) => this.#redactor?.row(row) ?? row);
     const report = this.#collector.report(this.#captures, record, { summary: redacted(summary), timeline: redacted(timeline) });
-    writePage(filledPage(emptyPage(), report, this.#collector.bytes(), packed), this.#path);
+    this.#file.write(filledPage(emptyPage(), report, this.#collector.bytes(), packed));
   }
 }
 

@@ -1,6 +1,6 @@
 import type { ExtractedPart } from '../capture/extract-note.ts';
 import type { Packet, PacketPosition } from '../capture/packet.ts';
-import type { Exchange, Frame } from '../kafka/exchange.ts';
+import type { Exchange, Frame, KafkaConnection } from '../kafka/exchange.ts';
 import { type Checksum, type Segment, type SegmentSink, TcpFlag } from '../net/segment.ts';
 import { internetSum } from '../wire/checksum.ts';
 
@@ -21,6 +21,8 @@ interface Place {
 export class ExtractedTraffic implements SegmentSink {
   readonly #next: SegmentSink;
   readonly #places = new Map<string, readonly Place[]>();
+  /** Bytes of each client that were left out before its latest request. */
+  readonly #leftOut = new WeakMap<KafkaConnection, number>();
 
   constructor(next: SegmentSink) {
     this.#next = next;
@@ -28,7 +30,8 @@ export class ExtractedTraffic implements SegmentSink {
 
   segment(segment: Segment): void {
     const { extract } = segment.packet;
-    if (extract === null) {
+    if (extract === null || extract.parts.length === 0) {
+      if (extract !== null) this.#remember(segment.packet, []);
       this.#next.segment(segment);
       return;
     }
@@ -40,6 +43,17 @@ export class ExtractedTraffic implements SegmentSink {
       parts.map(({ seq, payloadLength }, index) => ({ seq, length: payloadLength, leftOut: extract.parts[index]?.leftOut ?? 0 })),
     );
     for (const part of parts) this.#next.segment(part);
+  }
+
+  /** Whether requests were left out between the connection's previous one and that which begins in this packet. */
+  followsOmission(connection: KafkaConnection, first: PacketPosition): boolean {
+    const places = this.#places.size === 0 ? undefined : this.#places.get(keyOf(first));
+    if (places === undefined) return false;
+    const leftOut = places.at(-1)?.leftOut;
+    if (leftOut === undefined) return true;
+    const before = this.#leftOut.get(connection) ?? 0;
+    this.#leftOut.set(connection, leftOut);
+    return leftOut > before;
   }
 
   /** The exchange with the places that its frames had in the connection. */

@@ -1,3 +1,5 @@
+import { MAX_HELD_BYTES } from '../limits.ts';
+
 /** Bytes `[start, end)` of one direction of a connection, counted from its first one in the capture; and how many of earlier ranges come before. */
 interface Range {
   readonly start: number;
@@ -21,6 +23,13 @@ export class ExtractedDirection {
     if (last !== undefined && last.end === start) last.end += length;
     else this.#ranges.push({ start, end: start + length, before: 0 });
     this.#isSorted = false;
+  }
+
+  /** Whether a sequence number can be one of this direction's, by the same measure as in reassembly. */
+  isNear(seq: number): boolean {
+    if (this.first === null) return false;
+    const ahead = (seq - this.first - this.#farthest) | 0;
+    return ahead <= MAX_HELD_BYTES && this.#farthest + ahead >= -MAX_HELD_BYTES;
   }
 
   /** Offset of the byte with that sequence number. */

@@ -1,4 +1,5 @@
 import type { ExtractNote } from '../capture/extract-note.ts';
+import { isLater, isSamePacket, type PacketPosition } from '../capture/packet.ts';
 import type { Exchange, Frame, KafkaConnection } from '../kafka/exchange.ts';
 import { hostPort } from '../net/address.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
@@ -19,6 +20,14 @@ interface ExtractedConnection {
   readonly responses: ExtractedDirection;
   /** The client's acknowledgment that ends the handshake was met. */
   isOpen: boolean;
+  /** No other handshake between its endpoints was met since its own. */
+  isCurrent: boolean;
+  /** Its chosen frames lie between these packets. */
+  first: PacketPosition;
+  last: PacketPosition;
+  /** Where the request begins that was chosen last, and whether that packet was taken. */
+  lastRequest: PacketPosition;
+  isWritten: boolean;
 }
 
 /** What is taken of a segment: all of it where there is no note. */
@@ -28,11 +37,9 @@ export interface Taken {
 
 /** Tells the packets that carry chosen exchanges, with the handshakes and the ends of their connections, from all others. */
 export class ExtractedPackets {
-  readonly #connections = new Map<number, ExtractedConnection>();
+  readonly #connections = new Map<KafkaConnection, ExtractedConnection>();
   /** By source and destination port: all that is looked at of most segments. Connections one after the other may have the same. */
   readonly #byPorts = new Map<number, ExtractedConnection[]>();
-  /** The connection that endpoints have at the moment; null for one of which nothing was chosen. */
-  readonly #current = new Map<string, ExtractedConnection | null>();
 
   /** Some of them can only be read with the secrets of their TLS connections. */
   get needKeyLog(): boolean {
@@ -41,7 +48,12 @@ export class ExtractedPackets {
 
   /** Chooses an exchange. */
   add({ connection, redirected, request, response }: Exchange): void {
-    const { requests, responses } = this.#connectionOf(connection, redirected ?? [connection.server]);
+    const extracted = this.#connectionOf(connection, redirected ?? [connection.server], request.first);
+    const last = response?.last ?? response?.first ?? request.last ?? request.first;
+    if (isLater(extracted.first, request.first)) extracted.first = request.first;
+    if (isLater(last, extracted.last)) extracted.last = last;
+    extracted.lastRequest = request.first;
+    const { requests, responses } = extracted;
     const { headerBytes = 0 } = connection;
     if (headerBytes > 0 && requests.first === null && request.seq !== null)
       requests.add(0, headerBytes, (request.seq - request.streamOffset) | 0);
@@ -58,20 +70,27 @@ export class ExtractedPackets {
     const ours = candidates.filter(
       ({ client, servers }) => (client === source && servers.includes(destination)) || (servers.includes(source) && client === destination),
     );
-    const connection = this.#connectionAt(segment, source, ours);
-    if (connection === null) return null;
-    if (connection.isWhole) return { note: null };
-    return takeOf(connection, segment, connection.client === source);
+    const connection = ownerOf(segment, source, ours);
+    if (connection === undefined) return null;
+    const taken = connection.isWhole ? { note: null } : takeOf(connection, segment, connection.client === source);
+    if (taken !== null) for (const each of ours) each.isWritten ||= isSamePacket(segment.packet, each.lastRequest);
+    return taken;
   }
 
-  #connectionOf({ stream, client, tls }: KafkaConnection, servers: readonly string[]): ExtractedConnection {
-    const known = this.#connections.get(stream);
+  /** Each connection was met again up to its last chosen request: not so where a file was overwritten meanwhile, as by `tcpdump -W`. */
+  get isComplete(): boolean {
+    return [...this.#connections.values()].every(({ isWritten }) => isWritten);
+  }
+
+  #connectionOf(connection: KafkaConnection, servers: readonly string[], at: PacketPosition): ExtractedConnection {
+    const known = this.#connections.get(connection);
     if (known !== undefined) return known;
+    const { stream, client, tls, opened = at } = connection;
     const made: ExtractedConnection = {
-      ...{ client, servers, stream, isWhole: tls !== undefined, isOpen: false },
-      ...{ requests: new ExtractedDirection(), responses: new ExtractedDirection() },
+      ...{ client, servers, stream, isWhole: tls !== undefined, isOpen: false, isCurrent: true, isWritten: false },
+      ...{ requests: new ExtractedDirection(), responses: new ExtractedDirection(), first: opened, last: at, lastRequest: at },
     };
-    this.#connections.set(stream, made);
+    this.#connections.set(connection, made);
     const clientPort = Number(portOf(client));
     const serverPorts = servers.map((server) => Number(portOf(server)));
     for (const key of new Set(serverPorts.flatMap((port) => [portsKey(clientPort, port), portsKey(port, clientPort)]))) {
@@ -82,26 +101,32 @@ export class ExtractedPackets {
     }
     return made;
   }
+}
 
-  /**
-   * Which of the connections between the same endpoints a segment belongs to: the handshake tells, by its sequence numbers. Where TLS was decrypted
-   * these aren't known, and all connections between the endpoints are taken.
-   */
-  #connectionAt(segment: Segment, source: string, ours: readonly ExtractedConnection[]): ExtractedConnection | null {
-    const [first] = ours;
-    if (first === undefined) return null;
-    const key = `${first.client} ${first.servers}`;
-    if ((segment.flags & TcpFlag.syn) !== 0) {
-      const isAnswer = (segment.flags & TcpFlag.ack) !== 0;
-      const begin = isAnswer ? segment.ack : (segment.seq + 1) | 0;
-      const opened = ours.find(
-        ({ client, requests, isWhole }) => (isWhole || requests.first === begin) && (client === source) !== isAnswer,
-      );
-      if (opened !== undefined || !isAnswer) this.#current.set(key, opened ?? null);
-    }
-    const current = this.#current.get(key);
-    return current === undefined ? first : current;
+/**
+ * Which of the connections between the same endpoints a segment belongs to, by handshake, sequence numbers and place in the capture. Where TLS was
+ * decrypted the numbers aren't known, and all connections between the endpoints are taken.
+ */
+function ownerOf(segment: Segment, source: string, connections: readonly ExtractedConnection[]): ExtractedConnection | undefined {
+  const { flags, seq, ack, payloadLength, packet } = segment;
+  const isOpening = (flags & (TcpFlag.syn | TcpFlag.ack)) === TcpFlag.syn;
+  let owner: ExtractedConnection | undefined;
+  let best = -1;
+  for (const connection of connections) {
+    const { client, requests, responses, first, last } = connection;
+    if (connection.isWhole) return connection;
+    const [own, other] = client === source ? [requests, responses] : [responses, requests];
+    if (isOpening) connection.isCurrent = own.first === ((seq + 1) | 0);
+    const hasBegun = !isLater(first, packet);
+    const isDuring = hasBegun && !isLater(packet, last) && !isOpening;
+    if (!(connection.isCurrent || isDuring) || !(own.isNear(seq) || other.isNear(ack))) continue;
+    const offset = own.offsetOf(seq);
+    const isChosen = own.within(offset, offset + payloadLength).length > 0;
+    if (isChosen) connection.isCurrent = true;
+    const rank = 4 * Number(isChosen) + 2 * Number(isDuring) + Number(hasBegun);
+    if (rank > best || (rank === best && hasBegun)) [owner, best] = [connection, rank];
   }
+  return owner;
 }
 
 function addFrame(direction: ExtractedDirection, { streamOffset, size, seq }: Frame): void {

@@ -1,7 +1,8 @@
+import { OMISSION_COMMENT } from '../capture/extract-note.ts';
 import type { PacketPosition } from '../capture/packet.ts';
 import type { Decoded } from '../decode/decoded.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
-import type { Exchange, Frame } from '../kafka/exchange.ts';
+import type { Closing, Exchange, Frame, KafkaConnection, Reason } from '../kafka/exchange.ts';
 import { ipv6Text } from '../net/address.ts';
 import { TcpFlag } from '../net/segment.ts';
 import { hostOf, portOf } from '../printed/address.ts';
@@ -27,67 +28,97 @@ interface End {
   next: number;
 }
 
+interface WrittenConnection {
+  readonly client: End;
+  readonly server: End;
+  /** Stream offset, in the capture, behind the last request that was written. */
+  requestsEnd: number;
+}
+
+/** The broker may have responded: the capture lacks the bytes. */
+const RESPONSE_LOST: readonly (Reason | null)[] = ['gap', 'snaplen', 'not-decrypted', 'no-server-packets', 'evicted'];
+/** Stands for a response of unknown size: a size prefix and a correlation id. */
+const LOST_BYTES = 8;
+
 /**
- * Makes packets anew around exchanges that have pseudonyms: whole connections in which nothing else was said. Nothing is taken over of the packets
- * that were captured but their times. A host has the IPv6 address that ends in its pseudonym's digits: host-3f9a2b1c04de is fd00::3f9a:2b1c:4de.
+ * Makes packets anew around exchanges, with pseudonyms. Connections open and close where the capture shows that they did; nothing else is taken over
+ * of its packets but their times. A host has the IPv6 address that ends in its pseudonym's digits: host-3f9a2b1c04de is fd00::3f9a:2b1c:4de.
  */
 export class RedactedPackets {
   readonly #writer: PcapngWriter;
-  readonly #connections = new Map<number, { readonly client: End; readonly server: End }>();
+  readonly #redact: (decoded: DecodedExchange) => DecodedExchange;
+  readonly #connections = new WeakMap<KafkaConnection, WrittenConnection>();
+  #connectionCount = 0;
   count = 0;
 
-  constructor(writer: PcapngWriter) {
+  constructor(writer: PcapngWriter, redact: (decoded: DecodedExchange) => DecodedExchange) {
     this.#writer = writer;
+    this.#redact = redact;
   }
 
-  /** Writes an exchange that has pseudonyms already. */
-  exchange({ exchange, request, response }: DecodedExchange): void {
-    const { client, server } = this.#connectionOf(exchange);
+  exchange(original: DecodedExchange): void {
+    const { exchange, request, response } = this.#redact(original);
+    const { connection, request: captured } = original.exchange;
+    const written = this.#connections.get(connection) ?? this.#open(exchange);
+    this.#connections.set(connection, written);
+    const { client, server, requestsEnd } = written;
+    written.requestsEnd = captured.streamOffset + SIZE_BYTES + captured.size;
+    const comments = [`Exchange ${exchangeId(exchange)}`, ...(captured.streamOffset > requestsEnd ? [OMISSION_COMMENT] : [])];
     const asked = request === null ? withHead(exchange.request, requestHead(exchange)) : decodedBytes(exchange.request, request);
-    this.#frame(client, server, exchange.request, asked, `Exchange ${exchangeId(exchange)}`);
-    if (exchange.response === null) return;
-    const answer = response === null ? withHead(exchange.response, responseHead(exchange)) : decodedBytes(exchange.response, response);
-    this.#frame(server, client, exchange.response, answer, null);
+    this.#frame(client, server, exchange.request, asked, comments);
+    if (exchange.response !== null) {
+      const answer = response === null ? withHead(exchange.response, responseHead(exchange)) : decodedBytes(exchange.response, response);
+      this.#frame(server, client, exchange.response, answer, []);
+    } else if (RESPONSE_LOST.includes(exchange.reason)) {
+      this.#packet(server, client, TcpFlag.ack, captured.first);
+      server.next = (server.next + LOST_BYTES) | 0;
+      this.#packet(client, server, TcpFlag.ack, captured.first);
+    }
   }
 
-  #connectionOf({ connection, request }: Exchange): { readonly client: End; readonly server: End } {
-    const { stream, client, server, proxiedFor } = connection;
-    const known = this.#connections.get(stream);
-    if (known !== undefined) return known;
+  closed(connection: KafkaConnection, { by, isReset, at }: Closing): void {
+    const written = this.#connections.get(connection);
+    if (written === undefined) return;
+    const [first, second] = by === 'client' ? [written.client, written.server] : [written.server, written.client];
+    this.#packet(first, second, TcpFlag.ack | (isReset ? TcpFlag.rst : TcpFlag.fin), at);
+    if (!isReset) this.#packet(second, first, TcpFlag.ack | TcpFlag.fin, at);
+  }
+
+  #open({ connection, request }: Exchange): WrittenConnection {
+    const { proxiedFor, fromStart, tls, certificateName, headerBytes = 0, opened = request.first } = connection;
     // Connections one after the other between the same ports are told apart by where their numbers begin: any odd factor gives each its own.
-    const begin = Math.imul(stream + 1, 0x9e3779b1);
-    const made = { client: endOf(client, begin), server: endOf(server, begin) };
-    this.#connections.set(stream, made);
-    this.#packet(made.client, made.server, TcpFlag.syn, NOTHING, request.first, null);
-    made.client.next = (begin + 1) | 0;
-    this.#packet(made.server, made.client, TcpFlag.syn | TcpFlag.ack, NOTHING, request.first, null);
-    made.server.next = (begin + 1) | 0;
-    const header = proxiedFor === undefined ? NOTHING : proxyHeader(endOf(proxiedFor, begin), made.server);
-    this.#packet(made.client, made.server, TcpFlag.ack, header, request.first, null);
-    return made;
+    const begin = Math.imul(++this.#connectionCount, 0x9e3779b1);
+    const [client, server] = [endOf(connection.client, begin), endOf(connection.server, begin)];
+    if (fromStart) {
+      this.#packet(client, server, TcpFlag.syn, opened);
+      this.#packet(server, client, TcpFlag.syn | TcpFlag.ack, opened);
+      this.#packet(client, server, TcpFlag.ack, opened, proxiedFor === undefined ? NOTHING : proxyHeader(endOf(proxiedFor, begin), server));
+    }
+    // A client certificate is a login, and is left out.
+    return { client, server, requestsEnd: tls !== undefined && certificateName !== null ? -1 : headerBytes };
   }
 
   /** Writes `bytes` of a frame. */
-  #frame(from: End, to: End, { first, last, size }: Frame, bytes: Uint8Array, comment: string | null): void {
+  #frame(from: End, to: End, { first, last, size }: Frame, bytes: Uint8Array, comments: readonly string[]): void {
     const begin = from.next;
     // So that the first and the last byte keep their times.
-    const split = last !== null && last.number !== first.number ? Math.min(SIZE_BYTES, bytes.length - 1) : 0;
-    if (split > 0) this.#packet(from, to, TcpFlag.ack, bytes.subarray(0, split), first, comment);
-    for (let at = split; at < bytes.length; at += MAX_PAYLOAD) {
-      this.#packet(
-        from,
-        to,
-        TcpFlag.ack,
-        bytes.subarray(at, at + MAX_PAYLOAD),
-        split > 0 && last !== null ? last : first,
-        at === 0 ? comment : null,
-      );
+    const split = last !== null && last.number !== first.number ? bytes.length - 1 : bytes.length;
+    for (let at = 0; at < split; at += MAX_PAYLOAD) {
+      this.#packet(from, to, TcpFlag.ack, first, bytes.subarray(at, Math.min(split, at + MAX_PAYLOAD)), at === 0 ? comments : []);
     }
+    if (last !== null && split < bytes.length) this.#packet(from, to, TcpFlag.ack, last, bytes.subarray(split));
     // What was missing of the frame is missing here, too.
     from.next = (begin + SIZE_BYTES + size) | 0;
   }
 
-  #packet(from: End, to: End, flags: number, payload: Uint8Array, position: PacketPosition, comment: string | null): void {
+  #packet(
+    from: End,
+    to: End,
+    flags: number,
+    position: PacketPosition,
+    payload: Uint8Array = NOTHING,
+    comments: readonly string[] = [],
+  ): void {
     const bytes = Buffer.alloc(IP_BYTES + TCP_BYTES + payload.length);
     const length = TCP_BYTES + payload.length;
     bytes.writeUInt32BE(0x60000000, 0);
@@ -107,13 +138,13 @@ export class RedactedPackets {
     // The pseudo-header (RFC 8200, section 8.1): both addresses, the length and the protocol.
     const sum = internetSum(bytes, 8, bytes.length) + length + TCP;
     bytes.writeUInt16BE(0xffff - foldInternetSum(sum), IP_BYTES + 16);
-    from.next = (from.next + payload.length) | 0;
+    from.next = (from.next + payload.length + ((flags & (TcpFlag.syn | TcpFlag.fin)) === 0 ? 0 : 1)) | 0;
     const { capture, seconds, nanos, fine } = position;
     const packet: WrittenPacket = {
       ...{ capture, seconds, nanos, fine, bytes, start: 0, end: bytes.length },
       ...{ originalLength: bytes.length, linkType: LINKTYPE_RAW, fcsBytes: 0 },
     };
-    this.#writer.packet(packet, comment);
+    this.#writer.packet(packet, comments);
     this.count++;
   }
 }

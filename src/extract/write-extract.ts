@@ -12,11 +12,16 @@ import type { PcapngWriter } from './pcapng-writer.ts';
 const silent: DiagnosticSink = { report() {} };
 
 /** Reads files once more and writes the packets chosen, as they were captured, in the order of time. Returns how many there are. */
-export async function writeExtract(captures: readonly string[], chosen: ExtractedPackets, writer: PcapngWriter): Promise<number> {
+export async function writeExtract(
+  captures: readonly string[],
+  chosen: ExtractedPackets,
+  writer: PcapngWriter,
+  signal?: AbortSignal,
+): Promise<number> {
   const fragments = new KeptFragments();
   let count = 0;
   const write = (packet: Packet, comment: string | null) => {
-    writer.packet(packet, comment);
+    writer.packet(packet, comment === null ? [] : [comment]);
     count++;
   };
   const segment = (found: Segment) => {
@@ -30,7 +35,7 @@ export async function writeExtract(captures: readonly string[], chosen: Extracte
   try {
     for (;;) {
       const step = reader.next();
-      if (step === Step.ended) return count;
+      if (step === Step.ended || signal?.aborted) return count;
       if (step === Step.starved) await reader.fill();
       else if (packets.packet(reader.packet)) fragments.keep(reader.packet);
     }

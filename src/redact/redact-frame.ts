@@ -21,6 +21,7 @@ export function redactDecoded(decoded: Decoded, pseudonyms: Pseudonyms): Decoded
     if (node.kind === Kind.string && holder !== undefined) rewriter.string(index, (at) => pseudonymAt(decoded, at, holder, pseudonyms));
     else if (node.kind === Kind.uuid) rewriter.uuid(index, pseudonyms);
     else if (isOpaque(decoded, index)) rewriter.blank(index);
+    else if (node.kind === Kind.tag) rewriter.tag(index);
     if (node.kind < Kind.array) continue;
     const array = holder?.node.kind === Kind.array ? holder.node : (holder?.array ?? null);
     holders.push({ index, node, array: node.kind === Kind.array ? null : array, next: nextAt(decoded, index) });
@@ -34,10 +35,20 @@ function isOpaque(decoded: Decoded, index: number): boolean {
   return kind === Kind.bytes || kind === Kind.records || (kind === Kind.tag && nextAt(decoded, index) === index + ENTRY_WORDS);
 }
 
-/** Builds the other frame from front to back. */
+/** `bytes` take the place of `[start, end)` of the old frame. */
+interface Edit {
+  readonly start: number;
+  readonly end: number;
+  bytes: Uint8Array;
+}
+
+/** Collects edits from front to back, and builds the other frame of them. */
 class FrameRewriter {
   readonly #decoded: Decoded;
   readonly #tape: Int32Array;
+  readonly #edits: Edit[] = [];
+  /** Tagged fields with a schema: the index of the edit of their size, and the old offset of their end. */
+  readonly #tags: { readonly edit: number; readonly end: number }[] = [];
   readonly #parts: Uint8Array[] = [];
   /** Offset in the old frame up to which parts were made. */
   #until = 0;
@@ -73,11 +84,32 @@ class FrameRewriter {
   blank(index: number): void {
     const end = this.#word(index, Word.end);
     const isTag = nodeAt(this.#decoded, index).kind === Kind.tag;
-    const content = isTag ? this.#tagContent(index) : this.#word(index, Word.aux);
+    const content = isTag ? this.#tagSize(index).end : this.#word(index, Word.aux);
     if (content >= 0 && content < end) this.#replace(content, end, new Uint8Array(end - content));
   }
 
+  /** A tagged field begins with its size (KIP-482), which changes with the texts in it. */
+  tag(index: number): void {
+    const { start, end } = this.#tagSize(index);
+    this.#tags.push({ edit: this.#edits.length, end: this.#word(index, Word.end) });
+    this.#replace(start, end, this.#old(start, end));
+  }
+
+  /** Inner ones first: a size may need another byte itself. */
+  #resizeTags(): void {
+    for (const { edit, end } of this.#tags.toReversed()) {
+      let growth = 0;
+      for (let at = edit + 1, inner = this.#edits[at]; inner !== undefined && inner.start < end; inner = this.#edits[++at]) {
+        growth += inner.bytes.length - (inner.end - inner.start);
+      }
+      const size = this.#edits[edit] as Edit;
+      if (growth !== 0) size.bytes = Uint8Array.from(varint(end - size.end + growth));
+    }
+  }
+
   finish(): Decoded {
+    this.#resizeTags();
+    for (const edit of this.#edits) this.#apply(edit);
     const { tapeLength, length, plan, error, unknownTags } = this.#decoded;
     const known = tapeLength === 0 ? 0 : Math.max(this.#until, this.#word(0, Word.end));
     this.#copy(Math.min(known, length));
@@ -114,16 +146,19 @@ class FrameRewriter {
     bytes.writeInt32BE(size, 0);
   }
 
-  /** Where the content of a tagged field begins: behind its tag and its size. */
-  #tagContent(index: number): number {
-    const bytes = this.#old(this.#word(index, Word.start), this.#word(index, Word.end));
-    let at = 0;
-    for (let varints = 0; varints < 2; at++) if ((bytes[at] ?? 0) < 0x80) varints++;
-    return this.#word(index, Word.start) + at;
+  /** Where the size of a tagged field stands: between its tag and its content. */
+  #tagSize(index: number): { start: number; end: number } {
+    const { bytes, origin } = this.#decoded;
+    const behindVarint = (at: number): number => ((bytes[origin + at] ?? 0) < 0x80 ? at + 1 : behindVarint(at + 1));
+    const start = behindVarint(this.#word(index, Word.start));
+    return { start, end: behindVarint(start) };
   }
 
-  /** Puts `bytes` in the place of `[start, end)`. */
   #replace(start: number, end: number, bytes: Uint8Array): void {
+    this.#edits.push({ start, end, bytes });
+  }
+
+  #apply({ start, end, bytes }: Edit): void {
     this.#copy(start);
     this.#add(bytes);
     this.#until = end;

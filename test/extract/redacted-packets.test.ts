@@ -39,7 +39,9 @@ for (const name of captures) {
   test(`${name}: packets with pseudonyms hold nothing of the original ones, and say what is printed with pseudonyms`, async (t) => {
     const redactor = new Redactor(new Pseudonyms('key'));
     const blocks: Uint8Array[] = [];
-    const packets = new RedactedPackets(new PcapngWriter((block) => blocks.push(Uint8Array.from(block)), ['capture'], 'test'));
+    const packets = new RedactedPackets(new PcapngWriter((block) => blocks.push(Uint8Array.from(block)), ['capture'], 'test'), (decoded) =>
+      redactor.exchange(decoded),
+    );
     const originals = new Set<string>();
     const addresses = new Set<string>();
     const redacted: ExchangeRecord[] = [];
@@ -47,9 +49,8 @@ for (const name of captures) {
       const record = recordOf(decoded);
       for (const text of textsUnder(HIDDEN, record)) originals.add(text);
       for (const endpoint of [record.client, record.server]) addresses.add(hostOf(endpoint));
-      const hidden = redactor.exchange(decoded);
-      redacted.push(recordOf(hidden));
-      packets.exchange(hidden);
+      redacted.push(recordOf(redactor.exchange(decoded)));
+      packets.exchange(decoded);
     });
     const file = Buffer.concat(blocks);
     // Keys of configs and their documentation stay, and some values are words in them.
