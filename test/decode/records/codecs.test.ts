@@ -2,6 +2,7 @@ import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import fc from 'fast-check';
 import { unpack } from '../../../src/decode/records/unpack.ts';
+import { UnpackedBytes } from '../../../src/decode/records/unpacked-bytes.ts';
 import { MAX_UNPACKED_BATCH_BYTES } from '../../../src/limits.ts';
 import { kafkaFrames, printedRecords } from '../../helpers/kafka-records.ts';
 
@@ -141,4 +142,14 @@ test('damage to records is told and ends nothing else', (t) => {
     ),
     { numRuns: Number(process.env['FUZZ_RUNS'] ?? 500) },
   );
+});
+
+test('a batch sees nothing of those unpacked into the same buffer before it', (t) => {
+  const into = new UnpackedBytes();
+  const lz4 = (text: string, distance: number, length: number) =>
+    unpack(LZ4, lz4Frame(Buffer.from(lz4Step(Buffer.from(text), distance, length))), into);
+  t.true(lz4('0123456789', 10, 5e6).bytes.equals(Buffer.alloc(5e6 + 10, '0123456789')));
+  t.is(unpack(GZIP, gzipSync('gzip'), into).bytes.toString(), 'gzip');
+  t.is(lz4('x'.repeat(200), 200, 150).bytes.toString(), 'x'.repeat(350));
+  t.deepEqual(lz4('ab', 3, 4), { bytes: Buffer.from('ab'), error: 'the compressed data refer to bytes before their beginning' });
 });
