@@ -1,40 +1,53 @@
 import { cpus } from 'node:os';
 import yargs from 'yargs';
-import { parseByteSize } from '../../src/cli/byte-size.ts';
-import { checkAgainstRecord, record } from './regression.ts';
+import { failures, readBaselines, record } from './regression.ts';
 import { type Figure, rows } from './rows.ts';
 
-const SHORT_BYTES = 200e6;
-const SHORT_RUNS = 3;
-const RUNS = 5;
+const SHORT_FRACTION = 0.1;
+const RUNS = 3;
+/** Noise passes and a regression stays: a figure fails only if it does in this many measurements. */
+const ATTEMPTS = 3;
 
 const options = await yargs(process.argv.slice(2))
   .scriptName('npm run bench --')
   .option('only', { choices: Object.keys(rows), array: true, describe: 'These rows alone' })
-  .option('size', { type: 'string', describe: 'Size of the captures, as in 300MB, in place of their usual ones' })
-  .option('runs', { type: 'number', default: RUNS, describe: 'Counted runs of each command, of which the median is told' })
-  .option('short', { type: 'boolean', default: false, describe: 'Small captures and few runs' })
-  .option('check', { type: 'boolean', default: false, describe: 'With --short: fail where a figure is far beyond the one checked in' })
-  .option('record', { type: 'boolean', default: false, describe: 'With --short: keep the figures as the ones to check against' })
+  .option('fraction', { type: 'number', default: 1, describe: 'Size of the captures, as a fraction of the usual one' })
+  .option('runs', { type: 'number', describe: `Runs of each command, whose median is printed (${RUNS}; 1 with --check)` })
+  .option('short', { type: 'boolean', describe: `The same as --fraction ${SHORT_FRACTION}` })
+  .option('check', { type: 'boolean', implies: 'short', describe: 'Fail if a figure is far above its baseline, or has none' })
+  .option('record', { type: 'boolean', implies: 'short', conflicts: 'check', describe: 'Save the figures as the baselines' })
   .strict()
   .parseAsync();
 
-const bytes = options.size === undefined ? undefined : parseByteSize('--size', options.size);
-const scale = options.short ? { bytes: SHORT_BYTES, runs: SHORT_RUNS } : { bytes, runs: options.runs };
+const scale = { fraction: options.short ? SHORT_FRACTION : options.fraction, runs: options.runs ?? (options.check ? 1 : RUNS) };
 console.log(`Node ${process.version}, ${cpus().length} processors (${cpus()[0]?.model.trim()}), medians of ${scale.runs} runs`);
-const figures: Figure[] = [];
-for (const name of options.only ?? Object.keys(rows)) {
-  for (const figure of (await rows[name]?.(scale)) ?? []) {
-    figures.push(figure);
-    console.log(line(figure));
-  }
+for (const row of options.only ?? Object.keys(rows)) {
+  const figures = await run(row);
+  if (options.record) record(row, figures);
+  if (options.check) await check(row, figures);
 }
-if (options.record) record(figures);
-if (options.check) process.exitCode = checkAgainstRecord(figures) ? 0 : 1;
 
+async function run(row: string): Promise<Figure[]> {
+  const figures = (await rows[row]?.(scale)) ?? [];
+  for (const figure of figures) console.log(line(figure));
+  return figures;
+}
+
+async function check(row: string, figures: readonly Figure[]): Promise<void> {
+  const baselines = readBaselines();
+  let failed = [...failures(row, figures, baselines)];
+  for (let attempt = 1; attempt < ATTEMPTS && failed.length > 0; attempt++) {
+    const again = failures(row, await run(row), baselines);
+    failed = failed.filter(([name]) => again.has(name));
+  }
+  for (const [name, problem] of failed) console.log(`FAILED ${name}: ${problem}`);
+  if (failed.length > 0) process.exitCode = 1;
+}
+
+/** Targets hold for the full size, where start-up counts for little. */
 function line({ row, what, value, unit, target }: Figure): string {
-  const verdict = target === null ? '' : `${value <= target ? 'met   ' : 'MISSED'}  at most ${amount(target, unit)}`;
-  return `${row.padEnd(10)} ${what.padEnd(32)} ${amount(value, unit).padStart(10)}  ${verdict}`.trimEnd();
+  const verdict = target === null || scale.fraction < 1 ? '' : `${value <= target ? 'met   ' : 'MISSED'}  at most ${amount(target, unit)}`;
+  return `${row.padEnd(10)} ${what.padEnd(48)} ${amount(value, unit).padStart(10)}  ${verdict}`.trimEnd();
 }
 
 function amount(value: number, unit: Figure['unit']): string {

@@ -1,7 +1,5 @@
-import { spawn } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 
 /** A program and its arguments. What it prints is thrown away. */
 export type Command = readonly [program: string, ...words: string[]];
@@ -16,17 +14,14 @@ export interface Cost {
 }
 
 /** To read a machine's own certificates takes Node longer than a small capture does, whatever it is to run. */
-const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
+const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, LC_NUMERIC: 'C', TIMEFORMAT: '%3R %3U %3S' };
 
-/** Runs commands in turn, A B A B…, so that a machine whose speed drifts does so for all; one round more than asked for warms up. */
+/** Runs commands in turn, A B A B…, so that a machine whose speed drifts does so for all. */
 export async function measure<Name extends string>(commands: Readonly<Record<Name, Command>>, runs: number): Promise<Record<Name, Cost>> {
   const names = Object.keys(commands) as Name[];
   const costs = new Map<Name, Cost[]>(names.map((name) => [name, []]));
-  for (let round = -1; round < runs; round++) {
-    for (const name of names) {
-      const cost = await runOnce(commands[name]);
-      if (round >= 0) costs.get(name)?.push(cost);
-    }
+  for (let round = 0; round < runs; round++) {
+    for (const name of names) costs.get(name)?.push(await runOnce(commands[name]));
   }
   return Object.fromEntries(names.map((name) => [name, middle(costs.get(name) ?? [])])) as Record<Name, Cost>;
 }
@@ -46,27 +41,10 @@ function middle(costs: readonly Cost[]): Cost {
   };
 }
 
-/** Runs under GNU time, which asks the system what the child itself took (getrusage). */
+/** GNU time reports the peak memory. The times are bash's, which has milliseconds: tcpdump needs only a few for a short capture. */
 async function runOnce(command: Command): Promise<Cost> {
-  const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-time-'));
-  const report = join(folder, 'report');
-  const nowhere = openSync('/dev/null', 'w');
-  try {
-    const begun = process.hrtime.bigint();
-    const child = spawn('/usr/bin/time', ['-f', '%U %S %M', '-o', report, ...command], {
-      stdio: ['ignore', nowhere, nowhere],
-      env: environment,
-    });
-    const code = await new Promise((resolve, reject) => {
-      child.once('error', reject);
-      child.once('close', resolve);
-    });
-    const wallSeconds = Number(process.hrtime.bigint() - begun) / 1e9;
-    if (code !== 0) throw new Error(`${command.join(' ')} failed with exit code ${code}`);
-    const [user = 0, system = 0, peak = 0] = readFileSync(report, 'utf8').trim().split(' ').map(Number);
-    return { wallSeconds, cpuSeconds: user + system, peakMegabytes: peak / 1000 };
-  } finally {
-    closeSync(nowhere);
-    rmSync(folder, { recursive: true });
-  }
+  const timed = ['-f', '%M', 'bash', '-c', 'time "$@" &>/dev/null </dev/null', 'bash', ...command];
+  const { stderr } = await promisify(execFile)('/usr/bin/time', timed, { env: environment });
+  const [wallSeconds = 0, user = 0, system = 0, peak = 0] = stderr.trim().split(/\s/).slice(-4).map(Number);
+  return { wallSeconds, cpuSeconds: user + system, peakMegabytes: peak / 1000 };
 }

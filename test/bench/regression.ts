@@ -1,40 +1,44 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import type { Figure } from './rows.ts';
 
-/** Figures of the short form, as they were when they were last looked at: see {@link isComparable}. */
-const RECORD = 'test/bench/ratios.json';
-/** How far beyond its recorded value a figure must be to count: noise of a busy machine is below it, a lost fast path above. */
+const BASELINES = 'test/bench/ratios.json';
+/** The factor by which a figure may exceed its baseline: the noise of a busy machine is below it, a lost fast path above. */
 const MARGIN = 1.8;
+/** A latency includes the wait for a processor. */
+const SCHEDULING_MILLIS = 50;
 
-/** Keeps the figures as the ones to check against; those of rows that weren't run stay. */
-export function record(figures: readonly Figure[]): void {
-  const kept = {
-    ...recorded(),
-    ...Object.fromEntries(figures.filter(isComparable).map((figure) => [nameOf(figure), Number(figure.value.toPrecision(3))])),
-  };
-  writeFileSync(RECORD, `${JSON.stringify(kept, null, 2)}\n`);
+/** Figures of the short run, by row and name. */
+type Baselines = Readonly<Record<string, number>>;
+
+export function readBaselines(): Baselines {
+  return JSON.parse(readFileSync(BASELINES, 'utf8')) as Baselines;
 }
 
-/** Says which figures are far beyond the recorded ones; true if none is. */
-export function checkAgainstRecord(figures: readonly Figure[]): boolean {
-  const before = recorded();
-  let good = true;
+/** Replaces the baselines of one row. */
+export function record(row: string, figures: readonly Figure[]): void {
+  const others = Object.entries(readBaselines()).filter(([name]) => !name.startsWith(`${row}: `));
+  const measured = figures.filter(isComparable).map((figure) => [nameOf(figure), Number(figure.value.toPrecision(3))]);
+  writeFileSync(BASELINES, `${JSON.stringify(Object.fromEntries([...others, ...measured].sort()), null, 2)}\n`);
+}
+
+/** What is wrong with a row, by the name of the figure. Whatever cannot be compared fails too. */
+export function failures(row: string, figures: readonly Figure[], baselines: Baselines): Map<string, string> {
+  const failed = new Map<string, string>();
+  if (!figures.some(isComparable)) failed.set(row, 'no figure to compare with a baseline');
   for (const figure of figures.filter(isComparable)) {
-    const was = before[nameOf(figure)];
-    if (was === undefined || figure.value <= was * MARGIN) continue;
-    good = false;
-    console.log(`${nameOf(figure)}: ${figure.value.toPrecision(3)}, more than ${MARGIN} times the ${was} of before`);
+    const name = nameOf(figure);
+    const baseline = baselines[name];
+    if (baseline === undefined) failed.set(name, `no baseline: run npm run bench -- --short --record --only ${row}`);
+    else if (!(figure.value <= baseline * MARGIN + (figure.unit === 'ms' ? SCHEDULING_MILLIS : 0))) {
+      failed.set(name, `${figure.value.toPrecision(3)} is more than ${MARGIN} times the baseline of ${baseline}`);
+    }
   }
-  return good;
+  return failed;
 }
 
-function recorded(): Readonly<Record<string, number>> {
-  return existsSync(RECORD) ? (JSON.parse(readFileSync(RECORD, 'utf8')) as Record<string, number>) : {};
-}
-
-/** Ratios of processor time, and memory: other times are those of another machine, or of all that runs on it. */
+/** Ratios of CPU time, memory and latency: other times depend on the machine, and on what else runs on it. */
 function isComparable({ unit, what }: Figure): boolean {
-  return unit === 'MB' || (unit === '×' && what.includes('CPU'));
+  return unit === 'MB' || unit === 'ms' || (unit === '×' && what.includes('CPU'));
 }
 
 function nameOf({ row, what }: Figure): string {

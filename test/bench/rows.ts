@@ -5,6 +5,7 @@ import { decryptionRatio } from './decryption.ts';
 import { droppedCaptureCost } from './dropped-capture.ts';
 import { liveLatencyMillis } from './live-latency.ts';
 import { type Command, type Cost, measure } from './measure.ts';
+import { brokerPort, type Recording } from './recordings/repeat.ts';
 
 /** One measured figure. */
 export interface Figure {
@@ -18,8 +19,8 @@ export interface Figure {
 
 /** How large the captures are and how often each command runs. */
 export interface Scale {
-  /** Bytes of a capture; undefined for its usual size. */
-  readonly bytes: number | undefined;
+  /** Of each capture's usual size. */
+  readonly fraction: number;
   readonly runs: number;
 }
 
@@ -28,35 +29,44 @@ const NDJSON = ['--quiet', '--format', 'ndjson'];
 /** Any small real capture. */
 const TINY_CAPTURE = 'captures/kafka4.1-platformatic-v4.pcapng';
 const NANOS = 1e9;
-const LIVE_BYTES = 2e6;
-const LARGE_BYTES = 4e9;
-const LARGE_IN_SHORT_BYTES = 400e6;
+const LIVE_FRACTION = 1 / 150;
+/** `tshark -T ek` would take many minutes for a whole capture. */
+const TSHARK_FRACTION = 1 / 20;
+
+/** Commands on real traffic, with their targets as multiples of tcpdump's CPU time. */
+const REAL_COMMANDS = [
+  { words: [], busy: 3, chatty: 8 },
+  { words: ['summary'], busy: 9, chatty: 24 },
+  { words: ['--api', 'all', '-f', 'line'], busy: 10, chatty: 25 },
+  { words: ['--api', 'all'], busy: 35, chatty: 50 },
+];
 
 /** Rows of the table, each of which makes its captures and runs its commands. */
 export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>> = {
-  'mix-1500': async ({ bytes, runs }) => {
-    const file = await captureOf('mix-1500', bytes);
-    const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file), cat: ['cat', file] }, runs);
-    const slow = await measure({ ours: ndjson(file), tshark: tshark(file) }, runs);
+  busy: (scale) => realTraffic('busy', scale),
+  chatty: (scale) => realTraffic('chatty', scale),
+  'mix-1500': async ({ fraction, runs }) => {
+    const file = await captureOf('mix-1500', fraction);
+    const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file), cat: ['cat', file], tshark: tshark(file) }, runs);
     return [
-      figure('mix-1500', 'CPU / tshark', slow.ours.cpuSeconds / slow.tshark.cpuSeconds, '×', 1 / 12),
+      figure('mix-1500', 'CPU / tshark', costs.ours.cpuSeconds / costs.tshark.cpuSeconds, '×', 1 / 12),
       figure('mix-1500', 'wall / tcpdump', costs.ours.wallSeconds / costs.tcpdump.wallSeconds, '×', 2.5),
       figure('mix-1500', 'wall / cat', costs.ours.wallSeconds / costs.cat.wallSeconds, '×', null),
       ...told('mix-1500', costs.ours, packetsOf(file)),
     ];
   },
-  'mix-64k': async ({ bytes, runs }) => againstTcpdump('mix-64k', bytes, runs, 3, null),
-  small: async ({ bytes, runs }) => againstTcpdump('small', bytes, runs, 4, 450),
-  lossy: async ({ bytes, runs }) => {
-    const [whole, lossy] = [await captureOf('mix-1500', bytes), await captureOf('lossy', bytes)];
+  'mix-64k': async ({ fraction, runs }) => againstTcpdump('mix-64k', fraction, runs, 3, null),
+  small: async ({ fraction, runs }) => againstTcpdump('small', fraction, runs, 4, 450),
+  lossy: async ({ fraction, runs }) => {
+    const [whole, lossy] = [await captureOf('mix-1500', fraction), await captureOf('lossy', fraction)];
     const costs = await measure({ lossy: ndjson(lossy), whole: ndjson(whole) }, runs);
     return [
       figure('lossy', 'CPU / mix-1500', costs.lossy.cpuSeconds / costs.whole.cpuSeconds, '×', 1.4),
       ...told('lossy', costs.lossy, packetsOf(lossy)),
     ];
   },
-  many: async ({ bytes, runs }) => {
-    const [whole, many] = [await captureOf('mix-1500', bytes), await captureOf('many', bytes)];
+  many: async ({ fraction, runs }) => {
+    const [whole, many] = [await captureOf('mix-1500', fraction), await captureOf('many', fraction)];
     const costs = await measure({ many: ndjson(many), whole: ndjson(whole) }, runs);
     const perPacket = costs.many.cpuSeconds / packetsOf(many) / (costs.whole.cpuSeconds / packetsOf(whole));
     return [
@@ -65,8 +75,8 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('many', 'CPU a packet', nanosPerPacket(costs.many.cpuSeconds, packetsOf(many)), 'ns', null),
     ];
   },
-  dense: async ({ bytes, runs }) => {
-    const file = await captureOf('dense', bytes);
+  dense: async ({ fraction, runs }) => {
+    const file = await captureOf('dense', fraction);
     const lines = `${file}.ndjson`;
     writeLines(file, lines);
     const tree: Command = [...DISSECT, '--quiet', '--format', 'tree', '--full', file];
@@ -81,8 +91,8 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       rmSync(lines);
     }
   },
-  gz: async ({ bytes, runs }) => {
-    const file = await captureOf('gz', bytes);
+  gz: async ({ fraction, runs }) => {
+    const file = await captureOf('gz', fraction);
     const costs = await measure({ ours: ndjson(file), gzip: ['gzip', '-dc', file] }, runs);
     return [
       figure('gz', 'wall / gzip -dc', costs.ours.wallSeconds / costs.gzip.wallSeconds, '×', 1.5),
@@ -90,8 +100,8 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('gz', 'peak memory', costs.ours.peakMegabytes, 'MB', null),
     ];
   },
-  zst: async ({ bytes, runs }) => {
-    const file = await captureOf('zst', bytes);
+  zst: async ({ fraction, runs }) => {
+    const file = await captureOf('zst', fraction);
     const costs = await measure({ ours: ndjson(file), zstd: ['zstd', '-dcq', file] }, runs);
     return [
       figure('zst', 'wall / zstd -dc', costs.ours.wallSeconds / costs.zstd.wallSeconds, '×', null),
@@ -99,30 +109,29 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('zst', 'peak memory', costs.ours.peakMegabytes, 'MB', null),
     ];
   },
-  large: async ({ bytes, runs }) => {
-    const largeBytes = bytes === undefined ? LARGE_BYTES : LARGE_IN_SHORT_BYTES;
-    const [large, tenth] = [await captureOf('mix-1500', largeBytes), await captureOf('mix-1500', largeBytes / 10)];
+  large: async ({ fraction, runs }) => {
+    const [large, tenth] = [await captureOf('mix-1500', 4 * fraction), await captureOf('mix-1500', 0.4 * fraction)];
     const costs = await measure({ large: ndjson(large), tenth: ndjson(tenth) }, runs);
     return [
       figure('large', 'peak memory', costs.large.peakMegabytes, 'MB', 110),
       figure('large', 'wall / that of a tenth', costs.large.wallSeconds / costs.tenth.wallSeconds, '×', 10.5),
     ];
   },
-  summary: async ({ bytes, runs }) => {
-    const file = await captureOf('mix-1500', bytes);
+  summary: async ({ fraction, runs }) => {
+    const file = await captureOf('mix-1500', fraction);
     const costs = await measure({ summary: [...DISSECT, 'summary', ...NDJSON, file], ours: ndjson(file) }, runs);
     return [
-      // Half as long again as in commit 794d8b0, the released version.
       figure('summary', 'CPU / NDJSON', costs.summary.cpuSeconds / costs.ours.cpuSeconds, '×', 1.9),
       figure('summary', 'peak memory', costs.summary.peakMegabytes, 'MB', null),
     ];
   },
-  page: async ({ bytes, runs }) => {
-    const file = await captureOf('mix-1500', bytes);
+  page: async ({ fraction, runs }) => {
+    const file = await captureOf('mix-1500', fraction);
     const { ours } = await measure({ ours: [...DISSECT, 'report', '--quiet', '--output', '/dev/null', file] }, runs);
     const page = await droppedCaptureCost(file);
     return [
       figure('page', 'a dropped capture, wall / report', page.wallSeconds / ours.wallSeconds, '×', 2),
+      figure('page', 'a dropped capture, CPU / report', page.cpuSeconds / ours.cpuSeconds, '×', null),
       figure('page', 'peak memory', page.peakMegabytes, 'MB', null),
     ];
   },
@@ -140,10 +149,10 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   },
   tls: async ({ runs }) => [
     figure('tls', 'CPU / node:crypto, 16 KB records', await decryptionRatio(runs, 64_000), '×', 2),
-    figure('tls', 'the same, segments of 1448 bytes', await decryptionRatio(runs, 1448), '×', 2),
+    figure('tls', 'CPU / node:crypto, MTU 1500', await decryptionRatio(runs, 1448), '×', 2),
   ],
   live: async () => {
-    const file = await captureOf('dense', LIVE_BYTES);
+    const file = await captureOf('dense', LIVE_FRACTION);
     const lines = `${file}.ndjson`;
     writeLines(file, lines);
     const endings = execFileSync('jq', ['.responseFrame.lastPacket', lines], { encoding: 'utf8' }).trim().split('\n').map(Number);
@@ -152,14 +161,28 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   },
 };
 
-async function againstTcpdump(
-  name: CaptureName,
-  bytes: number | undefined,
-  runs: number,
-  target: number,
-  nanos: number | null,
-): Promise<Figure[]> {
-  const file = await captureOf(name, bytes);
+async function realTraffic(name: Recording, { fraction, runs }: Scale): Promise<Figure[]> {
+  const file = await captureOf(name, fraction);
+  const figures: Figure[] = [];
+  let peak = 0;
+  for (const { words, [name]: target } of REAL_COMMANDS) {
+    const { base } = await measure({ base: tcpdump(file) }, 3);
+    const { ours } = await measure({ ours: [...DISSECT, ...words, '--quiet', file] }, runs);
+    figures.push(figure(name, `${words.join(' ') || 'default'}, CPU / tcpdump`, ours.cpuSeconds / base.cpuSeconds, '×', target));
+    peak = Math.max(peak, ours.peakMegabytes);
+  }
+  const part = await captureOf(name, fraction * TSHARK_FRACTION);
+  const ek: Command = ['tshark', '-r', part, '-d', `tcp.port==${brokerPort(name)},kafka`, '-Y', 'kafka', '-T', 'ek', '-J', 'kafka'];
+  const costs = await measure({ ours: [...ndjson(part), '--api', 'all'], ek }, runs);
+  return [
+    ...figures,
+    figure(name, '--api all, CPU / tshark -T ek', costs.ours.cpuSeconds / costs.ek.cpuSeconds, '×', null),
+    figure(name, 'peak memory', peak, 'MB', 200),
+  ];
+}
+
+async function againstTcpdump(name: CaptureName, fraction: number, runs: number, target: number, nanos: number | null): Promise<Figure[]> {
+  const file = await captureOf(name, fraction);
   const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file) }, runs);
   return [
     figure(name, 'wall / tcpdump', costs.ours.wallSeconds / costs.tcpdump.wallSeconds, '×', target),
