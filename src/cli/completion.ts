@@ -1,3 +1,5 @@
+import { diagnosticCodes } from '../diagnostics.ts';
+import { findingCodes } from '../printed/findings.ts';
 import { apiNames } from '../schema/api-keys.ts';
 import { resourceTypes } from '../schema/enums.ts';
 import { errorNames } from '../schema/error-codes.ts';
@@ -47,7 +49,12 @@ function optionNamed({ options }: CommandFacts, word: string): OptionFacts | und
 }
 
 function operandsOf({ name, operands: [operand] }: CommandFacts): readonly string[] {
-  return name === 'explain' ? [...apiNames.values()] : (operand?.choices ?? []);
+  return name === 'explain' ? explainedNames() : (operand?.choices ?? []);
+}
+
+/** Everything that `explain` takes by name. */
+export function explainedNames(): string[] {
+  return [...new Set([...apiNames.values(), ...errorNames.values(), ...findingCodes, ...Object.keys(diagnosticCodes)])];
 }
 
 /** The values that an option takes, where they can be listed. */

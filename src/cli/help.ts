@@ -26,7 +26,8 @@ Examples:
   kafka-dissect timeline --key retention.ms capture.pcap        who changed retention.ms, and when
   kafka-dissect diff --left broker:1 --right broker:2 a.pcap    what differs between two brokers
   kafka-dissect show 17 capture.pcap                            all about one exchange, for Wireshark too
-  kafka-dissect explain DescribeConfigs --api-version 4         what the bytes mean`;
+  kafka-dissect explain DescribeConfigs --api-version 4         what the bytes mean
+  kafka-dissect explain NOT_ENOUGH_REPLICAS                     what an error means, and what to do`;
 
 /** What stands above the options in a command's `--help`. Examples have their meaning below them where `columns` have no room beside them. */
 export function wholeHelp(command: CommandFacts, columns: number): string {
@@ -54,7 +55,7 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
   diff BEFORE AFTER           which configs differ
   show 17 CAPTURE             everything about one exchange
   report CAPTURE              a page that shows a capture in a browser
-  explain DescribeConfigs     what the bytes mean
+  explain NAME                what an API, error, finding or warning means
 
   -f line                     one line for each exchange; also tree, ndjson
   -c 10                       stop after 10 exchanges

@@ -30,13 +30,30 @@ test('every message that has a schema', async (t) => {
   t.regex(stdout, /FetchRequest v12/);
 });
 
+for (const [name, expected] of [
+  ['group-unsettled', /^group-unsettled: a finding of summary\n/],
+  ['frames-skipped', /^frames-skipped: a diagnostic \(warning\)\n.*already open/s],
+  ['NotEnoughReplicasException', /^NOT_ENOUGH_REPLICAS: Kafka error 19\n.*The ISR is smaller/s],
+  ['error:29', /\n {2}READ on TOPIC: Fetch, .*\n {2}CLUSTER_ACTION on CLUSTER: Fetch \(follower\)/],
+  ['UNSUPPORTED_VERSION', /Only in particular APIs.*ApiVersions: .*KIP-511/s],
+] as const)
+  test(`explain ${name} says what it means, when it is routine and what to do`, async (t) => {
+    const { stdout } = await explain([name]);
+    t.regex(stdout, /\nWhat it means\n {2}.+\n\nWhen it is routine\n {2}.+\n\nWhat to do\n {2}.+\n/);
+    t.regex(stdout, expected);
+  });
+
 const errors: readonly (readonly [string, readonly string[], RegExp])[] = [
   ['no name', [], /explain needs NAME behind it/],
-  ['an unknown name', ['DescribeNothing'], /Kafka has no API DescribeNothing: .* as in explain DescribeConfigs or explain 32/],
+  ['an unknown name', ['constructor'], /no API, error, finding or diagnostic is named constructor: try DescribeConfigs/],
+  ['an unknown error number', ['error:999'], /is named error:999/],
+  ['a misspelt code', ['tcp-gab'], /did you mean tcp-gap\?/],
+  ['part of a name', ['rebalance'], /did you mean REBALANCE_IN_PROGRESS/],
+  ['a side of a code', ['tcp-gap', '--request'], /tcp-gap is not an API: leave out --request/],
   ['an unknown version', ['DescribeConfigs', '--api-version', '5'], /no schema of DescribeConfigs version 5: versions 0 to 4 are known/],
   ['a version that is none', ['DescribeConfigs', '--api-version', 'new'], /--api-version takes a whole number from 0, not new/],
   ['two sides', ['DescribeConfigs', '--request', '--response'], /request.*response/],
-  ['two names', ['Fetch', 'Produce'], /explain takes one API: leave out Produce/],
+  ['two names', ['Fetch', 'Produce'], /explain takes one name: leave out Produce/],
 ];
 
 for (const [title, words, message] of errors) {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { examplesOf, shows } from './console.ts';
+import { examplesOf, shows, withOutput } from './console.ts';
 
 const block = (...lines: string[]) => ['```console', ...lines, '```'].join('\n');
 
@@ -14,6 +14,16 @@ test('a block holds commands, their further lines and their output', (t) => {
 test('a block that begins with output is refused', (t) => {
   t.throws(() => examplesOf(block('out')), { message: /begins with output/ });
 });
+
+for (const [title, shown, expected] of [
+  ['whole output', ['old'], ['a', 'b', '', 'c']],
+  ['first lines', ['old', '…'], ['a', '…']],
+  ['first paragraph', ['old', '', '…'], ['a', 'b', '', '…']],
+  ['middle, which is not regenerated', ['…', 'old', '…'], null],
+] as const)
+  test(`updates an example that shows the ${title}`, (t) => {
+    t.is(withOutput(block('$ run', ...shown), { command: 'run', shown }, ['a', 'b', '', 'c']), expected && block('$ run', ...expected));
+  });
 
 const cases: readonly (readonly [string, string[], string[], boolean])[] = [
   ['the same lines', ['a', 'b'], ['a', 'b'], true],

@@ -1,0 +1,94 @@
+import { apiNames } from '../../schema/api-keys.ts';
+import { codeName } from '../../schema/enums.ts';
+import { errorNames } from '../../schema/error-codes.ts';
+import { type ErrorFacts, errorFacts } from '../../schema/error-table.ts';
+import { requiredAcl } from '../../schema/required-acls.ts';
+import { paint, type Theme } from '../theme.ts';
+import { wrapText } from '../wrap.ts';
+
+const ANY_API = -1;
+/** Longer lines of prose are hard to read. */
+const MAX_COLUMNS = 100;
+
+/** What `explain` and the manual say about a finding, a diagnostic or a Kafka error, in whole sentences. */
+export interface CodeDocs {
+  readonly what: string;
+  /** Null if it never is. */
+  readonly routineWhen: string | null;
+  readonly action: string;
+  /** Further paragraphs, by heading. */
+  readonly more?: Readonly<Record<string, readonly string[]>>;
+}
+
+/** The page of `explain CODE`. */
+export function codePage(title: string, docs: CodeDocs, width: number | null, theme: Theme): string {
+  const columns = width === null ? Number.POSITIVE_INFINITY : Math.min(width, MAX_COLUMNS) - 4;
+  const sections = {
+    'What it means': [docs.what],
+    'When it is routine': [docs.routineWhen ?? 'Never.'],
+    'What to do': [docs.action],
+    ...docs.more,
+  };
+  const texts = Object.entries(sections)
+    .filter(([, paragraphs]) => paragraphs.length > 0)
+    .map(([heading, paragraphs]) =>
+      [
+        paint(theme.type, heading),
+        ...paragraphs.map((text) => wrapText(text, columns).join(paragraphs.length > 1 ? '\n    ' : '\n  ')),
+      ].join('\n  '),
+    );
+  return `${[paint(theme.heading, title), ...texts].join('\n\n')}\n`;
+}
+
+/** A Kafka error, with the APIs in which it means something else and the ACLs whose absence causes it. */
+export function errorDocs(code: number): CodeDocs {
+  const general = errorFacts(ANY_API, code);
+  const apiKeys = [...apiNames.keys()];
+  const exceptions = byText(apiKeys.map((key) => [codeName(apiNames, key), exceptionText(errorFacts(key, code), general)]));
+  const acls = byText(
+    apiKeys.flatMap((key) => {
+      const name = codeName(apiNames, key);
+      const usual = aclText(key, code);
+      const special = (['follower', 'auto-create'] as const).map((when) => [`${name} (${when})`, aclText(key, code, when)] as const);
+      return [[name, usual], ...special.filter(([, text]) => text !== usual)];
+    }),
+  );
+  const isEverRoutine = apiKeys.some((key) => errorFacts(key, code).kind !== 'failure');
+  return {
+    what: sentence(general.meaning),
+    routineWhen: general.routineWhen ?? (isEverRoutine ? 'Only in particular APIs.' : null),
+    action: general.action,
+    more: {
+      'In particular APIs': exceptions.map(([text, apis]) => `${apis}: ${text}`),
+      'Required ACL': acls.map(([text, apis]) => `${text}: ${apis}.`),
+    },
+  };
+}
+
+/** `NOT_COORDINATOR: Kafka error 16` */
+export function errorTitle(code: number): string {
+  return `${codeName(errorNames, code)}: Kafka error ${code}`;
+}
+
+function exceptionText({ meaning, routineWhen, action, kind }: ErrorFacts, general: ErrorFacts): string | null {
+  if (meaning === general.meaning) return null;
+  const routine = routineWhen === null || routineWhen === general.routineWhen ? '' : ` Routine: ${routineWhen}`;
+  return `${meaning}.${routine}${kind === 'success' || action === general.action ? '' : ` ${action}`}`;
+}
+
+function aclText(...request: Parameters<typeof requiredAcl>): string | null {
+  const acl = requiredAcl(...request);
+  return acl && `${acl.operation} on ${acl.resourceType}`;
+}
+
+/** Each text once, with the list of the APIs that have it. */
+function byText(entries: readonly (readonly [api: string, text: string | null])[]): [text: string, apis: string][] {
+  const apis = new Map<string, string>();
+  for (const [api, text] of entries) if (text !== null) apis.set(text, apis.has(text) ? `${apis.get(text)}, ${api}` : api);
+  return [...apis];
+}
+
+/** A config's name at the start keeps its case. */
+function sentence(clause: string): string {
+  return `${clause.replace(/^(?!acks |\w+\.\w)./, (letter) => letter.toUpperCase())}.`;
+}

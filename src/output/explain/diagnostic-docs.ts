@@ -1,0 +1,196 @@
+import type { DiagnosticCode } from '../../diagnostics.ts';
+import type { CodeDocs } from './code-docs.ts';
+
+/** For `explain CODE` and docs/diagnostics.md. */
+export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
+  'capture-unreadable': {
+    what: "The file can't be opened, or isn't a capture.",
+    routineWhen: null,
+    action: 'The message names what the file is, and the command that converts it.',
+  },
+  'capture-truncated': {
+    what: 'The file ends inside a packet. Everything before the cut is read.',
+    routineWhen: 'The file is still being written, or tcpdump was killed.',
+    action: 'Stop the capture, check for a full disk, and copy the file again.',
+  },
+  'capture-corrupt': {
+    what: 'A length in the file is invalid. Reading resumed at the next valid packet.',
+    routineWhen: null,
+    action: 'Copy the file again, in binary mode.',
+  },
+  'packets-dropped': {
+    what: 'The kernel or the capturing program dropped packets.',
+    routineWhen: null,
+    action: 'Capture with a larger buffer (tcpdump -B 32768) and a capture filter.',
+  },
+  'interface-unknown': {
+    what: "A pcapng file has packets of an interface that it doesn't describe.",
+    routineWhen: null,
+    action: 'Split and join captures with editcap and mergecap.',
+  },
+  'record-suspicious': {
+    what: 'The file has an implausible length or timestamp, or text between packets, but could be read.',
+    routineWhen: 'The capture came through a terminal, or was mixed with stderr.',
+    action: 'Read the message. Write captures with tcpdump -w FILE.',
+  },
+  'link-type-unsupported': {
+    what: 'Packets of an unsupported link type were skipped.',
+    routineWhen: "Kafka's traffic is on another interface of the capture.",
+    action: 'Capture on another interface, or convert the file with Wireshark.',
+  },
+  'tcp-absent': {
+    what: 'No packet carries TCP. The message names what they carry, such as an encrypted tunnel.',
+    routineWhen: null,
+    action: 'Capture inside the tunnel, for example on the broker.',
+  },
+  'packet-malformed': {
+    what: 'A link, IP or TCP header is truncated or inconsistent.',
+    routineWhen: null,
+    action: 'Capture whole packets (no -s).',
+  },
+  'fragments-incomplete': {
+    what: 'IP fragments are missing or overlap.',
+    routineWhen: null,
+    action: 'Filter by host: a port filter matches only the first fragment.',
+  },
+  'tcp-gap': {
+    what: 'Bytes of a TCP stream are missing from the capture. The exchanges in them are partial or missing.',
+    routineWhen: null,
+    action: 'Capture with a larger buffer (tcpdump -B 32768), and read rotated files together.',
+  },
+  'tcp-snaplen': {
+    what: 'Packets were truncated by the snapshot length.',
+    routineWhen: null,
+    action: 'Capture whole packets (no -s).',
+  },
+  'tcp-conflict': {
+    what: 'A retransmission differs from the original. The first copy with a valid checksum is used.',
+    routineWhen: null,
+    action: 'Compare both packets in Wireshark.',
+  },
+  'tcp-checksum': {
+    what: 'A segment has a bad checksum, although others in its direction are valid.',
+    routineWhen: null,
+    action: 'Distrust the exchange at that packet.',
+  },
+  'tcp-dropped': {
+    what: 'A segment arrived too late to be reassembled, or has an impossible sequence number.',
+    routineWhen: null,
+    action: 'Read captures of the same connection together, as separate files.',
+  },
+  'packets-copied': {
+    what: 'Connections are in the capture twice. The duplicates are ignored.',
+    routineWhen: 'Two taps recorded the same traffic.',
+    action: 'Nothing.',
+  },
+  'exchanges-translated': {
+    what: 'The capture has the same exchanges before and after NAT.',
+    routineWhen: 'It was taken with -i any on a Docker or Kubernetes host.',
+    action: 'Choose one address with --server. summary, timeline and diff count them once.',
+  },
+  'connection-evicted': {
+    what: 'More connections were open at once than are tracked, and the longest idle one was evicted.',
+    routineWhen: null,
+    action: "Split the capture: tcpdump -r in.pcap -w out.pcap 'net 10.1.0.0/16'.",
+  },
+  'not-kafka': {
+    what: 'A connection is not plain-text Kafka: it is TLS, HTTP or another protocol.',
+    routineWhen: 'The capture has no port filter, or a health check probes the listener.',
+    action: 'For TLS, give a key log with --keylog.',
+  },
+  'tls-not-decrypted': {
+    what: "Part of a TLS connection could not be decrypted, because its secret isn't in the key log.",
+    routineWhen: null,
+    action: 'Start the key log before the connection opens.',
+  },
+  'tls-alert': {
+    what: 'A client or broker ended a TLS connection with an alert.',
+    routineWhen: null,
+    action: 'The message names the alert. Check certificates and truststores.',
+  },
+  'key-log-unreadable': {
+    what: "A file given with --keylog can't be read.",
+    routineWhen: null,
+    action: 'Check its path and permissions.',
+  },
+  'key-log-damaged': {
+    what: 'A key log has invalid or truncated lines, or no usable secret.',
+    routineWhen: 'It was copied while its last line was being written.',
+    action: 'Copy it again.',
+  },
+  'frame-size-invalid': {
+    what: "A frame's size prefix is invalid, or above the limit.",
+    routineWhen: null,
+    action: 'If the size is real, raise --max-frame.',
+  },
+  'frame-incomplete': {
+    what: 'The capture or the connection ended in the middle of a frame.',
+    routineWhen: 'The frame was in flight when the capture ended, or its client exited.',
+    action: 'Otherwise run summary to see who closed the connection.',
+  },
+  'frames-skipped': {
+    what: 'Bytes were skipped to find the start of the next frame.',
+    routineWhen: 'The connection was already open when the capture began.',
+    action: 'Otherwise look for a tcp-gap just before it.',
+  },
+  'request-header-malformed': {
+    what: 'A client sent a frame that is not a Kafka request.',
+    routineWhen: null,
+    action: 'Check who the client is: a scanner, or a program with the wrong port.',
+  },
+  'response-without-request': {
+    what: "A response can't be decoded, because its request isn't in the capture.",
+    routineWhen: 'The request was sent before the capture began.',
+    action: 'Otherwise check that both directions are captured without drops.',
+  },
+  'responses-reordered': {
+    what: 'Responses came in a different order than their requests.',
+    routineWhen: null,
+    action: 'Brokers respond in order: look for a proxy.',
+  },
+  'response-before-request': {
+    what: 'A response was recorded before its request, so latencyMs may be negative.',
+    routineWhen: 'The two directions were recorded by different taps or queues.',
+    action: 'Nothing.',
+  },
+  'pending-dropped': {
+    what: 'More requests awaited a response than are tracked. The oldest count as unanswered.',
+    routineWhen: null,
+    action: 'Check that both directions are captured.',
+  },
+  'body-malformed': {
+    what: "A request or response doesn't match its schema.",
+    routineWhen: null,
+    action: 'Look at its bytes with kafka-dissect show packet:N.',
+  },
+  'records-unreadable': {
+    what: 'A record batch is damaged, of an unknown format, or too large when decompressed.',
+    routineWhen: null,
+    action: 'recordsError in the NDJSON has the position.',
+  },
+  'trailing-bytes': {
+    what: "Bytes follow the end of a message's body.",
+    routineWhen: 'A client pads its requests, which brokers accept.',
+    action: 'Nothing.',
+  },
+  'version-unsupported': {
+    what: "This release has no schema for the message's API version.",
+    routineWhen: 'A client probes with a newer version of ApiVersions.',
+    action: 'Update kafka-dissect.',
+  },
+  'api-versions-fallback': {
+    what: "The broker doesn't support the client's version of ApiVersions, and the client retries with an older one.",
+    routineWhen: 'Always: the client is newer than the broker (KIP-511).',
+    action: 'Nothing.',
+  },
+  'answer-limited': {
+    what: 'A limit of the analysis was reached, so the result is incomplete. The message says what was dropped.',
+    routineWhen: null,
+    action: 'Filter by time, resource or client.',
+  },
+  'sensitive-value-exposed': {
+    what: 'A password or another secret crossed the network in plain text.',
+    routineWhen: null,
+    action: 'Change the secret, and use TLS on that listener.',
+  },
+};
