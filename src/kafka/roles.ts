@@ -37,11 +37,14 @@ function clientBySearch(a: SeekBuffer, b: SeekBuffer, oracle: FrameOracle): Dire
 
 function score(requests: SeekBuffer, responses: SeekBuffer, oracle: FrameOracle): number {
   let best = 0;
-  for (const { offset } of requests.marks) {
+  for (const mark of requests.marks) {
+    if (mark.isRuledOut) continue;
+    const { offset } = mark;
     const available = requests.end - offset;
     if (available < FIXED_HEAD_BYTES || offset < requests.start) continue;
     const { bytes } = requests;
-    if (!isLikelyHead(bytes, offset, available, int32(bytes, offset))) continue;
+    mark.isRuledOut = !isLikelyHead(bytes, offset, available, int32(bytes, offset));
+    if (mark.isRuledOut) continue;
     const name = hasTextClientId(bytes, offset, available) ? nameScore(int16(bytes, offset + 12)) : 0;
     const end = offset + 4 + int32(bytes, offset);
     const decodes = end <= requests.end && oracle.isRequest(bytes, offset, end) === true ? DECODES : 0;

@@ -6,6 +6,8 @@ import type { SpareBuffers } from './spare-buffers.ts';
 interface Mark {
   offset: number;
   readonly position: PacketPosition;
+  /** No request header stands here: the roles are guessed again after each segment, and need not look twice. */
+  isRuledOut: boolean;
 }
 
 const FIRST_BYTES = 256;
@@ -52,7 +54,7 @@ export class SeekBuffer {
 
   append(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     this.#makeRoom(end - start);
-    this.marks.push({ offset: this.end, position: copyPosition(position) });
+    this.marks.push({ offset: this.end, position: copyPosition(position), isRuledOut: false });
     this.bytes.set(bytes.subarray(start, end), this.end);
     this.end += end - start;
   }
