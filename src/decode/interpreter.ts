@@ -159,7 +159,7 @@ export class Interpreter {
     return this.close(index, at);
   }
 
-  private array(node: PlanNode, start: number): number {
+  protected array(node: PlanNode, start: number): number {
     const count = this.lengthOf(node, start, 4);
     if (count < 0) return count === -1 ? this.leaf(node, start, this.next, -1) : FAILED;
     let at = this.next;

@@ -37,6 +37,6 @@ export function reportAnswer(
       summary.report(diagnostics);
       timeline.report(diagnostics);
     },
-    rows: (record) => ({ summary: [...summary.rows(record)], timeline: [...timeline.rows(record)] }),
+    rows: (record) => ({ summary: [...summary.rows(record)], timeline: [...timeline.rows(record)].filter((row) => row.type !== 'unseen') }),
   };
 }

@@ -20,6 +20,7 @@ const TOLERANCE = 0.01;
 export function meaningOf(key: string, value: string | null): string {
   if (value === null) return '';
   if (value === LONGEST || (value === '-1' && /\bretention\.(ms|bytes)$/.test(key))) return 'no limit';
+  if (value === '-2' && key.includes('local.retention.')) return `as ${key.replace('local.', '')}`;
   if (!/^\d{4,18}$/.test(value)) return '';
   const number = Number(value);
   for (const [unit, size] of unitsOf(key)) {

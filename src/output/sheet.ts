@@ -1,3 +1,4 @@
+import { MAX_SHEET_COLUMNS } from '../limits.ts';
 import { safeText } from './safe-text.ts';
 
 /** A row of an answer; one type has one table. */
@@ -10,61 +11,79 @@ const FORMULA = /^[=+\-@\t\r]/;
 /** What could become markup or end a cell; links that GitHub's dialect finds by itself included. */
 const MARKUP = /[\\`*_[\]<>&|~@$]|(?<=https?|ftp):|(?<=www)\./gi;
 
-/** The rows as CSV (RFC 4180): a table for each type, an empty line between them. */
-export function csvText(rows: Iterable<object>): string {
-  return sheetsOf(rows)
-    .map(({ columns, lines }) => [columns, ...lines].map((line) => `${line.map(csvCell).join(',')}\r\n`).join(''))
-    .join('\r\n');
+/** The tables of these types come last, so that a program which reads the first table always gets the same one. */
+const LAST_TYPES: readonly unknown[] = ['history', 'unseen'];
+
+/** The rows as CSV (RFC 4180): a table for each type, an empty line between them. No row is kept: `rows` is called once, and again for each type. */
+export function* csvLines(rows: () => Iterable<object>): Generator<string> {
+  for (const [index, sheet] of sheetsOf(rows()).entries()) {
+    if (index > 0) yield '\r\n';
+    for (const line of linesOf(sheet, rows())) yield `${line.map(csvCell).join(',')}\r\n`;
+  }
 }
 
-/** The rows as Markdown: a table for each type, below its name. */
-export function markdownText(rows: Iterable<object>): string {
-  return sheetsOf(rows)
-    .map(({ type, columns, lines }) => {
-      const [head, ...body] = [columns, ...lines].map((line) => `| ${line.map(markdownCell).join(' | ')} |\n`);
-      return `## ${type}\n\n${head}|${' --- |'.repeat(columns.length)}\n${body.join('')}`;
-    })
-    .join('\n');
+/** The same as Markdown: a table for each type, below its name. */
+export function* markdownLines(rows: () => Iterable<object>): Generator<string> {
+  for (const [index, sheet] of sheetsOf(rows()).entries()) {
+    yield `${index > 0 ? '\n' : ''}## ${sheet.type}\n\n`;
+    let isHead = true;
+    for (const line of linesOf(sheet, rows())) {
+      yield `| ${line.map(markdownCell).join(' | ')} |\n${isHead ? `|${' --- |'.repeat(line.length)}\n` : ''}`;
+      isHead = false;
+    }
+  }
 }
 
 interface Sheet {
-  readonly type: string;
-  readonly columns: readonly string[];
-  readonly lines: readonly (readonly Value[])[];
+  readonly type: unknown;
+  /** The path of members behind each column name. */
+  readonly paths: Map<string, readonly string[]>;
+  /** How many columns each member has for members of its own. */
+  readonly widths: Map<string, number>;
 }
 
 function sheetsOf(rows: Iterable<object>): Sheet[] {
-  const types = new Map<string, Map<string, Value>[]>();
+  const sheets = new Map<unknown, Sheet>();
   for (const row of rows as Iterable<Row>) {
-    const cells = new Map<string, Value>();
-    const type = String(row['type']);
-    addCells(cells, row, '');
-    const known = types.get(type);
-    if (known === undefined) types.set(type, [cells]);
-    else known.push(cells);
+    const sheet = sheets.get(row['type']) ?? { type: row['type'], paths: new Map(), widths: new Map() };
+    sheets.set(sheet.type, sheet);
+    addColumns(sheet, row, []);
   }
-  return [...types].map(([type, lines]) => {
-    const names = new Set<string>();
-    const parents = new Set<string>();
-    for (const cells of lines) {
-      for (const name of cells.keys()) {
-        names.add(name);
-        if (name.includes('.')) parents.add(name.slice(0, name.indexOf('.')));
-      }
-    }
-    // Where a member is null in one row and has members in another, these are its columns.
-    const columns = [...names].filter((name) => !parents.has(name));
-    return { type, columns, lines: lines.map((cells) => columns.map((column) => cells.get(column) ?? null)) };
-  });
+  return [...sheets.values()].sort((one, other) => LAST_TYPES.indexOf(one.type) - LAST_TYPES.indexOf(other.type));
 }
 
-/** Members of members become columns like `latencyMs.p50`; lists are JSON. */
-function addCells(cells: Map<string, Value>, row: Row, path: string): void {
-  for (const [name, value] of Object.entries(row)) {
-    if (Array.isArray(value)) cells.set(path + name, JSON.stringify(value));
-    else if (typeof value === 'object' && value !== null) addCells(cells, value as Row, `${path}${name}.`);
-    else cells.set(path + name, value as Value);
+/** Members of members become columns like `latencyMs.p50`. */
+function addColumns(sheet: Sheet, row: Row, parents: readonly string[]): void {
+  const [top] = parents;
+  for (const member of Object.keys(row)) {
+    const value = row[member];
+    const name = top === undefined ? member : `${parents.join('.')}.${member}`;
+    if (typeof value === 'object' && value !== null && !Array.isArray(value)) addColumns(sheet, value as Row, [...parents, member]);
+    else if (!sheet.paths.has(name)) {
+      sheet.paths.set(name, [...parents, member]);
+      if (top !== undefined) sheet.widths.set(top, (sheet.widths.get(top) ?? 0) + 1);
+    }
   }
+}
+
+/** The column names, then the values of each row. Lists, and members with too many columns, are JSON. */
+function* linesOf({ type, paths, widths }: Sheet, rows: Iterable<object>): Generator<Value[]> {
+  const columns = new Map<string, readonly string[]>();
+  for (const [name, path] of paths) {
+    const top = path[0] as string;
+    if ((widths.get(top) ?? 0) > MAX_SHEET_COLUMNS) columns.set(top, [top]);
+    // Where a member is null in one row and has members in another, these are its columns.
+    else if (!widths.has(name)) columns.set(name, path);
+  }
+  yield [...columns.keys()];
+  const all = [...columns.values()];
+  for (const row of rows as Iterable<Row>) if (row['type'] === type) yield all.map((path) => valueAt(row, path));
+}
+
+function valueAt(row: Row, path: readonly string[]): Value {
+  let value: unknown = row;
+  for (const member of path) value = value && Object.hasOwn(value, member) ? (value as Row)[member] : null;
+  return typeof value === 'object' && value !== null ? JSON.stringify(value) : (value as Value);
 }
 
 function csvCell(value: Value): string {

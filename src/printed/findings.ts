@@ -15,6 +15,7 @@ export const findingCodes = [
   'brokers-disagree',
   'capture-incomplete',
   'change-broke-requests',
+  'change-redundant',
   'change-undone',
   'change-without-effect',
   'clients-fenced',

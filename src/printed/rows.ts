@@ -176,6 +176,8 @@ export interface ChangeMembers extends Redactable {
 /** One resource of an AlterConfigs or IncrementalAlterConfigs. */
 export interface AlterationRow extends ResourceMembers, PacketRef {
   readonly type: 'alteration';
+  /** Present where the capture shows that all configs already were as the request wants them. */
+  readonly changedNothing?: true;
   readonly time: string | null;
   readonly apiKey: number;
   readonly apiName: string;
@@ -349,8 +351,43 @@ export interface ChangeRow extends ConfigMembers {
   readonly inherited: readonly (CauseMembers & ResourceMembers & { readonly key: string })[];
 }
 
+/** The `broker` of the `value` and `change` rows that come from KRaft's metadata log. */
+export const METADATA_LOG = '(metadata log)';
+
+/** A value and its source, each null where the capture doesn't show it. */
+export interface KnownValue extends Redactable {
+  readonly source: number | null;
+  readonly sourceName: string | null;
+}
+
+/** What shows a change: the response to its request, a record of the metadata log, or DescribeConfigs responses. */
+export type ConfigEvidence = 'accepted' | 'metadata-log' | 'described';
+
+/** `none`: the config already had that value. `unknown`: the old value isn't in the capture. `not-applied`: brokers kept reporting the old value. */
+export type ConfigEffect = 'changed' | 'none' | 'unknown' | 'not-applied';
+
+/** One change of a config in the cluster, however many brokers reported it. With a request in `by`, `notBefore` is the time of that request. */
+export interface HistoryRow extends Omit<ChangeRow, 'type' | 'broker' | 'from' | 'to'> {
+  readonly type: 'history';
+  /** Null unless other brokers keep another value. */
+  readonly broker: string | null;
+  readonly from: KnownValue;
+  readonly to: KnownValue;
+  readonly evidence: readonly ConfigEvidence[];
+  readonly effect: ConfigEffect;
+}
+
 /** A row of `kafka-dissect timeline`. */
-export type TimelineRow = ValueRow | ChangeRow;
+export type TimelineRow = ValueRow | ChangeRow | HistoryRow;
+
+/** Why the output of the commands `timeline` and `diff` may be incomplete. */
+export interface UnseenRow {
+  readonly type: 'unseen';
+  readonly reason: 'no-packets' | 'no-kafka' | 'no-configs' | 'encrypted' | 'lost' | 'limit' | 'outdated' | 'one-sided';
+  readonly count: number;
+  /** For people; holds nothing from the capture. */
+  readonly explanation: string;
+}
 
 /** The last value seen on one side of a comparison. */
 export interface SideValue extends Redactable {

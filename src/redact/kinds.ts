@@ -9,6 +9,7 @@ export const keptFields: ReadonlySet<string> = new Set([
 export const keptMembers: ReadonlySet<string> = new Set([
   ...['code', 'severity', 'type', 'outcome', 'protocol', 'op', 'key', 'field', 'apiName', 'errorName', 'resourceTypeName', 'sourceName'],
   ...['version', 'cipher', 'notAfter', 'reason', 'from', 'id', 'causedBy'],
+  ...['evidence', 'effect', 'explanation'],
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],
 ]);
 

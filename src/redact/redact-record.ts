@@ -62,7 +62,7 @@ function redactText(member: string, text: string, holder: JsonObject, pseudonyms
   if (ENDPOINT_MEMBERS.has(member)) return pseudonyms.endpoint(text);
   if (HOST_MEMBERS.has(member)) return pseudonyms.host(text);
   if (PRINCIPAL_MEMBERS.has(member)) return pseudonyms.principal(text);
-  if (member === 'broker') return NUMBER.test(text) ? text : pseudonyms.endpoint(text);
+  if (member === 'broker') return NUMBER.test(text) || text === '(metadata log)' ? text : pseudonyms.endpoint(text);
   if (member === 'resourceName') return redactResource(text, holder, pseudonyms);
   if (member === FINDING_TEXT) return redactQuoted(text, holder, pseudonyms);
   if (SENTENCES.has(member)) return redactSentence(text, holder, pseudonyms);

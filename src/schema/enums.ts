@@ -13,6 +13,8 @@ export const DEFAULT_CONFIG = 5;
 export const DYNAMIC_TOPIC_CONFIG = 1;
 export const DYNAMIC_BROKER_CONFIG = 2;
 export const DYNAMIC_DEFAULT_BROKER_CONFIG = 3;
+export const STATIC_BROKER_CONFIG = 4;
+export const DYNAMIC_BROKER_LOGGER_CONFIG = 6;
 export const DYNAMIC_CLIENT_METRICS_CONFIG = 7;
 export const DYNAMIC_GROUP_CONFIG = 8;
 

@@ -1,5 +1,16 @@
 import test from 'ava';
-import { csvText, markdownText } from '../../src/output/sheet.ts';
+import { MAX_SHEET_COLUMNS } from '../../src/limits.ts';
+import { csvLines, markdownLines } from '../../src/output/sheet.ts';
+
+const csvText = (rows: readonly object[]) => [...csvLines(() => rows)].join('');
+const markdownText = (rows: readonly object[]) => [...markdownLines(() => rows)].join('');
+
+test('clients have a column each up to MAX_SHEET_COLUMNS, and one of JSON beyond', (t) => {
+  const lines = (length: number) =>
+    csvText(Array.from({ length }, (_, at) => ({ type: 'value', clients: { [`c${at}`]: 1 } }))).split('\r\n');
+  t.is(lines(MAX_SHEET_COLUMNS)[0]?.split(',').length, MAX_SHEET_COLUMNS + 1);
+  t.deepEqual(lines(MAX_SHEET_COLUMNS + 1).slice(0, 2), ['type,clients', 'value,"{""c0"":1}"']);
+});
 
 const rows = [
   { type: 'api', apiName: 'Fetch', latencyMs: { p50: 1.5 }, list: [1, 'a'] },

@@ -3,6 +3,7 @@ import type { Instant } from '../../printed/time.ts';
 import { Limits } from './bounded.ts';
 import { Brokers } from './brokers.ts';
 import { Clients } from './clients.ts';
+import { Configs } from './configs/configs.ts';
 import { ExclusiveIds } from './exclusive-ids.ts';
 import { Groups } from './groups.ts';
 import { Offsets } from './offsets.ts';
@@ -24,6 +25,7 @@ export class Cluster {
   capture: CaptureState = { record: null, start: null, end: null, isFiltered: false };
   readonly limits = new Limits();
   readonly brokers = new Brokers(this.limits);
+  readonly configs = new Configs(this.limits, this.brokers);
   readonly clients = new Clients(this.limits);
   readonly topics = new Topics(this.limits);
   readonly traffic = new Traffic(this.limits, this.topics);

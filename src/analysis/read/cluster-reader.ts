@@ -1,3 +1,4 @@
+import { fetchesMetadataLog } from '../../decode/topic-names.ts';
 import { viewOf } from '../../decode/views.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { TrafficObserver } from '../../dissection/contract.ts';
@@ -18,6 +19,10 @@ const preLoginApis: ReadonlySet<number> = new Set([SASL_HANDSHAKE, API_VERSIONS,
 /** Hands the traffic of a dissection to readers, which build a {@link Cluster} from it. */
 export class ClusterReader implements TrafficObserver {
   readonly apis: ReadonlySet<number>;
+  readonly followsMetadataLog: boolean;
+  readonly foldsConfigs = true;
+  tellsTwinsApart = false;
+  readonly #ofMetadataLog: readonly Read[];
   readonly #cluster = new Cluster();
   readonly #sessions = new Sessions();
   readonly #filter: Filter | null;
@@ -27,6 +32,8 @@ export class ClusterReader implements TrafficObserver {
 
   constructor(readers: readonly Reader[], filter: Filter | null) {
     this.#filter = filter;
+    this.#ofMetadataLog = readers.flatMap(({ metadataLog }) => (metadataLog as Read | undefined) ?? []);
+    this.followsMetadataLog = this.#ofMetadataLog.length > 0;
     this.#filtered = readsByApi(readers);
     this.apis = new Set([...this.#unfiltered.keys(), ...this.#filtered.keys()]);
   }
@@ -65,7 +72,9 @@ export class ClusterReader implements TrafficObserver {
   exchange(decoded: DecodedExchange): void {
     const { apiKey } = decoded.exchange;
     this.#read(this.#unfiltered.get(apiKey), decoded);
-    this.#read(this.#filtered.get(apiKey), this.#filter === null ? decoded : this.#filter.apply(decoded));
+    const chosen = this.#filter === null ? decoded : this.#filter.apply(decoded);
+    this.#read(this.#filtered.get(apiKey), chosen);
+    if (this.followsMetadataLog && decoded.request !== null && fetchesMetadataLog(decoded.request)) this.#read(this.#ofMetadataLog, chosen);
   }
 
   #read(reads: readonly Read[] | undefined, decoded: DecodedExchange | null): void {

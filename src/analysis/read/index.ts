@@ -1,4 +1,5 @@
 import { commits } from './commits.ts';
+import { describedConfigs, writtenConfigs } from './configs.ts';
 import { exclusiveIds } from './exclusive-ids.ts';
 import { fetches } from './fetch.ts';
 import { groupMembers } from './groups.ts';
@@ -10,6 +11,8 @@ import type { Reader } from './reader.ts';
 export const allReaders: readonly Reader[] = [
   // In the order in which they see an exchange.
   partitionStates,
+  describedConfigs(),
+  writtenConfigs(),
   produces,
   fetches,
   commits,

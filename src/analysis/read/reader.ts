@@ -24,7 +24,11 @@ export interface ReadExchange<Name extends Api = Api> {
 export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster) => void;
 
 /** Turns the exchanges of some APIs, in any version, into events of the model. `every` takes those of all APIs. */
-export type Reader = { readonly [Name in Api]?: Read<Name> } & { readonly every?: Read };
+export type Reader = { readonly [Name in Api]?: Read<Name> } & {
+  readonly every?: Read;
+  /** Takes the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
+  readonly metadataLog?: Read<'Fetch' | 'FetchSnapshot'>;
+};
 
 /** The function of a reader for one API. */
 export function readOf(reader: Reader, apiKey: number): Read | undefined {

@@ -1,6 +1,5 @@
 import { grouped } from '../../printed/grouped.ts';
 import type { CauseMembers, ChangeRow, SourcedValue, TimelineRow } from '../../printed/rows.ts';
-import { originOf } from '../tables/config-history.ts';
 
 /** Configs that changed alike: the same key, values and requests, of one resource or of many. */
 export interface ConfigSeries {
@@ -24,7 +23,7 @@ export function valuesOf({ steps }: ConfigSeries): readonly SourcedValue[] {
 /** What changed, those configs first that somebody altered themselves. */
 export function configSeries(timeline: readonly TimelineRow[]): ConfigSeries[] {
   const changes = timeline.filter((row): row is ChangeRow => row.type === 'change');
-  const single = grouped(changes, originOf);
+  const single = grouped(changes, (row) => [row.clusterId, row.broker, row.resourceType, row.resourceName, row.key]);
   const alike = grouped(single, (steps) =>
     steps.map((step) => [step.key, step.from.value, step.to.value, causesOf(step).map(({ packet }) => packet)]),
   );

@@ -1,65 +1,45 @@
-import { grouped, unique } from '../../printed/grouped.ts';
-import type { ChangeRow, TimelineRow, ValueRow } from '../../printed/rows.ts';
-import { resourceText } from '../resource-text.ts';
+import { grouped } from '../../printed/grouped.ts';
+import type { HistoryRow } from '../../printed/rows.ts';
 
-/** One value of a config, and the change that it came by; null for the first that was seen. */
-export interface Episode {
-  readonly value: ValueRow;
-  readonly change: ChangeRow | null;
-}
-
-/** What happened to a config, told once for all resources and by all brokers that agree. */
-export interface Story {
+/** The changes of one key, for all resources that went through the same values by the same requests. */
+export interface ConfigHistory {
   readonly key: string;
-  /** `topic orders`; with the broker where others tell something else of the same config. */
-  readonly resources: readonly string[];
-  /** Times are those of the first that changed. */
-  readonly episodes: readonly Episode[];
+  /** The first change of each resource. */
+  readonly resources: readonly HistoryRow[];
+  /** Those of the first resource, in order of time. */
+  readonly steps: readonly [HistoryRow, ...HistoryRow[]];
 }
 
-/** What rows of the same config, as the same broker tells it, have in common. Two clusters may both have a broker 1. */
-export function originOf({ clusterId, broker, resourceType, resourceName, key }: TimelineRow): readonly unknown[] {
-  return [clusterId, broker, resourceType, resourceName, key];
+/** What was altered comes first, then what followed a default, then new topics and writes that changed nothing; each in order of time. */
+export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
+  const single = grouped(rows, ({ clusterId, resourceType, resourceName, key }) => [clusterId, resourceType, resourceName, key]);
+  const alike = grouped(single, (steps) =>
+    steps.map(({ key, broker, from, to, by, inherited, effect, notAfter }) => {
+      const requests = [...by, ...inherited].map(({ capture, packet }) => [capture, packet]);
+      return [
+        key,
+        broker,
+        from.value,
+        from.source,
+        to.value,
+        to.source,
+        effect,
+        requests.length > 0 ? requests : notAfter?.slice(0, SECONDS),
+      ];
+    }),
+  );
+  const histories = alike.map((group) => ({ key: group[0][0].key, steps: group[0], resources: group.map(([first]) => first) }));
+  return histories.sort((one, other) => rankOf(one) - rankOf(other));
 }
 
-/** The values of each config as each broker told them, in order of time. */
-export function historiesOf(rows: readonly TimelineRow[]): Episode[][] {
-  return grouped(rows, originOf).map((history) => {
-    const changes = history.filter((row) => row.type === 'change');
-    return history.filter((row) => row.type === 'value').map((value, index) => ({ value, change: changes[index - 1] ?? null }));
-  });
+const SECONDS = '2026-11-29T18:13:47'.length;
+
+/** A config that a new topic was created with. */
+export function isInitial({ by, effect }: HistoryRow): boolean {
+  return by[0]?.apiName === 'CreateTopics' && effect === 'unknown';
 }
 
-/** Histories that agree in all but times, as one, in order of their first change. */
-export function storiesOf(histories: readonly Episode[][]): Story[] {
-  const alike = grouped(histories, contentOf);
-  const versions = new Map<string, number>();
-  for (const group of alike) for (const config of unique(group, configOf)) versions.set(config, (versions.get(config) ?? 0) + 1);
-  const stories = alike.map((group) => {
-    const resources = unique(group, (history) => {
-      const [{ value }] = history as [Episode];
-      const name = resourceText(value.resourceTypeName, value.resourceName);
-      return versions.get(configOf(history)) === 1 ? name : `${name} as broker ${value.broker} tells it`;
-    });
-    const episodes = group.reduce((first, other) => (changedAt(other) < changedAt(first) ? other : first));
-    return { key: episodes[0]?.value.key ?? '', resources, episodes };
-  });
-  return stories.sort((one, other) => (changedAt(one.episodes) < changedAt(other.episodes) ? -1 : 1));
-}
-
-function contentOf(history: readonly Episode[]): readonly unknown[] {
-  return history.map(({ value, change }) => [
-    value.key,
-    value.value,
-    value.source,
-    change && [...change.by, ...change.inherited].map(({ capture, packet }) => [capture, packet]),
-  ]);
-}
-
-function configOf([first]: readonly Episode[]): string {
-  return JSON.stringify([first?.value.resourceType, first?.value.resourceName, first?.value.key]);
-}
-
-function changedAt(history: readonly Episode[]): string {
-  return history[1]?.value.firstSeen ?? '';
+function rankOf({ steps }: ConfigHistory): number {
+  const changes = steps.filter((step) => step.effect !== 'none' && !isInitial(step));
+  return changes.length === 0 ? 2 : changes.every(({ inherited }) => inherited.length > 0) ? 1 : 0;
 }

@@ -1,16 +1,29 @@
+import { exactPattern } from '../../printed/exact-pattern.ts';
 import { grouped } from '../../printed/grouped.ts';
-import type { DifferenceRow, SideValue } from '../../printed/rows.ts';
+import type { DifferenceRow, SideValue, UnseenRow } from '../../printed/rows.ts';
 import { meaningOf } from '../config-text.ts';
 import { resourceText } from '../resource-text.ts';
 import type { Cells } from './cells.ts';
 import { listText, sourceText } from './row-words.ts';
 import type { Cell, Column, TablePrinter } from './table.ts';
+import { unseenText } from './unseen-lines.ts';
 
 const COLUMNS: readonly Column[] = [...['key', 'left', 'right'].map((heading) => ({ heading })), { heading: 'last seen', isExtra: true }];
 
 /** The differences: a table for all resources that differ alike, or one line for each where there is no terminal. */
-export function showDiff(rows: readonly DifferenceRow[], printer: TablePrinter, cells: Cells): string {
-  if (rows.length === 0) return 'No differences.\n';
+export function showDiff(all: readonly (DifferenceRow | UnseenRow)[], printer: TablePrinter, cells: Cells): string {
+  const rows = all.filter((row) => row.type === 'difference');
+  const unseen = unseenText(
+    all.filter((row) => row.type === 'unseen'),
+    rows.length === 0,
+    printer,
+    cells,
+  );
+  if (rows.length === 0) return unseen || 'No differences.\n';
+  return (unseen && `${unseen}\n`) + differencesText(rows, printer, cells);
+}
+
+function differencesText(rows: readonly DifferenceRow[], printer: TablePrinter, cells: Cells): string {
   const title = `What differs, last seen on ${cells.times.day()}`;
   if (printer.width === null) {
     return printer.print({
@@ -37,8 +50,8 @@ export function showDiff(rows: readonly DifferenceRow[], printer: TablePrinter, 
 
 /** The command that shows how a config came to differ. */
 function timelineOf({ resourceTypeName, resourceName, key }: DifferenceRow, cells: Cells): Cell[] {
-  const resource = `${resourceTypeName.toLowerCase()}:${resourceName}`;
-  return cells.next(['timeline', '--resource', resource, '--key', key], 'How the first came about: ');
+  const resource = `${resourceTypeName.toLowerCase()}:${resourceName && exactPattern(resourceName)}`;
+  return cells.next(['timeline', '--resource', resource, '--key', exactPattern(key)], 'How the first came about: ');
 }
 
 function nameOf({ resourceTypeName, resourceName }: DifferenceRow): string {

@@ -1,142 +1,145 @@
-import { grouped } from '../../printed/grouped.ts';
-import type { CauseMembers, ChangeRow, TimelineRow, ValueRow } from '../../printed/rows.ts';
+import type { CauseMembers, HistoryRow, KnownValue, TimelineRow, UnseenRow } from '../../printed/rows.ts';
 import { meaningOf } from '../config-text.ts';
 import { resourceText } from '../resource-text.ts';
 import { together } from '../wrap.ts';
 import type { Cells } from './cells.ts';
-import { type Episode, historiesOf, type Story, storiesOf } from './config-history.ts';
+import { type ConfigHistory, configHistories, isInitial } from './config-history.ts';
 import { listText, senderText, sourceText } from './row-words.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
+import { UnchangedConfigs } from './unchanged-tables.ts';
+import { unseenText } from './unseen-lines.ts';
 
-/** What happened to each config that changed, and then the configs that didn't; one line for each value where there is no terminal. */
-export function showTimeline(rows: readonly TimelineRow[], printer: TablePrinter, cells: Cells): string {
-  if (rows.length === 0) return 'No change found: the configs stayed as they were, or nobody asked for them.\n';
-  const histories = historiesOf(rows);
-  if (printer.width === null) return printer.print(valueTable(histories.flat(), cells));
-  const changed = storiesOf(histories.filter(({ length }) => length > 1));
-  const unchanged = storiesOf(histories.filter(({ length }) => length === 1));
-  return [
-    ...(changed.length === 0 ? [] : [printer.text(cells.heading(`Config changes, first seen on ${cells.times.day()}`))]),
-    ...changed.map((story) => printer.print(storyTable(story, cells))),
-    ...firstRequest(changed, cells).map((command) => printer.text(command)),
-    ...grouped(unchanged, ({ episodes }) => [episodes[0]?.value.source]).map((stories) => printer.print(unchangedTable(stories, cells))),
-  ].join('\n');
+/** A table is laid out in memory, so a longer one is printed in parts. */
+const PART_ROWS = 2000;
+
+/** Each change once, then the configs that didn't change. Without a terminal, each change is one line. */
+export function* showTimeline(rows: Iterable<TimelineRow | UnseenRow>, printer: TablePrinter, cells: Cells): Generator<string> {
+  const [changes, unseen, values] = [[] as HistoryRow[], [] as UnseenRow[], new UnchangedConfigs()];
+  for (const row of rows) {
+    if (row.type === 'history') changes.push(row);
+    else if (row.type === 'unseen') unseen.push(row);
+    else if (row.type === 'value') values.add(row);
+  }
+  const unchanged = values.tables(changes, printer.width === null, cells);
+  const isEmpty = changes.length + unchanged.length === 0;
+  if (isEmpty && unseen.length === 0) yield printer.text(cells.plain('No change found in the configs that were read or written.'));
+  if (unseen.length > 0) yield unseenText(unseen, isEmpty, printer, cells) + (isEmpty ? '' : '\n');
+  const title = `Config changes, ${cells.times.day()}`;
+  const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
+  const nameOf = ({ resourceTypeName, resourceName, clusterId }: HistoryRow) =>
+    resourceText(resourceTypeName, resourceName) + (hasClusters && clusterId ? ` of cluster ${clusterId}` : '');
+  if (printer.width === null) {
+    for (let at = 0; at < changes.length; at += PART_ROWS)
+      yield printer.print(lineTable(title, changes.slice(at, at + PART_ROWS), nameOf, cells));
+  } else if (changes.length > 0) {
+    const histories = configHistories(changes);
+    yield printer.text(cells.heading(title));
+    for (const history of histories) yield `\n${printer.print(historyTable(history, nameOf, cells))}`;
+    const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
+    for (const command of cells.showFirst(requests, 'Show the first change: ')) yield `\n${printer.text(command)}`;
+  }
+  for (const [index, table] of unchanged.entries()) yield (index + changes.length > 0 ? '\n' : '') + printer.print(table);
 }
 
-/** The command that shows the first request behind a change. */
-function firstRequest(stories: readonly Story[], cells: Cells): Cell[] {
-  const causes = stories.flatMap(({ episodes }) =>
-    episodes.flatMap(({ change }) => (change === null ? [] : [...change.by, ...change.inherited])),
-  );
-  return cells.showFirst(causes, 'Show the first change: ');
-}
-
-function storyTable({ key, resources, episodes }: Story, cells: Cells): Table {
+function historyTable({ key, resources, steps }: ConfigHistory, nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+  const valueCells = (text: string, { value }: KnownValue) => [
+    value === null ? cells.muted(text) : cells.good(text),
+    cells.muted(meaningOf(key, value)),
+  ];
+  const [first] = steps;
+  const { from } = first;
+  const origin = from.sourceName !== null ? sourceText(from.sourceName) : from.value === null ? 'not in the capture' : '';
+  const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(valueText(from), from), cells.muted(origin)]];
+  const isNumber = [from, ...steps.map(({ to }) => to)].every(({ value }) => value === null || /^-?\d+$/.test(value));
   return {
     title: key,
-    note: listText(resources),
-    columns: [
-      { heading: '' },
-      valueColumn(
-        episodes.map(({ value }) => value),
-        '',
-      ),
-      { heading: '' },
-      { heading: '' },
-    ],
+    note: listText(resources.map(nameOf)),
+    columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
     prose: true,
-    rows: episodes.map((episode) => [
-      episode.change === null ? cells.muted('before') : cells.clock(episode.value.firstSeen),
-      ...valueCells(episode.value, cells),
-      reasonCell(episode, cells),
+    rows: [
+      ...before,
+      ...withoutRepeats(steps).map(({ step, count }) => [
+        cells.clock(timeOf(step)),
+        ...valueCells(newValueText(step), step.to),
+        reasonCell(step, count, cells),
+      ]),
+    ],
+  };
+}
+
+function lineTable(title: string, changes: readonly HistoryRow[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+  const withMeaning = (text: string, key: string, { value }: KnownValue) =>
+    cells.good(meaningOf(key, value) ? `${text} (${meaningOf(key, value)})` : text);
+  return {
+    title,
+    columns: ['time', 'resource', 'key', 'from', 'to', 'changed by'].map((heading) => ({ heading })),
+    rows: changes.map((row) => [
+      cells.clock(timeOf(row)),
+      cells.subject(nameOf(row)),
+      cells.plain(row.key),
+      withMeaning(isInitial(row) ? '-' : valueText(row.from), row.key, row.from),
+      withMeaning(newValueText(row), row.key, row.to),
+      reasonCell(row, 1, cells),
     ]),
   };
 }
 
-/** Configs that have their values from the same source. */
-function unchangedTable(stories: readonly Story[], cells: Cells): Table {
-  const values = stories.flatMap(({ episodes }) => episodes.map(({ value }) => value));
-  const names = new Set(stories.flatMap(({ resources }) => resources));
-  const isOfOne = names.size === 1;
-  return {
-    title: `Unchanged: ${sourceText(values[0]?.sourceName ?? null)}`,
-    note: isOfOne ? listText([...names]) : '',
-    columns: [{ heading: '' }, valueColumn(values, ''), { heading: '' }, { heading: '' }],
-    prose: true,
-    rows: stories.map(({ key, resources }, index) => [
-      cells.plain(key),
-      ...valueCells(values[index] as ValueRow, cells),
-      cells.subject(isOfOne ? '' : listText(resources)),
-    ]),
-  };
+/** Successive writes of one client that changed nothing are one line. */
+function withoutRepeats(steps: readonly HistoryRow[]): { step: HistoryRow; count: number }[] {
+  const lines: { step: HistoryRow; count: number }[] = [];
+  const senders = ({ by }: HistoryRow) => by.map(senderText).join();
+  for (const step of steps) {
+    const last = lines.at(-1);
+    if (last?.step.effect === 'none' && step.effect === 'none' && senders(last.step) === senders(step)) last.count++;
+    else lines.push({ step, count: 1 });
+  }
+  return lines;
 }
 
-function valueTable(episodes: readonly Episode[], cells: Cells): Table {
-  const values = episodes.map(({ value }) => value);
-  return {
-    title: `Configs as brokers told them, ${cells.times.day()}`,
-    columns: [
-      ...['first seen', 'last seen', 'broker', 'resource', 'key'].map((heading) => ({ heading })),
-      valueColumn(values, 'value'),
-      ...['', 'source'].map((heading) => ({ heading })),
-      { heading: 'answers', isNumber: true },
-      { heading: 'changed by' },
-    ],
-    rows: episodes.map((episode) => {
-      const { value, change } = episode;
-      return [
-        cells.clock(value.firstSeen),
-        cells.clock(value.lastSeen),
-        cells.muted(value.broker),
-        cells.subject(resourceText(value.resourceTypeName, value.resourceName)),
-        cells.plain(value.key),
-        ...valueCells(value, cells),
-        cells.muted(value.sourceName),
-        cells.muted(value.observations),
-        change === null ? cells.muted('') : causesCell(change, cells),
-      ];
-    }),
-  };
+/** That of the request, else of the first response or record with the new value. */
+function timeOf({ by, notBefore, notAfter }: HistoryRow): string | null {
+  return by.length > 0 ? notBefore : notAfter;
 }
 
-function valueColumn(values: readonly ValueRow[], heading: string) {
-  return { heading, isNumber: values.every(({ value }) => value === null || /^-?\d+$/.test(value)) };
+function valueText({ value, valueRedacted }: KnownValue): string {
+  return valueRedacted ? 'hidden' : value === '' ? '""' : (value ?? '?');
 }
 
-/** The value, and what its number means. */
-function valueCells({ key, value, isSensitive }: ValueRow, cells: Cells): Cell[] {
-  const text = value ?? (isSensitive ? 'hidden' : 'null');
-  return [cells.good(text === '' ? '""' : text), cells.muted(meaningOf(key, value))];
+function newValueText({ to }: HistoryRow): string {
+  return to.value === null && (to.source === null || to.sourceName === 'DEFAULT_CONFIG') ? 'default' : valueText(to);
 }
 
-/** Where the first value came from, and who changed the others. */
-function reasonCell({ value, change }: Episode, cells: Cells): Cell {
-  const source = sourceText(value.sourceName);
-  if (change === null) return cells.muted(source);
-  const causes = causesCell(change, cells);
-  // Where the value stayed, its source is what changed.
-  return change.from.value === change.to.value ? { ...causes, text: `${source}: ${causes.text}` } : causes;
-}
-
-function causesCell({ by, inherited, notBefore, notAfter }: ChangeRow, cells: Cells): Cell {
+function reasonCell(row: HistoryRow, count: number, cells: Cells): Cell {
+  const { by, inherited, from, to, effect, evidence, broker, notBefore, notAfter } = row;
+  const request = (cause: CauseMembers, did: string) => `${senderText(cause)} ${did} ${together(`(packet ${cells.packetText(cause)})`)}`;
   const causes = [
-    ...by.map((cause) => causeText(cause, '', cells)),
-    ...inherited.map((cause) => causeText(cause, ` on ${resourceText(cause.resourceTypeName, cause.resourceName)}`, cells)),
+    ...by.map((cause) => request(cause, `${actionText(cause, 'it', row)}${count > 1 ? ` ${count} times` : ''}`)),
+    ...inherited.map((cause) =>
+      request(cause, `${actionText(cause, cause.key, row)} on ${resourceText(cause.resourceTypeName, cause.resourceName)}`),
+    ),
   ];
-  if (causes.length > 0) return cells.plain(listText(causes));
-  return cells.notable(`nobody in this capture, between ${cells.times.clock(notBefore)} and ${cells.times.clock(notAfter)}`);
+  const when = evidence.includes('metadata-log')
+    ? 'seen in the metadata log'
+    : `between ${cells.times.clock(notBefore)} and ${cells.times.clock(notAfter)}`;
+  const isSourceNews =
+    effect === 'changed' && to.sourceName !== null && from.source !== to.source && (from.value === to.value || causes.length === 0);
+  const text = [
+    causes.length > 0 ? listText(causes) : `nobody in this capture, ${when}`,
+    by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
+    effect === 'none' && 'nothing changed',
+    effect === 'not-applied' && 'no effect, the old value was still reported',
+    isSourceNews && `now ${sourceText(to.sourceName)}`,
+    broker !== null && `on broker ${broker} only`,
+  ]
+    .filter(Boolean)
+    .join('; ');
+  return effect === 'none' ? cells.muted(text) : causes.length === 0 || effect === 'not-applied' ? cells.notable(text) : cells.plain(text);
 }
 
-function causeText(cause: CauseMembers, where: string, cells: Cells): string {
-  const isAgain = cause.apiName === 'CreateTopics';
-  const how = isAgain
-    ? ' created the topic again'
-    : cause.op === 'SET'
-      ? ' set it'
-      : cause.op === 'DELETE'
-        ? ' deleted it'
-        : cause.op === 'REPLACE_ALL'
-          ? ' replaced all configs by AlterConfigs'
-          : '';
-  return `${senderText(cause)}${how}${where} ${together(`(packet ${cells.packetText(cause)})`)}`;
+function actionText({ apiName, op, value }: CauseMembers, config: string, row: HistoryRow): string {
+  if (apiName === 'CreateTopics') return isInitial(row) ? 'created the topic' : 'created the topic again';
+  if (op === 'REPLACE_ALL') return value === null ? `left ${config} out of an AlterConfigs` : `set ${config} by AlterConfigs`;
+  if (op === 'APPEND') return `appended ${value} to ${config}`;
+  if (op === 'SUBTRACT') return `removed ${value} from ${config}`;
+  return `${op === 'DELETE' ? 'deleted' : 'set'} ${config}`;
 }

@@ -17,10 +17,10 @@ export function alterationTable(rows: readonly AlterationRow[], cells: Cells): T
     prose: true,
     footers: cells.showFirst(rows),
     rows: rows.map((row) => {
-      const others = row.apiKey === ALTER_CONFIGS ? 'all others reset, ' : '';
+      const others = row.changedNothing ? 'changed nothing: ' : row.apiKey === ALTER_CONFIGS ? 'all others reset, ' : '';
       return [
         ...writeCells(row, resourceText(row.resourceTypeName, row.resourceName), cells),
-        outcomeCell(row, others + row.changes.map(changeText).join(', '), cells, others !== ''),
+        outcomeCell(row, others + row.changes.map(changeText).join(', '), cells, others !== '' && !row.changedNothing),
       ];
     }),
   };

@@ -15,6 +15,8 @@ import type {
   DifferenceRow,
   ExposureRow,
   FindingRow,
+  HistoryRow,
+  KnownValue,
   NotKafkaRow,
   PacketRef,
   Percentiles,
@@ -26,6 +28,7 @@ import type {
   SummaryRow,
   TimelineRow,
   TlsRow,
+  UnseenRow,
   UnsupportedRow,
   ValueRow,
 } from '../rows.ts';
@@ -165,6 +168,7 @@ const refusal = object<RefusalRow>({
 
 const alteration = object<AlterationRow>({
   type: constant('alteration'),
+  changedNothing: optional(constant(true)),
   ...packetRef,
   ...resource,
   time: nullable(time()),
@@ -296,15 +300,39 @@ const value = object<ValueRow>({
 
 const cause: Members<CauseMembers> = { ...packetRef, ...redactable, apiName: text(), clientId, client: text(), principal, op: operation };
 
+const causes = {
+  notBefore: nullable(time()),
+  notAfter: nullable(time()),
+  by: array(object<CauseMembers>(cause)),
+  inherited: array(object<ChangeRow['inherited'][number]>({ ...cause, ...resource, key: text() })),
+};
+
 const change = object<ChangeRow>({
   type: constant('change'),
   ...configMembers,
   from: object<SourcedValue>(sourced),
   to: object<SourcedValue>(sourced),
-  notBefore: nullable(time()),
-  notAfter: nullable(time()),
-  by: array(object<CauseMembers>(cause)),
-  inherited: array(object<ChangeRow['inherited'][number]>({ ...cause, ...resource, key: text() })),
+  ...causes,
+});
+
+const knownValue = object<KnownValue>({ ...redactable, source: nullable(integer()), sourceName: nullable(text()) });
+
+const history = object<HistoryRow>({
+  type: constant('history'),
+  ...configMembers,
+  broker: nullable(text('Null unless other brokers keep another value')),
+  from: knownValue,
+  to: knownValue,
+  ...causes,
+  evidence: array(oneOf(['accepted', 'metadata-log', 'described'])),
+  effect: oneOf(['changed', 'none', 'unknown', 'not-applied']),
+});
+
+const unseen = object<UnseenRow>({
+  type: constant('unseen'),
+  reason: oneOf(['no-packets', 'no-kafka', 'no-configs', 'encrypted', 'lost', 'limit', 'outdated', 'one-sided']),
+  count: count(),
+  explanation: text(),
 });
 
 const sideValue = object<SideValue>({ ...redactable, source: nullable(integer()), sourceName: nullable(text()), time: nullable(time()) });
@@ -349,7 +377,7 @@ const exchangeDetail = object<ExchangeDetailRecord>({
 });
 
 /** The rows of summary, timeline and diff, and what show adds to its exchange, by their type. */
-type AnswerRow = SummaryRow | TimelineRow | DifferenceRow | ExchangeDetailRecord;
+type AnswerRow = SummaryRow | TimelineRow | DifferenceRow | UnseenRow | ExchangeDetailRecord;
 
 export const answerSchemas: { readonly [Type in AnswerRow['type']]: Schema<Extract<AnswerRow, { readonly type: Type }>> } = {
   capture,
@@ -366,6 +394,8 @@ export const answerSchemas: { readonly [Type in AnswerRow['type']]: Schema<Extra
   exposure,
   value,
   change,
+  history,
   difference,
+  unseen,
   'exchange-detail': exchangeDetail,
 };

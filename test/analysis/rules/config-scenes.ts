@@ -1,3 +1,243 @@
+import { alter, describe, envelope, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
 import type { Scene } from './scene.ts';
 
-export const configScenes: readonly Scene[] = [];
+const [SET, DELETE, APPEND] = [0, 1, 2];
+const [OWN, STATIC, DEFAULT] = [1, 4, 5];
+const [hour, week] = ['3600000', '604800000'];
+
+const talk =
+  (clientId: string, client: string, server = '10.0.0.1:9092') =>
+  (...says: readonly Said[]): Talk => ({ client, server, says: says.map((said) => ({ ...said, clientId })) });
+const ops = talk('ops', '10.0.0.8:40000');
+const oncall = talk('oncall', '10.0.0.7:40001');
+const atOtherBroker = talk('ui', '10.0.0.9:40002', '10.0.0.2:9092');
+const nodes = metadata(0, [
+  [1, '10.0.0.1', 9092],
+  [2, '10.0.0.2', 9092],
+]);
+
+const read = (at: number, configs: Readonly<Record<string, string | null>>, source = DEFAULT, resource = 'topic:orders') =>
+  describe(
+    at,
+    resource,
+    Object.entries(configs).map(([key, value]) => ({ key, value, source })),
+  );
+const set = (at: number, key: string, value: string, resource = 'topic:orders') => alter(at, resource, [[key, SET, value]]);
+const remove = (at: number, key: string, value = '') => alter(at, 'topic:orders', [[key, DELETE, value]]);
+const retention = (at: number, value: string, source = DEFAULT) => read(at, { 'retention.ms': value }, source);
+const changing = (key: string, from: string, to: string) => [ops(read(1, { [key]: from }, OWN), set(2, key, to))];
+const topics = (length: number) => Array.from({ length }, (_, at) => `topic:t${at + 1}`);
+const forwarded = (said: Said): Talk => ({
+  client: '10.0.0.2:40003',
+  server: '10.0.0.3:9093',
+  says: [envelope(said.at, { ...said, clientId: 'laptop' }, 'User:alice', [10, 0, 0, 6])],
+});
+const CUT = 'cut retention.ms of topic "orders" from 7 days to 1 hour';
+
+export const configScenes: readonly Scene[] = [
+  {
+    code: 'retention-cut',
+    about: 'a lower retention, not an unlimited one',
+    trigger: changing('retention.ms', week, hour),
+    says: `problem: "ops" ${CUT}`,
+    nearMiss: changing('retention.ms', week, '-1'),
+  },
+  {
+    code: 'retention-cut',
+    about: 'a cut that is undone, not a raise that is undone',
+    trigger: [...changing('retention.ms', week, hour), oncall(set(14, 'retention.ms', week))],
+    says: `problem: "ops" ${CUT}; "oncall" undid it 12 seconds later`,
+    nearMiss: [...changing('retention.ms', hour, week), oncall(set(14, 'retention.ms', hour))],
+  },
+  {
+    code: 'retention-cut',
+    about: 'of a topic that deletes, not of one that only compacts',
+    trigger: [ops(read(1, { 'cleanup.policy': 'compact,delete', 'retention.ms': week }), set(2, 'retention.ms', hour))],
+    says: `problem: "ops" ${CUT}`,
+    nearMiss: [ops(read(1, { 'cleanup.policy': 'compact', 'retention.ms': week }), set(2, 'retention.ms', hour))],
+  },
+  {
+    code: 'retention-cut',
+    about: 'a DELETE falls back on the default that another topic shows, whatever value it carries',
+    trigger: [ops(retention(1, '-1', OWN), read(1.5, { 'retention.ms': week }, DEFAULT, 'topic:other'), remove(2, 'retention.ms', '-1'))],
+    says: 'problem: "ops" cut retention.ms of topic "orders" from unlimited back to the default of 7 days',
+    nearMiss: [ops(retention(1, hour, OWN), remove(2, 'retention.ms', '1'), retention(3, week))],
+  },
+  {
+    code: 'retention-cut',
+    about: 'the default of all brokers, which had it in hours',
+    trigger: [
+      ops(
+        read(1, { 'log.retention.ms': null, 'log.retention.hours': '168' }, STATIC, 'broker:1'),
+        set(2, 'log.retention.ms', hour, 'broker:'),
+      ),
+    ],
+    says: 'problem: "ops" cut log.retention.ms of all brokers from 7 days to 1 hour',
+    nearMiss: [
+      ops(
+        read(1, { 'log.retention.ms': null, 'log.retention.hours': '1' }, STATIC, 'broker:1'),
+        set(2, 'log.retention.ms', hour, 'broker:'),
+      ),
+    ],
+  },
+  {
+    code: 'retention-cut',
+    about: 'the default of all brokers, as a topic without an override shows it',
+    trigger: [ops(retention(1, week), set(2, 'log.retention.ms', hour, 'broker:'))],
+    says: 'problem: "ops" cut log.retention.ms of all brokers from 7 days to 1 hour',
+    nearMiss: [ops(retention(1, week, OWN), set(2, 'log.retention.ms', hour, 'broker:'))],
+  },
+  {
+    code: 'retention-cut',
+    about: 'many topics are one finding',
+    trigger: [ops(...topics(5).flatMap((name, at) => [set(at, 'retention.ms', week, name), set(at + 0.5, 'retention.ms', hour, name)]))],
+    says: 'problem: "ops" cut retention.ms of topic "t1", topic "t2", topic "t3" and 2 more from 7 days to 1 hour',
+    nearMiss: [ops(...topics(5).map((name, at) => set(at, 'retention.ms', hour, name)))],
+  },
+  {
+    code: 'retention-cut',
+    about: 'without its request, but not at an address that alternates',
+    trigger: [ops(retention(1, week), retention(20, hour, OWN))],
+    says: `problem: Somebody whose request was not captured ${CUT}`,
+    nearMiss: [ops(...[1, 2, 3, 4].map((at) => retention(at, at % 2 === 0 ? hour : week, OWN)))],
+  },
+  {
+    code: 'retention-cut',
+    about: 'read at another server, unless that never shows it and may be another cluster',
+    trigger: [atOtherBroker(retention(1, week), retention(20, hour, OWN)), ops(set(2, 'retention.ms', hour))],
+    says: `problem: "ops" ${CUT}`,
+    nearMiss: [atOtherBroker(retention(1, week), retention(20, week)), ops(set(2, 'retention.ms', hour))],
+  },
+  {
+    code: 'retention-cut',
+    about: 'seen only in an Envelope, and accepted',
+    trigger: [ops(retention(1, week)), forwarded(set(2, 'retention.ms', hour))],
+    says: `problem: "laptop" ${CUT}`,
+    nearMiss: [ops(retention(1, week)), forwarded(alter(2, 'topic:orders', [['retention.ms', SET, hour]], { errorCode: 29 }))],
+  },
+  {
+    code: 'safety-lowered',
+    about: 'fewer in-sync replicas, unless that undoes a raise',
+    trigger: changing('min.insync.replicas', '3', '2'),
+    says: 'problem: "ops" changed min.insync.replicas of topic "orders" from 3 to 2: acks=all writes are acknowledged with fewer copies',
+    nearMiss: [...changing('min.insync.replicas', '2', '3'), oncall(set(9, 'min.insync.replicas', '2'))],
+  },
+  {
+    code: 'safety-lowered',
+    about: 'unclean leader election, whatever it was',
+    trigger: [ops(set(2, 'unclean.leader.election.enable', 'TRUE'))],
+    says: /^problem: "ops" set unclean.leader.election.enable of topic "orders" to true: an out-of-sync replica/,
+    nearMiss: changing('unclean.leader.election.enable', 'true', 'TRUE'),
+  },
+  {
+    code: 'safety-lowered',
+    about: 'a compacted topic that deletes as well',
+    trigger: [ops(read(1, { 'cleanup.policy': 'compact' }, OWN), alter(2, 'topic:orders', [['cleanup.policy', APPEND, 'delete']]))],
+    says: /^problem: .* from compact to compact,delete: retention will now delete/,
+    nearMiss: changing('cleanup.policy', 'compact,delete', 'compact'),
+  },
+  {
+    code: 'safety-lowered',
+    about: 'a topic that begins to be compacted',
+    trigger: changing('cleanup.policy', 'delete', 'compact'),
+    says: /^problem: .* from delete to compact: compaction will keep only/,
+    nearMiss: changing('cleanup.policy', 'compact,delete', 'delete, compact'),
+  },
+  {
+    code: 'safety-lowered',
+    about: 'remote storage turned off',
+    trigger: changing('remote.storage.enable', 'true', 'false'),
+    says: /^problem: .* remote storage will be deleted$/,
+    nearMiss: changing('remote.storage.enable', 'false', 'true'),
+  },
+  {
+    code: 'configs-reset',
+    about: 'an override that an AlterConfigs leaves out',
+    trigger: [ops(retention(1, '-1', OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
+    says: 'problem: "ops" reset retention.ms (was unlimited) of topic "orders" to the default: its AlterConfigs named only segment.ms; records will be deleted sooner',
+    nearMiss: [ops(retention(1, week, OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
+  },
+  {
+    code: 'configs-replaced',
+    about: 'an AlterConfigs of a resource that was never read',
+    trigger: [ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
+    says: 'notice: "ops" replaced all configs of topic "orders": its AlterConfigs named only segment.ms, so any other override is back to the default',
+    nearMiss: [ops(retention(1, week), replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
+  },
+  {
+    code: 'change-undone',
+    about: 'twice, not once',
+    trigger: [oncall(set(1, 'segment.ms', hour), set(11, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
+    says: 'problem: "ops" undoes what "oncall" sets, twice, first after 2 seconds: segment.ms of topic "orders"',
+    nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
+  },
+  {
+    code: 'change-without-effect',
+    about: 'the old value long after, not just after',
+    trigger: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(20, week))],
+    says: 'problem: "ops" set retention.ms of topic "orders" with no effect: accepted once, but 18 seconds later it was still 7 days',
+    nearMiss: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(3, week))],
+  },
+  {
+    code: 'change-redundant',
+    about: 'the same value in another spelling',
+    trigger: changing('min.cleanable.dirty.ratio', '0.5', '.50'),
+    says: 'notice: "ops" set min.cleanable.dirty.ratio of topic "orders" once, to what was already set: nothing changed',
+    nearMiss: changing('min.cleanable.dirty.ratio', '0.5', '0.05'),
+  },
+  {
+    code: 'change-redundant',
+    about: 'a DELETE of what was not set',
+    trigger: [ops(retention(1, week), remove(2, 'retention.ms'))],
+    says: 'notice: "ops" deleted retention.ms of topic "orders" once, but no override was set: nothing changed',
+    nearMiss: [ops(remove(2, 'retention.ms'))],
+  },
+  {
+    code: 'config-changed',
+    about: '-2 is the whole retention',
+    trigger: changing('local.retention.ms', hour, '-2'),
+    says: 'notice: "ops" changed local.retention.ms of topic "orders" from 1 hour to -2 (same as retention.ms)',
+    nearMiss: changing('local.retention.ms', '-2', '-2'),
+  },
+  {
+    code: 'config-changed',
+    about: 'several keys, a secret among them',
+    trigger: [
+      ops(
+        alter(1, 'broker:1', [
+          ['ssl.key.password', SET, 'made-up'],
+          ['log.cleanup.policy', APPEND, 'compact'],
+        ]),
+      ),
+    ],
+    says: 'notice: "ops" changed configs of broker "1": ssl.key.password and log.cleanup.policy by adding compact',
+    nearMiss: [ops(alter(1, 'broker:1', [['ssl.key.password', SET, 'made-up']], { validateOnly: true }))],
+  },
+  {
+    code: 'config-changed',
+    about: 'many different values of one key are one finding',
+    trigger: [ops(...topics(9).map((name, at) => set(at, 'leader.replication.throttled.replicas', `0:${at}`, name)))],
+    says: /^notice: .* of topic "t1", topic "t2", topic "t3" and 6 more, in 9 changes, first to "0:0"$/,
+    nearMiss: changing('retention.ms', week, hour),
+  },
+  {
+    code: 'brokers-disagree',
+    about: 'for long, not while a change spreads',
+    trigger: [
+      ops(nodes, retention(1, week, OWN), retention(30, week, OWN)),
+      atOtherBroker(retention(2, hour, OWN), retention(31, hour, OWN)),
+    ],
+    says: 'notice: Brokers disagree on retention.ms of topic "orders": broker 1 reports 7 days, broker 2 reports 1 hour',
+    nearMiss: [
+      ops(nodes, retention(1, week, OWN), retention(3, week, OWN)),
+      atOtherBroker(retention(2, hour, OWN), retention(31, hour, OWN)),
+    ],
+  },
+  {
+    code: 'brokers-disagree',
+    about: 'in their files, if they are of one cluster',
+    trigger: [ops(nodes, retention(1, week)), atOtherBroker(retention(2, hour, STATIC))],
+    says: /broker 1 reports 7 days, broker 2 reports 1 hour$/,
+    nearMiss: [ops(retention(1, week)), atOtherBroker(retention(2, hour, STATIC))],
+  },
+];

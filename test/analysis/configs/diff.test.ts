@@ -1,10 +1,11 @@
 import test from 'ava';
-import { DiffObserver } from '../../../src/analysis/diff/diff.ts';
-import { parseSide } from '../../../src/analysis/diff/diff-side.ts';
-import { type Comparison, compare } from '../../../src/analysis/diff/differences.ts';
-import { Filter } from '../../../src/filters/filter.ts';
+import type { Comparison } from '../../../src/analysis/queries/diff.ts';
+import { parseSide } from '../../../src/analysis/queries/diff-side.ts';
 import type { FilterOptions } from '../../../src/filters/filter-options.ts';
-import { type Config, captureOf, describe, metadata, observe, type Talk, timeAt } from '../lab.ts';
+import { Difference, type DiffSettings } from '../../../src/library/diff.ts';
+import { observe } from '../../../src/library/reading.ts';
+import { captureInputs } from '../../../src/platform/given-capture.ts';
+import { type Config, captureOf, describe, metadata, type Talk, timeAt } from '../lab.ts';
 
 interface Options {
   readonly filter?: FilterOptions;
@@ -12,34 +13,18 @@ interface Options {
   readonly onlySet?: boolean;
 }
 
-async function picturesOf(sides: readonly string[], capture: Uint8Array, filterOptions?: FilterOptions) {
-  const filter = filterOptions === undefined ? null : new Filter(filterOptions);
-  const observer = new DiffObserver(
-    sides.map((side) => parseSide('--left', side)),
-    filter,
-  );
-  await observe([capture], observer, { exchange: (exchange) => observer.described(exchange) });
-  return observer.pictures;
+async function comparisonOf(captures: readonly (readonly Talk[])[], settings: DiffSettings): Promise<Comparison> {
+  const difference = new Difference(captureInputs(captures.map((talks) => captureOf(...talks))), settings);
+  for (const run of difference.runs) run.end(await observe(run.captures, settings, run.observation));
+  return difference.compare();
 }
 
-/** Compares two sides of one capture. */
-async function diffOf(
-  left: string,
-  right: string,
-  talks: readonly Talk[],
-  { filter, showSecrets = false, onlySet = false }: Options = {},
-): Promise<Comparison> {
-  const [one, two] = await picturesOf([left, right], captureOf(...talks), filter);
-  if (one === undefined || two === undefined) throw new Error('two pictures');
-  return compare(one, two, { showSecrets, onlySet });
+function diffOf(left: string, right: string, talks: readonly Talk[], { filter, showSecrets = false, onlySet = false }: Options = {}) {
+  return comparisonOf([talks], { left, right, showSecrets, filter: { ...filter, nonDefault: onlySet } });
 }
 
-/** Compares two captures. */
-async function diffOfCaptures(left: readonly Talk[], right: readonly Talk[]): Promise<Comparison> {
-  const [one] = await picturesOf(['left.pcap'], captureOf(...left));
-  const [two] = await picturesOf(['right.pcap'], captureOf(...right));
-  if (one === undefined || two === undefined) throw new Error('two pictures');
-  return compare(one, two, { showSecrets: false, onlySet: false });
+function diffOfCaptures(left: readonly Talk[], right: readonly Talk[]) {
+  return comparisonOf([left, right], {});
 }
 
 function textsOf({ rows }: Comparison): string[] {

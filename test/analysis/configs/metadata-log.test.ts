@@ -1,8 +1,8 @@
 import test from 'ava';
-import { Timeline } from '../../../src/analysis/timeline/timeline.ts';
+import { timeline } from '../../../src/index.ts';
 import type { ChangeRow } from '../../../src/printed/rows.ts';
 import { configRecord, type PlainRecord, recordBatch } from '../../helpers/record-batch.ts';
-import { alter, captureOf, observe, type Said, type Talk, timeAt } from '../lab.ts';
+import { alter, captureOf, type Said, type Talk, timeAt } from '../lab.ts';
 
 const TOPIC = 2;
 const METADATA_TOPIC = 'AAAAAAAAAAAAAAAAAAAAAQ';
@@ -41,9 +41,7 @@ function fetched(
 }
 
 async function changesIn(...talks: readonly Talk[]): Promise<ChangeRow[]> {
-  const timeline = new Timeline({ captures: ['lab.pcap'], filter: null, onlyChanges: true, onlySet: false, showSecrets: false });
-  await observe([captureOf(...talks)], timeline, { exchange: (exchange) => timeline.described(exchange) });
-  return [...timeline.rows()].filter((row) => row.type === 'change');
+  return (await timeline(captureOf(...talks))).filter((row) => row.type === 'change');
 }
 
 const retention = (value: string | null) => configRecord(TOPIC, 'orders', 'retention.ms', value);

@@ -1,9 +1,9 @@
+import { Readable } from 'node:stream';
 import test from 'ava';
-import { Timeline } from '../../../src/analysis/timeline/timeline.ts';
-import { Filter } from '../../../src/filters/filter.ts';
 import type { FilterOptions } from '../../../src/filters/filter-options.ts';
+import { timeline } from '../../../src/index.ts';
 import type { ChangeRow, TimelineRow, ValueRow } from '../../../src/printed/rows.ts';
-import { alter, captureOf, describe, envelope, metadata, observe, replaceAll, type Talk, timeAt } from '../lab.ts';
+import { alter, captureOf, describe, envelope, metadata, replaceAll, type Talk, timeAt } from '../lab.ts';
 
 interface Options {
   readonly filter?: FilterOptions;
@@ -14,11 +14,11 @@ interface Options {
 
 async function timelineOf(captures: readonly (string | Uint8Array)[], options: Options = {}): Promise<TimelineRow[]> {
   const { onlyChanges = false, onlySet = false, showSecrets = false } = options;
-  const filter = options.filter === undefined ? null : new Filter(options.filter);
-  const names = captures.map((_, index) => `lab-${index}.pcap`);
-  const timeline = new Timeline({ captures: names, filter, onlyChanges, onlySet, showSecrets });
-  await observe(captures, timeline, { exchange: (exchange) => timeline.described(exchange) }, filter);
-  return [...timeline.rows()];
+  const filter = { ...(onlyChanges ? {} : { key: '*' }), nonDefault: onlySet, ...options.filter };
+  const given = captures.map((each, index) =>
+    typeof each === 'string' ? each : { name: `lab-${index}.pcap`, stream: Readable.from([Buffer.from(each)]) },
+  );
+  return timeline(given, { filter, showSecrets });
 }
 
 async function timelineOfTalks(...talks: readonly Talk[]): Promise<TimelineRow[]> {
@@ -175,7 +175,7 @@ test('AlterConfigs is a cause of what it does not name', async (t) => {
   t.like(changesOf(rows)[0]?.by[0], { apiName: 'AlterConfigs', op: 'REPLACE_ALL', value: null });
 });
 
-test('a topic falls back on its own broker and on all brokers, not on another one', async (t) => {
+test('an inherited value comes from the default that its source names, not from another broker', async (t) => {
   const says = [
     metadata(0, [[1, '10.0.0.1', 9092]]),
     retention(1, '1', 4),
@@ -189,10 +189,7 @@ test('a topic falls back on its own broker and on all brokers, not on another on
   t.deepEqual(change?.by, []);
   t.deepEqual(
     change?.inherited.map(({ resourceName, key }) => [resourceName, key]),
-    [
-      ['1', 'log.retention.ms'],
-      ['', 'log.retention.ms'],
-    ],
+    [['1', 'log.retention.ms']],
   );
 });
 

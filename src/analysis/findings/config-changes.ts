@@ -1,0 +1,163 @@
+import type { Resource } from '../../decode/resources.ts';
+import { grouped } from '../../printed/grouped.ts';
+import { type Message, message, messageText, plain, typed } from '../../printed/message.ts';
+import { codeName, resourceTypes, TOPIC } from '../../schema/enums.ts';
+import { elapsed, isAfter } from '../instants.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import { isAccepted, isCreation, replacesAll } from '../model/configs/causes.ts';
+import type { ConfigChange, ConfigWrite } from '../model/configs/facts.ts';
+import { canonical, isSameValue } from '../model/configs/values.ts';
+import { type Finding, sentBy, subject } from './rule.ts';
+import * as say from './say.ts';
+import * as see from './see.ts';
+
+export type Changes = readonly [ConfigChange, ...ConfigChange[]];
+
+/** Values that read well without quotes. */
+const WORD =
+  /^(-?\d{1,19}(\.\d+)?|true|false|((compact|delete),?)+|none|gzip|snappy|lz4|zstd|producer|uncompressed|CreateTime|LogAppendTime)$/;
+const MAX_SHOWN_LENGTH = 80;
+
+/** A value in the unit that its key names: `7 days`, `1 MiB`, `unlimited`. */
+export function valueMessage(key: string, value: string): Message {
+  const text = canonical(value);
+  if (!WORD.test(text))
+    return typed('value', value, JSON.stringify(value.length > MAX_SHOWN_LENGTH ? `${value.slice(0, MAX_SHOWN_LENGTH)}…` : value));
+  const amount = Number(text);
+  const unit = key.endsWith('.ms') ? say.duration : key.endsWith('.bytes') ? say.bytes : null;
+  // `LogConfig.DEFAULT_LOCAL_RETENTION_MS`
+  if (amount === -2 && key.includes('local.retention')) return typed('value', value, `-2 (same as ${key.replace('local.', '')})`);
+  if (unit !== null && (amount >= 2 ** 63 || (amount < 0 && key.includes('retention')))) return typed('value', value, 'unlimited');
+  return typed('value', value, unit !== null && amount >= 0 ? messageText(unit(amount)) : text);
+}
+
+/** ` from 7 days to 1 hour`, ` back to the default`, with the leading space; nothing for a secret. */
+export function valuesMessage({ key, from, to, edit, isSecret }: ConfigChange): Message {
+  const isRemoved = to.isSet === false && from.isSet !== false;
+  if (isSecret) return isRemoved ? plain(' back to the default') : [];
+  const shown = (value: string | null) => (value === null ? null : valueMessage(key, value));
+  let [before, after] = [shown(from.value), shown(to.value)];
+  if (after && isSameValue(from.value, to.value))
+    return message` ${isRemoved ? 'back to the default' : 'to an override'}, with the same value of ${after}`;
+  // Rounding must not make two values look the same.
+  if (before && after && messageText(before) === messageText(after))
+    [before = null, after = null] = [from.value ?? '', to.value ?? ''].map((value) =>
+      typed('value', value, WORD.test(value) ? value : undefined),
+    );
+  const start = before ? message` from ${before}` : [];
+  if (isRemoved) return message`${start} back to the default${after ? message` of ${after}` : ''}`;
+  if (after || !edit?.value) return message`${start}${after ? message` to ${after}` : ''}`;
+  return message` by ${edit.op === 'APPEND' ? 'adding' : 'removing'} ${valueMessage(key, edit.value)}`;
+}
+
+/** `topic "a", topic "b", topic "c" and 7 more` */
+export function resourcesMessage(items: readonly { readonly resource: Resource }[]): Message {
+  const names = [...new Set(items.map(({ resource }) => resource.name))];
+  const typeName = codeName(resourceTypes, items[0]?.resource.type ?? TOPIC);
+  const shown = names.slice(0, names.length > 4 ? 3 : 4).map((name) => say.resource(typeName, name));
+  return say.listed(names.length > 4 ? [...shown, message`${names.length - 3} more`] : shown);
+}
+
+export function authorMessage({ by }: ConfigChange): Message {
+  return by === null ? plain('Somebody whose request was not captured') : say.sender(by);
+}
+
+/** `"ops" changed retention.ms of topic "orders" from 7 days to 1 hour`, for changes that differ only in their resources. */
+export function changeMessage(changes: ConfigChange | Changes, verb?: 'cut'): Message {
+  const all = [changes].flat();
+  const change = all[0] as ConfigChange;
+  const did = verb ?? (change.effect === 'unknown' && change.to.value !== null ? 'set' : 'changed');
+  return message`${authorMessage(change)} ${did} ${plain(change.key)} of ${resourcesMessage(all)}${valuesMessage(change)}`;
+}
+
+/** `; "oncall" undid it 12 seconds later`, where all of the changes were undone. */
+export function undoneMessage(changes: Changes): Message {
+  const [{ at, next }] = changes;
+  if (next === null || !changes.every((change) => change.next?.isUndo)) return [];
+  return message`; ${next.by ? message`${say.sender(next.by)} undid it` : 'it was undone'} ${say.duration(elapsed(at, next.at))} later`;
+}
+
+/** The members of a finding about some changes, the first of which stands for all. */
+export function aboutChanges(
+  changes: readonly Pick<ConfigChange, 'resource' | 'key' | 'by' | 'at' | 'server'>[],
+): Omit<Finding, 'message'> {
+  const { resource, key, by, at, server } = changes[0] as ConfigChange;
+  const resourceTypeName = codeName(resourceTypes, resource.type);
+  const names = new Set(changes.map((change) => change.resource.name));
+  return {
+    count: new Set(changes.map((change) => change.by ?? change)).size,
+    first: at,
+    last: changes.at(-1)?.at ?? at,
+    ...(by === null ? { server } : sentBy(by)),
+    resourceTypeName,
+    resourceName: resource.name,
+    subjects: resource.type === TOPIC ? Array.from(names, (name) => subject('topic', name)) : [],
+    see: [
+      'timeline',
+      ...(names.size === 1 ? see.byResource(resourceTypeName, resource.name) : []),
+      ...(key !== '' && changes.every((change) => change.key === key) ? see.byKey(key) : []),
+    ],
+  };
+}
+
+/** Up to so many different changes that one client makes to the same keys get a finding each. */
+const MAX_VARIANTS = 5;
+
+/** What one client did to the same keys of several resources. `parts` are the changes of the first request; null where the values vary too much to name. */
+export interface Batch {
+  readonly changes: Changes;
+  readonly parts: Changes | null;
+}
+
+/** Groups the changes of each request, then the requests that are alike. */
+export function batches(changes: readonly ConfigChange[]): Batch[] {
+  const requests = new Map<object, [ConfigChange, ...ConfigChange[]]>();
+  for (const change of changes) if (!requests.get(change.by ?? change)?.push(change)) requests.set(change.by ?? change, [change]);
+  const byKeys = grouped(requests.values(), (parts) => [
+    parts[0].by?.client.serial,
+    parts[0].by?.principal,
+    parts[0].resource.type,
+    parts.map(({ key }) => key),
+  ]);
+  return byKeys
+    .flatMap((group): Batch[] => {
+      const variants = grouped(group, (parts) => parts.map(({ from, to, edit }) => [from.value, to.value ?? edit, to.isSet]));
+      const batchOf = (some: typeof group, isAlike: boolean) => ({
+        changes: some.flat() as unknown as Changes,
+        parts: isAlike ? some[0] : null,
+      });
+      return variants.length > MAX_VARIANTS ? [batchOf(group, false)] : variants.map((variant) => batchOf(variant, true));
+    })
+    .sort((one, other) => elapsed(other.changes[0].at, one.changes[0].at) || 0);
+}
+
+export function keysMessage(items: readonly { readonly key: string }[]): Message {
+  return say.listed([...new Set(items.map(({ key }) => key))].map(plain));
+}
+
+/** The sentence for a batch. */
+export function batchMessage({ changes, parts }: Batch, verb?: 'cut'): Message {
+  if (parts?.length === 1) return changeMessage(changes, verb);
+  const [first] = changes;
+  const did = message`${authorMessage(first)} ${verb ?? 'changed'}`;
+  const partOf = (change: ConfigChange) => message`${plain(change.key)}${valuesMessage(change)}`;
+  if (parts !== null) return message`${did} configs of ${resourcesMessage(changes)}: ${say.listed(parts.map(partOf))}`;
+  const example = changes.every(({ key }) => key === first.key) ? valuesMessage(first) : message` ${partOf(first)}`;
+  return message`${did} ${keysMessage(changes)} of ${resourcesMessage(changes)}, in ${changes.length} changes${first.isSecret ? '' : message`, first${example}`}`;
+}
+
+/** Whether the capture shows which overrides a resource had before a write. */
+export function hasKnownOverrides({ resource, first }: ConfigWrite, { configs }: Cluster): boolean {
+  const { descriptions = [], writes = [] } = configs.get(resource.type, resource.name) ?? {};
+  const earliest = [descriptions.find(({ isComplete }) => isComplete), writes.find((write) => replacesAll(write) && isAccepted(write))];
+  return earliest.some((fact) => fact !== undefined && isAfter(first, fact.first));
+}
+
+/** The accepted alterations that are known to have changed nothing. */
+export const redundantWrites = derived((cluster): ReadonlySet<ConfigWrite | null> => {
+  const changes = cluster.configs.changes();
+  const isKnown = (by: ConfigWrite) => !isCreation(by) && (!replacesAll(by) || hasKnownOverrides(by, cluster));
+  const writes = new Set(changes.filter(({ by, effect }) => effect === 'none' && by !== null && isKnown(by)).map(({ by }) => by));
+  for (const { by, effect } of changes) if (effect !== 'none') writes.delete(by);
+  return writes;
+});

@@ -1,0 +1,82 @@
+import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../schema/enums.ts';
+import { elapsed } from '../instants.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import { type ConfigChange, MAX_LAG_MILLIS } from '../model/configs/facts.ts';
+import { topicKeyOf } from '../model/configs/synonyms.ts';
+import { canonical, isSameValue, listItems } from '../model/configs/values.ts';
+import type { Changes } from './config-changes.ts';
+
+/** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
+export const alterations = derived(({ configs, capture }) =>
+  configs.changes().filter((change) => {
+    const { by, op, effect, inherited, from, to, at, previous, next } = change;
+    if (op === 'CREATE' || effect === 'none' || effect === 'not-applied' || inherited.length > 0) return false;
+    if (by !== null) return true;
+    const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
+    // An address that keeps going back and forth has several clusters behind it.
+    const alternates =
+      [previous?.previous, next?.next, previous && next].some((other) => other?.by === null) &&
+      (change.isUndo || next?.isUndo || previous?.isUndo);
+    // A broker that starts fetches the metadata log from long ago.
+    return effect === 'changed' && isDynamic && !alternates && !(elapsed(at, capture.start) > MAX_LAG_MILLIS);
+  }),
+);
+
+function topicKey({ resource, key }: ConfigChange): string | null {
+  return resource.type === TOPIC ? key : topicKeyOf(key);
+}
+
+/** Whether records will be deleted sooner. Retention doesn't apply to a topic that is only compacted (`UnifiedLog.deleteOldSegments`). */
+export function cutsRetention(change: ConfigChange, { configs }: Cluster): boolean {
+  const { resource, from, to, isUndo } = change;
+  if (isUndo || !['retention.ms', 'retention.bytes'].includes(topicKey(change) ?? '') || !from.value || !to.value) return false;
+  const limit = (value: string) => (Number(value) < 0 || Number(value) >= 2 ** 63 ? Number.POSITIVE_INFINITY : Number(value));
+  const deletes = (at?: ConfigChange['at']) =>
+    listItems(configs.valueAt(resource, 'cleanup.policy', at)?.value ?? 'delete').includes('delete');
+  return limit(to.value) < limit(from.value) && (resource.type !== TOPIC || deletes(change.notAfter) || deletes());
+}
+
+/** How a change endangers records; null if it doesn't, or only undoes the one before. */
+export function riskOf(change: ConfigChange) {
+  const [from, to] = [change.from.value, change.to.value].map((value) => (value === null ? null : canonical(value)));
+  if (change.isUndo || !to) return null;
+  const gains = (policy: string) => typeof from === 'string' && !listItems(from).includes(policy) && listItems(to).includes(policy);
+  switch (topicKey(change)) {
+    case 'min.insync.replicas':
+      return Number(to) < Number(from) ? 'acks=all writes are acknowledged with fewer copies' : null;
+    case 'unclean.leader.election.enable':
+      return to === 'true' && from !== to ? 'an out-of-sync replica may become leader, which loses records' : null;
+    // Kafka accepts this only with `remote.log.delete.on.disable` (KIP-950).
+    case 'remote.storage.enable':
+      return from === 'true' && to === 'false' ? 'the segments in remote storage will be deleted' : null;
+    case 'cleanup.policy':
+      if (gains('delete')) return 'retention will now delete old records, even the latest of a key';
+      return gains('compact') ? 'compaction will keep only the latest record of each key' : null;
+    default:
+      return null;
+  }
+}
+
+/** Two clients that undo each other once may have agreed on it. */
+const MIN_FIGHT_CHANGES = 4;
+
+/** Series of changes in which two clients take turns, and one of them keeps restoring its value. */
+export const fights = derived((cluster): Changes[] => {
+  const found: Changes[] = [];
+  const taken = new Set<ConfigChange>();
+  const idOf = (change: ConfigChange | undefined) =>
+    change?.by && JSON.stringify([change.by.client.id, change.by.client.host, change.by.principal]);
+  for (const first of alterations(cluster)) {
+    if (first.by === null || first.next === null || taken.has(first)) continue;
+    const turns: [ConfigChange, ...ConfigChange[]] = [first];
+    for (let next: ConfigChange | null = first.next; next?.by; next = next.next) {
+      if (idOf(next) === idOf(turns.at(-1)) || (turns.length > 1 && idOf(next) !== idOf(turns.at(-2)))) break;
+      turns.push(next);
+    }
+    if (turns.length < MIN_FIGHT_CHANGES) continue;
+    for (const turn of turns) taken.add(turn);
+    const restores = ({ to }: ConfigChange, index: number) => to.isSet === false || isSameValue(to.value, turns[index]?.to.value ?? null);
+    if (turns.slice(2).some(restores)) found.push(turns);
+  }
+  return found;
+});

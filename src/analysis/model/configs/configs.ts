@@ -1,0 +1,167 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
+import type { Resource } from '../../../decode/resources.ts';
+import { MAX_CONFIG_BYTES } from '../../../limits.ts';
+import { elapsed, inOrder, isAfter } from '../../instants.ts';
+import { type Limits, textLength } from '../bounded.ts';
+import type { Brokers } from '../brokers.ts';
+import { type Origin, originText } from '../clients.ts';
+import { type ConfigSet, ConfigSets } from './config-set.ts';
+import { type ConfigChange, type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, type MetadataLog } from './facts.ts';
+import { ConfigHistory, type DatedValue } from './history.ts';
+
+/** Each has {@link MAX_CONFIG_BYTES} of its own, so that a UI which reads all topics can't crowd out an alteration. */
+type Store = 'described resources' | 'alterations and metadata records';
+
+/** Heap bytes besides texts, measured on Node 20. */
+const BYTES = { resource: 176, description: 112, client: 64, write: 448, edit: 96, record: 256 } as const;
+/** Shared by all lists that are still empty; see {@link appended}. */
+const NONE: never[] = [];
+
+/** What responses, requests and the metadata log say about configs. */
+export class Configs {
+  readonly sets = new ConfigSets((bytes) => this.#reserve('described resources', bytes));
+  readonly #limits: Limits;
+  readonly #brokers: Brokers;
+  readonly #resources = new Map<number, Map<string, ConfigResource>>();
+  readonly #writes = new Set<ConfigWrite>();
+  readonly #logs = new Map<string | null, MetadataLog & { readonly known: Set<number | string> }>();
+  readonly #used: Record<Store, number> = { 'described resources': 0, 'alterations and metadata records': 0 };
+  #history: ConfigHistory | null = null;
+
+  constructor(limits: Limits, brokers: Brokers) {
+    this.#limits = limits;
+    this.#brokers = brokers;
+  }
+
+  /** Whether there is room for resources that a filter leaves out: they show the defaults of the chosen ones. */
+  get hasSpareRoom(): boolean {
+    return Object.values(this.#used).every((bytes) => bytes < MAX_CONFIG_BYTES / 8);
+  }
+
+  /** A successful DescribeConfigs result. It extends an equal one, if `mayExtend` accepts the time of that. */
+  described(named: Resource, configs: ConfigSet, isComplete: boolean, origin: Origin, mayExtend: (at: PacketPosition) => boolean): void {
+    const resource = this.#ensure(named, 'described resources');
+    if (resource === null) return;
+    const { server, last: at, client } = origin;
+    const { descriptions, openFrom } = resource;
+    const open = descriptions.slice(Math.max(openFrom, descriptions.length - 4 * LOOK_BACK)).filter((other) => other.server === server);
+    const same = open.find((other) => other.configs === configs && other.isComplete === isComplete && mayExtend(other.last));
+    if (same === undefined) {
+      const differs = (other: ConfigSet, areComplete: boolean) =>
+        configs.conflicts(other) || (areComplete && other.entries.length !== configs.entries.length);
+      if (open.some((other) => differs(other.configs, isComplete && other.isComplete))) resource.openFrom = descriptions.length;
+      const description = { server, configs, isComplete, first: at, last: at, clientId: client.id, count: 1, otherClients: null };
+      if (this.#reserve('described resources', BYTES.description + textLength(client.id)))
+        resource.descriptions = appended(descriptions, description);
+      return;
+    }
+    if (isAfter(at, same.last)) same.last = at;
+    else if (isAfter(same.first, at)) same.first = at;
+    const count = same.otherClients?.get(client.id) ?? 0;
+    if (same.clientId === client.id) same.count++;
+    else if (count > 0 || this.#reserve('described resources', BYTES.client * (same.otherClients ? 1 : 3) + textLength(client.id)))
+      same.otherClients = (same.otherClients ?? new Map()).set(client.id, count + 1);
+  }
+
+  /** A write, refused ones too. Its copies in Envelopes are merged into it, whichever comes first. */
+  written(write: ConfigWrite): void {
+    const resource = this.#ensure(write.resource, 'alterations and metadata records');
+    if (resource === null) return;
+    resource.openFrom = resource.descriptions.length;
+    for (const other of resource.writes.slice(-LOOK_BACK)) {
+      if (absorbs(other, write)) return;
+      if (!absorbs(write, other)) continue;
+      resource.writes.splice(resource.writes.lastIndexOf(other), 1);
+      this.#writes.delete(other);
+      this.#used['alterations and metadata records'] -= bytesOf(other);
+    }
+    if (!this.#reserve('alterations and metadata records', bytesOf(write))) return;
+    this.#writes.add(write);
+    resource.writes = appended(resource.writes, write);
+  }
+
+  /** A record of the metadata log, which every broker fetches. */
+  logged(named: Resource, record: Omit<LogRecord, 'log'>, clusterId: string | null, { server, last }: Origin): void {
+    const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, known: new Set() };
+    const id = record.offset ?? JSON.stringify([named.type, named.name, record.key]);
+    const resource = log.known.has(id) ? null : this.#ensure(named, 'alterations and metadata records');
+    const bytes = BYTES.record + textLength(record.key, record.value, clusterId);
+    if (resource === null || !this.#reserve('alterations and metadata records', bytes)) return;
+    this.#logs.set(clusterId, log);
+    log.known.add(id);
+    log.skewMillis = Math.min(log.skewMillis, elapsed(record.at, last));
+    resource.openFrom = resource.descriptions.length;
+    resource.records = appended(resource.records, { log, ...record });
+  }
+
+  get(type: number, name: string): ConfigResource | undefined {
+    return this.#resources.get(type)?.get(name);
+  }
+
+  /** Of one type, or of all. */
+  *resources(type?: number): Generator<ConfigResource> {
+    for (const [each, resources] of this.#resources) if (type === undefined || each === type) yield* resources.values();
+  }
+
+  /** In order of time. */
+  writes(): ConfigWrite[] {
+    return inOrder([...this.#writes]);
+  }
+
+  /** Derived from the facts so far, and kept until the next one comes. */
+  get history(): ConfigHistory {
+    this.#history ??= new ConfigHistory([...this.resources()], [...this.#logs.values()], this.#brokers);
+    return this.#history;
+  }
+
+  /** Each change once, in order of time. */
+  changes(): readonly ConfigChange[] {
+    return this.history.changes;
+  }
+
+  /** The value in effect at a time, by default at the end; null where the capture doesn't show it. */
+  valueAt({ type, name }: Resource, key: string, at?: PacketPosition): DatedValue | null {
+    const resource = this.get(type, name);
+    return resource === undefined ? null : this.history.valueAt(resource, key, at ?? null);
+  }
+
+  #ensure({ type, name }: Resource, store: Store): ConfigResource | null {
+    this.#history = null;
+    const known = this.get(type, name);
+    if (known !== undefined || !this.#reserve(store, BYTES.resource + name.length)) return known ?? null;
+    const resource = { type, name, descriptions: NONE, openFrom: 0, writes: NONE, records: NONE };
+    this.#resources.set(type, (this.#resources.get(type) ?? new Map()).set(name, resource));
+    return resource;
+  }
+
+  #reserve(store: Store, bytes: number): boolean {
+    const fits = this.#used[store] + bytes <= MAX_CONFIG_BYTES;
+    if (fits) this.#used[store] += bytes;
+    else this.#limits.drop(store);
+    return fits;
+  }
+}
+
+/** Short lists are copied, because V8 reserves 17 slots at the first `push`. */
+function appended<Item>(list: Item[], item: Item): Item[] {
+  if (list.length < 16) return list.concat([item]);
+  list.push(item);
+  return list;
+}
+
+function bytesOf(write: ConfigWrite): number {
+  const own = BYTES.write + originText(write) + textLength(write.resource.name, write.errorMessage);
+  return write.edits.reduce((sum, { key, value }) => sum + BYTES.edit + textLength(key, value), own);
+}
+
+/** Merges `copy` into `write` if it is that request in an Envelope: sent after the request, and before its response. */
+function absorbs(write: ConfigWrite, copy: ConfigWrite): boolean {
+  const isSame = write.client === copy.client && write.apiKey === copy.apiKey && write.correlationId === copy.correlationId;
+  if (!isSame || copy.forwardedIn !== copy.first || write.forwardedIn === write.first) return false;
+  if (isAfter(write.first, copy.first) || (write.errorCode !== null && isAfter(copy.first, write.last))) return false;
+  write.forwardedIn = copy.first;
+  write.principal ??= copy.principal;
+  write.errorCode ??= copy.errorCode;
+  write.errorMessage ??= copy.errorMessage;
+  return true;
+}

@@ -1,0 +1,71 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
+import type { Resource } from '../../../decode/resources.ts';
+import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../schema/enums.ts';
+import { isAfter } from '../../instants.ts';
+import { countUntil, isAccepted, leftOut, replacesAll } from './causes.ts';
+import { type Cause, type ConfigResource, type Description, LOOK_BACK } from './facts.ts';
+import { fallbackKeys } from './synonyms.ts';
+import { afterEdit, type ConfigValue, isClusterDefault, isSameValue, reported, UNKNOWN } from './values.ts';
+
+/** Sources that apply to one topic or one broker only. */
+const overrides: ReadonlySet<number | null> = new Set([null, DYNAMIC_TOPIC_CONFIG, DYNAMIC_BROKER_CONFIG]);
+
+interface Sighting extends ConfigValue {
+  first: PacketPosition;
+}
+
+/** The defaults of one cluster, as topics and brokers without an override show them, and as requests set them. */
+export class Defaults {
+  readonly #clusterWide: ConfigResource | undefined;
+  /** By broker key. */
+  readonly #sightings = new Map<string, Sighting[]>();
+
+  constructor(resources: readonly ConfigResource[]) {
+    this.#clusterWide = resources.find(isClusterDefault);
+    for (const resource of resources) for (const description of resource.descriptions) this.#add(resource, description);
+  }
+
+  /** What a resource without an override had just before `at`; {@link UNKNOWN} where brokers differ. */
+  at(resource: Resource, key: string, at: PacketPosition | null): ConfigValue {
+    const brokerKey = brokerKeyOf(resource, key);
+    if (brokerKey === undefined) return UNKNOWN;
+    const writes = this.#clusterWide?.writes ?? [];
+    const count = at === null ? writes.length : countUntil(writes, at, ({ last }) => last);
+    const edits = (start: number, end: number) =>
+      writes.slice(Math.max(0, start), end).flatMap((write): Cause[] => {
+        const edit = write.edits.find((each) => each.key === brokerKey) ?? (replacesAll(write) ? leftOut(brokerKey) : null);
+        return edit !== null && isAccepted(write) ? [{ write, edit }] : [];
+      });
+    const [previous, next] = [edits(count - LOOK_BACK, count).at(-1), edits(count, count + LOOK_BACK)[0]];
+    if (previous === undefined)
+      return this.#common(resource, brokerKey, ({ first }) => next === undefined || isAfter(next.write.first, first));
+    const { value, source, isSet } = afterEdit(previous.write.resource, previous.edit, UNKNOWN);
+    return isSet ? reported(resource, value, source) : this.static(resource, key);
+  }
+
+  /** The value in the brokers' properties files, or Kafka's own default. */
+  static(resource: Resource, key: string): ConfigValue {
+    return this.#common(resource, brokerKeyOf(resource, key) ?? '', ({ source }) => source !== DYNAMIC_DEFAULT_BROKER_CONFIG);
+  }
+
+  #common(resource: Resource, brokerKey: string, counts: (sighting: Sighting) => boolean): ConfigValue {
+    const [first, ...others] = this.#sightings.get(brokerKey)?.filter(counts) ?? [];
+    return first && others.every(({ value }) => isSameValue(value, first.value)) ? reported(resource, first.value, first.source) : UNKNOWN;
+  }
+
+  #add(resource: Resource, { configs, first }: Description): void {
+    for (const entry of configs.entries) {
+      const state = configs.effective(resource, entry);
+      const brokerKey = brokerKeyOf(resource, entry.key);
+      if (brokerKey === undefined || state.value === null || overrides.has(state.source)) continue;
+      const sightings = this.#sightings.get(brokerKey) ?? [];
+      const same = sightings.find(({ value, source }) => value === state.value && source === state.source);
+      if (same !== undefined && isAfter(same.first, first)) same.first = first;
+      if (same === undefined && sightings.length < LOOK_BACK) this.#sightings.set(brokerKey, [...sightings, { ...state, first }]);
+    }
+  }
+}
+
+function brokerKeyOf({ type }: Resource, key: string): string | undefined {
+  return type === TOPIC ? fallbackKeys(TOPIC, key)[0] : type === BROKER ? key : undefined;
+}

@@ -1,0 +1,117 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
+import type { Resource } from '../../../decode/resources.ts';
+import type { ConfigEffect, ConfigEvidence } from '../../../printed/rows.ts';
+import type { Origin } from '../clients.ts';
+import type { ConfigSet } from './config-set.ts';
+import type { ConfigEdit, ConfigValue } from './values.ts';
+
+/** Brokers apply a change one after the other, and a broker that takes longer than this is fenced (`broker.session.timeout.ms` is 9 s). */
+export const SETTLED_MILLIS = 10_000;
+/** For so long, a broker may still show a value that has been replaced. */
+export const MAX_LAG_MILLIS = 60_000;
+/** How many earlier writes or changes of a resource are searched for a match. */
+export const LOOK_BACK = 64;
+
+/** All that the capture says about the configs of one resource. */
+export interface ConfigResource extends Resource {
+  descriptions: Description[];
+  /** Descriptions before this index are never extended: something changed after them. */
+  openFrom: number;
+  writes: ConfigWrite[];
+  records: LogRecord[];
+}
+
+/** Equal DescribeConfigs results from one server. Positions are the responses' last packets. */
+export interface Description {
+  readonly server: string;
+  readonly configs: ConfigSet;
+  /** All keys were requested, so a key that is missing doesn't exist. */
+  readonly isComplete: boolean;
+  first: PacketPosition;
+  last: PacketPosition;
+  /** The first client, how many results it got, and the counts of the others. */
+  readonly clientId: string | null;
+  count: number;
+  otherClients: Map<string | null, number> | null;
+}
+
+/** One resource of an AlterConfigs, IncrementalAlterConfigs or CreateTopics request. */
+export interface ConfigWrite extends Origin {
+  readonly apiVersion: number;
+  readonly correlationId: number;
+  readonly validateOnly: boolean;
+  readonly resource: Resource;
+  readonly edits: readonly ConfigEdit[];
+  /** All configs of a new topic, where the response lists them (KIP-525). */
+  readonly created: ConfigSet | null;
+  /** Null without a response. */
+  errorCode: number | null;
+  errorMessage: string | null;
+  principal: string | null;
+  /** The Envelope that carried it to the controller; the same as `first` where only that was captured. */
+  forwardedIn: PacketPosition | null;
+  /** False where it is kept only to explain what a filter chose. */
+  readonly isChosen: boolean;
+}
+
+/** The metadata log of one cluster. */
+export interface MetadataLog {
+  readonly clusterId: string | null;
+  readonly server: string;
+  /** The least time from a record's timestamp to its packet: about the skew between the controller's clock and the capture's. */
+  skewMillis: number;
+}
+
+/** A ConfigRecord, or with a null key a RemoveTopicRecord. */
+export interface LogRecord {
+  readonly log: MetadataLog;
+  readonly key: string | null;
+  /** Null removes the override. */
+  readonly value: string | null;
+  /** Null in a snapshot, which holds what was set at some earlier time. */
+  readonly offset: number | null;
+  /** The packet that carried it, with the record's timestamp. */
+  readonly at: PacketPosition;
+  readonly isChosen: boolean;
+}
+
+/** A request, and what it did to a config. */
+export interface Cause {
+  readonly write: ConfigWrite;
+  readonly edit: ConfigEdit;
+}
+
+/** One change of one config in a cluster, however many sources show it. */
+export interface ConfigChange {
+  readonly resource: Resource;
+  readonly key: string;
+  from: ConfigValue;
+  to: ConfigValue;
+  isSecret: boolean;
+  /** `RESET`: an AlterConfigs left the key out. Null where the request isn't in the capture. */
+  readonly op: ConfigEdit['op'] | 'RESET' | 'CREATE' | null;
+  effect: ConfigEffect;
+  readonly by: ConfigWrite | null;
+  readonly edit: ConfigEdit | null;
+  /** The requests that changed the default which this config follows. */
+  readonly inherited: readonly Cause[];
+  /** The request, else the first sight of the new value; `server` received the one or sent the other. */
+  readonly at: PacketPosition;
+  readonly server: string;
+  notBefore: PacketPosition;
+  notAfter: PacketPosition;
+  evidence: readonly ConfigEvidence[];
+  /** Set where other brokers keep another value. */
+  broker: string | null;
+  /** The last response that still had the old value, where the effect is `not-applied`. */
+  contradictedAt: PacketPosition | null;
+  /** The first response with the new value. */
+  shownAt: PacketPosition | null;
+  /** It restores the state from before the previous change, which was no undo itself. */
+  isUndo: boolean;
+  /** False where a filter left out its request or record. */
+  readonly isChosen: boolean;
+  /** The nearest changes of the same config that had an effect. */
+  previous: ConfigChange | null;
+  next: ConfigChange | null;
+}

@@ -1,0 +1,132 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
+import { isSecretConfig } from '../../../decode/secret-keys.ts';
+import { grouped } from '../../../printed/grouped.ts';
+import type { ConfigEffect } from '../../../printed/rows.ts';
+import { DYNAMIC_BROKER_CONFIG } from '../../../schema/enums.ts';
+import { compareTimes, elapsed, isAfter } from '../../instants.ts';
+import type { Brokers } from '../brokers.ts';
+import { Causes, countUntil, isAccepted, isCreation } from './causes.ts';
+import { Defaults } from './defaults.ts';
+import type { ConfigChange, ConfigResource, MetadataLog } from './facts.ts';
+import { replay } from './replay.ts';
+import { Servers } from './servers.ts';
+import { agree, type ConfigValue, completed, isClusterDefault, isSameValue, UNSET } from './values.ts';
+
+/** A known value, with the packet and the server that show it. */
+export interface DatedValue extends ConfigValue {
+  readonly value: string;
+  readonly at: PacketPosition;
+  readonly server: string;
+}
+
+/** The changes of all configs. */
+export class ConfigHistory {
+  readonly servers: Servers;
+  readonly causes: Causes;
+  readonly #resources: readonly ConfigResource[];
+  readonly #defaults = new Map<string, Defaults>();
+  #changes: ConfigChange[] | null = null;
+  /** By key, then by resource; filled for the keys that {@link valueAt} is asked for. */
+  readonly #byKey = new Map<string, Map<string, ConfigChange[]>>();
+
+  constructor(resources: readonly ConfigResource[], logs: readonly MetadataLog[], brokers: Brokers) {
+    this.#resources = resources;
+    this.servers = new Servers(resources, logs, brokers);
+    this.causes = new Causes(resources, brokers);
+  }
+
+  /** In order of time. */
+  get changes(): readonly ConfigChange[] {
+    this.#changes ??= this.#resources
+      .flatMap((resource) => [...this.servers.split(resource).values()])
+      .flatMap((resource) => replay(resource, this.servers, this.causes).flatMap((changes) => this.#finished(changes)))
+      .sort((one, other) => compareTimes(orderOf(one), orderOf(other)));
+    return this.#changes;
+  }
+
+  /** `at` null is the end of the capture. */
+  valueAt(resource: ConfigResource, key: string, at: PacketPosition | null): DatedValue | null {
+    const changes = this.#changesOf(key).get(`${resource.type} ${resource.name}`) ?? [];
+    const count = at === null ? changes.length : countUntil(changes, at, orderOf);
+    const change = changes[Math.max(0, count - 1)];
+    const seen = change ? { ...(count === 0 ? change.from : change.to), at: change.at, server: change.server } : firstSeen(resource, key);
+    if (seen === null) return null;
+    // The default may have changed since.
+    const inherited = seen.isSet === false && !isClusterDefault(resource) ? this.#defaultsOf(seen.server).at(resource, key, at) : seen;
+    const { value, source } = inherited.value === null || seen.source === DYNAMIC_BROKER_CONFIG ? seen : inherited;
+    return value === null ? null : { ...seen, value, source };
+  }
+
+  #changesOf(key: string): ReadonlyMap<string, readonly ConfigChange[]> {
+    let byResource = this.#byKey.get(key);
+    if (byResource === undefined) {
+      const idOf = ({ resource }: ConfigChange) => `${resource.type} ${resource.name}`;
+      const changes = this.changes.filter((change) => change.key === key && change.effect !== 'not-applied');
+      byResource = new Map(grouped(changes, idOf).map((group) => [idOf(group[0]), group]));
+      this.#byKey.set(key, byResource);
+    }
+    return byResource;
+  }
+
+  /** Fills in the defaults that other resources show, then links and judges the changes of one config. */
+  #finished(changes: ConfigChange[]): ConfigChange[] {
+    let previous: ConfigChange | null = null;
+    for (const change of changes) {
+      change.from = this.#withDefault(change, change.from);
+      change.to = this.#withDefault(change, change.to);
+      change.isSecret ||= isSecretConfig(change.resource.type, change.key);
+      change.effect = effectOf(change);
+      change.previous = previous;
+      if (change.effect === 'none' || change.effect === 'not-applied') continue;
+      if (previous !== null) [previous.next, change.isUndo] = [change, undoes(change, previous)];
+      previous = change;
+    }
+    // What changed nothing is kept only where a request named the key.
+    return changes.filter(({ effect, edit }) => effect !== 'none' || (edit !== null && (edit.op !== 'REPLACE_ALL' || edit.value !== null)));
+  }
+
+  #withDefault({ resource, key, server, at, by }: ConfigChange, state: ConfigValue): ConfigValue {
+    if (state.value !== null || state.source !== null) return state;
+    if (!isClusterDefault(resource))
+      return state.isSet === false ? completed(state, this.#defaultsOf(server).at(resource, key, at)) : state;
+    const defaults = this.#defaultsOf(server);
+    if (state.isSet === false) return completed(state, defaults.static(resource, key));
+    return by === null ? state : defaults.at(resource, key, at);
+  }
+
+  #defaultsOf(server: string): Defaults {
+    if (this.#defaults.size === 0) {
+      const parts = this.#resources.flatMap((resource) => [...this.servers.split(resource)]);
+      for (const group of grouped(parts, ([cluster]) => cluster))
+        this.#defaults.set(group[0][0], new Defaults(group.map(([, part]) => part)));
+    }
+    return this.#defaults.get(this.servers.clusterOf(server)) ?? new Defaults([]);
+  }
+}
+
+/** A request that was overtaken by a later one stays behind it. */
+function orderOf({ at, previous }: ConfigChange): PacketPosition {
+  return previous !== null && isAfter(previous.at, at) ? previous.at : at;
+}
+
+/** After so long, people and data depend on the new value, and going back is a change like any other. */
+const MAX_UNDO_MILLIS = 3_600_000;
+
+function undoes({ to, at }: ConfigChange, previous: ConfigChange): boolean {
+  if (previous.isUndo || previous.op === 'CREATE' || elapsed(previous.at, at) > MAX_UNDO_MILLIS) return false;
+  return isSameValue(previous.from.value, to.value) || (to.isSet === false && agree(previous.from, to) && previous.from.isSet === false);
+}
+
+function effectOf({ from, to, op, by, evidence, contradictedAt }: ConfigChange): ConfigEffect {
+  if (contradictedAt !== null) return 'not-applied';
+  if (op === 'DELETE' && from.isSet === false) return 'none';
+  if (!agree(from, to) || (by === null && evidence[0] === 'described')) return 'changed';
+  return isSameValue(from.value, to.value) || (from.isSet === false && to.isSet === false) ? 'none' : 'unknown';
+}
+
+function firstSeen(resource: ConfigResource, key: string): (ConfigValue & Pick<DatedValue, 'at' | 'server'>) | null {
+  const creation = resource.writes.find((write) => isCreation(write) && isAccepted(write));
+  const seen = resource.descriptions.find(({ configs }) => configs.get(key)) ?? (creation && { ...creation, configs: creation.created });
+  const entry = seen?.configs?.get(key);
+  return seen ? { ...((entry && seen.configs?.effective(resource, entry)) ?? UNSET), at: seen.first, server: seen.server } : null;
+}

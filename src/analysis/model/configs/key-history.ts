@@ -1,0 +1,215 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
+import type { ConfigEvidence } from '../../../printed/rows.ts';
+import { DYNAMIC_BROKER_CONFIG, TOPIC } from '../../../schema/enums.ts';
+import { elapsed, isAfter } from '../../instants.ts';
+import { type Causes, isCreation, type Turn } from './causes.ts';
+import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS, SETTLED_MILLIS } from './facts.ts';
+import type { Servers } from './servers.ts';
+import { afterEdit, agree, type ConfigValue, completed, isSameValue, stored, UNKNOWN } from './values.ts';
+
+/** A config's value as one server reported it. */
+export interface Sighting {
+  readonly state: ConfigValue;
+  readonly server: string;
+  readonly at: PacketPosition;
+  readonly brokerKey?: string | undefined;
+}
+
+const ONLY: Readonly<Record<ConfigEvidence, readonly ConfigEvidence[]>> = {
+  accepted: ['accepted'],
+  'metadata-log': ['metadata-log'],
+  described: ['described'],
+};
+const NO_CAUSES: readonly Cause[] = [];
+
+/**
+ * Folds the facts about one config, in order of time, into its changes. An accepted request is a change. A metadata record or a response confirms a recent
+ * change with its value, and is a change of its own only where none explains it.
+ */
+export class KeyHistory {
+  readonly changes: ConfigChange[] = [];
+  /** The cluster's value now, and where it was last seen. */
+  current: Sighting | null = null;
+  readonly #resource: ConfigResource;
+  readonly #key: string;
+  readonly #servers: Servers;
+  readonly #causes: Causes;
+  /** By broker: what it last reported, and how many of the changes it is known to have applied. */
+  readonly #views = new Map<string, { readonly sighting: Sighting; readonly applied: number }>();
+  /** The last request that may or may not have changed it. */
+  #unconfirmed: Cause | null = null;
+
+  constructor(resource: ConfigResource, key: string, servers: Servers, causes: Causes) {
+    this.#resource = resource;
+    this.#key = key;
+    this.#servers = servers;
+    this.#causes = causes;
+  }
+
+  get state(): ConfigValue {
+    return this.current?.state ?? UNKNOWN;
+  }
+
+  accepted(cause: Cause, fallback: ConfigValue): void {
+    const { server, first: notBefore, last: notAfter } = cause.write;
+    const to = afterEdit(this.#resource, cause.edit, this.state);
+    this.#add(this.state, { server, notBefore, notAfter, to: to.isSet ? to : completed(to, fallback) }, 'accepted', cause);
+  }
+
+  mayHaveChanged(cause: Cause): void {
+    this.#unconfirmed = cause;
+  }
+
+  logged({ log: { server }, value, offset, at, isChosen }: LogRecord, time: PacketPosition): void {
+    const to = stored(this.#resource, value);
+    if (offset === null) {
+      this.current ??= { state: to, server, at: time };
+      return;
+    }
+    const isOpen = (change: ConfigChange) =>
+      !change.evidence.includes('metadata-log') && agree(change.to, to) && !(elapsed(change.notAfter, time) > MAX_LAG_MILLIS);
+    // The controller writes no record for a request that changes nothing.
+    const open = this.changes.slice(-LOOK_BACK).filter(isOpen);
+    const change = open.findLast(({ from }) => from.isSet === null || !agree(from, to)) ?? open.at(-1);
+    if (change === undefined) {
+      // A record shows that an AlterConfigs removed an override that nothing else had shown.
+      if (value === null && this.changes.length === 0 && this.#unconfirmed?.edit.op === 'REPLACE_ALL')
+        this.current = { state: { ...UNKNOWN, isSet: true }, server, at };
+      this.#add(this.state, { server, to, notBefore: at, notAfter: at }, 'metadata-log', null, isChosen);
+    } else {
+      if (change.by === null) [change.notBefore, change.notAfter] = [at, at];
+      if (this.changes.at(-1)?.evidence.includes('metadata-log')) this.#wonRace(change);
+      this.#confirm(this.changes.lastIndexOf(change), 'metadata-log', { state: to, server, at: time });
+    }
+  }
+
+  described(sighting: Sighting): void {
+    const { id } = this.#servers.of(sighting.server);
+    const { sighting: before = null, applied = 0 } = this.#views.get(id) ?? {};
+    this.#views.set(id, { sighting, applied: this.#explain(sighting, before, applied) });
+    const latest = this.changes.at(-1);
+    if (latest?.by !== null || latest.to.isSet || this.#resource.type !== TOPIC) return;
+    const isLocal = latest.from.source === DYNAMIC_BROKER_CONFIG || latest.to.source === DYNAMIC_BROKER_CONFIG;
+    const dissents = ({ sighting: { at, state } }: { sighting: Sighting }) =>
+      elapsed(latest.notAfter, at) >= SETTLED_MILLIS && !agree(state, latest.to);
+    latest.broker = isLocal || [...this.#views.values()].some(dissents) ? this.#servers.of(latest.server).name : null;
+  }
+
+  /** Returns how many changes the broker is now known to have applied. */
+  #explain(sighting: Sighting, before: Sighting | null, applied: number): number {
+    const { state, server, at, brokerKey } = sighting;
+    const { changes, current } = this;
+    const [rival, latest] = [changes.at(-2), changes.at(-1)];
+    const isSettled = latest === undefined || elapsed(latest.notAfter, at) >= SETTLED_MILLIS;
+    const isRepeat = before !== null && agree(before.state, state) && (before.state.value === null) === (state.value === null);
+    if (isSettled && rival && latest && agree(rival.to, state) && !agree(latest.to, state)) this.#wonRace(rival);
+    const shown = this.#shownBy(sighting, applied);
+    if (shown >= 0) this.#confirm(shown, 'described', sighting);
+    // After A, B, A in quick succession, a broker that still says A may have B to come.
+    if (shown >= 0 && shown === changes.length - 1) return isRepeat && !isSettled ? applied : changes.length;
+    if (latest !== undefined && applied < changes.length && (shown >= 0 || isRepeat || this.#isStale(sighting, latest, isSettled))) {
+      if (isSettled && latest.by !== null && !latest.evidence.includes('described')) this.#contradict(latest, sighting);
+      return Math.max(applied, shown + 1);
+    }
+    const last = before !== null && applied === changes.length ? before : current;
+    if (last === null || isRepeat || (last !== before && agree(last.state, state))) {
+      if (agree(this.state, state)) this.current = { state: completed(state, this.state), server, at };
+      return changes.length;
+    }
+    const turn = { server, to: state, notBefore: last.at, notAfter: at, brokerKey };
+    const { inherited } = this.#causes.of(this.#resource, this.#key, turn);
+    // Overrides are the same on all brokers of a cluster; defaults may differ.
+    const isClusterWide = (state.isSet || last.state.isSet) && this.#servers.isOneCluster(last.server, server);
+    const isExplained = inherited.length > 0 || this.#unconfirmedFor(turn) !== null;
+    if (before !== null || isClusterWide || isExplained) this.#add(last.state, turn, 'described', null, true, inherited);
+    return changes.length;
+  }
+
+  /** The index of the newest change with this value that the broker can be showing; -1 for none. */
+  #shownBy({ state, at }: Sighting, applied: number): number {
+    for (let index = this.changes.length - 1; index >= Math.max(applied, this.changes.length - LOOK_BACK); index--) {
+      const { to, notAfter, evidence } = this.changes[index] as ConfigChange;
+      // The default behind a removed override is only inferred until a broker shows it.
+      if (agree(to, state) || (to.isSet === false && state.isSet === false && !evidence.includes('described'))) return index;
+      if (elapsed(notAfter, at) > MAX_LAG_MILLIS) break;
+    }
+    return -1;
+  }
+
+  /** Whether a broker shows the value from before the recent changes, which is then known. */
+  #isStale({ state, at }: Sighting, latest: ConfigChange, isSettled: boolean): boolean {
+    const oldest = this.changes.slice(-LOOK_BACK).find(({ notAfter }) => !(elapsed(notAfter, at) >= SETTLED_MILLIS)) ?? latest;
+    if (!agree(oldest.from, state) || oldest.op === 'CREATE' || (isSettled && oldest.from.value === null)) return false;
+    oldest.from = completed(oldest.from, state);
+    return true;
+  }
+
+  /** A server that never shows an accepted change, and isn't known to be of its cluster, says nothing about the old value either. */
+  #contradict(change: ConfigChange, sighting: Sighting): void {
+    if (isSameValue(change.to.value, sighting.state.value)) return;
+    if (!this.#servers.isOneCluster(change.server, sighting.server)) change.from = UNKNOWN;
+    else [change.contradictedAt, this.current] = [sighting.at, sighting];
+  }
+
+  #confirm(index: number, evidence: ConfigEvidence, { state, server, at }: Sighting): void {
+    const [change, next] = this.changes.slice(index, index + 2) as [ConfigChange, ConfigChange?];
+    if (!change.evidence.includes(evidence)) {
+      change.evidence = change.evidence.concat(evidence);
+      change.to = completed(state, change.to);
+      if (evidence === 'described') [change.shownAt, change.contradictedAt] = [at, null];
+      if (next !== undefined) next.from = change.to;
+    }
+    if (next === undefined) this.current = { state: change.to, server, at };
+  }
+
+  /** Of two requests that were in flight together, the one that was sent first took effect last. */
+  #wonRace(winner: ConfigChange): void {
+    const loser = this.changes.at(-1);
+    if (this.changes.at(-2) !== winner || !winner.by || !loser?.by || isAfter(loser.notBefore, winner.notAfter)) return;
+    [loser.from, winner.from] = [winner.from, loser.to];
+    this.changes.splice(-2, 2, loser, winner);
+  }
+
+  #unconfirmedFor({ to, notBefore }: Turn): Cause | null {
+    const cause = this.#unconfirmed;
+    if (cause === null || elapsed(cause.write.last, notBefore) > MAX_LAG_MILLIS) return null;
+    return agree(afterEdit(this.#resource, cause.edit, this.state), to) && (to.isSet || this.state.isSet !== false) ? cause : null;
+  }
+
+  #add(from: ConfigValue, turn: Turn, evidence: ConfigEvidence, given: Cause | null, isChosen = true, inherited = NO_CAUSES): void {
+    const { to, notAfter } = turn;
+    const cause = given ?? this.#unconfirmedFor(turn);
+    const by = cause?.write ?? null;
+    const server = by?.server ?? turn.server;
+    this.changes.push({
+      resource: this.#resource,
+      key: this.#key,
+      from,
+      to,
+      isSecret: false,
+      op: cause && operationOf(cause),
+      effect: 'unknown',
+      by,
+      edit: cause?.edit ?? null,
+      inherited,
+      at: by?.first ?? notAfter,
+      server,
+      notBefore: by?.first ?? turn.notBefore,
+      notAfter: by && isAfter(by.first, notAfter) ? by.last : notAfter,
+      evidence: given === null && by?.errorCode === 0 ? ['accepted', evidence] : ONLY[evidence],
+      broker: null,
+      contradictedAt: null,
+      shownAt: evidence === 'described' ? notAfter : null,
+      isUndo: false,
+      isChosen: by?.isChosen ?? isChosen,
+      previous: null,
+      next: null,
+    });
+    this.current = { state: to, server, at: notAfter };
+    this.#unconfirmed = null;
+  }
+}
+
+function operationOf({ write, edit }: Cause): ConfigChange['op'] {
+  return isCreation(write) ? 'CREATE' : edit.op === 'REPLACE_ALL' && edit.value === null ? 'RESET' : edit.op;
+}

@@ -1,0 +1,132 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
+import { compareTimes } from '../../instants.ts';
+import { type Causes, isAccepted, isCreation, leftOut, replacesAll } from './causes.ts';
+import { type ConfigEntry, type ConfigSet, inMillis } from './config-set.ts';
+import type { ConfigChange, ConfigResource, ConfigWrite, LogRecord } from './facts.ts';
+import { KeyHistory } from './key-history.ts';
+import { type Sight, sightsOf, varyingKeys } from './series.ts';
+import type { Servers } from './servers.ts';
+import { isClusterDefault, ownSource, reported, UNKNOWN, UNSET } from './values.ts';
+
+/** The controller may have applied a request that timed out on its way back. */
+const REQUEST_TIMED_OUT = 7;
+
+/** The changes of each config of one resource in one cluster. */
+export function replay(resource: ConfigResource, servers: Servers, causes: Causes): ConfigChange[][] {
+  const keys = changingKeys(resource);
+  if (keys.size === 0) return [];
+  const player = new Player(resource, keys, servers, causes);
+  const events = [
+    ...resource.writes.map((write) => ({ at: write.first, play: () => player.written(write) })),
+    ...inLogOrder(resource.records).map((record) => ({ at: capturedAt(record), play: () => player.logged(record) })),
+    ...sightsOf(resource.descriptions).map((sight) => ({ at: sight.at, play: () => player.described(sight) })),
+  ];
+  for (const { play } of events.sort((one, other) => compareTimes(one.at, other.at))) play();
+  return player.changes();
+}
+
+/** Those of snapshots first. */
+export function inLogOrder(records: readonly LogRecord[]): LogRecord[] {
+  return records.toSorted((one, other) => (one.offset ?? -1) - (other.offset ?? -1));
+}
+
+/** The keys that may have changed. For most topics there is none. */
+export function changingKeys(resource: ConfigResource): Set<string> {
+  const { descriptions, writes, records } = resource;
+  const sets = [...descriptions.map(({ configs }) => configs), ...writes.flatMap(({ created }) => created ?? [])];
+  const keys = varyingKeys(sets);
+  for (const { edits } of writes) for (const { key } of edits) keys.add(key);
+  for (const { key } of records) if (key !== null) keys.add(key);
+  if (isClusterDefault(resource) || writes.some(replacesAll))
+    for (const { entries } of new Set(sets)) for (const { key, source } of entries) if (source === ownSource(resource)) keys.add(key);
+  return keys;
+}
+
+/** When a record was written, by the capture's clock. Its timestamp is rounded down to a millisecond. */
+function capturedAt({ at, log }: LogRecord): PacketPosition {
+  const millis = at.nanos / 1e6 + log.skewMillis + 1;
+  return { ...at, seconds: at.seconds + Math.floor(millis / 1000), nanos: Math.round((millis - Math.floor(millis / 1000) * 1000) * 1e6) };
+}
+
+/** Hands each fact to the histories of the keys that it concerns, named or not. */
+class Player {
+  readonly #resource: ConfigResource;
+  readonly #keys: ReadonlySet<string>;
+  readonly #create: (key: string) => KeyHistory;
+  readonly #histories = new Map<string, KeyHistory>();
+  /** Keys that may have an override now. */
+  readonly #overridden = new Set<string>();
+  /** The cluster-wide defaults that each server listed last. */
+  readonly #listed = new Map<string, ConfigSet>();
+  /** The last entry of each key that has synonyms or is sensitive. */
+  readonly #entries = new Map<string, ConfigEntry>();
+  /** Begins the history of a key that hasn't come up yet, from the last fact that said that it has no override. */
+  #begin: ((history: KeyHistory, key: string) => void) | null = null;
+
+  constructor(resource: ConfigResource, keys: ReadonlySet<string>, servers: Servers, causes: Causes) {
+    this.#resource = resource;
+    this.#keys = keys;
+    this.#create = (key) => new KeyHistory(resource, key, servers, causes);
+  }
+
+  changes(): ConfigChange[][] {
+    return Array.from(this.#histories, ([key, { changes }]) => {
+      for (const change of changes) change.isSecret = this.#entries.get(key)?.isSensitive ?? false;
+      return changes;
+    });
+  }
+
+  written(write: ConfigWrite): void {
+    const { validateOnly, errorCode, edits, created, server, last: at } = write;
+    if (validateOnly || (errorCode !== null && errorCode !== 0 && errorCode !== REQUEST_TIMED_OUT)) return;
+    const defaultOf = (key: string) => {
+      const entry = created?.get(key) ?? this.#entries.get(key)?.fallback;
+      return entry ? reported(this.#resource, entry.key === key ? entry.value : inMillis(entry), entry.source) : UNKNOWN;
+    };
+    const named = new Set(edits.map(({ key }) => key));
+    const others = replacesAll(write) ? [...this.#overridden].filter((key) => !named.has(key)) : [];
+    for (const edit of [...edits, ...others.map(leftOut)]) {
+      const cause = { write, edit };
+      this.#update(edit.key, (history) =>
+        isAccepted(write) ? history.accepted(cause, defaultOf(edit.key)) : history.mayHaveChanged(cause),
+      );
+    }
+    if (!replacesAll(write) || !isAccepted(write)) return;
+    this.#begin = (history, key) => {
+      history.current = { state: created?.get(key) ? defaultOf(key) : UNSET, server, at };
+      if (!isCreation(write)) history.mayHaveChanged({ write, edit: leftOut(key) });
+    };
+  }
+
+  logged(record: LogRecord): void {
+    if (record.key !== null) this.#update(record.key, (history) => history.logged(record, capturedAt(record)));
+  }
+
+  described({ description: { configs, server, isComplete }, at }: Sight): void {
+    for (const entry of configs.entries) {
+      if (!this.#keys.has(entry.key)) continue;
+      if (entry.fallback !== null || entry.isSensitive) this.#entries.set(entry.key, entry);
+      const sighting = { state: configs.effective(this.#resource, entry), server, at, brokerKey: entry.fallback?.key };
+      this.#update(entry.key, (history) => history.described(sighting));
+    }
+    // Of the cluster-wide defaults, brokers list only those that are set.
+    if (!isComplete || !isClusterDefault(this.#resource)) return;
+    const absent = (history: KeyHistory) => history.described({ state: UNSET, server, at });
+    const listed = this.#listed.get(server)?.entries.map(({ key }) => key) ?? [];
+    for (const key of new Set([...this.#overridden, ...listed])) if (!configs.get(key)) this.#update(key, absent);
+    this.#listed.set(server, configs);
+    this.#begin = absent;
+  }
+
+  #update(key: string, update: (history: KeyHistory) => void): void {
+    let history = this.#histories.get(key);
+    if (history === undefined) {
+      history = this.#create(key);
+      this.#histories.set(key, history);
+      this.#begin?.(history, key);
+    }
+    update(history);
+    if (history.state.isSet) this.#overridden.add(key);
+    else this.#overridden.delete(key);
+  }
+}

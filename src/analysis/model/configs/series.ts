@@ -1,0 +1,68 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
+import { compareTimes } from '../../instants.ts';
+import type { ConfigEntry, ConfigSet } from './config-set.ts';
+import { isSameEntry } from './config-set.ts';
+import type { Description } from './facts.ts';
+
+/** The first or the last response of a description. */
+export interface Sight {
+  readonly description: Description;
+  readonly at: PacketPosition;
+  readonly isLast: boolean;
+}
+
+/** A time during which responses agreed on a config's value and source. */
+export interface Run {
+  readonly entry: ConfigEntry;
+  readonly first: PacketPosition;
+  last: PacketPosition;
+  readonly sights: Sight[];
+}
+
+/** In order of time. */
+export function sightsOf(descriptions: readonly Description[]): Sight[] {
+  const sights: Sight[] = [];
+  for (const description of descriptions) {
+    const { first, last } = description;
+    sights.push({ description, at: first, isLast: false });
+    if (last !== first) sights.push({ description, at: last, isLast: true });
+  }
+  return sights.sort((one, other) => compareTimes(one.at, other.at));
+}
+
+/** The keys that have more than one value or source. */
+export function varyingKeys(sets: readonly ConfigSet[]): Set<string> {
+  const varying = new Set<string>();
+  if (sets.every((set) => set === sets[0])) return varying;
+  const first = new Map<string, ConfigEntry>();
+  for (const { entries } of new Set(sets)) {
+    for (const entry of entries) {
+      const known = first.get(entry.key);
+      if (known === undefined) first.set(entry.key, entry);
+      else if (!isSameEntry(known, entry)) varying.add(entry.key);
+    }
+  }
+  return varying;
+}
+
+/** The runs of each wanted key; `splits` ends a run though the value is the same. DescribeConfigs v0 has no sources, and doesn't count. */
+export function runsOf(
+  descriptions: readonly Description[],
+  isWanted: (key: string) => boolean,
+  splits: (run: Run, sight: Sight) => boolean = () => false,
+): Map<string, Run[]> {
+  const all = new Map<string, Run[]>();
+  for (const sight of sightsOf(descriptions)) {
+    for (const entry of sight.description.configs.entries) {
+      if (entry.source === null || !isWanted(entry.key)) continue;
+      const runs = all.get(entry.key);
+      const run = runs?.at(-1);
+      if (run !== undefined && isSameEntry(run.entry, entry) && !splits(run, sight)) {
+        run.last = sight.at;
+        run.sights.push(sight);
+      } else if (runs === undefined) all.set(entry.key, [{ entry, first: sight.at, last: sight.at, sights: [sight] }]);
+      else runs.push({ entry, first: sight.at, last: sight.at, sights: [sight] });
+    }
+  }
+  return all;
+}

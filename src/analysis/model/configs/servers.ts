@@ -1,0 +1,75 @@
+import { grouped, sumOf } from '../../../printed/grouped.ts';
+import type { Broker, Brokers } from '../brokers.ts';
+import { isCreation } from './causes.ts';
+import type { ConfigResource, Description, MetadataLog } from './facts.ts';
+import { runsOf, varyingKeys } from './series.ts';
+
+/** Which servers are one broker, and which are one cluster, as far as configs are concerned. */
+export class Servers {
+  readonly #brokers: Brokers;
+  readonly #controllers: ReadonlyMap<string, string | null>;
+  readonly #clusterIds: readonly string[];
+  /**
+   * Addresses that claim to be the same node, and keep contradicting each other. They are two clusters: all containers of Kafka's image have the same
+   * cluster id by default.
+   */
+  readonly #namesakes = new Set<string>();
+
+  constructor(resources: readonly ConfigResource[], logs: readonly MetadataLog[], brokers: Brokers) {
+    this.#brokers = brokers;
+    this.#controllers = new Map(logs.map(({ server, clusterId }) => [server, clusterId]));
+    this.#clusterIds = [...new Set([...brokers.clusterIds.keys(), ...logs.flatMap(({ clusterId }) => clusterId ?? [])])];
+    for (const { descriptions, writes } of resources) {
+      if (writes.some((write) => !isCreation(write)) || descriptions.every(({ server }) => server === descriptions[0]?.server)) continue;
+      const keys = varyingKeys(descriptions.map(({ configs }) => configs));
+      for (const ofBroker of keys.size === 0 ? [] : grouped(descriptions, ({ server }) => brokers.of(server).id))
+        if (contradict(ofBroker, keys)) for (const { server } of ofBroker) this.#namesakes.add(server);
+    }
+  }
+
+  of(server: string): Broker {
+    const broker = this.#brokers.of(server);
+    return this.#namesakes.has(server) ? { ...broker, id: server, name: server } : broker;
+  }
+
+  /** The cluster id, where it is known or the capture shows only one. */
+  clusterIdOf(server: string): string | null {
+    if (this.#clusterIds.length < 2) return this.#clusterIds[0] ?? null;
+    return this.#brokers.of(server).clusterId ?? this.#controllers.get(server) ?? null;
+  }
+
+  /** The same text for all servers that share their configs. Among several clusters, a server of unknown cluster stands alone. */
+  clusterOf(server: string): string {
+    return this.#namesakes.has(server) ? server : (this.clusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server));
+  }
+
+  /** Whether the capture shows, rather than suggests, that two servers are of one cluster. */
+  isOneCluster(one: string, other: string): boolean {
+    const [oneId, otherId] = [one, other].map((server) => this.#brokers.of(server).clusterId ?? this.#controllers.get(server));
+    return one === other || (Boolean(oneId) && oneId === otherId);
+  }
+
+  /** A resource's facts, for each cluster that has one of its name. */
+  split(resource: ConfigResource): Map<string, ConfigResource> {
+    if (this.#clusterIds.length < 2 && this.#namesakes.size === 0) return new Map([[this.clusterOf(''), resource]]);
+    const parts = new Map<string, ConfigResource>();
+    const partOf = (server: string) => {
+      const part = parts.get(this.clusterOf(server)) ?? { ...resource, descriptions: [], writes: [], records: [] };
+      parts.set(this.clusterOf(server), part);
+      return part;
+    };
+    for (const description of resource.descriptions) partOf(description.server).descriptions.push(description);
+    for (const write of resource.writes) partOf(write.server).writes.push(write);
+    for (const record of resource.records) partOf(record.log.server).records.push(record);
+    return parts.size === 1 ? new Map([...parts.keys()].map((cluster) => [cluster, resource])) : parts;
+  }
+}
+
+/** Whether a config alternates between the servers: it has more runs in all of them together than the sum of their own. */
+function contradict(descriptions: readonly Description[], keys: ReadonlySet<string>): boolean {
+  const runs = (some: readonly Description[]) => runsOf(some, (key) => keys.has(key));
+  const byServer = grouped(descriptions, ({ server }) => server);
+  if (byServer.length < 2) return false;
+  const apart = byServer.map(runs);
+  return [...runs(descriptions)].some(([key, { length }]) => length > sumOf(apart, (each) => each.get(key)?.length ?? 0));
+}

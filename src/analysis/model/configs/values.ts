@@ -1,0 +1,100 @@
+import type { Resource } from '../../../decode/resources.ts';
+import type { ChangeMembers } from '../../../printed/rows.ts';
+import * as codes from '../../../schema/enums.ts';
+
+/** What the capture shows of a config at one moment; null is unknown. */
+export interface ConfigValue {
+  readonly value: string | null;
+  /** A code of `configSources`. */
+  readonly source: number | null;
+  /** Whether the resource overrides the default. */
+  readonly isSet: boolean | null;
+}
+
+/** What a request does to one config. */
+export interface ConfigEdit {
+  readonly key: string;
+  readonly op: ChangeMembers['op'];
+  readonly value: string | null;
+}
+
+export const UNKNOWN: ConfigValue = { value: null, source: null, isSet: null };
+export const UNSET: ConfigValue = { value: null, source: null, isSet: false };
+
+const ownSources: ReadonlyMap<number, number> = new Map([
+  [codes.TOPIC, codes.DYNAMIC_TOPIC_CONFIG],
+  [codes.BROKER, codes.DYNAMIC_BROKER_CONFIG],
+  [codes.BROKER_LOGGER, codes.DYNAMIC_BROKER_LOGGER_CONFIG],
+  [codes.CLIENT_METRICS, codes.DYNAMIC_CLIENT_METRICS_CONFIG],
+  [codes.GROUP, codes.DYNAMIC_GROUP_CONFIG],
+]);
+
+/** The broker resource without a name holds the cluster-wide defaults (KIP-226). */
+export function isClusterDefault({ type, name }: Resource): boolean {
+  return type === codes.BROKER && name === '';
+}
+
+/** The source that brokers report for an override of this resource. */
+export function ownSource(resource: Resource): number | null {
+  return isClusterDefault(resource) ? codes.DYNAMIC_DEFAULT_BROKER_CONFIG : (ownSources.get(resource.type) ?? null);
+}
+
+/** A value as a broker reports it. Loggers have the same source whether their level is set or inherited. */
+export function reported(resource: Resource, value: string | null, source: number | null): ConfigValue {
+  return { value, source, isSet: !source || resource.type === codes.BROKER_LOGGER ? null : source === ownSource(resource) };
+}
+
+/** The state after an override was stored, or removed (null). */
+export function stored(resource: Resource, value: string | null): ConfigValue {
+  return value === null ? UNSET : { value, source: ownSource(resource), isSet: true };
+}
+
+/**
+ * The state after an accepted edit (`ConfigurationControlManager.incrementalAlterConfigResource`). DELETE ignores its value. APPEND and SUBTRACT start
+ * from the override, else from Kafka's built-in default, never from the broker's.
+ */
+export function afterEdit(resource: Resource, { op, value }: ConfigEdit, before: ConfigValue): ConfigValue {
+  if (op !== 'APPEND' && op !== 'SUBTRACT') return stored(resource, op === 'DELETE' ? null : value);
+  const base = before.isSet || before.source === codes.DEFAULT_CONFIG ? before.value : null;
+  if (base === null || base.length > MAX_VALUE_LENGTH) return { value: null, source: ownSource(resource), isSet: true };
+  const named = new Set(listItems(value ?? ''));
+  const items = op === 'APPEND' ? [...new Set([...listItems(base), ...named])] : listItems(base).filter((item) => !named.has(item));
+  return stored(resource, items.join(','));
+}
+
+/** The longest list that APPEND and SUBTRACT are computed for: each step keeps a copy of it. */
+const MAX_VALUE_LENGTH = 1024;
+
+/** The items of a config of type LIST. */
+export function listItems(value: string): string[] {
+  return value.split(',').flatMap((item) => item.trim() || []);
+}
+
+/** Brokers report values as parsed (`ConfigDef.parseType`, `convertToString`): `TRUE` as `true`, `.50` as `0.5`, `a, b` as `a,b`. */
+export function canonical(value: string): string {
+  const text = value.trim();
+  if (text.length > 32) return listItems(text).join(',');
+  if (/^[+-]?\d+$/.test(text)) return String(BigInt(text));
+  if (/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) return String(Number(text));
+  if (/^(true|false)$/i.test(text)) return text.toLowerCase();
+  const list = listItems(text).join(',');
+  return list === 'delete,compact' ? 'compact,delete' : list;
+}
+
+/** Whether both values are known, and mean the same to Kafka. */
+export function isSameValue(one: string | null, other: string | null): boolean {
+  return one !== null && other !== null && (one === other || canonical(one) === canonical(other));
+}
+
+/** Whether two states agree in everything that is known of both. */
+export function agree(one: ConfigValue, other: ConfigValue): boolean {
+  if (one.isSet !== null && other.isSet !== null && one.isSet !== other.isSet) return false;
+  if (one.source && other.source && one.source !== other.source) return false;
+  return one.value === null || other.value === null || isSameValue(one.value, other.value);
+}
+
+/** A state, with its unknown parts taken from one that agrees with it. */
+export function completed(state: ConfigValue, other: ConfigValue): ConfigValue {
+  if (state.value !== null && state.source !== null) return state;
+  return { value: state.value ?? other.value, source: state.source ?? other.source, isSet: state.isSet ?? other.isSet };
+}

@@ -1,0 +1,170 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { isSecretConfig } from '../../decode/secret-keys.ts';
+import { grouped } from '../../printed/grouped.ts';
+import { type ChangeRow, METADATA_LOG, type SourcedValue, type ValueRow } from '../../printed/rows.ts';
+import { isoTime } from '../../printed/time.ts';
+import { DEFAULT_CONFIG } from '../../schema/enums.ts';
+import { compareTimes, isAfter } from '../instants.ts';
+import type { Broker } from '../model/brokers.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { isAccepted } from '../model/configs/causes.ts';
+import type { ConfigResource, Description, LogRecord } from '../model/configs/facts.ts';
+import type { ConfigHistory } from '../model/configs/history.ts';
+import { changingKeys, inLogOrder } from '../model/configs/replay.ts';
+import { type Run, runsOf, type Sight } from '../model/configs/series.ts';
+import { isClusterDefault, reported, stored } from '../model/configs/values.ts';
+import { type ConfigOptions, causeMembers, isSecretEntry, resourceMembers, sourced } from './config-members.ts';
+
+export interface TimelineOptions extends ConfigOptions {
+  /** Leaves out the configs for which a broker reported only one value. */
+  readonly onlyChanges: boolean;
+}
+
+/** The source of a config that the metadata log doesn't set. */
+const UNKNOWN_SOURCE = 0;
+
+/** What one broker, or the metadata log, says about one resource. */
+interface View {
+  readonly resource: ConfigResource;
+  readonly facts: readonly [Description, ...Description[]] | readonly [LogRecord, ...LogRecord[]];
+  /** The runs by the packet that began them; kept between packets only for views that have many. */
+  starts: Map<PacketPosition, Start[]> | null;
+}
+
+type Start = readonly [run: Run, before: Run | undefined];
+
+/** The `value` and `change` rows by the packet that first showed them, in order of time. 50,000 topics have 1.6 million, so none is kept. */
+export function* brokerRows(
+  { configs }: Cluster,
+  options: TimelineOptions,
+): Generator<{ readonly at: PacketPosition; readonly rows: Iterable<ValueRow | ChangeRow> }> {
+  const { history } = configs;
+  const moments: { readonly at: PacketPosition; readonly view: View }[] = [];
+  for (const resource of configs.resources()) {
+    if (options.choice?.resource(resource.type, resource.name) === false) continue;
+    if (options.onlyChanges && changingKeys(resource).size === 0) continue;
+    const byBroker = grouped(resource.descriptions, ({ server }) => history.servers.of(server).id);
+    for (const facts of [...byBroker, ...grouped(inLogOrder(resource.records), ({ log }) => log.clusterId)]) {
+      const view: View = { resource, facts, starts: null };
+      const starts = startsOf(view, history, options);
+      if (starts.size > 3) view.starts = starts;
+      for (const at of starts.keys()) moments.push({ at, view });
+    }
+  }
+  for (const { at, view } of moments.sort((one, other) => compareTimes(one.at, other.at))) {
+    const starts = (view.starts ?? startsOf(view, history, options)).get(at) ?? [];
+    yield { at, rows: starts.flatMap((start) => rowsOf(view, start, history, options)) };
+  }
+}
+
+function startsOf({ resource, facts }: View, history: ConfigHistory, options: TimelineOptions): Map<PacketPosition, Start[]> {
+  const { choice, onlyChanges, onlySet } = options;
+  const changing = onlyChanges ? changingKeys(resource) : null;
+  const isWanted = (key: string) => changing?.has(key) !== false && choice?.key(key) !== false;
+  // Brokers send null for every secret, so only a request shows that one has changed.
+  const isRewritten = ({ entry: { key, value, source, isSensitive }, last }: Run, { description: { server }, at }: Sight) =>
+    isSensitive &&
+    value === null &&
+    history.causes
+      .of(resource, key, { server, to: reported(resource, value, source), notBefore: last, notAfter: at })
+      .by.some(({ write }) => isAfter(write.last, last));
+  const all = isOfLog(facts) ? loggedRuns(resource, facts) : runsOf(facts, isWanted, isRewritten);
+  const starts = new Map<PacketPosition, Start[]>();
+  for (const [key, seen] of all) {
+    const runs = isClusterDefault(resource) && !isOfLog(facts) ? withUnset(resource, key, seen) : seen;
+    if (!isWanted(key) || (onlyChanges && runs.length < 2) || (onlySet && runs.every(({ entry }) => entry.source === DEFAULT_CONFIG)))
+      continue;
+    for (const [index, run] of runs.entries()) {
+      if (!starts.has(run.first)) starts.set(run.first, []);
+      starts.get(run.first)?.push([run, runs[index - 1]]);
+    }
+  }
+  return starts;
+}
+
+function isOfLog(facts: View['facts']): facts is readonly [LogRecord, ...LogRecord[]] {
+  return 'log' in facts[0];
+}
+
+function runAt(at: PacketPosition, key: string, value: string | null, source: number, isSensitive = false): Run {
+  return { entry: { key, value, source, isSensitive, fallback: null }, first: at, last: at, sights: [] };
+}
+
+/** Brokers list only the cluster-wide defaults that are set: the requests show when one began and ended. */
+function withUnset({ writes }: ConfigResource, key: string, runs: readonly Run[]): Run[] {
+  const doing = (op: string) =>
+    writes.filter((write) => isAccepted(write) && write.edits.some((edit) => edit.key === key && edit.op === op));
+  const unset = (at: PacketPosition | undefined) => (at ? [runAt(at, key, null, DEFAULT_CONFIG)] : []);
+  const set = doing('SET').findLast(({ first }) => !isAfter(first, (runs[0] as Run).first));
+  const deleted = doing('DELETE').find(({ last }) => isAfter(last, (runs.at(-1) as Run).last));
+  return [...unset(set?.first), ...runs, ...unset(deleted?.last)];
+}
+
+function loggedRuns(resource: ConfigResource, records: readonly LogRecord[]): Map<string, Run[]> {
+  const all = new Map<string, Run[]>();
+  const overridden = new Set<string>();
+  for (const { key: named, value, offset, at } of records) {
+    for (const key of named === null ? [...overridden] : [named]) {
+      const runs = all.get(key) ?? (offset === null ? [] : [runAt(at, key, null, UNKNOWN_SOURCE)]);
+      const before = runs.at(-1);
+      if (before !== undefined) before.last = at;
+      runs.push(
+        runAt(at, key, value, stored(resource, value).source ?? UNKNOWN_SOURCE, value !== null && isSecretConfig(resource.type, key)),
+      );
+      all.set(key, runs);
+      if (value === null) overridden.delete(key);
+      else overridden.add(key);
+    }
+  }
+  return all;
+}
+
+function rowsOf({ resource, facts }: View, [run, before]: Start, history: ConfigHistory, options: ConfigOptions): (ValueRow | ChangeRow)[] {
+  const { entry } = run;
+  const log = isOfLog(facts) ? facts[0].log : null;
+  const { server } = log ?? (facts[0] as Description);
+  const { name, clusterId }: Pick<Broker, 'name' | 'clusterId'> = log ? { ...log, name: METADATA_LOG } : history.servers.of(server);
+  const members = { broker: name, ...resourceMembers(resource), key: entry.key, ...(clusterId === null ? {} : { clusterId }) };
+  const shown = (each: Run) => sourced(each.entry, isSecretEntry(each.entry) && !options.showSecrets) as SourcedValue;
+  // The log has milliseconds: a record was written by the end of its one.
+  const first = log && (before || entry.value !== null) ? { ...run.first, nanos: run.first.nanos + 999_000 } : run.first;
+  const last = run.last === run.first ? first : run.last;
+  const [firstCapture, lastCapture] = [options.packets.captureOf(first), options.packets.captureOf(last)];
+  const clients = clientsOf(run);
+  const value: ValueRow = {
+    type: 'value',
+    ...members,
+    ...shown(run),
+    isSensitive: isSecretEntry(entry),
+    firstSeen: isoTime(first),
+    firstPacket: first.number,
+    lastSeen: isoTime(last),
+    lastPacket: last.number,
+    observations: log ? 1 : clients.reduce((sum, [, count]) => sum + count, 0),
+    clients: Object.fromEntries(clients),
+    ...(firstCapture === null || lastCapture === null ? {} : { firstCapture, lastCapture }),
+  };
+  if (before === undefined) return [value];
+  const to = log ? stored(resource, entry.value) : reported(resource, entry.value, entry.source);
+  const causes = history.causes.of(resource, entry.key, {
+    server,
+    to,
+    notBefore: before.last,
+    notAfter: first,
+    brokerKey: entry.fallback?.key,
+  });
+  const span = { from: shown(before), to: shown(run), notBefore: isoTime(before.last), notAfter: isoTime(first) };
+  return [{ type: 'change', ...members, ...span, ...causeMembers(causes, entry.isSensitive, options) }, value];
+}
+
+/** Responses by client id. Where another listener interrupts a description, all but its last response count for the earlier run. */
+function clientsOf({ sights }: Run): [string, number][] {
+  const counts = new Map<string, number>();
+  const add = (clientId: string | null, count: number) => counts.set(clientId ?? '(null)', (counts.get(clientId ?? '(null)') ?? 0) + count);
+  for (const { description, isLast } of sights) {
+    const { clientId, count, otherClients, first, last } = description;
+    add(clientId, isLast ? 1 : first === last ? count : count - 1);
+    if (!isLast) for (const [other, times] of otherClients ?? []) add(other, times);
+  }
+  return [...counts].filter(([, count]) => count > 0);
+}

@@ -1,0 +1,59 @@
+import { redactedText } from '../../decode/content.ts';
+import type { Resource } from '../../decode/resources.ts';
+import { isSecretConfig, isSecretKey } from '../../decode/secret-keys.ts';
+import type { Filter } from '../../filters/filter.ts';
+import type { CauseMembers, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../printed/rows.ts';
+import { apiNames } from '../../schema/api-keys.ts';
+import { codeName, configSources, resourceTypes } from '../../schema/enums.ts';
+import type { PacketNames } from '../instants.ts';
+import type { ConfigEntry } from '../model/configs/config-set.ts';
+import type { Cause } from '../model/configs/facts.ts';
+
+/** What all queries about configs are told. */
+export interface ConfigOptions {
+  readonly packets: PacketNames;
+  readonly showSecrets?: boolean;
+  /** Chooses resources and keys. */
+  readonly choice?: Filter | null;
+  /** Leaves out configs that only ever had Kafka's default. */
+  readonly onlySet?: boolean;
+}
+
+export function resourceMembers({ type, name }: Resource): ResourceMembers {
+  return { resourceType: type, resourceTypeName: codeName(resourceTypes, type), resourceName: name };
+}
+
+/** A value, or its length where it is hidden. */
+export function redactable(value: string | null, isHidden: boolean): Redactable {
+  return isHidden && value !== null ? { value: redactedText(Buffer.byteLength(value)), valueRedacted: true } : { value };
+}
+
+export function sourced({ value, source }: Pick<ConfigEntry, 'value' | 'source'>, isHidden: boolean): KnownValue {
+  return Object.assign(redactable(value, isHidden), { source, sourceName: source === null ? null : codeName(configSources, source) });
+}
+
+/** Whether a described value is a secret, by the broker's word or by its key. */
+export function isSecretEntry({ key, value, isSensitive }: ConfigEntry): boolean {
+  return isSensitive || (Boolean(value) && isSecretKey(key));
+}
+
+/** The requests behind a change. `isSecret`: a broker called the config sensitive. */
+export function causeMembers(
+  { by, inherited }: { readonly by: readonly Cause[]; readonly inherited: readonly Cause[] },
+  isSecret: boolean,
+  { packets, showSecrets }: ConfigOptions,
+): Pick<ChangeRow, 'by' | 'inherited'> {
+  const membersOf = ({ write, edit }: Cause): CauseMembers => ({
+    ...packets.ref(write.first),
+    apiName: codeName(apiNames, write.apiKey),
+    clientId: write.client.id,
+    client: write.endpoint,
+    principal: write.principal,
+    op: edit.op,
+    ...redactable(edit.value, !showSecrets && (isSecret || isSecretConfig(write.resource.type, edit.key))),
+  });
+  return {
+    by: by.map(membersOf),
+    inherited: inherited.map((cause) => ({ ...membersOf(cause), ...resourceMembers(cause.write.resource), key: cause.edit.key })),
+  };
+}

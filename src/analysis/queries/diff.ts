@@ -1,0 +1,152 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import type { Resource } from '../../decode/resources.ts';
+import { nanosSince } from '../../filters/moment.ts';
+import { grouped } from '../../printed/grouped.ts';
+import type { DifferenceRow } from '../../printed/rows.ts';
+import { isoTime } from '../../printed/time.ts';
+import { BROKER, DEFAULT_CONFIG } from '../../schema/enums.ts';
+import { compareTimes } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { ConfigEntry } from '../model/configs/config-set.ts';
+import type { ConfigChange, ConfigResource, Description } from '../model/configs/facts.ts';
+import { isSameValue, ownSource } from '../model/configs/values.ts';
+import { type ConfigOptions, isSecretEntry, resourceMembers, sourced } from './config-members.ts';
+import type { DiffSide } from './diff-side.ts';
+
+/** One side of a comparison, in the cluster that was read for it. */
+export interface Side {
+  readonly side: DiffSide;
+  readonly cluster: Cluster;
+  /** The first packet that has a time. */
+  readonly start: PacketPosition | null;
+}
+
+/** What was compared, and in what it differs. */
+export interface Comparison {
+  readonly rows: readonly DifferenceRow[];
+  /** Configs that both sides described. */
+  readonly compared: number;
+  /** Resources that only one side described, and configs that the other side was never asked for. */
+  readonly onlyLeft: number;
+  readonly onlyRight: number;
+  readonly neverAsked: number;
+  /** Configs that were altered after a side last described them, so that its value is out of date. */
+  readonly outdated: number;
+}
+
+type DiffOptions = Omit<ConfigOptions, 'packets'>;
+
+interface Seen {
+  readonly entry: ConfigEntry;
+  readonly at: PacketPosition;
+}
+
+/** The last value of each key. */
+interface Snapshot {
+  readonly configs: ReadonlyMap<string, Seen>;
+  readonly isComplete: boolean;
+}
+
+/** The resources that a side described. */
+export function resourcesOf(side: Side, { choice }: DiffOptions): ConfigResource[] {
+  const isChosen = (resource: ConfigResource) => choice?.resource(resource.type, resource.name) !== false;
+  return [...side.cluster.configs.resources()].filter((resource) => isChosen(resource) && descriptionsOf(side, resource).length > 0);
+}
+
+/** Compares the resources that both sides described, in value and source. */
+export function compare(left: Side, right: Side, options: DiffOptions): Comparison {
+  const [lefts, rights] = [resourcesOf(left, options), new Set(resourcesOf(right, options))];
+  const rows: DifferenceRow[] = [];
+  let [shared, compared, neverAsked] = [0, 0, 0];
+  const shown = (seen: Seen | undefined) =>
+    seen ? Object.assign(sourced(seen.entry, isSecretEntry(seen.entry) && !options.showSecrets), { time: isoTime(seen.at) }) : null;
+  for (const resource of lefts) {
+    const other = right.cluster.configs.get(resource.type, right.side.kind === 'broker' ? right.side.broker : resource.name);
+    if (other === undefined || !rights.has(other)) continue;
+    shared++;
+    const [ofLeft, ofRight] = [descriptionsOf(left, resource), descriptionsOf(right, other)];
+    const { configs } = ofLeft[0] as Description;
+    if ([...ofLeft, ...ofRight].every((description) => description.configs === configs)) {
+      compared += configs.entries.filter(({ key }) => options.choice?.key(key) !== false).length;
+      continue;
+    }
+    const whole = [snapshotOf(ofLeft), snapshotOf(ofRight)] as const;
+    const [leftBrokers, rightBrokers] = [byBroker(left, ofLeft), byBroker(right, ofRight)];
+    const pairs = [...leftBrokers].flatMap(([id, one]) => (rightBrokers.has(id) ? [[one, rightBrokers.get(id) as Snapshot] as const] : []));
+    const isOneCluster = clustersOf(left, ofLeft) === 1 && clustersOf(right, ofRight) === 1;
+    for (const key of new Set([whole, ...pairs].flat().flatMap((snapshot) => [...snapshot.configs.keys()]))) {
+      if (options.choice?.key(key) === false) continue;
+      // An override is the same on all brokers of a cluster. Their defaults may differ, so there each broker is compared with itself.
+      const isOverride = isOneCluster && whole.some((snapshot) => snapshot.configs.get(key)?.entry.source === ownSource(resource));
+      const known = (isOverride || pairs.length === 0 ? [whole] : pairs)
+        .filter((pair) => pair.every((snapshot) => snapshot.isComplete || snapshot.configs.has(key)))
+        .map((pair) => pair.map((snapshot) => snapshot.configs.get(key)));
+      if (known.length === 0) neverAsked++;
+      else compared++;
+      const found = known.find(([one, two]) => differ(one?.entry, two?.entry));
+      if (found === undefined || (options.onlySet && found.every((seen) => !seen || seen.entry.source === DEFAULT_CONFIG))) continue;
+      rows.push({ type: 'difference', ...resourceMembers(resource), key, left: shown(found[0]), right: shown(found[1]) });
+    }
+  }
+  const outdated = new Set([left, right].flatMap((side) => outdatedIn(side, options))).size;
+  return { rows: rows.sort(byName), compared, neverAsked, outdated, onlyLeft: lefts.length - shared, onlyRight: rights.size - shared };
+}
+
+function includes({ side, start }: Side, { type, name }: Resource, server: string | null, at: PacketPosition): boolean {
+  if (side.kind === 'time') return nanosSince(side.moment, at, start) <= 0;
+  if (side.kind === 'broker') return type === BROKER && name === side.broker;
+  return side.kind === 'capture' || server === side.server;
+}
+
+/** In the order of their last responses. */
+function descriptionsOf(side: Side, resource: ConfigResource): Description[] {
+  const own = resource.descriptions.filter(({ server, last }) => includes(side, resource, server, last));
+  return own.sort((one, other) => compareTimes(one.last, other.last));
+}
+
+function outdatedIn(side: Side, { choice }: DiffOptions): string[] {
+  const isOfSide = ({ resource, notAfter }: ConfigChange) => includes(side, resource, null, notAfter);
+  return side.cluster.configs.changes().flatMap((change) => {
+    const { resource, key, effect, op, next, shownAt } = change;
+    if (effect === 'none' || effect === 'not-applied' || op === 'CREATE' || !isOfSide(change) || (next !== null && isOfSide(next)))
+      return [];
+    const isChosen = !choice || (choice.resource(resource.type, resource.name) && choice.key(key));
+    return isChosen && change.isChosen && !(shownAt && includes(side, resource, null, shownAt))
+      ? [`${resource.type} ${resource.name} ${key}`]
+      : [];
+  });
+}
+
+function clustersOf({ cluster }: Side, descriptions: readonly Description[]): number {
+  return new Set(descriptions.map(({ server }) => cluster.configs.history.servers.clusterOf(server))).size;
+}
+
+function byBroker({ cluster }: Side, descriptions: readonly Description[]): Map<string, Snapshot> {
+  const idOf = ({ server }: Description) => cluster.configs.history.servers.of(server).id;
+  return new Map(grouped(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf(group)]));
+}
+
+function snapshotOf(descriptions: readonly Description[]): Snapshot {
+  let configs = new Map<string, Seen>();
+  for (const description of descriptions) {
+    const before = configs;
+    if (description.isComplete) configs = new Map();
+    for (const entry of description.configs.entries) {
+      // Version 0 has no source: where it confirms a value, the source stays known.
+      const known = entry.source === null ? before.get(entry.key)?.entry : undefined;
+      configs.set(entry.key, { entry: known?.value === entry.value ? known : entry, at: description.last });
+    }
+  }
+  return { configs, isComplete: descriptions.some(({ isComplete }) => isComplete) };
+}
+
+function differ(one: ConfigEntry | undefined, other: ConfigEntry | undefined): boolean {
+  if (one === undefined || other === undefined) return one !== other;
+  if (one.source !== null && other.source !== null && one.source !== other.source) return true;
+  return one.value !== other.value && !isSameValue(one.value, other.value);
+}
+
+function byName(one: DifferenceRow, other: DifferenceRow): number {
+  const order = (member: 'resourceName' | 'key') => (one[member] < other[member] ? -1 : one[member] > other[member] ? 1 : 0);
+  return one.resourceType - other.resourceType || order('resourceName') || order('key');
+}

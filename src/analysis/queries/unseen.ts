@@ -1,0 +1,40 @@
+import type { Filter } from '../../filters/filter.ts';
+import type { UnseenRow } from '../../printed/rows.ts';
+import type { Cluster } from '../model/cluster.ts';
+
+export function unseen(reason: UnseenRow['reason'], count: number, explanation: string): UnseenRow {
+  return { type: 'unseen', reason, count, explanation };
+}
+
+/** Why an answer about configs may be incomplete. */
+export function unseenRows({ capture: { record }, limits, configs }: Cluster): UnseenRow[] {
+  if (record === null || record.packets === 0) return [unseen('no-packets', 0, 'The capture has no packets')];
+  const { tls, kafka } = record.connections;
+  const rows = Array.from(limits.dropped, ([what, count]) =>
+    unseen('limit', count, `A limit was reached, and ${count} ${what} were dropped: narrow the question with --resource or --since`),
+  );
+  if (tls > 0) rows.push(unseen('encrypted', tls, `${tls} TLS connection${tls === 1 ? ' was' : 's were'} not decrypted: see --keylog`));
+  else if (kafka === 0) rows.push(unseen('no-kafka', 0, 'The capture has no Kafka traffic'));
+  const lost = Object.entries(record.lost).filter(
+    ([code, { count, atEdges }]) => code !== 'answer-limited' && count > (atEdges?.count ?? 0),
+  );
+  const total = lost.reduce((sum, [, { count, atEdges }]) => sum + count - (atEdges?.count ?? 0), 0);
+  if (total > 0)
+    rows.push(unseen('lost', total, `Parts of the traffic are missing or unreadable (${lost.map(([code]) => code).join(', ')})`));
+  const open = configs.writes().filter(({ errorCode, validateOnly, isChosen }) => errorCode === null && !validateOnly && isChosen).length;
+  if (open > 0)
+    rows.push(unseen('lost', open, `Alterations without a response, which may have taken effect: ${open} (see summary --rows alteration)`));
+  return rows;
+}
+
+/** Says so where there is Kafka traffic, but nobody read or wrote the chosen configs. */
+export function noConfigRows({ capture, configs }: Cluster, choice: Filter | null): UnseenRow[] {
+  const isChosen = ({ key }: { readonly key: string | null }) => key !== null && choice?.key(key) !== false;
+  for (const { type, name, descriptions, writes, records } of configs.resources()) {
+    if (choice?.resource(type, name) === false) continue;
+    const isWritten = records.some(isChosen) || writes.some(({ edits }) => edits.some(isChosen));
+    if (isWritten || descriptions.some((description) => description.configs.entries.some(isChosen))) return [];
+  }
+  const explanation = `The capture shows no ${choice === null ? '' : 'matching '}config being read or written`;
+  return capture.record?.connections.kafka ? [unseen('no-configs', 0, explanation)] : [];
+}

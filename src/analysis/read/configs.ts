@@ -1,0 +1,159 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { type Decoded, Word } from '../../decode/decoded.ts';
+import { unfolded } from '../../decode/folded.ts';
+import { loggedConfigs } from '../../decode/records/logged-configs.ts';
+import type { Resource } from '../../decode/resources.ts';
+import { type Bodies, type Cut, entryOf, partialViewOf } from '../../decode/views.ts';
+import { nodeAt } from '../../decode/walk.ts';
+import { WireMemo } from '../../decode/wire-memo.ts';
+import type { Filter } from '../../filters/filter.ts';
+import { type Moment, nanosSince } from '../../filters/moment.ts';
+import { MAX_MEMO_BYTES } from '../../limits.ts';
+import { grouped } from '../../printed/grouped.ts';
+import { FETCH_SNAPSHOT } from '../../schema/api-keys.ts';
+import { BROKER, codeName, configOperations, TOPIC } from '../../schema/enums.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { ConfigEntry, ConfigSet, ConfigSets } from '../model/configs/config-set.ts';
+import { type ConfigEdit, isClusterDefault, ownSource } from '../model/configs/values.ts';
+import { forwardedTo, type Read, type Reader } from './reader.ts';
+
+type Result = Bodies['DescribeConfigsResponse']['results'][number];
+
+/** A resource in a request that writes configs, or in its response. */
+type Written = Cut<
+  Bodies['IncrementalAlterConfigsRequest']['resources'][number] & { name: string; errorCode: number; errorMessage: string | null }
+>;
+
+/** What `timeline` and `diff` ask for. Writes that the filter rejects are still read: they explain the values that it chooses. */
+export interface ConfigScope {
+  /** Chooses exchanges. */
+  readonly filter?: Filter | null;
+  /** Chooses resources; the others are kept while there is room to spare. */
+  readonly choice?: Filter | null;
+  /** Responses before and after each of these are kept apart. */
+  readonly moments?: readonly Moment[];
+}
+
+/** Reads what brokers report of configs. */
+export function describedConfigs({ filter, choice, moments = [] }: ConfigScope = {}): Reader {
+  return {
+    DescribeConfigs({ origin, request, response, decoded }, cluster) {
+      if (request === null || response === null || decoded.status !== 'complete' || filter?.apply(decoded) === null) return;
+      const byKeys = new Set(request.resources.filter(({ configurationKeys }) => configurationKeys?.length).map(idOf));
+      const isUntil = (moment: Moment, at: PacketPosition) => nanosSince(moment, at, decoded.start) <= 0;
+      const mayExtend = (at: PacketPosition) => moments.every((moment) => isUntil(moment, at) === isUntil(moment, origin.last));
+      for (const result of response.results) {
+        const resource = resourceOf(result);
+        if (result.errorCode !== 0 || !isKept(resource, choice, cluster)) continue;
+        const configs = configSetOf(result, resource, decoded.response as Decoded, cluster.configs.sets);
+        if (configs === null) continue;
+        // Brokers up to 2.3 return no configs for an empty list of keys; only the cluster-wide defaults can really be none.
+        const isNone = () =>
+          isClusterDefault(resource) && request.resources.every(({ configurationKeys }) => configurationKeys?.length !== 0);
+        const isComplete = (byKeys.size === 0 || !byKeys.has(idOf(result))) && (configs.entries.length > 0 || isNone());
+        cluster.configs.described(resource, configs, isComplete, origin, mayExtend);
+      }
+    },
+  };
+}
+
+/** Reads the requests and metadata records that write configs. */
+export function writtenConfigs({ filter = null, choice = null }: ConfigScope = {}): Reader {
+  const write = readWrite({ filter, choice });
+  const requests: Reader = { AlterConfigs: write, IncrementalAlterConfigs: write, CreateTopics: write };
+  return {
+    ...requests,
+    Envelope: forwardedTo(requests),
+    metadataLog({ origin, request, decoded }, cluster) {
+      const { response, context, exchange, start } = decoded;
+      if (response === null || context === null || !exchange.response?.last) return;
+      const isFetchChosen = filter?.apply(decoded) !== null;
+      for (const { key, value, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
+        const millis = Number(timestamp);
+        const at = { ...origin.last, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false };
+        const isChosen = filter?.window?.has(at, start) ?? isFetchChosen;
+        const record = { key, value, offset: origin.apiKey === FETCH_SNAPSHOT ? null : Number(offset), at, isChosen };
+        if (isKept(resource, choice, cluster)) cluster.configs.logged(resource, record, request?.clusterId ?? null, origin);
+      }
+    },
+  };
+}
+
+/** A message that is cut counts as far as it was decoded. */
+function readWrite({ filter, choice }: ConfigScope): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateTopics'> {
+  return ({ origin, decoded }, cluster) => {
+    const { request, response } = decoded.forwarded ?? decoded;
+    if (request === null) return;
+    const { apiVersion, correlationId } = decoded.forwarded ?? decoded.exchange;
+    const { resources, validateOnly = false } = partialViewOf<'IncrementalAlterConfigsRequest'>(request);
+    const { topics } = partialViewOf<'CreateTopicsRequest'>(request);
+    const altered = response && partialViewOf<'AlterConfigsResponse'>(response).responses;
+    const createdTopics = response && partialViewOf<'CreateTopicsResponse'>(response).topics;
+    // Results may come in any order, and a resource may be named twice.
+    const results = new Map(grouped((altered ?? createdTopics ?? []) as Written[], idOf).map((group) => [idOf(group[0]), group.reverse()]));
+    const isChosen = filter?.apply(decoded) !== null;
+    const { client, endpoint, principal, server, apiKey, first, last } = origin;
+    const forwardedIn = decoded.forwarded && first;
+    for (const written of (resources ?? topics ?? []) as Written[]) {
+      const resource = resourceOf(written);
+      if ((written.resourceName ?? written.name) === undefined || !isKept(resource, choice, cluster)) continue;
+      const result = results.get(idOf(written))?.pop();
+      const hasConfigs = response?.error === null && result?.configs?.length;
+      const created = hasConfigs ? configSetOf(result as Result, resource, response, cluster.configs.sets) : null;
+      const edits = (written.configs ?? [])
+        .filter(({ value }) => value !== undefined)
+        .map(({ name: key = '', configOperation, value = null }) => ({
+          key,
+          op: operationOf(configOperation, topics !== undefined),
+          value,
+        }));
+      const [errorCode, errorMessage] = [result?.errorCode ?? null, result?.errorMessage || null];
+      // biome-ignore format: named one by one, since an object made by spreading takes twice the memory
+      cluster.configs.written({
+        client, endpoint, principal, server, apiKey, first, last, apiVersion, correlationId, validateOnly,
+        resource, edits, created, errorCode, errorMessage, forwardedIn, isChosen,
+      });
+    }
+  };
+}
+
+function operationOf(code: number | undefined, isCreation: boolean): ConfigEdit['op'] {
+  return code === undefined ? (isCreation ? 'SET' : 'REPLACE_ALL') : (codeName(configOperations, code) as ConfigEdit['op']);
+}
+
+function resourceOf({ resourceType = TOPIC, resourceName, name }: Written): Resource {
+  return { type: resourceType, name: resourceName ?? name ?? '' };
+}
+
+function idOf(named: Written): string {
+  const { type, name } = resourceOf(named);
+  return `${type} ${name}`;
+}
+
+function isKept({ type, name }: Resource, choice: ConfigScope['choice'], { configs }: Cluster): boolean {
+  return !choice || type === BROKER || choice.resource(type, name) || configs.hasSpareRoom;
+}
+
+const memos = new WeakMap<ConfigSets, WireMemo<ConfigSet>>();
+
+/** Most topics have the same bytes here, which are then compared and not read. */
+function configSetOf(result: Result, resource: Resource, response: Decoded, sets: ConfigSets): ConfigSet | null {
+  const memo = memos.get(sets) ?? new WireMemo<ConfigSet>(MAX_MEMO_BYTES / 2);
+  memos.set(sets, memo);
+  const { bytes, origin, tape } = response;
+  const list = entryOf(result, 'configs');
+  const [node, own] = [nodeAt(response, list), ownSource(resource) ?? 0];
+  const [start, end] = [origin + (tape[list + Word.start] as number), origin + (tape[list + Word.end] as number)];
+  const known = memo.get(node, own, bytes, start, end);
+  if (known !== null) return known;
+  const set = sets.of(unfolded(response, result).configs.map((config) => entryFrom(config, own)));
+  if (set !== null && memo.isMetAgain) memo.keep(node, own, bytes, start, end, set, 0);
+  return set;
+}
+
+/** Synonyms come in order of precedence (KIP-226). */
+function entryFrom({ name: key, value, configSource, isSensitive, synonyms }: Result['configs'][number], own: number): ConfigEntry {
+  const next = synonyms?.find(({ source }) => source !== own);
+  const fallback = next ? { key: next.name, value: next.value, source: next.source } : null;
+  return { key, value, source: configSource ?? null, isSensitive, fallback };
+}

@@ -1,0 +1,81 @@
+import { isSecretConfig } from '../../decode/secret-keys.ts';
+import { grouped } from '../../printed/grouped.ts';
+import { message, plain } from '../../printed/message.ts';
+import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../schema/enums.ts';
+import { resourcesMessage, valueMessage } from '../findings/config-changes.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+import { elapsed, spanOf } from '../instants.ts';
+import { type ConfigResource, LOOK_BACK, SETTLED_MILLIS } from '../model/configs/facts.ts';
+import { type Run, runsOf, varyingKeys } from '../model/configs/series.ts';
+import type { Servers } from '../model/configs/servers.ts';
+import { isSameValue } from '../model/configs/values.ts';
+
+export const brokersDisagree: Rule = {
+  code: 'brokers-disagree',
+  docs: {
+    what: 'Brokers of one cluster report different values for a config of a topic, and no change on its way explains that.',
+    routineWhen: 'A new default is being rolled out, broker by broker.',
+    action: 'Compare the brokers with `diff --left broker:1 --right broker:2`, then align their defaults or set the config on the topic.',
+  },
+  *find({ configs }) {
+    const { servers } = configs.history;
+    const all = [...configs.resources(TOPIC)].flatMap((resource) => [...disagreements(resource, servers)]);
+    for (const group of grouped(all, ({ key, sides }) => [key, sides.map(({ value }) => value).sort()])) {
+      const [{ resource, key, sides }] = group;
+      const reports = sides.map(({ server, value }) => {
+        const { nodeId } = servers.of(server);
+        return message`${nodeId === null ? say.endpoint(server) : message`broker ${nodeId}`} reports ${valueMessage(key, value)}`;
+      });
+      yield {
+        message: message`Brokers disagree on ${plain(key)} of ${resourcesMessage(group)}: ${say.joined(', ', ...reports)}`,
+        count: group.length,
+        ...spanOf(sides.map(({ first }) => first)),
+        resourceTypeName: 'TOPIC',
+        resourceName: resource.name,
+        see: ['timeline', ...see.byResource('TOPIC', resource.name), ...see.byKey(key)],
+      };
+    }
+  },
+};
+
+type BrokerRun = Run & { readonly server: string; readonly isOnly: boolean };
+
+function* disagreements(resource: ConfigResource, servers: Servers) {
+  const keys = varyingKeys(resource.descriptions.map(({ configs }) => configs));
+  const byBroker = keys.size === 0 ? [] : grouped(resource.descriptions, ({ server }) => servers.of(server).id);
+  if (byBroker.length < 2) return;
+  const all = byBroker.flatMap((descriptions) =>
+    [...runsOf(descriptions, (key) => keys.has(key) && !isSecretConfig(TOPIC, key)).values()].flatMap((runs) =>
+      runs.map((run): BrokerRun => ({ ...run, server: descriptions[0].server, isOnly: runs.length === 1 })),
+    ),
+  );
+  const lasting = all.filter((run) => run.entry.value !== null && !run.entry.isSensitive && (isStatic(run) || overlap(run, run)));
+  for (const group of grouped(lasting, ({ entry }) => [entry.key])) {
+    const runs = group.slice(0, 4 * LOOK_BACK);
+    const opponentOf = (one: BrokerRun) =>
+      runs.find(
+        (other) =>
+          !isSameValue(one.entry.value, other.entry.value) &&
+          (overlap(one, other) || (isStatic(one) && isStatic(other))) &&
+          servers.isOneCluster(one.server, other.server) &&
+          servers.clusterOf(one.server) === servers.clusterOf(other.server),
+      );
+    const one = runs.find(opponentOf);
+    const sides = [one, one && opponentOf(one)].flatMap((run) =>
+      run ? [{ server: run.server, value: run.entry.value ?? '', first: run.first }] : [],
+    );
+    if (one) yield { resource, key: one.entry.key, sides };
+  }
+}
+
+/** For longer than a change takes to reach all brokers. */
+function overlap(one: Run, other: Run): boolean {
+  return [one, other].every(({ first }) => [one, other].every(({ last }) => elapsed(first, last) >= SETTLED_MILLIS));
+}
+
+/** Only a restart changes it. */
+function isStatic({ entry, isOnly }: BrokerRun): boolean {
+  return isOnly && (entry.source === STATIC_BROKER_CONFIG || entry.source === DEFAULT_CONFIG);
+}

@@ -1,0 +1,19 @@
+import { message } from '../../printed/message.ts';
+import { aboutChanges, batches, batchMessage, undoneMessage } from '../findings/config-changes.ts';
+import { alterations, cutsRetention } from '../findings/config-harm.ts';
+import type { Rule } from '../findings/rule.ts';
+
+export const retentionCut: Rule = {
+  code: 'retention-cut',
+  docs: {
+    what: 'The retention time or size of a topic, or its default, was lowered. Brokers delete the segments beyond it at their next retention check.',
+    routineWhen: 'It was done to free disk space, and no consumer needs the older records.',
+    action: 'If it was a mistake, restore the value at once: the check runs every log.retention.check.interval.ms, 5 minutes by default.',
+  },
+  find: (cluster) =>
+    batches(alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster))).map((batch) => ({
+      ...aboutChanges(batch.changes),
+      message: message`${batchMessage(batch, 'cut')}${undoneMessage(batch.changes)}`,
+      harm: { kind: 'records-lost', amount: batch.changes.length },
+    })),
+};

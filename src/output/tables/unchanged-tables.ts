@@ -1,0 +1,96 @@
+import { grouped } from '../../printed/grouped.ts';
+import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../printed/rows.ts';
+import { meaningOf } from '../config-text.ts';
+import { resourceText } from '../resource-text.ts';
+import type { Cells } from './cells.ts';
+import { listText, sourceText } from './row-words.ts';
+import type { Table } from './table.ts';
+
+/** Beyond so many lines, a pipe too gets one line for all resources that share a value. */
+const MAX_SINGLE_LINES = 20_000;
+
+interface Line {
+  readonly row: ValueRow;
+  readonly names: string[];
+}
+
+/** Collects `value` rows for the tables of configs without a change. Of rows that differ only in resource and time, it keeps the first. */
+export class UnchangedConfigs {
+  readonly #distinct = new Map<string, ValueRow>();
+  readonly #resources = new Map<string, ValueRow[]>();
+  #count = 0;
+
+  add(row: ValueRow): void {
+    const id = `${row.broker} ${row.clusterId} ${contentOf(row)}`;
+    if (!this.#distinct.has(id)) this.#distinct.set(id, row);
+    const name = resourceText(row.resourceTypeName, row.resourceName);
+    if (!this.#resources.has(name)) this.#resources.set(name, []);
+    this.#resources.get(name)?.push(this.#distinct.get(id) as ValueRow);
+    this.#count++;
+  }
+
+  /** One table for each source, Kafka's defaults last. */
+  tables(changes: readonly HistoryRow[], isPipe: boolean, cells: Cells): Table[] {
+    const lines = this.#lines(changes).flatMap((line) =>
+      isPipe && this.#count <= MAX_SINGLE_LINES ? line.names.map((name) => ({ row: line.row, names: [name] })) : [line],
+    );
+    const isDefault = ([{ row }]: readonly [Line, ...Line[]]) => Number(row.sourceName === 'DEFAULT_CONFIG');
+    const bySource = grouped(lines, ({ row }) => row.source).sort((one, other) => isDefault(one) - isDefault(other));
+    return bySource.map((group) => {
+      const [
+        {
+          row: first,
+          names: [only = ''],
+        },
+      ] = group;
+      const isOfOne = !isPipe && group.every(({ names }) => names.length === 1 && names[0] === only);
+      const isNumber = group.every(({ row }) => /^-?\d+$/.test(row.value ?? '0'));
+      return {
+        title: `Unchanged: ${sourceText(first.sourceName)}`,
+        note: isOfOne ? only : '',
+        columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
+        prose: true,
+        rows: group.map(({ row: { key, value, isSensitive }, names }) => [
+          cells.plain(key),
+          cells.good(value === '' ? '""' : (value ?? (isSensitive ? 'hidden' : 'null'))),
+          cells.muted(meaningOf(key, value)),
+          cells.subject(isOfOne ? '' : listText(names)),
+        ]),
+      };
+    });
+  }
+
+  /** A broker is named only where brokers disagree, or where it kept its value while another one's changed. */
+  #lines(changes: readonly HistoryRow[]): Line[] {
+    const changed = new Map<string, HistoryRow[]>();
+    for (const group of grouped(changes, ({ resourceTypeName, resourceName, key }) => [resourceTypeName, resourceName, key]))
+      changed.set(`${resourceText(group[0].resourceTypeName, group[0].resourceName)} ${group[0].key}`, group);
+    const lines = new Map<string, Line>();
+    for (const [name, rows] of this.#resources) {
+      for (const ofKey of grouped(new Set(rows), ({ key }) => key)) {
+        const steps = changed.get(`${name} ${ofKey[0].key}`) ?? [];
+        const isChanged = (row: ValueRow) =>
+          steps.some(
+            ({ broker, clusterId }) => (broker ?? row.broker) === row.broker && (!clusterId || (row.clusterId ?? clusterId) === clusterId),
+          );
+        const variants = grouped(
+          ofKey.filter((row) => row.broker !== METADATA_LOG || ofKey.length === 1).filter((row) => !isChanged(row)),
+          contentOf,
+        );
+        for (const variant of variants) {
+          const [row] = variant;
+          const brokers = ` on broker ${listText(variant.map(({ broker }) => broker))}`;
+          const cluster =
+            row.clusterId && ofKey.some(({ clusterId }) => clusterId && clusterId !== row.clusterId) ? ` of cluster ${row.clusterId}` : '';
+          if (!lines.has(contentOf(row))) lines.set(contentOf(row), { row, names: [] });
+          lines.get(contentOf(row))?.names.push(variants.length + steps.length > 1 ? name + brokers + cluster : name);
+        }
+      }
+    }
+    return [...lines.values()];
+  }
+}
+
+function contentOf({ key, value, source }: ValueRow): string {
+  return `${key.length} ${key} ${source} ${value === null ? '' : `=${value}`}`;
+}

@@ -1,0 +1,12 @@
+import type { UnseenRow } from '../../printed/rows.ts';
+import type { Cells } from './cells.ts';
+import type { TablePrinter } from './table.ts';
+
+/** What an answer could not see; empty where it saw all. `isEmpty`: the answer has no other rows. */
+export function unseenText(rows: readonly UnseenRow[], isEmpty: boolean, printer: TablePrinter, cells: Cells): string {
+  return printer.print({
+    title: isEmpty ? 'Nothing to show, but this answer is incomplete' : 'This answer is incomplete',
+    columns: [{ heading: '' }],
+    rows: rows.map(({ explanation }) => [cells.notable(`${explanation}.`)]),
+  });
+}
