@@ -1,0 +1,29 @@
+// npm's `prepare` script: builds after `npm ci`, before `npm pack`, and when the package is installed from a folder or from git.
+// Plain JavaScript, because it runs before anything is compiled.
+import { execSync } from 'node:child_process';
+import { cpSync, existsSync, readFileSync, realpathSync, unlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+const here = realpathSync('.');
+/** npm clones a git dependency into its cache, runs `npm install` there, and packs it. Both steps run this script. */
+const isTemporaryClone = here.includes('_cacache') && basename(here).startsWith('git-clone');
+
+const npm = (args) => execSync(`npm ${args} --global=false --location=project --prefix .`, { stdio: 'inherit' });
+
+if (!existsSync('node_modules/typescript')) npm('ci --include=dev --ignore-scripts --no-audit --no-fund');
+if (!(isTemporaryClone && existsSync('dist'))) npm('run build');
+if (isTemporaryClone) restoreGlobalFolder();
+
+/**
+ * With `--global`, the `npm install` in the clone is global too. It installs no dependencies there, and replaces the package's global folder,
+ * which already holds its dependencies, with a link to the clone that npm is about to delete.
+ */
+function restoreGlobalFolder() {
+  const folder = join(execSync('npm root --global', { encoding: 'utf8' }).trim(), 'kafka-dissect');
+  if (!existsSync(folder) || realpathSync(folder) !== here) return;
+  unlinkSync(folder);
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
+  for (const [path, { dev }] of Object.entries(packages)) {
+    if (path !== '' && !dev && existsSync(path)) cpSync(path, join(folder, path), { recursive: true });
+  }
+}
