@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, readFileSync, statSync } from 'node:fs';
+import { copyFileSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import type { ExchangeRecord } from '../../src/printed/records.ts';
@@ -61,8 +61,8 @@ withTshark('tshark reads an extract, its requests in the packets that say so', a
   for (const request of requests) t.true(rows.includes(request), request);
 });
 
-const ENCRYPTED = '../shared/captures/tls/tls1.2-franz';
-(existsSync(`${ENCRYPTED}.pcap`) ? test : test.skip)('TLS connections are taken whole, and read with the same key log', async (t) => {
+const ENCRYPTED = 'test/data/tls/tls1.2-franz';
+test('TLS connections are taken whole, and read with the same key log', async (t) => {
   const file = join(scratchFolder(t), 'extract.pcapng');
   const keyLog = ['--keylog', `${ENCRYPTED}.keylog`];
   t.regex((await runCli([...keyLog, '-w', file, `${ENCRYPTED}.pcap`])).stderr, /a key log is needed to read it/);

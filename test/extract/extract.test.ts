@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
@@ -16,9 +16,8 @@ import { ethernet, ipv4, pcapFile, tcpConversation } from '../helpers/packets.ts
 import { redirectedCapture, sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
-const SHARED = '../shared/captures/tcp';
 /** The incident has thousands of exchanges: test/cli/extract.test.ts takes some of them. */
-const captures = [...filesIn('captures').filter((path) => !path.includes('incident')), ...(existsSync(SHARED) ? filesIn(SHARED) : [])];
+const captures = [...filesIn('captures').filter((path) => !path.includes('incident')), ...filesIn('test/data/tcp')];
 
 function filesIn(folder: string): string[] {
   return readdirSync(folder)
