@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { cliPath, ended } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
 import { worstCaptures, worstForAnswers } from './worst-captures.ts';
@@ -15,6 +15,9 @@ const MAX_SECONDS = 100;
 
 const usage = new URL('./report-usage.js', import.meta.url);
 
+/** Each capture is written once, and read by this Node and by the executables listed in OTHER_NODES. */
+const nodes = [process.execPath, ...(process.env['OTHER_NODES'] ?? '').split(delimiter).filter(Boolean)];
+
 interface Run {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -22,11 +25,11 @@ interface Run {
   readonly residentKib: number;
 }
 
-async function run(words: readonly string[]): Promise<Run> {
-  const child = spawn(process.execPath, [`--max-old-space-size=${HEAP_MIB}`, '--import', usage.href, cliPath, ...words], {
+async function run(node: string, words: readonly string[]): Promise<Run> {
+  const child = spawn(node, [`--max-old-space-size=${HEAP_MIB}`, '--import', usage.href, cliPath, ...words], {
     stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
     // Coverage costs time and memory that nobody else spends.
-    env: { ...process.env, NODE_V8_COVERAGE: undefined },
+    env: { ...process.env, NODE_V8_COVERAGE: '' },
   });
   const timer = setTimeout(() => child.kill('SIGKILL'), MAX_SECONDS * 1000);
   const [{ code, signal, stderr }, said] = await Promise.all([ended(child), text(child.stdio[3] as NodeJS.ReadableStream)]);
@@ -34,48 +37,34 @@ async function run(words: readonly string[]): Promise<Run> {
   return { code, signal, stderr, residentKib: Number(said) };
 }
 
+async function assertBounded(t: ExecutionContext, args: readonly string[], exitCodes: readonly number[]): Promise<void> {
+  t.timeout((MAX_SECONDS + 30) * 1000);
+  for (const node of nodes) {
+    const { code, signal, stderr, residentKib } = await run(node, args);
+    const command = `${node}: ${args.join(' ')}`;
+    t.is(signal, null, command);
+    t.true(code !== null && exitCodes.includes(code), `${command}: ${stderr.slice(-2000)}`);
+    t.true(residentKib > 0 && residentKib < MAX_RESIDENT_KIB, `${command}: ${Math.round(residentKib / 1024)} MiB`);
+  }
+}
+
 for (const { name, title, write } of worstCaptures) {
   test.serial(`${title}: read within ${MAX_RESIDENT_KIB / 1024} MiB`, async (t) => {
-    t.timeout((MAX_SECONDS + 30) * 1000);
     const path = join(scratchFolder(t), name);
     write(path);
-    const { code, signal, stderr, residentKib } = await run(['-f', 'ndjson', path]);
-    t.is(signal, null);
-    t.true(code === 0 || code === 1, stderr.slice(-2000));
-    t.true(residentKib > 0 && residentKib < MAX_RESIDENT_KIB, `${Math.round(residentKib / 1024)} MiB`);
+    await assertBounded(t, ['-f', 'ndjson', path], [0, 1]);
+    // This one has the largest tree, which must be written as it grows.
+    if (name === 'tape') for (const more of [[], ['--hex']]) await assertBounded(t, ['-f', 'tree', ...more, path], [0]);
   });
 }
-
-const answers = [
-  ['summary', '-f', 'ndjson'],
-  ['timeline', '-f', 'ndjson', '--key', '*'],
-  ['diff', '-f', 'ndjson'],
-] as const;
 
 for (const { name, title, write } of worstForAnswers) {
-  test.serial(`${title}: answered within ${MAX_RESIDENT_KIB / 1024} MiB`, async (t) => {
-    t.timeout(3 * (MAX_SECONDS + 30) * 1000);
+  test.serial(`${title}: analysed within ${MAX_RESIDENT_KIB / 1024} MiB`, async (t) => {
     const path = join(scratchFolder(t), name);
     write(path);
-    for (const words of answers) {
-      const { code, signal, stderr, residentKib } = await run([...words, path, ...(words[0] === 'diff' ? [path] : [])]);
-      t.is(signal, null, words[0]);
-      // There may be nothing to compare, which is an error of usage.
-      t.true(code === 0 || (words[0] === 'diff' && code === 2), stderr.slice(-2000));
-      t.true(residentKib > 0 && residentKib < MAX_RESIDENT_KIB, `${words[0]}: ${Math.round(residentKib / 1024)} MiB`);
-    }
+    await assertBounded(t, ['summary', '-f', 'ndjson', path], [0]);
+    await assertBounded(t, ['timeline', '-f', 'ndjson', '--key', '*', path], [0]);
+    // There may be nothing to compare, which is a usage error.
+    await assertBounded(t, ['diff', '-f', 'ndjson', path, path], [0, 2]);
   });
-}
-
-for (const words of [[], ['--hex']]) {
-  test.serial(
-    `a tree of nothing but the smallest configs is written as it grows${words.map((word) => `, with ${word}`).join('')}`,
-    async (t) => {
-      const path = join(scratchFolder(t), 'tape');
-      worstCaptures.find(({ name }) => name === 'tape')?.write(path);
-      const { code, residentKib } = await run(['-f', 'tree', ...words, path]);
-      t.is(code, 0);
-      t.true(residentKib < MAX_RESIDENT_KIB, `${Math.round(residentKib / 1024)} MiB`);
-    },
-  );
 }
