@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import test from 'ava';
 import { goldenRuns } from '../helpers/golden-captures.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { spawnCli } from '../helpers/run-cli.ts';
 
 const FOLDER = 'test/golden/captures';
 
@@ -19,7 +19,7 @@ interface GoldenRecord {
 
 for (const { path, words } of goldenRuns()) {
   test.serial(`prints ${basename(path)}`, async (t) => {
-    const { code, stdout, stderr } = await runCli(words);
+    const { code, stdout, stderr } = await spawnCli(words);
     t.is(code, 0, stderr);
     const difference = firstDifference(readFileSync(path, 'utf8'), stdout);
     t.is(difference, null, difference ?? '');
@@ -37,6 +37,7 @@ test('every golden file is of a capture', (t) => {
 
 /** A capture's golden, the versions in it, its client id, its complete exchanges, and what there is beside them. */
 const contents: readonly (readonly [string, string, string | null, number, readonly string[]])[] = [
+  ['incident-max-message-bytes.pcap.gz', '4', 'kafka-ui', 4, Array(6).fill('frames-skipped')],
   ['kafka0.11-kafka-node-v0.pcap', '0', 'kafka-node-lab2', 2, []],
   ['kafka1.1-franz-v1.pcap', '1', 'kgo-v1', 8, ['api-versions-fallback', 'api-versions-fallback']],
   ['kafka1.1-sarama-sasl-tokens-v1.pcap', '1', 'sarama-lab2', 4, []],

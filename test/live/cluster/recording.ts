@@ -1,0 +1,102 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout } from 'node:timers/promises';
+import { gzipSync } from 'node:zlib';
+import { javaScriptClients } from '../libraries.ts';
+import { Running, until } from '../running.ts';
+import { BOOTSTRAP, type Cluster, hostOf } from './cluster.ts';
+
+type Role = `${'franz' | 'sarama' | 'kafkajs'}-${'producer' | 'consumer'}` | 'franz-transactions' | 'admin';
+/** The flags in go/main.go, or the settings in traffic-with-kafkajs.js. */
+type ClientOptions = Readonly<Record<string, string | number | boolean>>;
+
+const WARM_UP_SECONDS = 8;
+
+export const sleep = (seconds: number): Promise<void> => setTimeout(seconds * 1000);
+
+/** One situation: its clients, its capture, and a log of what was done and what the clients reported meanwhile. */
+export class Recording {
+  readonly cluster: Cluster;
+  readonly #goClients: string;
+  readonly #capture: string;
+  readonly #processes: Running[] = [];
+  readonly #hosts = new Map<string, string>();
+  /** When each event happened, in milliseconds since the epoch. */
+  readonly #events = new Map<string, number[]>();
+  #tcpdump: Running | null = null;
+
+  constructor(cluster: Cluster, goClients: string) {
+    this.cluster = cluster;
+    this.#goClients = goClients;
+    this.#capture = join(cluster.folder, 'capture.pcap');
+  }
+
+  log(event: string): void {
+    if (this.#tcpdump !== null) this.#events.set(event, [...(this.#events.get(event) ?? []), Date.now()]);
+  }
+
+  /** Starts a process that ends with the recording. */
+  spawn(command: string, args: readonly string[]): Running {
+    const running = new Running(command, args);
+    this.#processes.push(running);
+    return running;
+  }
+
+  /** Starts a client. Each producer and consumer has an address of its own; an admin client keeps one for all its runs. */
+  client(role: Role, id: string, topic: string, options: ClientOptions = {}, args: readonly string[] = []): Running {
+    const instance = role === 'admin' ? id : String(this.#processes.length);
+    const host = this.#hosts.get(instance) ?? `127.0.20.${this.#hosts.size + 1}`;
+    this.#hosts.set(instance, host);
+    const settings = { brokers: BOOTSTRAP, host, id, topic, ...options };
+    const client = role.startsWith('kafkajs')
+      ? this.spawn(process.execPath, [join(javaScriptClients(), 'traffic-with-kafkajs.js'), JSON.stringify({ role, ...settings })])
+      : this.spawn(this.#goClients, [...Object.entries(settings).map(([flag, value]) => `-${flag}=${value}`), role, ...args]);
+    createInterface(client.child.stdout as NodeJS.ReadableStream).on('line', (line) => this.log(`${id} (${role}, ${host}): ${line}`));
+    return client;
+  }
+
+  /** Runs an operation of go/admin.go. */
+  async admin(id: string, operation: string, topic = '', ...args: string[]): Promise<void> {
+    await this.client('admin', id, topic, {}, [operation, ...args]).succeeded();
+    this.log([`${id}:`, operation, topic, ...args].join(' ').trim());
+  }
+
+  async createTopics(names: readonly string[], partitions = 3): Promise<void> {
+    for (const name of names) await this.admin('setup', 'create', name, String(partitions));
+    await sleep(1);
+  }
+
+  /** Starts to capture once the clients have settled, so that the capture begins mid-connection. */
+  async capture(filter = 'tcp'): Promise<void> {
+    await sleep(WARM_UP_SECONDS);
+    const options = ['-i', 'lo', '-U', '--immediate-mode', '-B', '262144', '-Z', 'root', '-w', this.#capture];
+    const tcpdump = new Running('tcpdump', [...options, `net ${hostOf(0)}/24 and (${filter})`]);
+    await until(
+      () => tcpdump.words,
+      () => tcpdump.words.includes('listening on'),
+      10_000,
+    );
+    this.#tcpdump = tcpdump;
+    this.log(`capture of "${filter}" begins`);
+  }
+
+  /** Writes PATH.pcap.gz and PATH.txt, and stops the clients. */
+  async save(path: string): Promise<void> {
+    this.log('capture ends');
+    const lines = [...this.#events].map(([event, times]) => logLine(event, times));
+    await this.#tcpdump?.stop();
+    if (!/^0 packets dropped by kernel/m.test(this.#tcpdump?.words ?? '')) throw new Error(`tcpdump: ${this.#tcpdump?.words}`);
+    writeFileSync(`${path}.pcap.gz`, gzipSync(readFileSync(this.#capture), { level: 9 }));
+    writeFileSync(`${path}.txt`, lines.join(''));
+    await Promise.all(this.#processes.map((running) => running.stop()));
+  }
+}
+
+function logLine(event: string, times: readonly number[]): string {
+  const clock = (millis = 0) => new Date(millis).toISOString().slice(11, 21);
+  const longestPause = Math.max(...times.map((time, index) => time - (times[index - 1] ?? time))) / 1000;
+  const repeats =
+    times.length > 1 ? ` [${times.length} times until ${clock(times.at(-1))}, longest pause ${longestPause.toFixed(1)} s]` : '';
+  return `${clock(times[0])}  ${event}${repeats}\n`;
+}
