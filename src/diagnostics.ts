@@ -123,7 +123,7 @@ export interface Diagnostic {
   path?: string;
   /** Bytes lost or concerned. */
   bytes?: number;
-  /** How many things this stands for, 1 where absent. */
+  /** Number of occurrences, 1 if absent. */
   count?: number;
   /** The bytes were in flight when the capture began or ended, as in nearly every capture. */
   atEdge?: boolean;

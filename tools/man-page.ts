@@ -18,8 +18,8 @@ export function manPage(commands: readonly CommandFacts[], help: string, version
     ...synopsis('', '[\\fIoptions\\fR] \\fICAPTURE\\fR..'),
     ...named.flatMap((command) => synopsis(command.name, operandsOf(command))),
     '.SH DESCRIPTION',
-    'Reads packet captures, puts their TCP connections in order, finds Kafka in them, and prints the DescribeConfigs requests and responses,',
-    'paired and decoded: as trees on a terminal, as NDJSON (one JSON object a line) elsewhere.',
+    'Reads packet captures, reassembles their TCP streams, finds Kafka in them, and prints the DescribeConfigs requests and responses,',
+    'paired and decoded: as trees on a terminal, as NDJSON (one JSON object per line) elsewhere.',
     'Diagnostics and a closing summary, with all that was lost, go to standard error.',
     '.PP',
     escaped(paragraph(help, 'CAPTURE is')),
@@ -36,10 +36,10 @@ export function manPage(commands: readonly CommandFacts[], help: string, version
     '.SH ENVIRONMENT',
     '.TP',
     '.BR NO_COLOR ", " FORCE_COLOR',
-    'Without colour, or with it, where neither \\fB\\-\\-color\\fR nor \\fB\\-\\-no\\-color\\fR is given.',
+    'Turn colour off or on, if neither \\fB\\-\\-color\\fR nor \\fB\\-\\-no\\-color\\fR is given.',
     '.TP',
     '.BR PAGER ", " LESS',
-    'What opens an answer longer than the screen (less where not set), and its options.',
+    'The pager for long output (default: less), and its options.',
     '.SH EXAMPLES',
     ...examples(help).flatMap(([command, about]) => ['.TP', `\\fB${escaped(command)}\\fR`, escaped(about)]),
     '.SH SEE ALSO',
@@ -65,7 +65,7 @@ function optionLine({ name, alias, choices }: OptionFacts): string {
 function optionItem({ name, alias, describe, choices, valued, default: preset }: OptionFacts): string[] {
   const shorts = [alias ?? []].flat().map((short) => `\\fB\\-${short}\\fR, `);
   const value = choices?.map((choice) => `\\fB${choice}\\fR`).join('|') ?? `\\fI${name.replaceAll('-', '_').toUpperCase()}\\fR`;
-  const about = `${escaped(describe ?? '')}${preset === undefined ? '' : ` (${escaped(String(preset))} where not given)`}`;
+  const about = `${escaped(describe ?? '')}${preset === undefined ? '' : ` (default: ${escaped(String(preset))})`}`;
   return ['.TP', `${shorts.join('')}\\fB\\-\\-${escaped(name)}\\fR${valued ? ` ${value}` : ''}`, about];
 }
 

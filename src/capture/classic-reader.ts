@@ -67,7 +67,7 @@ export class ClassicReader extends RecordReader {
     const second = view.getUint32(offset + 12, little);
     const capturedLength = this.#capturedLength(first, second);
     const originalLength = this.#originalLength(first, second);
-    if (capturedLength > this.#maxCapturedLength) return this.corrupt(`a captured length of ${capturedLength} bytes can't be right`);
+    if (capturedLength > this.#maxCapturedLength) return this.corrupt(`a captured length of ${capturedLength} bytes is invalid`);
     if (capturedLength === 0) {
       if (this.atFileHeader()) return Step.starved;
       if (seconds === 0 && originalLength === 0) {

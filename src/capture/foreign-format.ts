@@ -11,16 +11,16 @@ const CONVERTED = 'editcap -F pcap IN OUT converts it';
 /** Where the format has no link type, or one of its own. */
 const CONVERTED_ETHERNET = 'editcap -F pcap -T ether IN OUT converts it';
 
-/** First bytes in hexadecimal, what they stand for, and what makes a capture of it, if anything does. Most are those of Wireshark's wiretap. */
+/** First bytes in hexadecimal, what they stand for, and what converts it to a capture, if anything does. Most are those of Wireshark's wiretap. */
 const FOREIGN_FORMATS: readonly (readonly [start: RegExp, name: string, help?: string])[] = [
   [/^425a68/, 'a bzip2 file', unpacked('bzip2 -dc')],
   [/^fd377a585a/, 'an xz file', unpacked('xz -dc')],
   [/^5d0000/, 'an lzma file', unpacked('xz -dc')],
   [/^0(?:42|22)24d18|^02214c18/, 'an lz4 file', unpacked('lz4 -dc')],
-  [/^1f9d/, 'a file of compress', unpacked('gzip -dc')],
+  [/^1f9d/, 'a .Z file of compress', unpacked('gzip -dc')],
   [/^4c5a4950/, 'an lzip file', unpacked('lzip -dc')],
   [/^894c5a4f/, 'an lzop file', unpacked('lzop -dc')],
-  [/^4d534346/, 'a cabinet of Windows', unpacked('7z x -so')],
+  [/^4d534346/, 'a Windows cabinet file', unpacked('7z x -so')],
   // A session key for an RSA or an elliptic one, or a password (RFC 9580, section 5).
   [/^85(?:..){2}03|^84..03|^8c..04/, 'a file encrypted by gpg', unpacked('gpg -d')],
   [/^6167652d656e6372797074696f6e/, 'a file encrypted by age', unpacked('age -d -i KEY')],
@@ -51,7 +51,7 @@ const FOREIGN_FORMATS: readonly (readonly [start: RegExp, name: string, help?: s
     'docker exec and docker logs take its headers out',
   ],
   // The first buffer of an event trace log: its size, and twice how much of it is used.
-  [/^00(?!0000)....00(?!0{8})(.{8})\1/, 'an event trace log of Windows', 'pktmon etl2pcap IN --out OUT, or etl2pcapng IN OUT, converts it'],
+  [/^00(?!0000)....00(?!0{8})(.{8})\1/, 'a Windows event trace log', 'pktmon etl2pcap IN --out OUT, or etl2pcapng IN OUT, converts it'],
   [/^7f454c46/, 'a program'],
   [/^25504446/, 'a PDF document'],
   [/^89504e47|^ffd8ff/, 'a picture'],
@@ -59,7 +59,7 @@ const FOREIGN_FORMATS: readonly (readonly [start: RegExp, name: string, help?: s
   [/^50415231/, 'a Parquet file'],
   [/^(?:00)+$/, 'a file of zeros'],
   // Offset, length and epoch of the first batch of records, then its format.
-  [/^0000(?:..){6}00(?:..){7}02/, 'a log segment of Kafka, not its traffic', 'kafka-dump-log.sh --files FILE prints it'],
+  [/^0000(?:..){6}00(?:..){7}02/, 'a Kafka log segment, not a capture', 'kafka-dump-log.sh --files FILE prints it'],
 ];
 
 /** Says what it is that isn't read, by its first {@link DESCRIBED_BYTES}, and what would make a capture of it. */
@@ -73,8 +73,8 @@ export function describeForeign(bytes: Uint8Array): string {
   if (text !== null) return text;
   if (isErf(bytes)) return `this is an ERF capture of an Endace card; ${CONVERTED}`;
   if (isRequest(bytes))
-    return 'this is what a Kafka client said, without the packets; File > Export Specified Packets of Wireshark saves those';
-  return `this is no format known here (it begins with the bytes ${start.slice(0, 8)}); ${ACCEPTED_FORMATS}; a split one by cat PART.. | kafka-dissect -`;
+    return 'this is the raw byte stream of a Kafka client, without the packets; File > Export Specified Packets of Wireshark saves those';
+  return `this is an unknown format (it begins with the bytes ${start.slice(0, 8)}); ${ACCEPTED_FORMATS}; a split one by cat PART.. | kafka-dissect -`;
 }
 
 /** The same for a file among others, without what would help somebody who took it for a capture. */

@@ -10,28 +10,28 @@ const THROUGH_TEXT =
 /** What texts people take for captures, or were given for one. */
 const TEXTS: readonly (readonly [pattern: RegExp, what: string])[] = [
   [/^\s*<(?:!doctype html|html)/i, 'a web page, saved in place of the file itself: a login page, most likely; download it again'],
-  [/^\s*<\?xml.*<pdml/s, `PDML, which is XML of what tshark made of packets, without the packets; ${WITH_W}`],
+  [/^\s*<\?xml.*<pdml/s, `PDML, which is XML output of tshark, without the packets; ${WITH_W}`],
   [/^\s*<\?xml/, `XML; ${WITH_W}`],
   [/^\s*\{"type":"(?:exchange|diagnostic|summary)"/, 'what kafka-dissect printed; give it the capture itself'],
-  [/^\s*[[{].*"_index"\s*:\s*"packets-/s, `JSON of what tshark made of packets, without the packets; ${WITH_W}`],
+  [/^\s*[[{].*"_index"\s*:\s*"packets-/s, `JSON output of tshark, without the packets; ${WITH_W}`],
   [/^\s*[[{]\s*["{\]]/, `JSON; ${WITH_W}`],
   [/^(?:Return-Path|Received|Delivered-To|MIME-Version|Message-ID|From|Date|Subject): /i, 'an e-mail; save what is attached to it'],
   [/^begin(?:-base64)? [0-7]{3} /, 'a uuencoded file; uudecode -o OUT IN decodes it'],
   [/^-----BEGIN PGP MESSAGE/, 'a file encrypted by gpg; gpg -d FILE | kafka-dissect - reads what is in it'],
-  [/^version https:\/\/git-lfs/, 'a pointer of Git LFS; git lfs pull gets the file itself'],
+  [/^version https:\/\/git-lfs/, 'a Git LFS pointer; git lfs pull gets the file itself'],
   [/^(?:#.*\n)*(?:CLIENT_RANDOM|[A-Z_]+_TRAFFIC_SECRET_0) /, 'a key log; give it beside the capture, with --keylog FILE'],
-  [/^0+: ?d4c3 b2a1|^0+: ?a1b2 |^0+: ?0a0d 0d0a/, 'a capture printed by xxd; xxd -r IN OUT makes one of it'],
-  [/^(?:d4c3b2a1|4d3cb2a1|a1b2c3d4|a1b23c4d|0a0d0d0a)/i, 'a capture in hexadecimal; xxd -r -p IN OUT makes one of it'],
+  [/^0+: ?d4c3 b2a1|^0+: ?a1b2 |^0+: ?0a0d 0d0a/, 'a capture printed by xxd; xxd -r IN OUT converts it back'],
+  [/^(?:d4c3b2a1|4d3cb2a1|a1b2c3d4|a1b23c4d|0a0d0d0a)/i, 'a capture in hexadecimal; xxd -r -p IN OUT converts it back'],
   [
     /^0+ +(?:d4 c3 b2 a1|4d 3c b2 a1|a1 b2 c3 d4|a1 b2 3c 4d|0a 0d 0d 0a|c3d4 a1b2|3c4d a1b2|0d0a 0a0d)/,
-    'a capture printed by hexdump or od, which leave out lines that repeat; send the file itself, or what base64 makes of it',
+    'a capture printed by hexdump or od, which leave out lines that repeat; send the file itself, or its base64 encoding',
   ],
   [
     /^(?:\d\d:\d\d:\d\d\.\d{6}|\d{10}\.\d{6}|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6}|IP6? \S+ > \S+:) /m,
     `what tcpdump printed, without the packets; ${WITH_W}`,
   ],
   [/^"?No\."?[, ]\s*"?Time|^ *\d+\s+\d+\.\d+\s+\S+\s+(?:→|->)\s|^Frame 1: /m, `a list of packets, without the packets; ${WITH_W}`],
-  [/^0{3,8}:?\s+(?:[0-9a-f]{2}\s+){8}/im, 'a hex dump; text2pcap IN OUT makes a capture of it'],
+  [/^0{3,8}:?\s+(?:[0-9a-f]{2}\s+){8}/im, 'a hex dump; text2pcap IN OUT converts it to a capture'],
 ];
 
 /** Says what a text is, and what would help; null where the bytes are none. */

@@ -62,7 +62,7 @@ export class JoinedReader implements CaptureReader {
     this.#sinks.diagnostics.report({
       code: 'record-suspicious',
       message:
-        'the capture that begins here is older than the one before it: what a connection says in both may be lost; give each as a file of its own, and they are put in order',
+        'the capture that begins here is older than the one before it: exchanges that span both may be lost; give them as separate files, which are put in order',
       ...packetNamed(this.packet),
       fileOffset: this.packet.fileOffset,
     });

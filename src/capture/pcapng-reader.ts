@@ -84,7 +84,7 @@ export class PcapngReader extends RecordReader {
       const type = view.getUint32(offset, little);
       const length = view.getUint32(offset + 4, little);
       if (length < MIN_BLOCK_BYTES || length % 4 !== 0 || length > MAX_RECORD_BYTES) {
-        return this.corrupt(`a block length of ${length} bytes can't be right`);
+        return this.corrupt(`a block length of ${length} bytes is invalid`);
       }
       if (available < length) return this.incomplete(length, 'block');
       const trailer = view.getUint32(offset + length - TRAILER_BYTES, little);
@@ -297,7 +297,7 @@ export class PcapngReader extends RecordReader {
   /** Counts and reports a packet that can't be used; its block's own lengths are good, so nothing else is lost. */
   #unusable(offset: number, length: number, what: string): false {
     this.packet.number++;
-    this.report('capture-corrupt', `${what} can't be right; the block is skipped`, this.window.offsetOf(offset), length);
+    this.report('capture-corrupt', `${what} is invalid; the block is skipped`, this.window.offsetOf(offset), length);
     return false;
   }
 

@@ -205,7 +205,7 @@ export abstract class RecordReader implements CaptureReader {
   #reportSkipped(debris: Debris): void {
     if (this.#reportForeign(debris)) return;
     this.packet.number++;
-    this.report('capture-corrupt', `${this.#damage}; skipped to the next record that looks good`, this.#damageOffset, debris.length);
+    this.report('capture-corrupt', `${this.#damage}; skipped to the next plausible record`, this.#damageOffset, debris.length);
   }
 
   /** Nothing good follows the damaged record. What stopped the source, if anything did, is the better reason for a record that is cut. */
@@ -224,11 +224,11 @@ export abstract class RecordReader implements CaptureReader {
   /** Reports what was never a record; a damaged one counts, so that the numbers go on as they would have if it were the only one. */
   #reportForeign(debris: Debris): boolean {
     if (debris.isText) {
-      this.report('record-suspicious', `text behind the packet is ignored: ${debris.beginning}`, this.#damageOffset, debris.length);
+      this.report('record-suspicious', `text after the packet is ignored: ${debris.beginning}`, this.#damageOffset, debris.length);
       return true;
     }
     if (debris.isZeros) {
-      const message = 'only zeros stand behind the packet, as after a crash: what was captured then was never written';
+      const message = 'only zeros follow the packet, as after a crash: what was captured then was never written';
       this.report('capture-truncated', message, this.#damageOffset, debris.length);
     }
     return debris.isZeros;

@@ -42,7 +42,7 @@ export async function* tarredFiles(input: SlidingWindow, warn: SourceWarning): A
     }
     if (FILE_TYPES.includes(type)) {
       const source = new StoredSource('tar', input, warn, size);
-      const problem = type === SPARSE ? 'it was packed without its holes; tar -xOf FILE | kafka-dissect - reads it' : null;
+      const problem = type === SPARSE ? 'it is a sparse file; tar -xOf FILE | kafka-dissect - reads it' : null;
       yield { name: extended.name ?? nameOf(header), source, problem };
       await source.leave(end);
       if (source.hasFailed) return;

@@ -27,7 +27,7 @@ export async function* zippedFiles(input: SlidingWindow, warn: SourceWarning): A
     if (BEHIND_FILES.includes(signature)) return;
     if (signature !== FILE_HEADER) {
       const at = input.offsetOf(input.start);
-      throw new SourceError('capture-corrupt', `at byte ${at} of the zip archive nothing begins that is known; what follows is lost`);
+      throw new SourceError('capture-corrupt', `at byte ${at} the zip archive has no valid header; what follows is lost`);
     }
     const { name, flags, method, checksum, size } = await readHeader(input);
     const hasDescriptor = (flags & HAS_DESCRIPTOR) !== 0;
@@ -69,11 +69,7 @@ function zip64Size(view: DataView, start: number, end: number): number | null {
 function problemOf(isEncrypted: boolean, method: number, isSized: boolean): string | null {
   const isUsual = method === STORED || method === DEFLATED;
   if (!isEncrypted && isUsual && (isSized || method === DEFLATED)) return null;
-  const why = isEncrypted
-    ? 'it is encrypted'
-    : isUsual
-      ? "its size isn't told before its end"
-      : `it is compressed by zip's method ${method}`;
+  const why = isEncrypted ? 'it is encrypted' : isUsual ? 'its header has no size' : `it is compressed by zip's method ${method}`;
   return `${why}; ${isUsual ? 'unzip -p' : '7z x -so'} FILE | kafka-dissect - reads it`;
 }
 

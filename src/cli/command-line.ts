@@ -168,7 +168,7 @@ function refuseFilter(words: readonly Word[]): void {
     .slice(at)
     .map(({ text }) => text)
     .join(' ');
-  throw new UsageError(`${filter} is no file: ${insteadOfFilter(filter)}`);
+  throw new UsageError(`${filter} is not a file: ${insteadOfFilter(filter)}`);
 }
 
 /** The options once each, as `--option=value`, checked for what the command takes. */

@@ -14,15 +14,15 @@ Several captures are read as one. A file that is named like a command is given a
 
 Examples:
   kafka-dissect capture.pcap                                    trees of all DescribeConfigs exchanges
-  kafka-dissect capture.pcap | jq .request                      NDJSON, one exchange a line
-  kafka-dissect -f line capture.pcap                            one line an exchange
+  kafka-dissect capture.pcap | jq .request                      NDJSON, one exchange per line
+  kafka-dissect -f line capture.pcap                            one line per exchange
   kafka-dissect --resource topic:orders --key '*.ms' a.pcap     some configs of one topic
-  kafka-dissect --error --client-id billing-report a.pcap       what a client was refused
+  kafka-dissect --error --client-id billing-report a.pcap       the errors that a client got
   kafka-dissect --api AlterConfigs,44 capture.pcap              who altered configs
   kafka-dissect a.pcap b.pcap                                   rotated or parallel captures, as one
   kafka-dissect -i eth0 --filter 'port 9092'                    live, from an interface
   tcpdump -i any -U --immediate-mode -B 32768 -w - port 9092 | kafka-dissect   live, from tcpdump
-  kafka-dissect summary capture.pcap                            what is in it, and who did what
+  kafka-dissect summary capture.pcap                            what went wrong, and why
   kafka-dissect timeline --key retention.ms capture.pcap        who changed retention.ms, and when
   kafka-dissect diff --left broker:1 --right broker:2 a.pcap    what differs between two brokers
   kafka-dissect show 17 capture.pcap                            all about one exchange, for Wireshark too
@@ -50,7 +50,7 @@ export const EPILOGUE = `Exit codes: 0 read to the end, 1 a capture could not be
 const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the DescribeConfigs exchanges
        kafka-dissect COMMAND [options] CAPTURE..
 
-  summary CAPTURE             what is in a capture, and who did what
+  summary CAPTURE             what went wrong, and why
   timeline CAPTURE            who changed which config, and when
   diff BEFORE AFTER           which configs differ
   show 17 CAPTURE             everything about one exchange
@@ -64,8 +64,8 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
   --resource topic:orders     only this topic; also broker:1, 'orders*'
   --key retention.ms          only this config; also '*.ms'
   --client-id billing         only this client
-  --since 18:15 --until 18:20     only this span
-  --error                     only answers with an error
+  --since 18:15 --until 18:20     only this time range
+  --error                     only responses with an error
   --api all                   every Kafka API, not only DescribeConfigs
 
 kafka-dissect --help explains every option, kafka-dissect COMMAND -h a command.

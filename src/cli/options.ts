@@ -10,7 +10,7 @@ export const captureOptions = {
     alias: 'r',
     type: 'string',
     requiresArg: true,
-    describe: 'Read this capture: the same as its name alone, as tcpdump and tshark take it',
+    describe: 'Read this capture, as in tcpdump and tshark; -r is optional',
   },
   interface: {
     alias: 'i',
@@ -34,7 +34,7 @@ export const captureOptions = {
   },
   strict: { type: 'boolean', describe: 'Exit with 3 if anything was lost or malformed' },
   quiet: { alias: 'q', type: 'boolean', conflicts: 'verbose', describe: 'Print only errors on stderr' },
-  verbose: { type: 'boolean', describe: 'Print on stderr also what harms no answer, instead of counting it' },
+  verbose: { type: 'boolean', describe: 'Print every diagnostic as it occurs, including repeats and notices' },
   'no-pager': { type: 'boolean', describe: "Don't open long output in a pager (PAGER, or less)" },
 } as const satisfies Record<string, Options>;
 
@@ -63,7 +63,7 @@ const timeOptions = {
   local: {
     type: 'boolean',
     conflicts: 'relative',
-    describe: 'Show times of the local time zone, not UTC, and read those of --since and --until so (not in NDJSON)',
+    describe: 'Use the local time zone instead of UTC, also for --since and --until (not in NDJSON)',
   },
   relative: { type: 'boolean', describe: 'Show times as seconds since the first packet (not in NDJSON)' },
 } as const satisfies Record<string, Options>;
@@ -78,12 +78,12 @@ export const printOptions = {
     choices: ['tree', 'ndjson', 'line', 'configs'] as const,
     requiresArg: true,
     describe:
-      'Output format (default: tree on a terminal, ndjson otherwise); line has a line for each exchange, configs one for each config',
+      'Output format (default: trees without repeats on a terminal, ndjson otherwise). tree prints every exchange in full, line one line per exchange, configs one per config',
   },
   json,
   trees: { alias: 'V', type: 'boolean', describe: 'The same as --format tree --full' },
   full: { type: 'boolean', describe: "Trees: don't cut long values" },
-  'no-about': { type: 'boolean', describe: 'Trees: leave out what the fields mean' },
+  'no-about': { type: 'boolean', describe: 'Trees: omit the field descriptions' },
   hex: { type: 'boolean', describe: 'Trees: add the byte layout' },
   depth: {
     type: 'string',
@@ -94,7 +94,7 @@ export const printOptions = {
   ...timeOptions,
   ...colorOptions,
   'show-secrets': { type: 'boolean', describe: 'Print sensitive values instead of their lengths' },
-  'show-records': { type: 'boolean', describe: "Print the keys, values and headers of records: customers' data" },
+  'show-records': { type: 'boolean', describe: 'Print the keys, values and headers of records, which may hold personal data' },
 } as const satisfies Record<string, Options>;
 
 /** How answers are printed that are rows. */
@@ -125,7 +125,7 @@ export function parseApis(option: string, text: string): ReadonlySet<number> | '
   if (text.toLowerCase() === 'all') return 'all';
   const keys = text.split(',').map((name) => {
     const key = apiKeyNamed(name.trim());
-    if (key === null) throw new UsageError(`${option}: Kafka has no API ${name}; take names or keys, as in AlterConfigs,44, or all`);
+    if (key === null) throw new UsageError(`${option}: Kafka has no API ${name}; use names or keys, as in AlterConfigs,44, or all`);
     return key;
   });
   return new Set(keys);

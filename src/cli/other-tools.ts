@@ -1,8 +1,8 @@
 /** Options of tcpdump, tshark and Kafka's own tools that aren't taken here, and what to type instead. */
 const INSTEAD: Readonly<Record<string, string>> = {
-  A: '--show-records prints what is in records',
+  A: '--show-records prints the contents of records',
   D: 'tcpdump -D lists the interfaces',
-  T: '--json prints what programs read, -V whole trees',
+  T: '--json prints NDJSON, -V whole trees',
   X: '-f tree --hex prints the bytes',
   Y: '--resource, --client-id, --server and other filters choose exchanges',
   s: 'packets are read whole',

@@ -7,7 +7,7 @@ export const redactOptions = {
     type: 'string',
     conflicts: 'show-secrets',
     describe:
-      'Print pseudonyms for client ids, users, addresses, resource names and values, so that you can share the output. --redact=KEY gives the same pseudonyms each time. Config keys, ports, times and file names stay',
+      'Print pseudonyms for client ids, principals, addresses, resource names and values, so that you can share the output. --redact=KEY gives the same pseudonyms each time. Config keys, ports, times and file names stay',
   },
 } as const satisfies Record<string, Options>;
 

@@ -15,7 +15,7 @@ export function timeStyle(
   if (!local && !relative) return 'utc';
   const style = local ? 'local' : 'relative';
   if (format === 'ndjson' || format === 'csv' || format === 'markdown') {
-    throw new UsageError(`--${style} is for trees, lines and tables; times in NDJSON are UTC, whoever reads it: choose another --format`);
+    throw new UsageError(`--${style} is for trees, lines and tables; times in NDJSON are always UTC: choose another --format`);
   }
   return style;
 }

@@ -89,7 +89,7 @@ function captureIndex(packet: number, name: string | undefined, captures: readon
   }
   const exact = captures.indexOf(name);
   const index = exact >= 0 ? exact : captures.findIndex((capture) => capture.endsWith(`/${name}`));
-  if (index < 0) throw new UsageError(`packet:${packet}@${name}: ${name} is none of the captures that are read`);
+  if (index < 0) throw new UsageError(`packet:${packet}@${name}: ${name} is not one of the given captures`);
   return index;
 }
 

@@ -57,9 +57,9 @@ export class KeyLogFile {
     await this.#source.close();
     const [firstCut] = log.cutLines;
     if (firstCut !== undefined) this.#report('key-log-damaged', `line ${firstCut} holds a secret that is cut short`, log.cutLines.length);
-    if (log.count === 0) this.#report('key-log-damaged', 'there is no secret in it that opens TLS records');
+    if (log.count === 0) this.#report('key-log-damaged', 'it has no secret that decrypts TLS records');
     else if (log.foreignLines > 0) {
-      this.#report('key-log-damaged', `line ${log.firstForeignLine} is none of a key log; it is left out`, log.foreignLines);
+      this.#report('key-log-damaged', `line ${log.firstForeignLine} is not a key log entry, and is ignored`, log.foreignLines);
     }
   }
 

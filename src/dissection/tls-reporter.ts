@@ -22,7 +22,7 @@ export class TlsReporter implements TlsSink {
       this.#diagnostics.report({ code: 'tls-alert', message, ...packetNamed(alert.at), stream, connection, side: alert.from });
     }
     if (reason !== null && !decrypted) {
-      const message = `${describe(facts)}, not Kafka in plain text: can't be decoded: ${tlsReasonText(reason)}`;
+      const message = `${describe(facts)}, can't be decoded: ${tlsReasonText(reason)}`;
       this.#diagnostics.report({ code: 'not-kafka', message, ...packetNamed(first), stream, connection });
     }
     if (!decrypted) this.#observer?.notKafka({ stream, client, server, fromStart: true }, 'TLS', describe(facts), first);

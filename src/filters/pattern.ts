@@ -35,6 +35,6 @@ function regexTest(option: string, source: string, flags: string): TextTest {
     return (text) => regex.test(text);
   } catch (error) {
     const reason = (error as Error).message.replace(/^Invalid regular expression: /, '');
-    throw new FilterError(`${option} /${source}/${flags} is no regular expression of JavaScript: ${reason}`);
+    throw new FilterError(`${option} /${source}/${flags} is not a valid JavaScript regular expression: ${reason}`);
   }
 }

@@ -46,7 +46,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
   skipped(length: number, from: number, position: PacketPosition): void {
     this.conversation.report(this.#side, position, {
       code: 'frames-skipped',
-      message: `${length} bytes passed over to find the next frame`,
+      message: `${length} bytes skipped to find the next frame`,
       streamOffset: from,
       bytes: length,
       atEdge: from === 0 && length <= this.mostBytes && !this.conversation.connection.fromStart,
@@ -80,7 +80,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     const there = frame.passed - frame.offset;
     if (frame.size >>> 16 === TLS_ALERT) {
       this.conversation.options.traffic?.tlsExpected?.(this.conversation.connection, frame.first);
-      this.#report('frame-incomplete', frame, there, "a TLS alert in place of an answer: the listener speaks TLS, and this client doesn't");
+      this.#report('frame-incomplete', frame, there, "a TLS alert instead of a response: the listener uses TLS, and this client doesn't");
       return;
     }
     const what = frame.size < 0 ? 'a frame' : `a frame of ${4 + frame.size} bytes`;

@@ -126,7 +126,7 @@ export class Conversation implements Keeper {
       if (dropped.isAsked) {
         this.report('client', dropped.first, {
           code: 'pending-dropped',
-          message: `more than ${MAX_PENDING_REQUESTS} requests or ${MAX_PENDING_BYTES} bytes of them wait for an answer: the oldest is given up`,
+          message: `more than ${MAX_PENDING_REQUESTS} requests or ${MAX_PENDING_BYTES} bytes of them await a response: the oldest is dropped`,
         });
       }
       if (!dropped.isToken) this.unanswered(dropped, 'evicted');
@@ -183,7 +183,7 @@ export class Conversation implements Keeper {
     if (first !== undefined) {
       this.report('client', first.first, {
         code: 'pending-dropped',
-        message: `more than ${MAX_KEPT_BYTES} bytes are kept of all connections: the requests that wait on this one, silent for longest, are given up`,
+        message: `more than ${MAX_KEPT_BYTES} bytes are buffered for all connections: the pending requests of this one, the longest idle, are dropped`,
         count: asked.length,
       });
     }

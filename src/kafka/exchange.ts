@@ -78,11 +78,11 @@ export interface Waited {
   readonly nanos: number;
   /** API of the request before it on the connection, whose answer had to come first. */
   readonly behind: number;
-  /** How much of it a quota held the connection back. */
+  /** The part of it during which a quota throttled the connection. */
   readonly mutedNanos: number;
 }
 
-/** A request and what became of it, undecoded. The correlator makes one for each request of an asked-for API. */
+/** A request and its response, undecoded. The correlator makes one for each request of an asked-for API. */
 export interface Exchange {
   readonly connection: KafkaConnection;
   /** Where a host redirects the connection: `connection.server` is one of these. */

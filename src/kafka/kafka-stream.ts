@@ -32,13 +32,13 @@ export interface KafkaCounts extends FrameCounts {
 const reports: Record<Suspicion | GapCause, { code: DiagnosticCode; message: (bytes: number) => string }> = {
   gap: { code: 'tcp-gap', message: (bytes) => `${bytes} bytes missing` },
   snaplen: { code: 'tcp-snaplen', message: (bytes) => `${bytes} bytes cut by the snapshot length` },
-  'not-decrypted': { code: 'tls-not-decrypted', message: (bytes) => `${bytes} bytes can't be decrypted with the secrets at hand` },
-  conflict: { code: 'tcp-conflict', message: () => 'two copies of a segment differ: the first with a right checksum is used' },
+  'not-decrypted': { code: 'tls-not-decrypted', message: (bytes) => `${bytes} bytes can't be decrypted with the given secrets` },
+  conflict: { code: 'tcp-conflict', message: () => 'two copies of a segment differ: the first with a valid checksum is used' },
   damaged: { code: 'tcp-checksum', message: () => 'a segment with a wrong checksum is used, since no other copy of it came' },
   'damaged-copy': { code: 'tcp-checksum', message: () => 'a segment with a wrong checksum is not used' },
-  late: { code: 'tcp-dropped', message: (bytes) => `${bytes} bytes came too late: what is behind them had been passed on` },
-  'missing-beginning': { code: 'tcp-gap', message: (bytes) => `${bytes} bytes missing before the first that are there` },
-  stray: { code: 'tcp-dropped', message: (bytes) => `a segment of ${bytes} bytes with a sequence number that can't be one` },
+  late: { code: 'tcp-dropped', message: (bytes) => `${bytes} bytes came too late to be reassembled` },
+  'missing-beginning': { code: 'tcp-gap', message: (bytes) => `${bytes} bytes missing before the first captured byte` },
+  stray: { code: 'tcp-dropped', message: (bytes) => `a segment of ${bytes} bytes with an impossible sequence number` },
 };
 
 const nothingLikeIt: ForeignProtocol = { name: 'unknown', detail: 'nothing like a Kafka request was seen' };
@@ -242,7 +242,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (this.#tcp.headerBytes !== undefined && !isAnswered && (cause === 'closed' || cause === 'reset')) {
       conversation.report('client', this.#lastPosition, {
         code: 'not-kafka',
-        message: "a PROXY protocol header, and no answer before the connection's end: Apache Kafka doesn't take one",
+        message: "a PROXY protocol header, and no response before the connection ended: Apache Kafka doesn't support it",
       });
     }
     for (const framed of [framedOf(sides, client), framedOf(sides, server)]) framed.end(closeReason(cause));
@@ -263,7 +263,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   }
 
   isNotKafka(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    this.#notKafka(foreignProtocol(bytes, start, end, false) ?? { name: 'unknown', detail: 'the first bytes are no request' }, position);
+    this.#notKafka(foreignProtocol(bytes, start, end, false) ?? { name: 'unknown', detail: 'the first bytes are not a request' }, position);
   }
 
   /** Says so where bytes of a connection that may not be Kafka are of another protocol. */

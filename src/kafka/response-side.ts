@@ -165,7 +165,7 @@ export class ResponseSide extends ConversationSide {
     const best = [...PLAUSIBLE, Fit.malformed].find((fit) => fits.includes(fit));
     const fitting = candidates.filter((_, i) => fits[i] === best);
     if (fitting.length === 1 || (fitting.length > 1 && !conversation.idsAmbiguous)) return fitting.at(-1) ?? null;
-    const which = fitting.length === 0 ? 'answers no request' : `may answer any of ${fitting.length} requests`;
+    const which = fitting.length === 0 ? 'matches no request' : `may match any of ${fitting.length} requests`;
     this.reportFrame(
       'response-without-request',
       frame,

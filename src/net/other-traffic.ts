@@ -64,7 +64,7 @@ export class OtherTraffic {
     const kinds = [...this.#kinds].sort(([, a], [, b]) => b.packets - a.packets);
     const named = kinds.slice(0, NAMED_KINDS).map(([name, { packets }]) => `${packets} of ${name}`);
     const others = kinds.length > NAMED_KINDS ? ', and others' : '';
-    const message = `no packet holds TCP, and so none Kafka: ${named.join(', ')}${others}; capture where the traffic isn't wrapped, such as on the broker itself`;
+    const message = `no packet carries TCP, which Kafka needs: ${named.join(', ')}${others}; capture where the traffic isn't tunnelled, such as on the broker itself`;
     this.#diagnostics.report({ code: 'tcp-absent', message, ...this.#first, count: this.#packets });
   }
 }

@@ -9,7 +9,7 @@ export interface FramePacketRecord {
   readonly time: string | null;
   /** Bytes of the frame in it. */
   readonly bytes: number;
-  /** All of them stood in packets before it. */
+  /** A retransmission or duplicate. */
   readonly isRepeat: boolean;
 }
 
@@ -51,7 +51,7 @@ export interface ExchangeTiming {
   readonly responseMs: number | null;
   /** From the request's last byte to the response's last. */
   readonly latencyMs: number | null;
-  /** How long the broker says that it throttles the client. */
+  /** The throttle time in the response. */
   readonly throttleMs: number | null;
 }
 
@@ -60,7 +60,7 @@ export interface FramePacket {
   readonly at: PacketPosition;
   /** Bytes of the frame in it, on the wire. */
   readonly bytes: number;
-  /** All of them stood in packets before it: sent again, or recorded twice. */
+  /** A retransmission or duplicate: sent again, or recorded twice. */
   readonly isRepeat: boolean;
 }
 

@@ -30,9 +30,9 @@ export interface FrameRecord {
 /** What a request waited for before the broker began with it: part of the latency, and not the broker's. */
 export interface WaitedRecord {
   readonly ms: number;
-  /** Name of the API whose answer had to come first on the connection. */
+  /** Name of the API of the request ahead of it on the connection on the connection. */
   readonly behind: string;
-  /** How much of it a quota held the connection back; absent where none did. */
+  /** The part of it during which a quota throttled the connection; absent where none did. */
   readonly mutedMs?: number;
 }
 
@@ -76,7 +76,7 @@ export interface ForwardedRecord {
 export interface SaslRecord {
   /** Null where the SaslHandshake isn't in the capture. */
   readonly mechanism: string | null;
-  /** As PLAIN and SCRAM tell it in clear, else null. */
+  /** As PLAIN and SCRAM send it in plain text, else null. */
   readonly user: string | null;
 }
 
@@ -158,7 +158,7 @@ export interface SummaryRecord {
   readonly connections: { readonly kafka: number; readonly tls: number; readonly other: number };
   readonly frames: { readonly requests: number; readonly responses: number };
   readonly exchanges: { readonly complete: number; readonly partial: number; readonly unanswered: number };
-  /** Exchanges that filters kept back, where there are any. */
+  /** Exchanges that filters left out, where there are any. */
   readonly filteredOut?: number;
   /** Everything skipped, cut or missing, by diagnostic code. */
   readonly lost: Losses;

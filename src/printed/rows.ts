@@ -25,7 +25,7 @@ export interface ResourceMembers {
   /** A code of Kafka's `ConfigResource.Type`. */
   readonly resourceType: number;
   readonly resourceTypeName: string;
-  /** Empty for what all brokers share. */
+  /** Empty for the cluster-wide broker defaults. */
   readonly resourceName: string;
 }
 
@@ -51,7 +51,7 @@ export interface CaptureRow {
   readonly exchanges: { readonly complete: number; readonly partial: number; readonly unanswered: number };
   /** Everything skipped, cut or missing, by diagnostic code. */
   readonly lost: Losses;
-  /** Cluster ids that Metadata told. */
+  /** Cluster ids seen in Metadata responses. */
   readonly clusters: readonly string[];
   /** Kafka connections whose beginning isn't in the capture, so that their principals may not be known. */
   readonly withoutBeginning: number;
@@ -106,7 +106,7 @@ export interface ClientRow {
   readonly mostIn60Seconds: number | null;
   /** Null where no request could be decoded. */
   readonly resourcesPerRequest: number | null;
-  /** Share of the resources that were asked for all their keys, 0 to 1. */
+  /** Share of the resources for which all keys were requested, 0 to 1. */
   readonly allKeysShare: number | null;
   /** Without size prefixes. */
   readonly requestBytes: number;
@@ -237,7 +237,7 @@ export interface BelowKafka4Row {
   readonly apiKey: number;
   readonly apiName: string;
   readonly apiVersion: number;
-  /** Lowest version that Kafka 4 takes; null where it dropped the API. */
+  /** Lowest version that Kafka 4 accepts; null where it dropped the API. */
   readonly minimum: number | null;
   readonly requests: number;
 }
@@ -260,14 +260,14 @@ export interface TlsRow extends PacketRef {
   readonly version: string | null;
   /** `TLS_AES_256_GCM_SHA384` */
   readonly cipher: string | null;
-  /** The server's own; in TLS 1.3 only secrets show it. */
+  /** The server's certificate; in TLS 1.3 only if decrypted. */
   readonly certificate: CertificateFacts | null;
   readonly connections: number;
-  /** Those of them that were read. */
+  /** Connections that were decrypted. */
   readonly decrypted: number;
   /** Why they weren't, or not whole; null where all was read. */
   readonly reason: TlsReason | null;
-  /** What a side said when it went. */
+  /** The TLS alert that ended the connection. */
   readonly alert: { readonly from: Side; readonly name: string; readonly text: string } | null;
 }
 

@@ -16,7 +16,7 @@ export class Copies {
     if (this.#first === null) return;
     diagnostics.report({
       code: 'packets-copied',
-      message: `${this.#packets} packets are of connections that had been there whole, and are passed over: another tap's copies, most likely`,
+      message: `${this.#packets} duplicate packets of finished connections are ignored: most likely copies from another tap`,
       ...packetNamed(this.#first),
       count: this.#packets,
     });

@@ -211,7 +211,7 @@ export class Reassembler implements SegmentSink {
   #reportJump(connection: Connection, position: PacketPosition): void {
     this.#diagnostics.report({
       code: 'tcp-gap',
-      message: 'the sequence numbers go on elsewhere: bytes are missing, or this is another connection between the same endpoints',
+      message: 'the sequence numbers jump: bytes are missing, or this is another connection between the same endpoints',
       ...packetNamed(position),
       stream: connection.stream,
       connection: `${connection.endpoint(0)} → ${connection.endpoint(1)}`,
@@ -221,7 +221,7 @@ export class Reassembler implements SegmentSink {
   #reportEviction({ stream, key }: Pick<Connection, 'stream' | 'key'>): void {
     this.#diagnostics.report({
       code: 'connection-evicted',
-      message: `more than ${this.#limits.connections} connections at once: this one, silent for longest, is given up`,
+      message: `more than ${this.#limits.connections} connections at once: this one, the longest idle, is evicted`,
       stream,
       connection: `${key.endpoint(0)} → ${key.endpoint(1)}`,
     });

@@ -133,8 +133,8 @@ const mistakes: readonly (readonly [words: readonly string[], message: RegExp])[
   [['diff', '--left', '@noon', '--right', '@+1s', incident], /--left @ takes a time/],
   [['diff', '--left', 'broker:1', '--right', 'broker:7', incident], /nothing to compare for broker:7/],
   [['timeline', '--resource', 'topic:', incident], /lacks a name/],
-  [['summary', '--local', '-f', 'ndjson', incident], /times in NDJSON are UTC/],
-  [['diff', '--relative', incident, incident], /times in NDJSON are UTC/],
+  [['summary', '--local', '-f', 'ndjson', incident], /times in NDJSON are always UTC/],
+  [['diff', '--relative', incident, incident], /times in NDJSON are always UTC/],
 ];
 
 for (const [words, message] of mistakes) {

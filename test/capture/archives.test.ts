@@ -92,7 +92,7 @@ for (const [what, [fields, reason]] of Object.entries(unread)) {
 test('names the files of which only their ends tell the size', async (t) => {
   const stream = zipArchive([{ name: 'x.pcap', bytes: first, method: 0, descriptor: 'signed' }]);
   const error = await t.throwsAsync(readBytes(stream), { instanceOf: CaptureError });
-  t.regex(error?.reason ?? '', /its size isn't told before its end; unzip -p FILE \| kafka-dissect - reads it$/);
+  t.regex(error?.reason ?? '', /its header has no size; unzip -p FILE \| kafka-dissect - reads it$/);
 });
 
 test('refuses an archive without captures, and names what is in it', async (t) => {

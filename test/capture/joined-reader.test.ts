@@ -45,7 +45,7 @@ test('says so where the captures are in another order than that of time', async 
   const { packets, diagnostics } = await readBytes(concat(at(5000), at(5001), at(4000), at(4001)));
   t.is(packets.length, 4);
   t.deepEqual(brief(diagnostics), [`record-suspicious 3@${2 * at(0).length + 24} -`]);
-  t.regex(diagnostics[0]?.message ?? '', /older than the one before it.*give each as a file of its own/);
+  t.regex(diagnostics[0]?.message ?? '', /older than the one before it.*give them as separate files/);
 });
 
 test('reads on with the next capture where one is cut', async (t) => {
@@ -68,7 +68,7 @@ test('reads through what tcpdump said between two captures, and behind them', as
     ],
   );
   t.deepEqual(brief(diagnostics), [`record-suspicious 2@${one.length} 19`, `record-suspicious 4@${2 * one.length + 19} 19`]);
-  t.is(diagnostics[0]?.message, 'text behind the packet is ignored: "2 packets captured"');
+  t.is(diagnostics[0]?.message, 'text after the packet is ignored: "2 packets captured"');
 });
 
 for (const [format, capture] of Object.entries(captures)) {

@@ -95,7 +95,7 @@ test('--interface without the right says how to get it', async (t) => {
   t.is(code, 1);
   t.regex(
     stderr,
-    /^kafka-dissect: error: can't capture on eth7: tcpdump: eth7: You don't have permission.*; run with sudo, or give tcpdump the right: sudo setcap /,
+    /^kafka-dissect: error: can't capture on eth7: tcpdump: eth7: You don't have permission.*; run with sudo, or give tcpdump the capability: sudo setcap /,
   );
 });
 

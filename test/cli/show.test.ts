@@ -176,7 +176,7 @@ test('standard input is read once: the packets between are not looked for', asyn
   const input = readFileSync(PLAIN_V2);
   const { code, stdout } = await runCli(['show', '-f', 'tree', '1', '-'], { input });
   t.is(code, 0);
-  t.regex(stdout, /request {15}first \d+, last \d+; those between were not looked for/);
+  t.regex(stdout, /request {15}first \d+, last \d+; those between are unknown/);
 });
 
 test('the tree comes with its byte layout, in the times asked for', async (t) => {

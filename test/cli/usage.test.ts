@@ -16,7 +16,7 @@ const errors: readonly (readonly [string, readonly string[], RegExp])[] = [
   ['a command without its operand', ['show'], /show needs EXCHANGE behind it/],
   ['an unknown format', ['--format', 'xml', 'x.pcap'], /--format takes tree, ndjson, line or configs, not xml/],
   ["tcpdump's filter as a format", ['-f', 'port 9092', 'x.pcap'], /not port 9092; write --filter 'port 9092' with --interface/],
-  ["tcpdump's filter behind captures", ['x.pcap', 'port', '9092'], /port 9092 is no file: write --filter 'port 9092' with --interface/],
+  ["tcpdump's filter behind captures", ['x.pcap', 'port', '9092'], /port 9092 is not a file: write --filter 'port 9092' with --interface/],
   ["an option of Kafka's tools", ['--topic', 'orders', 'x.pcap'], /there is no option --topic: use --resource topic:NAME/],
   ["another command's format", ['-f', 'csv', 'x.pcap'], /not csv; that is for summary, timeline or diff/],
   ['a format left out', ['x.pcap', '--format'], /--format needs tree, ndjson, line or configs/],

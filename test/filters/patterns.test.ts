@@ -188,7 +188,7 @@ test('numbers may be ranges and lists', (t) => {
 });
 
 const mistakes: readonly (readonly [(option: string, text: string) => unknown, asked: string, message: RegExp])[] = [
-  [parseTexts, '/(/', /--it \/\(\/ is no regular expression.*Unterminated group/],
+  [parseTexts, '/(/', /--it \/\(\/ is not a valid JavaScript regular expression.*Unterminated group/],
   [parseEndpoints, 'kafka.example', /--it takes an address, a network or a port, as in 10\.0\.0\.2.*not kafka\.example/],
   [parseEndpoints, '10.0.0.0/33', /an IPv4 network has 0 to 32 bits/],
   [parseEndpoints, '2001:db8::/129', /an IPv6 network has 0 to 128 bits/],

@@ -123,7 +123,7 @@ test('every capture has its known contents here', (t) => {
   );
 });
 
-test('the incident is one line an exchange', (t) => {
+test('the incident is one line per exchange', (t) => {
   const lines = readFileSync(`${FOLDER}/incident-orders-retention.pcap.gz.line.txt`, 'utf8').trimEnd().split('\n');
   t.is(lines.length, 953);
   t.is(lines.filter((line) => line.includes(' kafka-ui-admin ')).length, 909);

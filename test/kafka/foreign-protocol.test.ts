@@ -44,11 +44,11 @@ const openings = [
     is: "ZooKeeper: a ZooKeeper client's session",
   },
   { title: 'zeros', bytes: new Uint8Array(40), is: 'unknown: zeros' },
-  { title: 'noise', bytes: new Uint8Array(40).fill(0xee), is: 'unknown: the first bytes are no request' },
+  { title: 'noise', bytes: new Uint8Array(40).fill(0xee), is: 'unknown: the first bytes are not a request' },
   {
     title: 'a frame of an unknown API',
     bytes: hex('00000010 4141 4141 00000000 0003 616161 00000000'),
-    is: 'unknown: the first bytes are no request',
+    is: 'unknown: the first bytes are not a request',
   },
 ];
 

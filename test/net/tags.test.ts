@@ -39,7 +39,10 @@ test('says what the packets are where none holds TCP', (t) => {
   const tunnel = over(51_871, concat(hex('04000000 01000000 0000000000000000'), new Uint8Array(32)));
   const { diagnostics } = runPackets([tunnel, over(53, hex('00')), tunnel, ethernet(ipv4(new Uint8Array(40), { protocol: 50 })), tunnel]);
   t.like(diagnostics, [{ code: 'tcp-absent', packet: 1, count: 5 }]);
-  t.regex(diagnostics[0]?.message ?? '', /^no packet holds TCP, and so none Kafka: 3 of WireGuard, encrypted \(UDP port 51871\), 1 of DNS/);
+  t.regex(
+    diagnostics[0]?.message ?? '',
+    /^no packet carries TCP, which Kafka needs: 3 of WireGuard, encrypted \(UDP port 51871\), 1 of DNS/,
+  );
 });
 
 /** A PDU as Wireshark exports it, from one port to the other. */

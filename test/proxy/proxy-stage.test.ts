@@ -173,7 +173,7 @@ test('a header that the server gives no answer to is reported', async (t) => {
     [messages.slice(0, 2), true],
   ] as const) {
     const { stdout, stderr } = await runCli(['-f', 'ndjson', '-'], { input: pcapFile(tcpConversation({ messages: said })) });
-    t.is(/packet 5: not-kafka: a PROXY protocol header, and no answer/.test(stderr), isReported, stderr);
+    t.is(/packet 5: not-kafka: a PROXY protocol header, and no response/.test(stderr), isReported, stderr);
     t.is(JSON.parse(stdout).status, isReported ? 'unanswered' : 'complete');
   }
 });

@@ -158,7 +158,7 @@ export class RecordBatch {
       at = origin + (decoded.tape[body + Word.end] as number);
       yield { decoded, offset, timestamp, isLast: at >= end && index === count - 1 && this.error === null };
     }
-    if (at < end) this.error ??= `${end - at} bytes are left over behind the last record`;
+    if (at < end) this.error ??= `${end - at} bytes are left over after the last record`;
   }
 
   /** A message is its own record, or holds others where it is compressed. */

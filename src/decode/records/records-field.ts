@@ -9,7 +9,7 @@ export type ReportRecords = (problem: string, offset: number) => void;
 export class RecordsField {
   /** The topic that they are of; null where it isn't known. */
   readonly topic: string | null;
-  /** Bytes of a last batch that is cut off, as brokers do at the size they were given; known behind the batches. */
+  /** Bytes of a last batch that is cut off, as brokers do at the fetch size limit; known behind the batches. */
   partialBytes = 0;
   /** Why what follows the batches is none; known behind them. */
   error: string | null = null;

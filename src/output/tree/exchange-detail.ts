@@ -53,12 +53,12 @@ function textLines(detail: ExchangeDetail, theme: Theme, time: (at: PacketPositi
 const LABEL_COLUMNS = 22;
 
 function instant(label: string, at: PacketPosition | null, note: string, time: (at: PacketPosition) => string | null): string {
-  const text = at === null ? 'not in the capture' : `${time(at) ?? 'time not known'}  packet ${at.number}`;
+  const text = at === null ? 'not in the capture' : `${time(at) ?? 'time unknown'}  packet ${at.number}`;
   return `  ${label.padEnd(LABEL_COLUMNS)}${text}${note === '' || at === null ? '' : `  ${note}`}`;
 }
 
 function span(value: number | null, what: string): string {
-  return value === null ? `${what} time not known` : `${what} ${millis(value)}`;
+  return value === null ? `${what} time unknown` : `${what} ${millis(value)}`;
 }
 
 function millis(value: number | null): string {
@@ -74,15 +74,13 @@ function packetLines(
 ): string[] {
   if (packets === null) {
     const last = frame.last === null ? 'its end is not in the capture' : `last ${frame.last.number}`;
-    return [
-      `  ${label.padEnd(LABEL_COLUMNS)}first ${frame.first.number}, ${last}; those between were not looked for, or not found for sure`,
-    ];
+    return [`  ${label.padEnd(LABEL_COLUMNS)}first ${frame.first.number}, ${last}; those between are unknown`];
   }
   const repeats = packets.filter(({ isRepeat }) => isRepeat).length;
-  const found = `${counted(packets.length, 'packet')}${repeats === 0 ? '' : `, ${repeats} of them again what others had held`}`;
+  const found = `${counted(packets.length, 'packet')}${repeats === 0 ? '' : `, ${repeats} of them retransmitted or duplicate`}`;
   const lines = packets.map(({ at, bytes, isRepeat }) => {
     const capture = captures.length > 1 ? `${captureName(captures, at.capture)} ` : '';
-    return `    ${capture}${at.number}  ${time(at) ?? 'time not known'}  ${counted(bytes, 'byte')}${isRepeat ? ', repeated' : ''}`;
+    return `    ${capture}${at.number}  ${time(at) ?? 'time unknown'}  ${counted(bytes, 'byte')}${isRepeat ? ', repeated' : ''}`;
   });
   return [`  ${label.padEnd(LABEL_COLUMNS)}${found}`, ...lines];
 }

@@ -49,7 +49,7 @@ const lengthFields = {
   int32: treeField('length', 'int32'),
 };
 const presenceField = treeField('presence', 'int8', { about: '-1 for null, else the struct follows' });
-const trailingField = treeField('trailing bytes', '', { style: 'bad', about: 'behind the end of the body' });
+const trailingField = treeField('trailing bytes', '', { style: 'bad', about: 'after the end of the body' });
 const undecodedField = treeField('not decoded', '', { style: 'bad', hasValue: false });
 const fieldsByPlan = new WeakMap<MessagePlan, readonly TreeField[]>();
 

@@ -61,7 +61,7 @@ export class RecordRows {
     }
     const rest = field.partialBytes;
     if (field.error !== null) this.#problem(`not decoded: ${field.error}`, depth);
-    else if (rest > 0) this.#problem(`${rest} bytes of a batch that is cut off, as brokers do at the size they were given`, depth);
+    else if (rest > 0) this.#problem(`${rest} bytes of a batch that is cut off, as brokers do at the fetch size limit`, depth);
   }
 
   /** The rows of data that stand in bytes, below a heading that says what they are. */

@@ -176,8 +176,8 @@ function clientIdText(clientId: Uint8Array, full: boolean): string {
 function forwardedParts(forwarded: Forwarded, { full }: TreeOptions): string[] {
   const { apiKey, apiVersion, correlationId, clientId, principal, clientAddress } = forwarded;
   return [
-    `forwarded for ${principal === null ? 'a principal that is not known' : safeText(principal)}`,
-    `from ${clientAddress === null ? 'an address that is not known' : addressOf(clientAddress)}`,
+    `forwarded for ${principal === null ? 'an unknown principal' : safeText(principal)}`,
+    `from ${clientAddress === null ? 'an unknown address' : addressOf(clientAddress)}`,
     `${apiName(apiKey)} v${apiVersion}`,
     `correlation ${correlationId}`,
     `client ${clientId === null ? 'null' : clientIdText(clientId, full)}`,
@@ -185,7 +185,7 @@ function forwardedParts(forwarded: Forwarded, { full }: TreeOptions): string[] {
 }
 
 function saslText({ mechanism, user }: SaslFacts): string {
-  const by = mechanism === null ? 'mechanism not known' : safeText(mechanism);
+  const by = mechanism === null ? 'mechanism unknown' : safeText(mechanism);
   return user === null ? by : `${by} user ${quoteText(user)}`;
 }
 

@@ -55,7 +55,7 @@ import {
 
 const packetRef: Members<PacketRef> = {
   packet: count('Number from 1, as Wireshark counts'),
-  capture: optional(text('Where several captures are read')),
+  capture: optional(text('Only if several captures are read')),
 };
 const packet = object<PacketRef>(packetRef);
 const redactable = {
@@ -65,7 +65,7 @@ const redactable = {
 const resource: Members<ResourceMembers> = {
   resourceType: integer("A code of Kafka's ConfigResource.Type"),
   resourceTypeName: text(),
-  resourceName: text('Empty for what all brokers share'),
+  resourceName: text('Empty for the cluster-wide broker defaults'),
 };
 const clientId = nullable(text());
 const principal = nullable(text('As brokers write it: User:bob; null where it is not known'));
@@ -73,7 +73,7 @@ const percentiles = (description: string) =>
   nullable(object<Percentiles>({ p50: number(), p95: number(), p99: number(), max: number() }, description));
 const operation = pattern<ChangeMembers['op']>('^(SET|DELETE|APPEND|SUBTRACT|REPLACE_ALL|UNKNOWN\\(-?[0-9]+\\))$');
 const changeMembers: Members<ChangeMembers> = { key: text(), op: operation, ...redactable };
-const errorMessage = added(nullable(text('What the broker said')));
+const errorMessage = added(nullable(text('The error message in the response')));
 const error = { errorCode: nullable(integer()), errorName: nullable(text()), errorMessage };
 const millis = (description: string) => nullable(number(description));
 
@@ -87,7 +87,7 @@ const capture = object<CaptureRow>({
   connections: connectionCounts,
   exchanges: exchangeCounts,
   lost: losses,
-  clusters: array(text(), 'Cluster ids that Metadata told'),
+  clusters: array(text(), 'Cluster ids seen in Metadata responses'),
   withoutBeginning: count("Kafka connections whose beginning isn't in the capture"),
 });
 
@@ -100,7 +100,7 @@ const finding = object<FindingRow>({
   firstTime: nullable(time()),
   lastTime: nullable(time()),
   packet: nullable(count('The first')),
-  capture: optional(text('Where several captures are read')),
+  capture: optional(text('Only if several captures are read')),
   client: optional(text()),
   server: optional(text()),
   clientId: optional(clientId),
@@ -140,12 +140,12 @@ const client = object<ClientRow>({
   requestsPerMinute: nullable(number()),
   mostIn60Seconds: nullable(count()),
   resourcesPerRequest: nullable(number()),
-  allKeysShare: nullable(number('Share of the resources that were asked for all their keys')),
+  allKeysShare: nullable(number('Share of the resources for which all keys were requested')),
   requestBytes: count(),
   responseBytes: count(),
   storm: boolean('100 or more requests in some 60 seconds, and an all-keys share of 0.9 or more'),
   packet: added(nullable(count('Of the first request'))),
-  capture: optional(text('Where several captures are read')),
+  capture: optional(text('Only if several captures are read')),
 });
 
 const refusal = object<RefusalRow>({
@@ -218,7 +218,7 @@ const belowKafka4 = object<BelowKafka4Row>({
   apiKey: integer(),
   apiName: text(),
   apiVersion: integer(),
-  minimum: nullable(integer('Lowest version that Kafka 4 takes; null where it dropped the API')),
+  minimum: nullable(integer('Lowest version that Kafka 4 accepts; null where it dropped the API')),
   requests: count(),
 });
 
@@ -248,19 +248,19 @@ const tls = object<TlsRow>({
   type: constant('tls'),
   ...packetRef,
   server: text(),
-  serverName: nullable(text('That clients asked for')),
+  serverName: nullable(text('The server name (SNI) that clients sent')),
   version: nullable(text('TLSv1.3')),
   cipher: nullable(text('TLS_AES_256_GCM_SHA384')),
   certificate: nullable(
-    object<CertificateFacts>({ subject: text(), notAfter: time() }, "The server's own; in TLS 1.3 only secrets show it"),
+    object<CertificateFacts>({ subject: text(), notAfter: time() }, "The server's certificate; in TLS 1.3 only if decrypted"),
   ),
   connections: count(),
-  decrypted: count('Those of them that were read'),
-  reason: nullable(oneOf(tlsReasons, "Why they weren't read, or not whole")),
+  decrypted: count('Connections that were decrypted'),
+  reason: nullable(oneOf(tlsReasons, "Why the others weren't fully decrypted")),
   alert: nullable(
     object<NonNullable<TlsRow['alert']>>(
       { from: oneOf(['client', 'server']), name: text('unknown_ca'), text: text() },
-      'What a side said when it went',
+      'The TLS alert that ended the connection',
     ),
   ),
 });
@@ -277,9 +277,9 @@ const exposure = object<ExposureRow>({
 
 const configMembers = {
   ...resource,
-  broker: text('Node id where Metadata tells it, else the address of the server'),
+  broker: text('Node id if Metadata has it, else the address of the server'),
   key: text(),
-  clusterId: optional(text('Where Metadata or the metadata log tells it')),
+  clusterId: optional(text('If Metadata or the metadata log has it')),
 };
 const sourced: Members<SourcedValue> = { ...redactable, source: integer(), sourceName: text() };
 
@@ -351,9 +351,9 @@ const framePackets = nullable(
       ...packetRef,
       time: nullable(time()),
       bytes: count('Bytes of the frame in it'),
-      isRepeat: boolean('All of them stood in packets before it'),
+      isRepeat: boolean('A retransmission or duplicate'),
     }),
-    'Null where they were not looked for, or not found for sure',
+    'Null if unknown',
   ),
 );
 
@@ -370,7 +370,7 @@ const exchangeDetail = object<ExchangeDetailRecord>({
   brokerMs: millis("From the request's last byte, or its turn on the connection, to the response's first"),
   responseMs: millis("From the response's first byte to its last"),
   latencyMs: millis("From the request's last byte to the response's last"),
-  throttleMs: millis('How long the broker says that it throttles the client'),
+  throttleMs: millis('The throttle time in the response'),
   requestPackets: framePackets,
   responsePackets: framePackets,
   wireshark: object<ExchangeDetailRecord['wireshark']>({ displayFilter: text(), frameFilter: text(), decodeAs: text() }),

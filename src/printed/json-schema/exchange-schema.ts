@@ -71,8 +71,8 @@ const frame = object<FrameRecord>({
 
 const waited = object<WaitedRecord>({
   ms: number('Part of the latency that the request waited for its turn on the connection'),
-  behind: text('API whose answer had to come first'),
-  mutedMs: optional(number('How much of it a quota held the connection back')),
+  behind: text('API of the request ahead of it on the connection'),
+  mutedMs: optional(number('The part of it during which a quota throttled the connection')),
 });
 
 const error = object<ErrorRecord>(
@@ -117,7 +117,7 @@ const encryption = object<Encryption>(
 const sasl = object<SaslRecord>(
   {
     mechanism: nullable(text('Null where the SaslHandshake is not in the capture')),
-    user: nullable(text('As PLAIN and SCRAM tell it in clear')),
+    user: nullable(text('As PLAIN and SCRAM send it in plain text')),
   },
   'Who authenticates by a SaslAuthenticate, and how',
 );
@@ -129,7 +129,7 @@ const exchangeMembers = object<ExchangeRecord>(
     status: oneOf(['complete', 'partial', 'unanswered']),
     reason: optional(oneOf(reasons, 'Present unless the exchange is complete')),
     number: count('From 1, in the order of printing without filters'),
-    id: added(pattern('^[a-z][a-z0-9]{15}$', 'Names the exchange for good, whichever captures and filters it is read with')),
+    id: added(pattern('^[a-z][a-z0-9]{15}$', 'A stable id, independent of other captures and of filters')),
     capture: text('Path as given, - for standard input'),
     time: nullable(time("Of the packet with the request's first byte; null where the capture has no times")),
     latencyMs: nullable(
@@ -139,7 +139,7 @@ const exchangeMembers = object<ExchangeRecord>(
     stream: count('TCP connection, as Wireshark counts tcp.stream'),
     client: text('192.0.2.1:51234, [2001:db8::1]:51234'),
     server: text(),
-    proxiedFor: optional(text('Whom a load balancer says, by the PROXY protocol, that client stands for')),
+    proxiedFor: optional(text('The original client, from the PROXY protocol header of a load balancer')),
     tls: optional(encryption),
     apiKey: integer(),
     apiName: text(),
@@ -152,11 +152,11 @@ const exchangeMembers = object<ExchangeRecord>(
     response: body,
     forwarded: optional(forwarded),
     sasl: optional(sasl),
-    configsLeftOut: optional(count('Configs that --key and --non-default kept back of this exchange')),
+    configsLeftOut: optional(count('Configs that --key and --non-default left out of this exchange')),
     error: optional(error),
     unknownTags: optional(array(unknownTag)),
   },
-  'A request and what became of it',
+  'A request and its response',
 );
 export const exchangeSchema: Schema<ExchangeRecord> = alsoAs(exchangeMembers, 'bodies');
 
@@ -176,7 +176,7 @@ export const diagnosticSchema: Schema<DiagnosticRecord> = object<DiagnosticRecor
     streamOffset: optional(count()),
     path: optional(text()),
     bytes: optional(count('Bytes lost or concerned')),
-    count: optional(count('How many things this stands for, 1 where absent')),
+    count: optional(count('Number of occurrences, 1 if absent')),
   },
   'A diagnostic about a capture (--events)',
 );
@@ -208,7 +208,7 @@ export const summarySchema: Schema<SummaryRecord> = object<SummaryRecord>(
     connections: connectionCounts,
     frames: object<SummaryRecord['frames']>({ requests: count(), responses: count() }),
     exchanges: exchangeCounts,
-    filteredOut: optional(count('Exchanges that filters kept back')),
+    filteredOut: optional(count('Exchanges that filters left out')),
     lost: losses,
   },
   'What a run read, found and lost (--events, last line)',

@@ -63,7 +63,7 @@ test('what one side was never asked for is no difference', async (t) => {
   t.is(comparison.neverAsked, 2);
 });
 
-test('servers are compared in the resources that both told of', async (t) => {
+test('servers are compared in the resources that both describe', async (t) => {
   const talks: readonly Talk[] = [
     { server: '10.0.0.1:9092', says: [describe(0, 'topic:a', [config('x', '1')]), describe(1, 'topic:left', [config('x', '1')])] },
     { server: '10.0.0.2:9092', client: '10.0.0.9:40001', says: [describe(2, 'topic:a', [config('x', '2')])] },
