@@ -190,7 +190,7 @@ class RowParser {
     },
   ): Segment {
     this.#nanos = facts.seconds === undefined ? this.#nanos + 1_000_000 : Number(facts.seconds) * 1e9;
-    const bytes = Uint8Array.from(Buffer.from(`..${payload}`, 'latin1'));
+    const bytes = new Uint8Array(Buffer.from(`..${payload}`, 'latin1'));
     const checksum = words.includes('bad') ? Checksum.wrong : (this.#options.checksum ?? Checksum.right);
     const ends =
       from === '>'
