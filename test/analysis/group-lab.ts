@@ -1,9 +1,10 @@
 import type { EncodableStruct } from '../../src/encode/encode.ts';
 import { metadata, type Said, type Talk } from './lab.ts';
+import { idOf } from './traffic-lab.ts';
 
 // Requests of group "billing", which reads topic "orders", for the captures of lab.ts.
 
-const topicId = Buffer.from('orders'.padEnd(16, '#')).toString('base64url');
+const topicId = idOf('orders');
 const ORDERS = `000000010006${Buffer.from('orders').toString('hex')}`;
 const int32 = (value: number) => value.toString(16).padStart(8, '0');
 /** Version 0 of the consumer protocol, without user data. */

@@ -5,8 +5,11 @@ import { Brokers } from './brokers.ts';
 import { Clients } from './clients.ts';
 import { Configs } from './configs/configs.ts';
 import { ExclusiveIds } from './exclusive-ids.ts';
+import { Fetchers } from './fetchers.ts';
+import { GroupStarts } from './group-starts.ts';
 import { Groups } from './groups.ts';
 import { Offsets } from './offsets.ts';
+import { Producers } from './producers.ts';
 import { Topics } from './topics.ts';
 import { Traffic } from './traffic.ts';
 
@@ -31,6 +34,9 @@ export class Cluster {
   readonly traffic = new Traffic(this.limits, this.topics);
   readonly offsets = new Offsets(this.limits, this.traffic.resolution);
   readonly groups = new Groups(this.limits, this.topics);
+  readonly groupStarts = new GroupStarts(this.limits);
+  readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
+  readonly producers = new Producers(this.limits, this.traffic.resolution);
   readonly exclusiveIds = new ExclusiveIds(this.limits);
 }
 

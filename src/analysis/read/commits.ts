@@ -45,6 +45,6 @@ function accepted({ origin, request, response }: ReadExchange<'OffsetCommit' | '
   return events;
 }
 
-function topicOf({ name, topicId }: { readonly name?: string; readonly topicId?: string }): string {
+export function topicOf({ name, topicId }: { readonly name?: string; readonly topicId?: string }): string {
   return name ?? topicId ?? '';
 }

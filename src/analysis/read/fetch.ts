@@ -1,17 +1,19 @@
 import { fetchesMetadataLog } from '../../decode/topic-names.ts';
 import { partialViewOf } from '../../decode/views.ts';
+import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
 import { ByPartition, batchesOf, latencyNanos, reportProblem } from './partitions.ts';
 import type { Reader } from './reader.ts';
 
-/** `ListOffsetsRequest.LATEST_TIMESTAMP` and `CONSUMER_REPLICA_ID`; `IsolationLevel.READ_COMMITTED`. */
+/** `ListOffsetsRequest.LATEST_TIMESTAMP` and `CONSUMER_REPLICA_ID`. */
 const LATEST = -1;
 const CONSUMER = -1;
-const READ_COMMITTED = 1;
 const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 };
 
 /** Who reads what, and where the logs end. In a fetch session either message names only the partitions that changed (KIP-227). */
 export const fetches: Reader = {
-  Fetch({ origin, decoded }, { traffic }) {
+  Fetch(exchange, cluster) {
+    const { origin, decoded } = exchange;
+    const { traffic, fetchers } = cluster;
     if (decoded.request === null || fetchesMetadataLog(decoded.request)) return;
     const request = partialViewOf<'FetchRequest'>(decoded.request);
     const replicaId = request.replicaId ?? request.replicaState?.replicaId;
@@ -19,6 +21,7 @@ export const fetches: Reader = {
     if (replicaId === undefined && decoded.request.error !== null) return;
     const role = (replicaId ?? CONSUMER) >= 0 ? 'follower' : 'consumer';
     const response = decoded.response && partialViewOf<'FetchResponse'>(decoded.response);
+    const fetcher = readFetcher(exchange, cluster, role === 'consumer');
     const latency = latencyNanos(decoded);
     for (const { topic: name, topicId } of request.topics ?? []) {
       const topic = name ?? topicId;
@@ -34,9 +37,12 @@ export const fetches: Reader = {
         if (partition === undefined || errorCode === undefined) continue;
         const batches = batchesOf(decoded, 'response', data);
         reportProblem(decoded, 'response', partition, batches);
-        traffic.fetched(flow, { origin, topic, partition, errorCode, highWatermark, lastStableOffset, logStartOffset, batches });
+        const event = { origin, topic, partition, errorCode, highWatermark, lastStableOffset, logStartOffset, batches };
+        traffic.fetched(flow, event);
+        if (fetcher !== null) fetchers.fetched(fetcher, event);
       }
     }
+    fetcher?.ended();
   },
 
   ShareFetch({ origin, request, decoded }, { traffic }) {
@@ -69,7 +75,7 @@ export const fetches: Reader = {
     }
   },
 
-  ListOffsets({ origin, request, response }, { traffic }) {
+  ListOffsets({ origin, request, response }, { traffic, groupStarts }) {
     if (request?.replicaId !== CONSUMER || response === null) return;
     const asked = new ByPartition<number>();
     for (const { name, partitions } of request.topics) for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
@@ -77,6 +83,7 @@ export const fetches: Reader = {
     for (const { name: topic, partitions } of response.topics) {
       for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
         if (errorCode !== 0 || asked.get(topic, partition) !== LATEST) continue;
+        groupStarts.listedEnd({ origin, topic, partition }, offset);
         const [highWatermark, lastStableOffset] = isStable ? [-1, offset] : [offset, -1];
         traffic.watermarks({ origin, topic, partition, highWatermark, lastStableOffset, logStartOffset: -1 });
       }

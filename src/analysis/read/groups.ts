@@ -3,6 +3,7 @@ import { viewOf } from '../../decode/views.ts';
 import { sumOf } from '../../printed/grouped.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Groups, Member } from '../model/groups.ts';
+import { topicOf } from './commits.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 const UNKNOWN_MEMBER_ID = 25;
@@ -43,7 +44,17 @@ export const groupMembers: Reader = {
   OffsetCommit({ origin, request }, { groups }) {
     if (!request?.memberId) return;
     const member = groups.seen(origin, request.groupId, request.memberId, request.generationIdOrMemberEpoch ?? 0);
-    for (const { name, topicId } of request.topics) groups.consumes(member, name ?? topicId ?? null);
+    for (const each of request.topics) groups.consumes(member, topicOf(each));
+  },
+  OffsetFetch({ origin, request, response }, { groups, groupStarts, topics }) {
+    for (const group of response?.groups ?? [{ groupId: request?.groupId ?? '', topics: response?.topics }]) {
+      if (!groups.isMember(origin.client, group.groupId)) continue;
+      for (const each of group.topics ?? []) {
+        const topic = topics.name(topicOf(each));
+        for (const { partitionIndex: partition, committedOffset, errorCode } of each.partitions)
+          if (errorCode === 0 && committedOffset < 0) groupStarts.uncommitted({ origin, topic, partition });
+      }
+    }
   },
   ConsumerGroupHeartbeat: consumerHeartbeat,
   ShareGroupHeartbeat: consumerHeartbeat,

@@ -4,9 +4,9 @@ import type { Reader } from './reader.ts';
 
 /** Who writes what. A request that is cut counts as far as its batch headers go. */
 export const produces: Reader = {
-  Produce({ origin, decoded }, { traffic }) {
+  Produce({ origin, decoded, session }, { traffic, producers }) {
     if (decoded.request === null) return;
-    const { acks, topicData = [] } = partialViewOf<'ProduceRequest'>(decoded.request);
+    const { acks, transactionalId, topicData = [] } = partialViewOf<'ProduceRequest'>(decoded.request);
     if (acks === undefined) return;
     const results = new ByPartition<{ readonly errorCode?: number; readonly baseOffset?: number }>();
     const response = decoded.response && partialViewOf<'ProduceResponse'>(decoded.response);
@@ -23,7 +23,9 @@ export const produces: Reader = {
         const { errorCode = null, baseOffset = -1 } = results.get(topic, partition) ?? {};
         const batches = batchesOf(decoded, 'request', data);
         reportProblem(decoded, 'request', partition, batches);
-        traffic.produced(flow, { origin, topic, partition, acks, batches, errorCode, baseOffset });
+        const event = { origin, topic, partition, acks, batches, errorCode, baseOffset };
+        traffic.produced(flow, event);
+        if (errorCode === 0) producers.acknowledged(session.connection.stream, event, transactionalId, response?.throttleTimeMs);
       }
     }
   },

@@ -6,8 +6,9 @@ import { redactRow } from '../../../src/redact/redact-record.ts';
 import { configScenes } from './config-scenes.ts';
 import { groupScenes } from './group-scenes.ts';
 import { findingsIn } from './scene.ts';
+import { trafficScenes } from './traffic-scenes.ts';
 
-const scenes = [...configScenes, ...groupScenes];
+const scenes = [...configScenes, ...groupScenes, ...trafficScenes];
 
 for (const { code, about, trigger, says, nearMiss } of scenes) {
   test(`${code}: ${about}`, async (t) => {

@@ -1,0 +1,134 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_FETCH_POSITIONS } from '../../limits.ts';
+import { elapsed } from '../instants.ts';
+import { BoundedMap, type Limits } from './bounded.ts';
+import { type Origin, originText } from './clients.ts';
+import { FetchPosition, type SessionRun } from './fetch-position.ts';
+import type { Resolution } from './series.ts';
+import type { Fetched } from './traffic-events.ts';
+
+/** Empty responses that follow each other faster are a busy loop: client libraries wait 100 ms or more by default. */
+export const BUSY_LOOP_MILLIS = 25;
+const FETCH_SESSION_ID_NOT_FOUND = 70;
+const INVALID_FETCH_SESSION_EPOCH = 71;
+/** So many characters take the memory of one position. */
+const POSITION_TEXT = 256;
+
+/** A Fetch exchange, apart from its partitions. */
+export interface FetchRound {
+  readonly origin: Origin;
+  readonly minBytes: number;
+  readonly maxWaitMs: number;
+  readonly isReadCommitted: boolean;
+  /** -1 without a fetch session, 0 to open one, and counting up within it (KIP-227). */
+  readonly sessionEpoch: number;
+  /** It got a new session without closing an old one. */
+  readonly addsSession: boolean;
+  /** Null unless the whole response was seen. */
+  readonly errorCode: number | null;
+}
+
+/** Something that happened repeatedly. */
+export interface Tally {
+  readonly count: number;
+  readonly first: PacketPosition;
+  readonly last: PacketPosition;
+}
+
+/** The Fetch requests of one connection, and so of one process, whatever client id it shares with others. */
+export class Fetcher {
+  latest: FetchRound;
+  rounds = 0;
+  /** The latest response had neither records nor errors. */
+  isEmpty = false;
+  reusesSessions = false;
+  sessionsAdded = 0;
+  sessionsEvicted: Tally | null = null;
+  wrongEpochs: Tally | null = null;
+  /** Empty responses right behind another. */
+  spins: Tally | null = null;
+  run: SessionRun;
+  /** By name or id of the topic, and partition. Followers have none. */
+  readonly positions = new Map<string, Map<number, FetchPosition>>();
+  /** Characters that are kept with it. */
+  readonly text: number;
+  #emptyAt: PacketPosition | null = null;
+
+  constructor(round: FetchRound) {
+    this.latest = round;
+    this.run = { previous: round.origin.last, last: round.origin.last };
+    this.text = originText(round.origin);
+  }
+
+  began(round: FetchRound): void {
+    const { origin, sessionEpoch, errorCode } = round;
+    const continues = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latest.sessionEpoch + 1;
+    if (!continues) this.run = { ...this.run };
+    this.run.previous = this.run.last;
+    this.run.last = origin.last;
+    this.isEmpty = errorCode === 0;
+    this.latest = round;
+    this.rounds++;
+    if (sessionEpoch > 0) this.reusesSessions = true;
+    if (round.addsSession) this.sessionsAdded++;
+    if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = tallied(this.sessionsEvicted, origin.last);
+    if (errorCode === INVALID_FETCH_SESSION_EPOCH) this.wrongEpochs = tallied(this.wrongEpochs, origin.last);
+  }
+
+  /** All partitions of the response to a consumer were read. */
+  ended(): void {
+    if (!this.isEmpty) return;
+    const { last } = this.latest.origin;
+    if (elapsed(this.#emptyAt, last) < BUSY_LOOP_MILLIS) this.spins = tallied(this.spins, last);
+    this.#emptyAt = last;
+  }
+}
+
+/** How consumers fetch, and where they are in each partition. */
+export class Fetchers {
+  readonly #fetchers: BoundedMap<number, Fetcher>;
+  readonly #limits: Limits;
+  readonly #resolution: Resolution;
+  #room = MAX_FETCH_POSITIONS;
+
+  constructor(limits: Limits, resolution: Resolution) {
+    this.#fetchers = new BoundedMap(limits, 'fetching connections', MAX_FETCH_POSITIONS, ({ text }) => text);
+    this.#limits = limits;
+    this.#resolution = resolution;
+  }
+
+  all(): Fetcher[] {
+    return [...this.#fetchers.values()];
+  }
+
+  /** `stream` is the number of the connection. */
+  began(stream: number, round: FetchRound): Fetcher {
+    const fetcher = this.#fetchers.ensure(stream, () => new Fetcher(round));
+    fetcher.began(round);
+    return fetcher;
+  }
+
+  fetched(fetcher: Fetcher, event: Fetched): void {
+    if (event.errorCode !== 0 || event.batches.bytes > 0) fetcher.isEmpty = false;
+    this.position(fetcher, event.topic, event.partition)?.fetched(event, fetcher.latest.isReadCommitted, fetcher.run);
+  }
+
+  /** Null at the limit. */
+  position(fetcher: Fetcher, topic: string, partition: number): FetchPosition | null {
+    const partitions = fetcher.positions.get(topic);
+    const known = partitions?.get(partition);
+    if (known !== undefined) return known;
+    if (this.#room <= 0) {
+      this.#limits.drop('fetch offsets of further partitions');
+      return null;
+    }
+    this.#room -= 1 + Math.floor(topic.length / POSITION_TEXT);
+    const position = new FetchPosition(fetcher.latest.origin, topic, partition, this.#resolution);
+    fetcher.positions.set(topic, (partitions ?? new Map()).set(partition, position));
+    return position;
+  }
+}
+
+function tallied(tally: Tally | null, at: PacketPosition): Tally {
+  return { count: (tally?.count ?? 0) + 1, first: tally?.first ?? at, last: at };
+}

@@ -1,0 +1,35 @@
+import { MAX_FETCH_POSITIONS } from '../../limits.ts';
+import { BoundedMap, type Limits } from './bounded.ts';
+import type { PartitionEvent } from './traffic-events.ts';
+
+/** A member learned that its group has no committed offset in a partition. */
+export interface GroupStart extends PartitionEvent {
+  /** The end of the log, if it then asked for that. */
+  end: number | null;
+}
+
+/** Where `auto.offset.reset` decides how a group begins. Topics are given by name. */
+export class GroupStarts {
+  readonly #starts: BoundedMap<string, GroupStart>;
+
+  constructor(limits: Limits) {
+    this.#starts = new BoundedMap(limits, 'partitions without a committed offset', MAX_FETCH_POSITIONS);
+  }
+
+  all(): GroupStart[] {
+    return [...this.#starts.values()];
+  }
+
+  uncommitted(event: PartitionEvent): void {
+    this.#starts.ensure(keyOf(event), () => ({ ...event, end: null }));
+  }
+
+  listedEnd(event: PartitionEvent, offset: number): void {
+    const start = this.#starts.get(keyOf(event));
+    if (start !== undefined) start.end ??= offset;
+  }
+}
+
+function keyOf({ origin, topic, partition }: PartitionEvent): string {
+  return `${origin.client.serial} ${partition} ${topic}`;
+}

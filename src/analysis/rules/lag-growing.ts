@@ -1,0 +1,119 @@
+import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import { aboutTopic, instantAt, lagOfReader, positionsOf } from '../findings/consumers.ts';
+import { type Finding, type Rule, sentBy, subject } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { byClient, lines } from '../findings/see.ts';
+import { type Rise, riseOf, summed } from '../findings/trend.ts';
+import type { Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { type Point, secondsOf } from '../model/series.ts';
+import type { PartitionLog } from '../model/traffic.ts';
+import { knownSince, lagAt, lagsOf, partitionOf } from '../model/traffic-view.ts';
+
+/** Lag must grow by what is produced in so many seconds, and by so many records: less is the jitter of polls and batches. */
+const MIN_GROWTH_SECONDS = 3;
+const MIN_GROWTH_RECORDS = 10;
+
+/** A group or a consumer in one topic. */
+interface Reading {
+  readonly origins: readonly [Origin, ...Origin[]];
+  readonly group: string | null;
+  readonly topic: string;
+  readonly partitions: readonly { readonly log: PartitionLog | undefined; readonly lag: readonly Point[] }[];
+}
+
+export const lagGrowing: Rule = {
+  code: 'lag-growing',
+  docs: {
+    what: 'A group or consumer reads a topic more slowly than it is written, so its lag keeps growing. Lag is taken at each commit, or at each fetch where the capture has no commits.',
+    routineWhen: 'A batch job writes a burst, and the consumers catch up afterwards.',
+    action: 'Speed up the processing or add consumers, up to one for each partition, before retention deletes unread records.',
+  },
+  causedBy: [
+    'consumer-stuck',
+    'transaction-open',
+    'group-unsettled',
+    'change-broke-requests',
+    'throttled',
+    'right-missing',
+    'broker-stopped',
+    'broker-unresponsive',
+    'partition-hot',
+  ],
+  *find(cluster) {
+    for (const reading of [...byCommits(cluster), ...byFetches(cluster)]) {
+      const rise = riseOf(summed(reading.partitions.map(({ lag }) => lag)));
+      if (rise === null) continue;
+      const { from, peak } = rise;
+      const produced = sumOf(reading.partitions, ({ log }) => endAt(log, peak.time) - endAt(log, from.time));
+      const perSecond = produced / (peak.time - from.time);
+      if (produced > 0 && peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, MIN_GROWTH_SECONDS * perSecond))
+        yield findingOf(reading, rise, produced);
+    }
+  },
+};
+
+function endAt(log: PartitionLog | undefined, time: number): number {
+  return log?.highWatermark.at(time) ?? log?.highWatermark.first?.value ?? 0;
+}
+
+/** Between two commits the lag of any group rises: only what a commit leaves behind counts. */
+function* byCommits(cluster: Cluster): Generator<Reading> {
+  const lags = lagsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(lag) !== null);
+  for (const same of grouped(lags, ({ group, topic }) => [group, topic])) {
+    const [origin, ...others] = same.flatMap(({ committer }) => committer ?? []);
+    const partitions = same.map((lag) => {
+      const times = [...lag.committed.points().map(({ time }) => time), lag.committer ? secondsOf(lag.committer.last) : 0];
+      const since = knownSince(lag) ?? 0;
+      const known = times.filter((time, index) => time >= since && time > (times[index - 1] ?? 0));
+      return { log: lag.log, lag: known.map((time) => ({ time, value: lagAt(lag, time) })) };
+    });
+    if (origin !== undefined) yield { origins: [origin, ...others], group: same[0].group, topic: same[0].topic, partitions };
+  }
+}
+
+/** A capture at one broker has the commits of only those groups that it coordinates. */
+function* byFetches(cluster: Cluster): Generator<Reading> {
+  const positions = positionsOf(cluster).filter((position) => position.behind?.first?.time !== position.behind?.last?.time);
+  for (const same of grouped(positions, ({ origin, topic }) => [origin.client.serial, cluster.topics.name(topic)])) {
+    if (same.some((position) => lagOfReader(cluster, position)?.commits)) continue;
+    const topic = cluster.topics.name(same[0].topic);
+    const newest = new Map(same.map((position) => [position.partition, position]));
+    const partitions = [...newest.values()].map(({ origin, partition, behind }) => ({
+      log: partitionOf(cluster, topic, partition, origin.server),
+      lag: behind?.points() ?? [],
+    }));
+    yield { origins: [same[0].origin], group: null, topic, partitions };
+  }
+}
+
+function findingOf({ origins, group, topic, partitions }: Reading, { from, peak, end, latest }: Rise, produced: number): Finding {
+  const who = group === null ? say.sender(origins[0]) : message`group ${say.group(group)}`;
+  const millis = (peak.time - from.time) * 1000;
+  const isRecovering = latest.value < (from.value + peak.value) / 2;
+  const effect = message`${who} fell ${say.counted(peak.value, 'record')} behind on topic ${say.topic(topic)}`;
+  const growthOf = ({ lag }: Reading['partitions'][number]) => maxOf(lag, ({ value }) => value) - (lag[0]?.value ?? 0);
+  const mostlyIn = partitions.find((each) => growthOf(each) > 0.8 * (peak.value - from.value))?.log;
+  return {
+    message: say.joined(
+      '; ',
+      message`${who} fell behind on topic ${say.topic(topic)}: its lag grew from ${from.value} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}, while ${produced} were written`,
+      end
+        ? message`it caught up ${say.duration((end.time - peak.time) * 1000)} later`
+        : isRecovering && message`it has fallen to ${latest.value} since`,
+    ),
+    count: peak.value,
+    first: instantAt(from.time),
+    last: instantAt((end ?? latest).time),
+    ...(group === null ? { ...sentBy(origins[0]), ...aboutTopic(topic) } : { resourceTypeName: 'GROUP', resourceName: group }),
+    see: lines('Fetch,OffsetCommit,TxnOffsetCommit', byClient(origins.map(({ client }) => client.id))),
+    harm: isRecovering ? null : { kind: 'blocked', amount: millis, effect },
+    subjects: [
+      ...origins.map(({ client }) => client),
+      ...(group === null ? [] : [subject('group', group)]),
+      ...(mostlyIn ? [subject('partition', topic, mostlyIn.partition)] : []),
+      subject('topic', topic),
+    ],
+  };
+}

@@ -1,0 +1,91 @@
+import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import { aboutTopic, indexed, partitionsIn } from '../findings/consumers.ts';
+import { type Rule, sentBy, subject } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { byClient, lines } from '../findings/see.ts';
+import { elapsed, spanOf } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { PartitionLog } from '../model/traffic.ts';
+import { clusterIdOf, flowsOf, partitionsOf } from '../model/traffic-view.ts';
+
+const MIN_RECORDS = 200;
+/** A hot partition takes so many times the records of the next one. */
+const FACTOR = 3;
+/** Records without a key stick to one partition for `batch.size` bytes (KIP-794); this is many times its default. */
+const STICKY_BYTES = 256 * 1024;
+const MIN_SECONDS = 5;
+
+export const partitionHot: Rule = {
+  code: 'partition-hot',
+  docs: {
+    what: 'One partition takes far more records than any other of its topic, so one broker and one consumer carry that load.',
+    routineWhen: 'The volume is low, or the records of one key must stay in order.',
+    action: "Look for a dominant key or a fixed partition in the producer. More partitions don't spread one key.",
+  },
+  *find(cluster) {
+    if (cluster.capture.isFiltered) return;
+    const producersOf = indexed(
+      flowsOf(cluster).filter(({ role, records }) => role === 'producer' && records > 0),
+      ({ topic }) => topic,
+    );
+    const captured = new Set(partitionsOf(cluster).map(({ server }) => cluster.brokers.of(server).nodeId));
+    for (const logs of grouped(partitionsOf(cluster), ({ topic, server }) => [topic, clusterIdOf(cluster, server)])) {
+      const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
+      const { topic, partition, producer } = hot;
+      const flows = producersOf(topic);
+      if (producer === null || flows.length === 0 || !isHot(hot, others)) continue;
+      const count = cluster.topics.partitionCount(topic);
+      const seen = Math.max(
+        logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length,
+        ledBy(cluster, topic, captured),
+      );
+      const span = spanOf(flows.flatMap(({ first, origin }) => [first, origin.last]));
+      if (seen < 2 || !(elapsed(span.first, span.last) >= MIN_SECONDS * 1000)) continue;
+      const total = sumOf(logs, written);
+      const among = seen === count ? message`its ${seen} partitions` : message`the ${seen} partitions in the capture`;
+      // A producer with more records than all other partitions took must have written to this one.
+      const certain = flows.filter(({ records }) => records > total - written(hot)).map(({ origin }) => origin);
+      const [origin = producer] = certain;
+      yield {
+        message: message`${partitionsIn(topic, [hot])} is hot: it took ${written(hot)} of the ${total} records written to ${among}, ${flows.length === 1 ? 'all' : 'among them those'} from ${say.listed([origin, ...certain].map(say.sender))}`,
+        count: written(hot),
+        ...span,
+        ...sentBy(origin.client === producer.client ? producer : origin),
+        ...aboutTopic(topic),
+        see: lines('Produce', byClient(origin.client.id)),
+        subjects: [subject('partition', topic, partition)],
+      };
+    }
+  },
+};
+
+function written({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
+  return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
+}
+
+function isHot(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
+  // The high watermark also shows what was written through a broker that isn't in the capture.
+  const grown = (log: PartitionLog) => Math.max(written(log), (log.highWatermark.value ?? 0) - (log.highWatermark.first?.value ?? 0));
+  if (written(hot) < Math.max(MIN_RECORDS, FACTOR * maxOf(others, grown))) return false;
+  const active = ({ highWatermark }: PartitionLog) =>
+    new Set(
+      highWatermark
+        .points()
+        .slice(1)
+        .map(({ time }) => Math.floor(time)),
+    );
+  const hotSeconds = active(hot);
+  const isConcurrent = (log: PartitionLog) => [...active(log)].filter((second) => hotSeconds.has(second)).length >= MIN_SECONDS;
+  return (hot.bytesProduced ?? 0) > STICKY_BYTES || others.some(isConcurrent);
+}
+
+/** How many partitions of a topic these brokers lead. */
+function ledBy({ topics }: Cluster, topic: string, nodes: ReadonlySet<number | null>): number {
+  let count = 0;
+  for (let partition = 0; ; partition++) {
+    const state = topics.partition(topic, partition);
+    if (state === undefined) return count;
+    if (nodes.has(state.leader)) count++;
+  }
+}

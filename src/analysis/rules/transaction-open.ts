@@ -1,0 +1,87 @@
+import { grouped, sumOf } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import { aboutTopic, consumer, indexed, partitionKey, partitionsIn, positionsOf } from '../findings/consumers.ts';
+import { type Finding, type Rule, sentBy, subject } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { byClient, lines } from '../findings/see.ts';
+import { elapsed } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { type FetchPosition, type Wait, waitMillis } from '../model/fetch-position.ts';
+import type { TransactionalWriter } from '../model/producers.ts';
+import { partitionOf } from '../model/traffic-view.ts';
+
+/** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */
+const MIN_MILLIS = 10_000;
+/** A producer that keeps writing may hold a transaction for a whole checkpoint interval: 60 s in Connect. */
+const CHECKPOINT_MILLIS = 120_000;
+
+interface Blocked {
+  readonly position: FetchPosition;
+  readonly wait: Wait;
+  readonly owner: TransactionalWriter | undefined;
+  /** No producer that can own the transaction went on writing. */
+  readonly isAbandoned: boolean;
+}
+
+export const transactionOpen: Rule = {
+  code: 'transaction-open',
+  docs: {
+    what: 'An open transaction holds back the last stable offset. Consumers with isolation.level=read_committed get nothing beyond it, whoever wrote it.',
+    routineWhen: 'The producer commits at long intervals by design, as at the checkpoints of a stream processor.',
+    action:
+      'Restart the producer, or wait for its transaction.timeout.ms. If it stays open, use kafka-transactions.sh find-hanging and abort.',
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive'],
+  *find(cluster) {
+    const all = [...blockedIn(cluster)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
+    for (const same of grouped(all, ({ position, owner, wait }) => [
+      cluster.topics.name(position.topic),
+      owner?.transactionalId,
+      wait.isOver,
+    ]))
+      yield findingOf(cluster, same);
+  },
+};
+
+function* blockedIn(cluster: Cluster): Generator<Blocked> {
+  const writersIn = indexed(cluster.producers.writers.values(), (writer) => partitionKey(cluster, writer));
+  const writersWith = indexed(cluster.producers.writers.values(), ({ transactionalId }) => transactionalId);
+  for (const position of positionsOf(cluster)) {
+    const wait = [position.wait, position.longestWait].find((each) => waitMillis(each) >= MIN_MILLIS);
+    if (!wait) continue;
+    const writers = writersIn(partitionKey(cluster, position));
+    const owner = writers.find(({ starts }) => starts.includes(wait.offset));
+    const suspects = owner ? writersWith(owner.transactionalId) : writers;
+    const isAbandoned = suspects.every(({ origin }) => elapsed(origin.last, wait.until.last) >= MIN_MILLIS);
+    // The end may show on another connection only.
+    const stable = partitionOf(cluster, position.topic, position.partition, position.origin.server)?.lastStableOffset.value ?? 0;
+    yield { position, wait: { ...wait, isOver: wait.isOver || stable > wait.offset }, owner, isAbandoned };
+  }
+}
+
+function findingOf(cluster: Cluster, same: readonly [Blocked, ...Blocked[]]): Finding {
+  const [{ position, wait, owner, isAbandoned }] = same;
+  const topic = cluster.topics.name(position.topic);
+  const positions = same.map((each) => each.position);
+  const held = grouped(same, (each) => each.position.partition).map(([each]) => each.wait);
+  const count = sumOf(held, ({ highWatermark, offset }) => highWatermark - offset);
+  const millis = waitMillis(wait);
+  const transaction = owner ? message`Transaction ${say.quoted(owner.transactionalId)} of ${say.sender(owner.origin)}` : 'A transaction';
+  const readers = say.listed(positions.map((each) => consumer(cluster, each)));
+  const offsets = held.length === 1 ? message` (last stable offset ${wait.offset}, high watermark ${wait.highWatermark})` : '';
+  const groups = positions.flatMap(({ origin }) => cluster.groups.groupOf(origin.client, topic) ?? []);
+  return {
+    message: message`${transaction} ${wait.isOver ? 'was' : 'has been'} open for at least ${say.duration(millis)} in ${partitionsIn(topic, positions)}${offsets}: with read_committed, ${readers} ${wait.isOver ? 'could not' : 'cannot'} read ${say.counted(count, 'record')}${wait.isOver ? ' until it ended' : ''}`,
+    count,
+    first: wait.first,
+    last: wait.until.last,
+    ...(owner ? sentBy(owner.origin) : { server: position.origin.server }),
+    ...aboutTopic(topic),
+    see: owner ? lines('Produce,EndTxn', byClient(owner.origin.client.id)) : lines('Fetch', byClient(position.origin.client.id)),
+    harm: isAbandoned || millis > CHECKPOINT_MILLIS ? { kind: 'blocked', amount: millis } : null,
+    subjects: [
+      ...[...(owner ? [owner] : []), ...positions].map(({ origin }) => origin.client),
+      ...groups.map((group) => subject('group', group)),
+    ],
+  };
+}

@@ -1,0 +1,355 @@
+import { by, changed, epoch, heartbeat, join, leaders, leave, listOffsets, offsetFetch, range } from '../group-lab.ts';
+import { type Said, timeAt } from '../lab.ts';
+import { batch, commit, fetch, produce } from '../traffic-lab.ts';
+import type { Scene } from './scene.ts';
+
+// All in partition 0 of "orders", unless a scene says otherwise.
+
+function reads(at: number, offset: number, records: number, highWatermark: number, more = {}): Said {
+  return fetch(
+    at,
+    { 'orders-0': { fetchOffset: offset } },
+    { 'orders-0': { highWatermark, records: records > 0 ? [batch(records, { offset })] : [], ...more } },
+  );
+}
+const outOfRange = (at: number, offset: number) => reads(at, offset, 0, -1, { errorCode: 1 });
+const commits = (at: number, committedOffset: number) => commit(at, 'billing', { 'orders-0': { committedOffset } });
+const writes = (at: number, baseOffset: number, options = {}) => produce(at, { 'orders-0': { baseOffset, records: [batch(10, options)] } });
+const reader = (...says: (Said | Said[])[]) =>
+  by(
+    'reader',
+    0,
+    says.flat().sort((one, other) => one.at - other.at),
+  );
+const each = (count: number, said: (second: number) => Said | Said[]) => range(count).flatMap(said);
+
+/** Ten records a second for 40 s: after second `n` the log ends at `endAt(n)`. */
+const writer = by(
+  'writer',
+  9,
+  each(40, (n) => writes(n, 10 * n)),
+);
+const endAt = (second: number) => 10 * second + 10;
+const keepsUp = (n: number) => reads(n + 0.2, 10 * n, 10, endAt(n));
+const commitsAll = (n: number) => commits(n + 0.5, endAt(n));
+const lagging = (lagAt: (second: number) => number) => [writer, reader(each(40, (n) => commits(n + 0.5, endAt(n) - lagAt(n))))];
+const heartbeats = each(40, (n) => heartbeat(n + 0.7));
+const pausing = (said: (second: number) => Said) => each(40, (n) => (n < 10 || n >= 30 ? said(n) : []));
+
+const inTransaction = (at: number, offset: number, transactionalId = 'import-7') =>
+  changed(writes(at, offset, { attributes: 0x10 }), { transactionalId });
+const waitsAt = (at: number, lastStableOffset: number, isolationLevel = 1) =>
+  changed(reads(at, lastStableOffset, 0, 500, { lastStableOffset }), { isolationLevel });
+const inSession = (at: number, sessionEpoch: number, errorCode = 0) =>
+  fetch(at, {}, {}, { fields: { isolationLevel: 1, sessionId: 5, sessionEpoch, errorCode } });
+const opensSession = (said: Said) => changed(said, { sessionEpoch: 0 }, { sessionId: 5 });
+const importer = by('importer', 1, inTransaction(0.5, 50));
+const evicted = (times: number, errorCode = 70) => reader(each(times, (n) => inSession(n, 1, errorCode)));
+
+function spread(recordsAt: (second: number) => number[], valueBytes = 10): Said[] {
+  const before = (second: number, partition: number) => range(second).reduce((sum, n) => sum + (recordsAt(n)[partition] ?? 0), 0);
+  return each(10, (n) =>
+    recordsAt(n).flatMap((records, partition) =>
+      records === 0
+        ? []
+        : produce(n + partition / 10, {
+            [`orders-${partition}`]: { baseOffset: before(n, partition), records: [batch(records, { valueBytes })] },
+          }),
+    ),
+  );
+}
+
+function delayed(ageAt: (second: number) => number, takes: number) {
+  return [
+    by(
+      'writer',
+      0,
+      each(20, (n) => ({ ...writes(n, 10 * n, { timestamp: Date.parse(timeAt(n)) - 1000 * ageAt(n) }), takes })),
+    ),
+  ];
+}
+
+export const trafficScenes: readonly Scene[] = [
+  {
+    code: 'records-passed-over',
+    about: 'records were deleted before a consumer read them; a follower sees to that itself',
+    trigger: [reader(outOfRange(2, 100), reads(3, 5000, 1, 6000, { logStartOffset: 5000 }))],
+    says: 'problem: "reader" skipped up to 4900 records of topic "orders" partition 0: they were deleted before it read them, and it went on at the log start offset',
+    nearMiss: [reader(changed(outOfRange(2, 100), { replicaId: 2 }))],
+  },
+  {
+    code: 'records-passed-over',
+    about: 'a reset to the end on a new connection; not a replica that was behind',
+    trigger: [reader(outOfRange(2, 10)), by('reader', 1, reads(3, 1000, 0, 1000, { logStartOffset: 20 }))],
+    says: /990 records .*: 10 had been deleted, and it jumped over 980 more that are still in the log/,
+    nearMiss: [reader(outOfRange(2, 10), reads(3, 10, 1, 1000))],
+  },
+  {
+    code: 'records-passed-over',
+    about: 'a recreated topic; not a seek',
+    trigger: [reader(outOfRange(2, 100), reads(3, 0, 1, 1))],
+    says: /offset 100 was beyond the end of the log.* went back to 0$/,
+    nearMiss: [reader(reads(2, 100, 1, 101), reads(3, 0, 1, 101))],
+  },
+  {
+    code: 'records-passed-over',
+    about: 'beside 20 kB of records, and the capture ends before the reset',
+    trigger: [reader(fetch(1, {}, { 'orders-1': { records: [batch(20, { valueBytes: 1000 })] }, 'orders-0': { errorCode: 1 } }))],
+    says: /^problem: "reader" fetched an out-of-range offset of topic "orders" partition 0: most likely/,
+    nearMiss: [reader(reads(1, 9, 1, 1000), outOfRange(2, 10))],
+  },
+  {
+    code: 'began-at-end',
+    about: 'a member goes to the end, and does not just ask for it',
+    trigger: [reader(join(0, 1), offsetFetch(1, -1), listOffsets(2, -1, 50), reads(3, 50, 0, 50))],
+    says: 'notice: "reader" of group "billing" had no committed offset in topic "orders" partition 0 and began at the end, skipping the earlier records (auto.offset.reset)',
+    nearMiss: [reader(join(0, 1), offsetFetch(1, -1), listOffsets(2, -1, 50), reads(3, 0, 50, 50), reads(4, 50, 0, 50))],
+  },
+  {
+    code: 'began-at-end',
+    about: 'KIP-848; an empty log has nothing to skip',
+    trigger: [reader(epoch(0, 0, 1), offsetFetch(1, -1), listOffsets(2, -1, 50), reads(3, 50, 0, 50))],
+    says: /began at the end/,
+    nearMiss: [reader(epoch(0, 0, 1), offsetFetch(1, -1), listOffsets(2, -1, 50), reads(3, 50, 0, 50, { logStartOffset: 50 }))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'half the speed of the producer; not the saw-tooth of rare commits',
+    trigger: lagging((n) => 5 * n),
+    says: 'problem: Group "billing" fell behind on topic "orders": its lag grew from 0 to 195 records in 39 seconds, while 390 were written',
+    nearMiss: [writer, reader([0, 12, 24].map(commitsAll))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'it catches up again; one pause is no trend',
+    trigger: lagging((n) => (n <= 20 ? 5 * n : Math.max(0, 300 - 10 * n))),
+    says: /^notice: .* to 100 records in 20 seconds.*; it caught up 9 seconds later$/,
+    nearMiss: [writer, reader(each(10, commitsAll), commits(30.5, 110), commits(31.5, 200))],
+  },
+  {
+    code: 'lag-growing',
+    about: 'by fetch offsets where another broker gets the commits; a large, steady lag is none',
+    trigger: [reader(each(20, (n) => reads(n, 5 * n, 5, endAt(n))))],
+    says: /^problem: "reader" fell behind on topic "orders": its lag grew from 10 to 105 records/,
+    nearMiss: [reader(each(20, (n) => reads(n, 10 * n, 10, 1e6 + endAt(n))))],
+  },
+  {
+    code: 'consumer-stopped',
+    about: 'a member hangs; not a coordinator that moves out of the capture',
+    trigger: [writer, reader(each(10, commitsAll), each(40, keepsUp), heartbeats)],
+    says: 'problem: Group "billing" stopped advancing in topic "orders" partition 0 for 29.7 seconds, and its lag there reached 300 records; the last commit came from "reader"',
+    nearMiss: [writer, reader(each(10, commitsAll), each(40, keepsUp))],
+  },
+  {
+    code: 'consumer-stopped',
+    about: 'the last member leaves; not one that commits once a minute',
+    trigger: [writer, reader(commitsAll(3), epoch(4, -1, -1))],
+    says: /^problem: .*all members in the capture have left$/,
+    nearMiss: [writer, reader(commitsAll(3), each(40, keepsUp), heartbeats)],
+  },
+  {
+    code: 'consumer-stopped',
+    about: 'a consumer is killed; a transaction marker is no waiting record',
+    trigger: [writer, reader(each(5, commitsAll), each(5, keepsUp))],
+    says: /^problem: .* for 34 seconds/,
+    nearMiss: [
+      reader(
+        each(40, (n) => reads(n, 11, 0, 11)),
+        commits(0.5, 10),
+        leave(1.5),
+      ),
+    ],
+  },
+  {
+    code: 'consumer-stopped',
+    about: 'it resumes; not a coordinator that comes back',
+    trigger: [writer, reader(pausing(commitsAll), pausing(keepsUp))],
+    says: /^notice: .* for 20.5 seconds.*then it resumed$/,
+    nearMiss: [writer, reader(pausing(commitsAll), each(40, keepsUp))],
+  },
+  {
+    code: 'consumer-stopped',
+    about: 'it commits one offset again and again; not a broker that became a follower',
+    trigger: [writer, reader(each(8, (n) => commits(5 * n, 0)))],
+    says: /^problem: .* for 35 seconds/,
+    nearMiss: [
+      reader(each(5, commitsAll), each(5, keepsUp)),
+      {
+        ...by(
+          'replica',
+          1,
+          each(35, (n) => changed(keepsUp(n + 5), { replicaId: 1 })),
+        ),
+        server: '10.0.0.2:9092',
+      },
+    ],
+  },
+  {
+    code: 'consumer-stuck',
+    about: 'it prefetches and seeks back; an idle consumer repeats its offset too',
+    trigger: [
+      reader(
+        heartbeat(0),
+        each(10, (n) => [reads(n + 1, 7, 20, 51), reads(n + 1.1, 27, 24, 51)]),
+      ),
+    ],
+    says: 'problem: "reader" of group "billing" is stuck at offset 7 of topic "orders" partition 0: it fetched that offset 10 times in 8.9 seconds, most likely failing on a record; 44 records are waiting',
+    nearMiss: [reader(each(10, (n) => reads(n, 7, 0, 7)))],
+  },
+  {
+    code: 'consumer-stuck',
+    about: 'it gets past the record; not one that works through a large batch',
+    trigger: [
+      reader(
+        each(10, (n) => reads(n, 7, 3, 10)),
+        commits(11, 10),
+      ),
+    ],
+    says: /^notice: .* was stuck .*then it moved on$/,
+    nearMiss: [reader(each(10, (n) => reads(n, n, 0, 20, { records: [batch(20)] })))],
+  },
+  {
+    code: 'consumer-stuck',
+    about: 'it restarts at the committed offset; not processes that each read the topic',
+    trigger: range(5).map((n) => by('reader', n, join(3 * n, n + 1), offsetFetch(3 * n + 1, 7), reads(3 * n + 2, 7, 3, 10))),
+    says: / is stuck at offset 7 .* 5 times in 12 seconds/,
+    nearMiss: range(5).map((n) => by('reader', n, reads(3 * n, 7, 3, 10))),
+  },
+  {
+    code: 'transaction-open',
+    about: 'its owner among two producers; it is not in the way of read_uncommitted',
+    trigger: [
+      by('other', 2, inTransaction(0, 39, 'other'), inTransaction(15, 60, 'other')),
+      importer,
+      reader(each(16, (n) => waitsAt(n + 1, 50))),
+    ],
+    says: 'problem: Transaction "import-7" of "importer" has been open for at least 15 seconds in topic "orders" partition 0 (last stable offset 50, high watermark 500): with read_committed, "reader" cannot read 450 records',
+    nearMiss: [importer, reader(each(16, (n) => waitsAt(n + 1, 50, 0)))],
+  },
+  {
+    code: 'transaction-open',
+    about: 'a fetch session omits the unchanged partition; a lost response may have had the change',
+    trigger: [
+      reader(
+        opensSession(waitsAt(0, 50)),
+        each(15, (n) => inSession(n + 1, n + 1)),
+      ),
+    ],
+    says: /^problem: A transaction has been open for at least 15 seconds/,
+    nearMiss: [
+      reader(
+        opensSession(waitsAt(0, 50)),
+        each(15, (n) => inSession(n + 1, n + 2)),
+      ),
+    ],
+  },
+  {
+    code: 'transaction-open',
+    about: 'a long one of a busy producer ends; not short ones back to back',
+    trigger: [
+      by(
+        'importer',
+        1,
+        each(15, (n) => inTransaction(n, 50 + 10 * n)),
+      ),
+      reader(
+        each(15, (n) => waitsAt(n + 0.5, 50)),
+        waitsAt(16, 500),
+      ),
+    ],
+    says: /^notice: .* was open for at least 14 seconds .* until it ended$/,
+    nearMiss: [importer, reader(each(16, (n) => waitsAt(n + 1, 50 + n)))],
+  },
+  {
+    code: 'fetch-busy-loop',
+    about: 'empty responses at once; not as many with records',
+    trigger: [reader(each(102, (n) => changed(reads(n / 500, 7, 0, 7), { minBytes: 0 })))],
+    says: 'notice: "reader" fetched in a busy loop: 101 empty responses in 200 ms, because fetch.min.bytes is 0',
+    nearMiss: [reader(each(102, (n) => changed(reads(n / 500, n, 1, n + 1), { minBytes: 0 })))],
+  },
+  {
+    code: 'fetch-sessions-lost',
+    about: 'another client fills the cache',
+    trigger: [
+      evicted(3),
+      by(
+        'etl',
+        1,
+        each(10, (n) => opensSession(reads(n / 5, 7, 0, 7))),
+      ),
+    ],
+    says: 'notice: "reader" lost 3 fetch sessions at 10.0.0.1:9092 (FETCH_SESSION_ID_NOT_FOUND): most likely evicted by "etl", which opened 10 sessions and never used one again',
+    nearMiss: [evicted(1)],
+  },
+  {
+    code: 'fetch-sessions-lost',
+    about: 'a client of another broker is not blamed',
+    trigger: [
+      evicted(3),
+      {
+        ...by(
+          'etl',
+          1,
+          each(10, (n) => opensSession(reads(n / 5, 7, 0, 7))),
+        ),
+        server: '10.0.0.2:9092',
+      },
+    ],
+    says: /cache is full$/,
+    nearMiss: [evicted(2, 71)],
+  },
+  {
+    code: 'partition-hot',
+    about: 'a dominant key; not the sticky partitioner',
+    trigger: [
+      by(
+        'writer',
+        0,
+        spread(() => [2, 30, 2]),
+      ),
+    ],
+    says: 'notice: Topic "orders" partition 1 is hot: it took 300 of the 340 records written to the 3 partitions in the capture, all from "writer"',
+    nearMiss: [
+      by(
+        'writer',
+        0,
+        spread((n) => (n < 9 ? [0, 30] : [30, 0])),
+      ),
+    ],
+  },
+  {
+    code: 'partition-hot',
+    about: 'the others get nothing; not because another broker leads them',
+    trigger: [
+      by(
+        'writer',
+        0,
+        spread(() => [30], 1000),
+        leaders(11, 1, 1, 1),
+      ),
+    ],
+    says: /300 of the 300 records written to its 3 partitions/,
+    nearMiss: [
+      by(
+        'writer',
+        0,
+        spread(() => [30], 1000),
+        leaders(11, 1, 2, 2),
+      ),
+    ],
+  },
+  {
+    code: 'producer-backlog',
+    about: 'records wait longer and longer; not a clock that is off',
+    trigger: delayed((n) => n / 2, 0.9),
+    says: `problem: "writer" built up a backlog: the time from a record's timestamp to its acknowledgement grew by 9.5 seconds within 19 seconds`,
+    nearMiss: delayed(() => 60, 0.9),
+  },
+  {
+    code: 'producer-backlog',
+    about: 'it clears; an idle producer that copies event times has none',
+    trigger: delayed((n) => (n < 15 ? n / 2 : 0), 0.9),
+    says: /^notice: .*it cleared 1 second later$/,
+    nearMiss: delayed((n) => n / 2, 0.002),
+  },
+];
