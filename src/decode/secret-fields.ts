@@ -20,7 +20,9 @@ export function secretFields(decoded: Decoded, limit = Number.POSITIVE_INFINITY)
 
   const visit = (index: number, path: string, parent: number): void => {
     if (secrets.has(index)) {
-      found.push({ path, key: textAt(decoded, memberEntry(decoded, parent, 'name')) });
+      // The `name` beside another secret, such as a SCRAM credential, is a user's.
+      const isConfig = nodeAt(decoded, index).jsonName === 'value';
+      found.push({ path, key: isConfig ? textAt(decoded, memberEntry(decoded, parent, 'name')) : null });
       return;
     }
     const isArray = nodeAt(decoded, index).kind === Kind.array;

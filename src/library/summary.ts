@@ -1,15 +1,12 @@
 import { PacketNames } from '../analysis/instants.ts';
-import { findingRows } from '../analysis/queries/findings.ts';
+import { summaryRows } from '../analysis/queries/summary.ts';
 import { ClusterReader } from '../analysis/read/cluster-reader.ts';
 import { allReaders } from '../analysis/read/index.ts';
-import { rules } from '../analysis/rules/index.ts';
-import { Summary } from '../analysis/summary/summary.ts';
 import { Filter } from '../filters/filter.ts';
 import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
 import { inputName } from '../platform/open-source.ts';
 import type { SummaryRow } from '../printed/rows.ts';
 import type { Answer } from './answer.ts';
-import { both } from './both.ts';
 import { observe } from './reading.ts';
 import type { ReadSettings } from './settings.ts';
 
@@ -32,17 +29,12 @@ export function summaryAnswer(
   { filter: options, showSecrets = false }: Pick<ReadSettings, 'filter' | 'showSecrets'>,
 ): Answer<SummaryRow> {
   const filter = Filter.of(options);
-  const summary = new Summary({ captures, filter, showSecrets });
   const reader = new ClusterReader(allReaders, filter);
   return {
     filter,
     exchanges: { exchange() {} },
-    observer: both(summary, reader),
-    report: (diagnostics) => summary.report(diagnostics),
-    rows: (record) =>
-      summary
-        .rows(record)
-        .filter((row) => row.type !== 'finding' || !rules.some(({ code }) => code === row.code))
-        .toSpliced(1, 0, ...findingRows(reader.snapshot(record), new PacketNames(captures))),
+    observer: reader,
+    report: (diagnostics) => reader.report(diagnostics),
+    rows: (record) => summaryRows(reader.snapshot(record), record, { packets: new PacketNames(captures), showSecrets, choice: filter }),
   };
 }

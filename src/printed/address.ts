@@ -18,3 +18,8 @@ export function hostOf(endpoint: string): string {
 export function portOf(endpoint: string): string {
   return endpoint.slice(endpoint.lastIndexOf(':') + 1);
 }
+
+/** Whether an address, with or without a port, leads to the host that uses it. */
+export function isLoopback(address: string): boolean {
+  return /^(localhost|127\.[\d.]+|::1)$/.test(hostOf(address));
+}

@@ -1,13 +1,32 @@
-/** Items that agree in what `identity` says, in the order of their first. */
-export function grouped<Item>(items: Iterable<Item>, identity: (item: Item) => unknown): [Item, ...Item[]][] {
-  const groups = new Map<string, [Item, ...Item[]]>();
+/** At least one. */
+export type Group<Item> = [Item, ...Item[]];
+
+/** Items by their key, as `Map.groupBy` gives them from Node 21 on. */
+export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Group<Item>> {
+  const groups = new Map<Key, Group<Item>>();
   for (const item of items) {
-    const key = JSON.stringify(identity(item));
+    const key = keyOf(item);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [item]);
     else group.push(item);
   }
-  return [...groups.values()];
+  return groups;
+}
+
+/** Items that agree in what `identity` says, in the order of their first. */
+export function grouped<Item>(items: Iterable<Item>, identity: (item: Item) => unknown): Group<Item>[] {
+  return [...indexed(items, (item) => JSON.stringify(identity(item))).values()];
+}
+
+/** The last item that passes a test which all before it pass too: a binary search. */
+export function lastWhere<Item>(items: readonly Item[], test: (item: Item) => boolean): Item | undefined {
+  let [low, high] = [0, items.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (test(items[middle] as Item)) low = middle + 1;
+    else high = middle;
+  }
+  return items[low - 1];
 }
 
 /** Each text once. */

@@ -13,10 +13,6 @@ const CONFIGS_BY_KEY = 'configs';
 const SOFTWARE = 'software';
 /** Arguments that choose by names: with others in their place they would choose nothing. */
 const ARGUMENTS = 'see';
-/** A sentence that has names in double quotes. */
-const FINDING_TEXT = 'text';
-/** Members of texts that others are a part of. */
-const SENTENCES: ReadonlySet<string> = new Set(['missingAcl', 'hint']);
 /** A length in the place of a secret. */
 const LENGTH_ALONE = /^<redacted, \d+ bytes>$/;
 const NUMBER = /^\d+$/;
@@ -64,8 +60,6 @@ function redactText(member: string, text: string, holder: JsonObject, pseudonyms
   if (PRINCIPAL_MEMBERS.has(member)) return pseudonyms.principal(text);
   if (member === 'broker') return NUMBER.test(text) || text === '(metadata log)' ? text : pseudonyms.endpoint(text);
   if (member === 'resourceName') return redactResource(text, holder, pseudonyms);
-  if (member === FINDING_TEXT) return redactQuoted(text, holder, pseudonyms);
-  if (SENTENCES.has(member)) return redactSentence(text, holder, pseudonyms);
   return pseudonyms.of(memberKinds.get(member) ?? 'text', text);
 }
 
@@ -74,39 +68,14 @@ function redactValue({ kind, value, shown }: TypedValue, pseudonyms: Pseudonyms)
   return shown.startsWith('"') ? JSON.stringify(pseudonym) : pseudonym;
 }
 
-/** Names that the row has in members of their own get the same pseudonyms as there. */
-function redactQuoted(text: string, holder: JsonObject, pseudonyms: Pseudonyms): string {
-  const own = new Map<string, string>();
-  for (const member of ['clientId', 'resourceName']) {
-    const name = holder[member];
-    if (typeof name === 'string') own.set(JSON.stringify(name), JSON.stringify(redactText(member, name, holder, pseudonyms)));
-  }
-  return text
-    .split(QUOTED_PART)
-    .map((part) =>
-      part.startsWith('"') ? (own.get(part) ?? JSON.stringify(pseudonyms.of('text', part))) : redactMessage(part, pseudonyms),
-    )
-    .join('');
-}
-
 function redactResource(name: string, { resourceType, resourceTypeName }: JsonObject, pseudonyms: Pseudonyms): string {
   const type =
     typeof resourceType === 'number' ? resourceType : [...resourceTypes].find(([, typeName]) => typeName === resourceTypeName)?.[0];
-  const kind = resourceKind(type ?? null, name);
+  const kind = resourceTypeName === 'USER' ? 'user' : resourceKind(type ?? null, name);
   return kind === null ? name : pseudonyms.of(kind, name);
 }
 
-/** The row's resource stands at the end or between spaces. */
-function redactSentence(text: string, holder: JsonObject, pseudonyms: Pseudonyms): string {
-  const { resourceName } = holder;
-  if (typeof resourceName !== 'string' || resourceName === '') return redactMessage(text, pseudonyms);
-  const pseudonym = redactResource(resourceName, holder, pseudonyms);
-  const replaced = text.endsWith(` ${resourceName}`) ? `${text.slice(0, -resourceName.length)}${pseudonym}` : text;
-  return redactMessage(replaced.replaceAll(` ${resourceName} `, ` ${pseudonym} `), pseudonyms);
-}
-
 const QUOTED = /"(?:[^"\\]|\\.)*"/g;
-const QUOTED_PART = /("(?:[^"\\]|\\.)*")/;
 const ENDPOINT = /(?:\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:.]+\])(?::\d+)?/gi;
 
 /** A sentence with pseudonyms for the addresses and quoted texts in it. */

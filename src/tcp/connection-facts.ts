@@ -27,6 +27,8 @@ export interface ConnectionFacts {
   readonly serverBegins: Uint8Array;
   /** Which side ended it, by FIN or RST; null where neither did. */
   readonly endedBy: 'client' | 'server' | null;
+  /** That FIN or RST. */
+  readonly ended: PacketPosition | null;
   readonly unacknowledged: Unacknowledged | null;
 }
 

@@ -80,6 +80,7 @@ class Watched {
   readonly #bytes = [0, 0];
   readonly #begins = [NOTHING, NOTHING];
   #endedBy: ConnectionFacts['endedBy'] = null;
+  #ended: PacketPosition | null = null;
   /** The client's oldest bytes that weren't acknowledged; `#sent` is 0 while there are none. */
   #waitingSeq = 0;
   #sent = 0;
@@ -132,6 +133,7 @@ class Watched {
     }
     if (direction === 1 && (this.#attempts === 0 || payloadLength > 0)) this.#answer = 'accepted';
     if (direction === 1 && this.#sent > 0 && ((segment.ack - this.#waitingSeq) | 0) > 0) this.#sent = 0;
+    if (this.#endedBy !== null) this.#ended ??= copyPosition(packet);
     assignPosition(this.#lastSeen, packet);
   }
 
@@ -170,6 +172,7 @@ class Watched {
       clientBegins: this.#begins[0] as Uint8Array,
       serverBegins: this.#begins[1] as Uint8Array,
       endedBy: this.#endedBy,
+      ended: this.#ended,
       unacknowledged: this.#sent > 1 ? { times: this.#sent, first, last, silentMillis: this.#silentNanos / NANOS_PER_MILLI } : null,
     };
   }

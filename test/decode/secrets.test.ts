@@ -1,6 +1,5 @@
 import { readdirSync } from 'node:fs';
 import test from 'ava';
-import { structsIn } from '../../src/analysis/cluster/struct-values.ts';
 import { decodeFrame } from '../../src/decode/decode-frame.ts';
 import type { Decoded } from '../../src/decode/decoded.ts';
 import { isSecretConfig } from '../../src/decode/secret-keys.ts';
@@ -84,7 +83,7 @@ test('brokers of six releases call the same configs sensitive', async (t) => {
   let compared = 0;
   for (const name of readdirSync('captures').filter((file) => /\.pcap/.test(file))) {
     for await (const { response } of dissect(`captures/${name}`)) {
-      for (const { resourceType, configs } of structsIn(response, 'results')) {
+      for (const { resourceType, configs } of (response?.['results'] ?? []) as StructValue[]) {
         for (const { name: key, isSensitive } of resourceType === BROKER ? (configs as StructValue[]) : []) {
           compared++;
           t.is(isSecretConfig(BROKER, String(key)), isSensitive === true, `${name}: ${key}`);

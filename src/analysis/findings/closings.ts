@@ -1,121 +1,90 @@
-import { hostOf, portOf } from '../../printed/address.ts';
+import { hostOf } from '../../printed/address.ts';
 import { grouped } from '../../printed/grouped.ts';
-import { millisBetween } from '../../printed/time.ts';
-import { API_VERSIONS, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../schema/api-keys.ts';
+import { type Message, message } from '../../printed/message.ts';
+import { API_VERSIONS } from '../../schema/api-keys.ts';
 import type { ConnectionFacts } from '../../tcp/connection-facts.ts';
-import { byClient } from './clients.ts';
-import { apiNameOf, connectionFinder } from './connection-findings.ts';
-import { type Evidence, type Finding, type Rule, seenAt } from './finding.ts';
-import { IDLE_MILLIS, type UnansweredCall } from './unanswered.ts';
-import { versionClosings } from './version-closings.ts';
-import { counted, durationText, listed, named } from './words.ts';
-import { isTls, refusesProxyHeader } from './wrong-doors.ts';
+import { elapsed, spanOf } from '../instants.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import { isClosed, type Unanswered } from '../model/connections.ts';
+import { versionKey } from '../model/requests.ts';
+import { outageConnections } from './outages.ts';
+import { type Finding, sentBy } from './rule.ts';
+import * as say from './say.ts';
+import * as see from './see.ts';
+import { closedAt, connectionOf, isProxyHeader, isTls } from './tcp.ts';
 
-// Servers that close the connection instead of answering: only their logs say why for certain.
-
-/** Answered before a login. */
-const openApis: ReadonlySet<number> = new Set([API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE]);
-/** Default of `socket.request.max.bytes`. */
-const MOST_REQUEST_BYTES = 100 << 20;
-/** Before a login brokers take 512 KiB (`sasl.server.max.receive.size`); nobody sets either limit lower than that. */
+/** No firewall or load balancer forgets an idle connection sooner by default. */
+export const IDLE_MILLIS = 60_000;
+/** The default of `socket.request.max.bytes`. */
+const MAX_REQUEST_BYTES = 100 << 20;
+/** The default of `sasl.server.max.receive.size`; nobody sets either limit lower. */
 const LARGE_REQUEST_BYTES = 512 << 10;
-const ZOOKEEPER_PORT = '2181';
 
-/** A request that a server ended the connection at. */
-interface Closing {
-  readonly request: UnansweredCall;
-  readonly connection: ConnectionFacts;
+/** A request at which the server closed the connection. Only the server's log says why for certain. */
+export interface Closing extends Unanswered {
+  readonly why:
+    | 'version'
+    | 'old-version'
+    | 'unnegotiated'
+    | 'login-missing'
+    | 'login-expired'
+    | 'too-large'
+    | 'not-kafka'
+    | 'idle'
+    | 'unknown';
+  readonly afterMillis: number;
 }
 
-/** All of them, without those that other rules explain. */
-function* closings(evidence: Evidence): Generator<Closing> {
-  const stopped = new Set(evidence.stops.flatMap(({ closed }) => closed));
-  const clientHosts = new Set(evidence.unanswered.map(({ call }) => hostOf(call.connection.client)));
-  const { unknown, old } = versionClosings(evidence);
-  const refusedVersions = new Set([...unknown, ...old]);
-  const connectionOf = connectionFinder(evidence);
-  for (const request of evidence.unanswered) {
-    if (!request.isOver || isPassedOn(request, clientHosts)) continue;
-    const connection = connectionOf(request.call);
-    if (connection?.endedBy !== 'server' || isTls(connection.serverBegins) || connection.unacknowledged !== null) continue;
-    if (refusesProxyHeader(connection) || stopped.has(connection) || refusedVersions.has(request)) continue;
-    yield { request, connection };
-  }
+/** All that no outage and no mismatch of protocols explains. */
+export const closings = derived((cluster): Closing[] => {
+  const unanswered = cluster.connections.unanswered.all().filter(({ reason }) => isClosed(reason) || reason === 'frame-too-large');
+  const clientHosts = new Set(unanswered.map(({ origin }) => origin.client.host));
+  const expired = new Set(unanswered.filter(({ login }) => login === 'expired').map(({ origin }) => origin.endpoint));
+  return unanswered.flatMap((request): Closing[] => {
+    const { client, server, endpoint, first } = request.origin;
+    const connection = connectionOf(cluster, request.origin);
+    const afterMillis = elapsed(first, connection?.ended ?? null);
+    if (request.isUnsupported) return [{ ...request, why: 'version', afterMillis }];
+    // A proxy whose own request failed only passes that on.
+    const isProxy = client.host !== hostOf(server) && clientHosts.has(hostOf(server));
+    if (connection?.endedBy !== 'server' || connection.unacknowledged !== null || isProxy || outageConnections(cluster).has(connection))
+      return [];
+    if (isTls(connection.serverBegins) && !isTls(connection.clientBegins)) return [];
+    if (closedAt(isProxyHeader, connection)) return [];
+    // A broker also drops the responses under way when a login has expired (KIP-368).
+    return [{ ...request, why: expired.has(endpoint) ? 'login-expired' : whyClosed(cluster, request, connection), afterMillis }];
+  });
+});
+
+function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes }: ConnectionFacts): Closing['why'] {
+  const { origin, bytes, isSentWhole } = request;
+  const server = cluster.servers.of(origin.server);
+  if (cluster.requests.belowKafka4.get(versionKey(origin, request.apiVersion))?.answered === 0) return 'old-version';
+  // A broker closes as soon as it has read the size (`NetworkReceive`).
+  if (bytes > MAX_REQUEST_BYTES || (!isSentWhole && bytes > LARGE_REQUEST_BYTES)) return 'too-large';
+  if (request.isUnnegotiated && server.offer === null && origin.apiKey !== API_VERSIONS) return 'unnegotiated';
+  if (request.login === 'missing' && !server.servesWithoutLogin) return 'login-missing';
+  if (bytes > LARGE_REQUEST_BYTES && request.answeredAt !== null && request.behind === null) return 'too-large';
+  if (serverBytes === 0 && server.apis.size === 0) return 'not-kafka';
+  return elapsed(request.answeredAt, origin.first) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
-/** Whether the server is a proxy whose own request was left without an answer: it only passes on what became of that. */
-function isPassedOn({ call }: UnansweredCall, clientHosts: ReadonlySet<string>): boolean {
-  const { client, server } = call.connection;
-  return hostOf(client) !== hostOf(server) && clientHosts.has(hostOf(server));
-}
-
-/**
- * A listener that wants SASL answers ApiVersions, and closes at anything else (`SaslServerAuthenticator`). A broker that is going down would close at
- * the first request as well: so the cause is called likely.
- */
-export const loginWanted: Rule = function* (evidence) {
-  yield* tell(evidence, [...closings(evidence)].filter(needsLogin), ': it wants a login (SASL) first, most likely');
-};
-
-/** Whether a client came without a login, and was thrown out at the first request that may need one. */
-function needsLogin({ request: { call, isServed, usesSasl } }: Closing): boolean {
-  return call.connection.fromStart && call.connection.tls === undefined && !isServed && !usesSasl && !openApis.has(call.apiKey);
-}
-
-/**
- * A broker closes the connection at the first request that comes when the login's time is over, and drops the answers under way (`SocketServer`, KIP-368).
- * Where no request came so late, it had another reason.
- */
-export const loginRanOut: Rule = function* (evidence) {
-  const late = lateClients(evidence);
-  const closed = [...closings(evidence)].filter(({ connection }) => late.has(connection.client));
-  yield* tell(evidence, closed, ': its login had run out, and it had not logged in again');
-};
-
-function lateClients({ unanswered }: Evidence): ReadonlySet<string> {
-  return new Set(unanswered.filter(({ isLate }) => isLate).map(({ call }) => call.connection.client));
-}
-
-/** What remains: a wrong port, a connection that was idle for too long, a request that is too large, or what the broker's log alone says. */
-export const closedUnanswered: Rule = function* (evidence) {
-  const late = lateClients(evidence);
-  const others = [...closings(evidence)].filter((closing) => !needsLogin(closing) && !late.has(closing.connection.client));
-  const why = (closing: Closing) => whyClosed(evidence, closing);
-  for (const group of grouped(others, why)) yield* tell(evidence, group, ` instead of answering${why(group[0])}`);
-};
-
-function whyClosed({ kafkaServers }: Evidence, { request: { call, silentMillis }, connection: { server, serverBytes } }: Closing): string {
-  // Brokers close as soon as they have read the size: the rest isn't sent.
-  if (call.requestBytes > MOST_REQUEST_BYTES || (call.last === null && call.requestBytes > LARGE_REQUEST_BYTES))
-    return ': the request is larger than it takes (socket.request.max.bytes), most likely';
-  // All brokers answer the first request of a client, whoever it is.
-  if (openApis.has(call.apiKey) && serverBytes === 0 && !kafkaServers.has(server))
-    return portOf(server) === ZOOKEEPER_PORT
-      ? ": that is ZooKeeper's port, and not a broker's"
-      : ': it speaks TLS, or is no Kafka broker, most likely';
-  // Brokers do so after 10 minutes (`connections.max.idle.ms`), load balancers sooner; a client that writes at that moment gets no answer.
-  return silentMillis < IDLE_MILLIS ? '' : ': the connection had been idle for too long, most likely';
-}
-
-function* tell(evidence: Evidence, closed: readonly Closing[], why: string): Generator<Finding> {
-  for (const group of grouped(closed, ({ request, connection }) => [request.clientId, connection.server])) {
-    const [{ request, connection }] = group;
-    const { clientId, call } = request;
-    const { client, server } = connection;
-    const count = new Set(group.map((closing) => closing.connection)).size;
-    const waited = millisBetween(call.first, connection.last);
-    const soon = waited === null ? '' : waited < 1 ? ' within a millisecond' : ` after ${durationText(waited)}`;
-    yield {
-      text: `${server} closed ${counted(count, 'connection')} of ${named(clientId)} at ${listed(group.map((closing) => apiNameOf(closing.request)))}${soon}${why}`,
+/** One finding for each server that closed connections for this reason. */
+export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first: Closing) => Message): Finding[] {
+  const chosen = closings(cluster).filter((closing) => closing.why === why);
+  return grouped(chosen, ({ origin }) => origin.server).map((group) => {
+    const [{ origin, afterMillis }] = group;
+    const origins = group.map((each) => each.origin);
+    const count = new Set(origins.map((each) => connectionOf(cluster, each))).size;
+    const apis = say.listed(origins.map(({ apiKey }) => say.api(apiKey)));
+    const after = afterMillis >= 1000 ? message` after ${say.duration(afterMillis)}` : '';
+    return {
+      message: message`${say.endpoint(origin.server)} closed ${say.counted(count, 'connection')} of ${say.clients(origins)} at ${apis}${after}${explain(group[0])}`,
       count,
-      ...seenAt(
-        evidence.packets,
-        group.map((closing) => closing.request.call.first),
-      ),
-      client,
-      server,
-      clientId,
-      see: ['--format', 'line', '--api', 'all', '--status', 'unanswered', ...byClient(clientId)],
+      ...spanOf(origins),
+      ...sentBy(origin),
+      see: see.lines('all', ['--status', 'unanswered,partial'], see.byClient(origins.map(({ client }) => client.id))),
+      harm: { kind: 'blocked', amount: count },
     };
-  }
+  });
 }

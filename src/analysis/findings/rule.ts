@@ -5,6 +5,7 @@ import type { FindingRow } from '../../printed/rows.ts';
 import type { Instant } from '../../printed/time.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
+import type { NamedResource } from '../model/errors.ts';
 
 /** Finds one kind of thing. */
 export interface Rule {
@@ -58,9 +59,17 @@ export interface Finding extends Pick<FindingRow, 'client' | 'server' | 'clientI
   /** With harm it is a problem, else a notice. */
   readonly harm?: Harm | null;
   readonly subjects?: readonly Subject[];
+  /** Its cause must have one of these as a subject; one of its own subjects where this is absent. */
+  readonly explainedBy?: readonly Subject[];
+  /** Until when it can cause others, if that is later than `last`. */
+  readonly until?: Instant | null;
 }
 
 /** The members of a finding that say who sent a request. */
 export function sentBy({ client, endpoint, server, principal }: Origin): Pick<Finding, 'client' | 'server' | 'clientId' | 'principal'> {
   return { client: endpoint, server, clientId: client.id, principal };
+}
+
+export function aboutResource({ typeName, name }: NamedResource): Pick<Finding, 'resourceTypeName' | 'resourceName'> {
+  return { resourceTypeName: typeName, resourceName: name };
 }

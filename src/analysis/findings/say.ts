@@ -3,7 +3,7 @@ import { type Message, message, messageText, plain, typed } from '../../printed/
 import { apiNames } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
-import type { Origin } from '../model/clients.ts';
+import type { Client, Origin } from '../model/clients.ts';
 
 // The parts of findings' sentences.
 
@@ -34,17 +34,48 @@ export function clientId(id: string | null): Message {
 }
 
 /** `"terraform"`; with principal and host where the id names nobody: `"adminclient-1" ("User:alice", 10.0.0.8)`. */
-export function sender({ client, principal: user }: Pick<Origin, 'client' | 'principal'>): Message {
+export function sender({
+  client,
+  principal: user,
+}: {
+  readonly client: Pick<Client, 'id' | 'host'>;
+  readonly principal: string | null;
+}): Message {
   if (client.id && !DEFAULT_ID.test(client.id)) return clientId(client.id);
   const login = user === null || user === 'User:ANONYMOUS' ? '' : message`${principal(user)}, `;
   return message`${clientId(client.id)} (${login}${host(client.host)})`;
+}
+
+/** Like {@link sender}, but always with the principal, where it is known. */
+export function user(origin: Origin): Message {
+  const { client, principal: name } = origin;
+  return name === null || !client.id || DEFAULT_ID.test(client.id) ? sender(origin) : message`${clientId(client.id)} (${principal(name)})`;
+}
+
+/** The ids of the clients that sent some requests. */
+export function clients(origins: readonly Origin[]): Message {
+  return listed([...new Set(origins.map(({ client }) => client.id))].map(clientId));
+}
+
+/** `broker 3 (10.0.0.3:9092)`, or as much of it as is known. */
+export function broker(nodeId: number | null, server?: string): Message {
+  if (server === undefined) return message`broker ${nodeId ?? '?'}`;
+  return nodeId === null ? endpoint(server) : message`broker ${nodeId} (${endpoint(server)})`;
+}
+
+/** `partition 2 of topic "a"`, `6 partitions of topic "a"`, `9 partitions of 3 topics` */
+export function partitions(all: readonly { readonly topic: string; readonly partition: number }[]): Message {
+  const [first = '', ...others] = new Set(all.map((each) => each.topic));
+  const { size } = new Set(all.map((each) => `${each.partition} ${each.topic}`));
+  const which = size === 1 ? message`partition ${all[0]?.partition ?? 0}` : counted(size, 'partition');
+  return message`${which} of ${others.length === 0 ? resource('TOPIC', first) : counted(others.length + 1, 'topic')}`;
 }
 
 /** `topic "orders"`, `broker "1"`, `all brokers`. */
 export function resource(typeName: string, name: string): Message {
   if (typeName === 'BROKER' && name === '') return plain('all brokers');
   if (typeName.startsWith('UNKNOWN')) return message`resource ${typed('resource', name)} of unknown type`;
-  const kind = typeName === 'TOPIC' ? 'topic' : typeName === 'GROUP' ? 'group' : 'resource';
+  const kind = typeName === 'TOPIC' ? 'topic' : typeName === 'GROUP' ? 'group' : typeName === 'USER' ? 'user' : 'resource';
   const isNodeId = typeName.startsWith('BROKER') && /^\d+$/.test(name);
   return message`${plain(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? plain(`"${name}"`) : typed(kind, name)}`;
 }

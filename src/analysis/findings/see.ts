@@ -1,4 +1,6 @@
 import { exactPattern } from '../../printed/exact-pattern.ts';
+import { apiNames } from '../../schema/api-keys.ts';
+import type { Origin } from '../model/clients.ts';
 
 // The arguments of commands that show the evidence of findings.
 
@@ -20,4 +22,9 @@ export function byResource(typeName: string, name: string): string[] {
 
 export function byKey(key: string): string[] {
   return ['--key', exactPattern(key)];
+}
+
+/** The requests of one API that one client sent. */
+export function request({ apiKey, client }: Origin): string[] {
+  return lines(apiNames.get(apiKey) ?? 'all', byClient(client.id));
 }

@@ -1,54 +1,81 @@
 import type { PacketPosition } from '../../capture/packet.ts';
-import { grouped } from '../../printed/grouped.ts';
-import { millisBetween } from '../../printed/time.ts';
+import { grouped, indexed } from '../../printed/grouped.ts';
+import { recordApis } from '../../schema/api-keys.ts';
 import type { ConnectionFacts } from '../../tcp/connection-facts.ts';
-import { compareTimes, isAfter } from '../instants.ts';
-
-/** A broker that closed all the connections that it had. */
-export interface Stop {
-  readonly server: string;
-  readonly at: PacketPosition;
-  readonly closed: readonly ConnectionFacts[];
-  /** Connections that it refused, or left without an answer, until it was back. */
-  readonly failed: readonly ConnectionFacts[];
-  /** When it accepted one again; null where it didn't. */
-  readonly back: PacketPosition | null;
-}
+import { compareTimes, elapsed, isAfter } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { isClosed } from '../model/connections.ts';
+import { connectionOf, isForKafka, isIgnored, tcpConnections } from './tcp.ts';
 
 /** A broker that stops closes its connections within so much time (`SocketServer.shutdown`). */
 const STOP_MILLIS = 2000;
-/** Fewer may have ended for reasons of their own. */
-const FEWEST_CONNECTIONS = 3;
+/** Fewer connections may have been closed for reasons of their own. */
+const MIN_CONNECTIONS = 3;
+/** No broker starts faster. */
+const RESTART_MILLIS = 3000;
+/** From the handover of the leaderships to the closing of the listeners. */
+export const SHUTDOWN_MILLIS = 30_000;
 
-/**
- * The moments at which servers closed all connections that were open, and took no more for a while. A server that has something against a client, or clears
- * out idle connections, goes on to accept others.
- */
-export function stopsOf(connections: readonly ConnectionFacts[]): Stop[] {
-  return grouped(connections, ({ server }) => server).flatMap((all) => stopOf(all) ?? []);
+/** A listener that closed all its connections, and accepted no more. */
+export interface Stop {
+  readonly server: string;
+  readonly at: PacketPosition;
+  /** When it sent clients to other leaders just before, if it served no records at the end. */
+  readonly handover: PacketPosition | null;
+  readonly closed: readonly ConnectionFacts[];
+  /** Attempts to connect until it was back. */
+  readonly failed: readonly ConnectionFacts[];
+  readonly back: PacketPosition | null;
 }
 
-/** The first stop of a server. */
-function stopOf(all: readonly [ConnectionFacts, ...ConnectionFacts[]]): Stop | null {
-  const accepted = all.filter(({ answer }) => answer === 'accepted');
-  const ended = accepted.filter(({ endedBy }) => endedBy === 'server').sort((one, other) => compareTimes(one.last, other.last));
-  for (const [index, { last: at }] of ended.entries()) {
-    const closed: ConnectionFacts[] = [];
-    for (let next = index; next < ended.length; next++) {
-      const connection = ended[next] as ConnectionFacts;
-      if (!isWithin(at, connection.last)) break;
-      if (isAfter(at, connection.first)) closed.push(connection);
+/** Every stop of every listener. A server that dislikes a client, or closes idle connections, goes on serving others. */
+export function stops(cluster: Cluster): Stop[] {
+  const cutOff = cluster.connections.unanswered.all().filter(({ reason }) => isClosed(reason));
+  const busy = new Set(cutOff.filter(({ origin }) => recordApis.has(origin.apiKey)).map(({ origin }) => connectionOf(cluster, origin)));
+  const redirects = indexed(cluster.servers.redirects.values(), ({ server }) => server);
+  return grouped(tcpConnections(cluster), ({ server }) => server).flatMap((all) => {
+    const [{ server }] = all;
+    if (!isForKafka(cluster, server)) return [];
+    return [...closuresOf(all)].flatMap((closure) => {
+      const { at, closed, failed, back } = closure;
+      const wasBusy = closed.some((connection) => busy.has(connection));
+      const redirect = redirects.get(server)?.findLast((each) => !isAfter(each.at, at))?.at ?? null;
+      const handover = !wasBusy && elapsed(redirect, at) < SHUTDOWN_MILLIS ? redirect : null;
+      const staysAway = !(elapsed(at, back) < RESTART_MILLIS) && (handover !== null || (wasBusy && closed.length >= MIN_CONNECTIONS));
+      return failed.length > 0 || staysAway ? [{ ...closure, server, handover }] : [];
+    });
+  });
+}
+
+/** The moments at which a server closed connections, and none that was open lived on. `all` are in the order in which they began. */
+function* closuresOf(all: readonly ConnectionFacts[]): Generator<Omit<Stop, 'server' | 'handover'>> {
+  const isServed = ({ answer, serverBytes, attempts, endedBy }: ConnectionFacts) =>
+    answer === 'accepted' && (serverBytes > 0 || attempts === 0 || endedBy !== 'server');
+  const endOf = ({ ended, last }: ConnectionFacts) => ended ?? last;
+  const closings = all
+    .filter((each) => each.endedBy === 'server' && isServed(each))
+    .sort((one, other) => compareTimes(endOf(one), endOf(other)));
+  let begun = 0;
+  let lastServed = -1;
+  let servedUntil: PacketPosition | null = null;
+  for (let index = 0; index < closings.length; ) {
+    const from = index++;
+    const at = endOf(closings[from] as ConnectionFacts);
+    while (index < closings.length && elapsed(at, endOf(closings[index] as ConnectionFacts)) < STOP_MILLIS) index++;
+    const closed = closings.slice(from, index);
+    const end = endOf(closed.at(-1) as ConnectionFacts);
+    for (let next = all[begun]; next !== undefined && !isAfter(next.first, end); next = all[++begun]) {
+      if (!isServed(next)) continue;
+      lastServed = begun;
+      if (servedUntil === null || isAfter(endOf(next), servedUntil)) servedUntil = endOf(next);
     }
-    if (closed.length < FEWEST_CONNECTIONS) continue;
-    const stays = ({ first, last }: ConnectionFacts) => isAfter(at, first) && isAfter(last, at) && !isWithin(at, last);
-    const later = all.filter(({ first }) => isAfter(first, at));
-    const back = later.find(({ answer }) => answer === 'accepted')?.first ?? null;
-    const failed = later.filter(({ first }) => back === null || isAfter(back, first));
-    if (failed.length > 0 && !accepted.some(stays)) return { server: all[0].server, at, closed, failed, back };
+    if (!(elapsed(at, servedUntil) < STOP_MILLIS)) continue;
+    let again = begun;
+    while (again < all.length && !isServed(all[again] as ConnectionFacts)) again++;
+    const attempts = all.slice(lastServed + 1, again).filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
+    const failed = attempts.some((each) => each.answer === 'refused' || isIgnored(each)) ? attempts : [];
+    // Connections that came and went within the moment were closed one by one.
+    const open = closed.filter(({ first }) => isAfter(at, first));
+    yield { at, closed: failed.length > 0 ? closed : open, failed, back: all[again]?.first ?? null };
   }
-  return null;
-}
-
-function isWithin(from: PacketPosition, to: PacketPosition): boolean {
-  return (millisBetween(from, to) ?? STOP_MILLIS) < STOP_MILLIS;
 }

@@ -28,11 +28,13 @@ export class Brokers {
   readonly #byAddress: BoundedMap<string, Broker>;
   /** Listeners that are advertised by host name, by `node:port`. */
   readonly #named: BoundedMap<string, Broker>;
+  readonly #leaders: BoundedMap<string, number>;
 
   constructor(limits: Limits) {
     const textOf = ({ clusterId }: Broker) => textLength(clusterId);
     this.clusterIds = new BoundedMap(limits, 'clusters', MAX_BROKER_ADDRESSES);
     this.#byAddress = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
+    this.#leaders = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
     this.#named = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
   }
 
@@ -54,6 +56,31 @@ export class Brokers {
   /** The broker at an address, by what is known so far: ask in queries, not while reading. */
   of(server: string): Broker {
     return this.#byAddress.get(server) ?? { id: server, name: server, nodeId: null, clusterId: null };
+  }
+
+  /** A server acted as the leader of a partition that this node leads. */
+  leadsAt(server: string, nodeId: number): void {
+    if (this.#named.has(`${nodeId}:${portOf(server)}`)) this.#leaders.set(server, nodeId);
+  }
+
+  /** The node at an address, also where only its work as a leader shows it. */
+  nodeAt(server: string): number | null {
+    return this.#byAddress.get(server)?.nodeId ?? this.#leaders.get(server) ?? null;
+  }
+
+  /** An address of a node, if the capture shows only one cluster. */
+  addressOf(nodeId: number): string | undefined {
+    return this.clusterIds.size > 1 ? undefined : [...this.#byAddress.keys()].find((server) => this.nodeAt(server) === nodeId);
+  }
+
+  /** Of all advertised listeners. */
+  ports(): string[] {
+    return [...this.#byAddress.keys(), ...this.#named.keys()].map(portOf);
+  }
+
+  /** Nodes that were advertised. */
+  get count(): number {
+    return new Set([...this.#byAddress.values(), ...this.#named.values()].map(({ nodeId }) => nodeId)).size;
   }
 
   /** False only if the servers are known to be of two clusters. */

@@ -1,15 +1,21 @@
 import type { SummaryRecord } from '../../printed/records.ts';
 import type { Instant } from '../../printed/time.ts';
+import { Bootstraps } from './bootstraps.ts';
 import { Limits } from './bounded.ts';
 import { Brokers } from './brokers.ts';
 import { Clients } from './clients.ts';
 import { Configs } from './configs/configs.ts';
+import { Connections } from './connections.ts';
+import { Errors } from './errors.ts';
 import { ExclusiveIds } from './exclusive-ids.ts';
 import { Fetchers } from './fetchers.ts';
 import { GroupStarts } from './group-starts.ts';
 import { Groups } from './groups.ts';
 import { Offsets } from './offsets.ts';
+import { Operations } from './operations.ts';
 import { Producers } from './producers.ts';
+import { Requests } from './requests.ts';
+import { Servers } from './servers.ts';
 import { Topics } from './topics.ts';
 import { Traffic } from './traffic.ts';
 
@@ -31,6 +37,12 @@ export class Cluster {
   readonly configs = new Configs(this.limits, this.brokers);
   readonly clients = new Clients(this.limits);
   readonly topics = new Topics(this.limits);
+  readonly servers = new Servers(this.limits);
+  readonly connections = new Connections(this.limits);
+  readonly bootstraps = new Bootstraps(this.limits);
+  readonly requests = new Requests(this.limits);
+  readonly errors = new Errors(this.limits);
+  readonly operations = new Operations(this.limits);
   readonly traffic = new Traffic(this.limits, this.topics);
   readonly offsets = new Offsets(this.limits, this.traffic.resolution);
   readonly groups = new Groups(this.limits, this.topics);

@@ -1,5 +1,6 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_PARTITION_STATES, MAX_SUMMARY_ROWS, MAX_TOPIC_NAMES } from '../../limits.ts';
+import { type Group, indexed } from '../../printed/grouped.ts';
 import { millisBetween } from '../../printed/time.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 
@@ -86,6 +87,25 @@ export class Topics {
       this.#changed.add(to);
     }
     this.#states.set(`${partition} ${this.name(topic)}`, to);
+  }
+
+  /** The brokers that hold a replica of any partition of a topic; none where that isn't known. */
+  replicasOf(topic: string): number[] {
+    const length = Math.min(this.partitionCount(topic) ?? 0, this.#states.size);
+    return Array.from({ length }, (_, partition) => this.partition(topic, partition)?.replicas ?? []).flat();
+  }
+
+  /** The states, in order of time, of the partitions that changed or are under-replicated. */
+  *histories(): Generator<{ topic: string; partition: number; states: Group<PartitionState> }> {
+    const changes = indexed(this.changes.values(), ({ topic, partition }) => `${partition} ${this.name(topic)}`);
+    for (const all of changes.values()) {
+      const [{ topic, partition, from }] = all;
+      yield { topic: this.name(topic), partition, states: [from, ...all.map(({ to }) => to)] };
+    }
+    for (const [key, state] of this.#states) {
+      if (state.isr.length < state.replicas.length && !changes.has(key))
+        yield { topic: this.name(key.slice(key.indexOf(' ') + 1)), partition: Number.parseInt(key, 10), states: [state] };
+    }
   }
 
   #isStale(state: PartitionState, known: PartitionState): boolean {

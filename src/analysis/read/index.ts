@@ -1,16 +1,32 @@
+import { admin } from './admin.ts';
+import { bootstraps, offers } from './bootstraps.ts';
 import { commits } from './commits.ts';
 import { describedConfigs, writtenConfigs } from './configs.ts';
+import { connections } from './connections.ts';
+import { errors } from './errors.ts';
 import { exclusiveIds } from './exclusive-ids.ts';
 import { fetches } from './fetch.ts';
 import { groupMembers } from './groups.ts';
 import { partitionStates } from './metadata.ts';
 import { produces } from './produce.ts';
 import type { Reader } from './reader.ts';
+import { replication } from './replication.ts';
+import { requests } from './requests.ts';
+import { exposedFields, exposedLogins } from './secrets.ts';
 
 /** All that findings need. A query that needs less takes fewer readers, and fewer APIs are decoded. */
 export const allReaders: readonly Reader[] = [
   // In the order in which they see an exchange.
   partitionStates,
+  replication,
+  offers,
+  bootstraps,
+  requests,
+  connections,
+  errors,
+  admin,
+  exposedLogins,
+  exposedFields,
   describedConfigs(),
   writtenConfigs(),
   produces,

@@ -6,6 +6,7 @@ import type { Reader } from './reader.ts';
 
 /** Which address is which broker, and which id is which topic. */
 export const names: Reader = {
+  isUnfiltered: true,
   Metadata({ response }, { brokers, topics }) {
     if (response === null) return;
     const { clusterId = null } = response;

@@ -1,11 +1,19 @@
+import type { PacketPosition } from '../../capture/packet.ts';
 import { type Bodies, viewOf } from '../../decode/views.ts';
+import type { Filter } from '../../filters/filter.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { Call, KafkaConnection } from '../../kafka/exchange.ts';
 import { addressOf } from '../../printed/address.ts';
+import type { NotKafkaRow } from '../../printed/rows.ts';
 import { apiNames } from '../../schema/api-keys.ts';
+import type { WatchedConnections } from '../../tcp/connection-facts.ts';
+import type { TlsFacts } from '../../tls/tls-facts.ts';
 import { utf8Text } from '../../wire/text.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Session } from './session.ts';
+
+export const SIZE_PREFIX_BYTES = 4;
 
 /** `Produce`, `Metadata`, … */
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
@@ -19,13 +27,26 @@ export interface ReadExchange<Name extends Api = Api> {
   /** As the filter left it. */
   readonly decoded: DecodedExchange;
   readonly session: Session;
+  /** It admits whole exchanges, with other resources beside those that it asks for. */
+  readonly filter: Filter | null;
 }
 
 export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster) => void;
 
 /** Turns the exchanges of some APIs, in any version, into events of the model. `every` takes those of all APIs. */
 export type Reader = { readonly [Name in Api]?: Read<Name> } & {
+  /** It also gets what the filter rejects. */
+  readonly isUnfiltered?: boolean;
   readonly every?: Read;
+  /** A request begins. `first` is borrowed. */
+  readonly request?: (apiKey: number, clientId: Uint8Array | null, first: PacketPosition, session: Session, cluster: Cluster) => void;
+  /** A request was answered or given up, also one that can't be decoded. Comes before its exchange. */
+  readonly call?: (call: Call, session: Session, cluster: Cluster) => void;
+  /** A SASL token without a Kafka header held a secret. `first` is borrowed. */
+  readonly secretToken?: (first: PacketPosition, session: Session, cluster: Cluster) => void;
+  readonly notKafka?: (connection: KafkaConnection, protocol: NotKafkaRow['protocol'], at: PacketPosition, cluster: Cluster) => void;
+  readonly tls?: (facts: TlsFacts, cluster: Cluster) => void;
+  readonly watch?: (watched: WatchedConnections, cluster: Cluster) => void;
   /** Takes the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
   readonly metadataLog?: Read<'Fetch' | 'FetchSnapshot'>;
 };
@@ -37,7 +58,7 @@ export function readOf(reader: Reader, apiKey: number): Read | undefined {
 
 /** Lets a reader read the requests that brokers forward to the controller (KIP-590). `decoded` stays the Envelope. */
 export function forwardedTo(reader: Reader): Read<'Envelope'> {
-  return ({ origin, decoded, session }, cluster) => {
+  return ({ origin, decoded, session, filter }, cluster) => {
     const { forwarded } = decoded;
     const read = forwarded && readOf(reader, forwarded.apiKey);
     if (!read) return;
@@ -45,6 +66,6 @@ export function forwardedTo(reader: Reader): Read<'Envelope'> {
     const endpoint = clientAddress === null ? origin.endpoint : addressOf(clientAddress);
     const client = cluster.clients.of(clientId && utf8Text(clientId), clientAddress === null ? origin.client.host : endpoint);
     const [request, response] = [viewOf<`${Api}Request`>(forwarded.request), viewOf<`${Api}Response`>(forwarded.response)];
-    read({ origin: { ...origin, client, endpoint, principal, apiKey }, request, response, decoded, session }, cluster);
+    read({ origin: { ...origin, client, endpoint, principal, apiKey }, request, response, decoded, session, filter }, cluster);
   };
 }

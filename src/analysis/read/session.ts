@@ -3,8 +3,14 @@ import { readSaslToken, type SaslToken } from '../../decode/sasl.ts';
 import type { KafkaConnection } from '../../kafka/exchange.ts';
 import { hostOf } from '../../printed/address.ts';
 import type { Software } from '../../printed/rows.ts';
+import { apiKeysOf } from '../../schema/api-keys.ts';
 import { utf8Text } from '../../wire/text.ts';
 import type { Client, Clients, Origin } from '../model/clients.ts';
+import type { Unanswered } from '../model/connections.ts';
+import type { ConfigClient } from '../model/requests.ts';
+
+/** A broker responds to these before a login. */
+export const preLoginApis = apiKeysOf('SaslHandshake', 'ApiVersions', 'SaslAuthenticate');
 
 /** Who brokers take a client for that didn't authenticate. */
 const ANONYMOUS = 'User:ANONYMOUS';
@@ -14,16 +20,24 @@ export class Session {
   software: Software | null = null;
   /** Of the last request. */
   clientId: Uint8Array | null = null;
-  readonly #fromStart: boolean;
   /** Whom the broker takes a client for that doesn't use SASL. */
   readonly #withoutSasl: string | null;
   /** Bytes were missing before anything showed that the client needn't authenticate. */
   #mayHaveMissed = false;
   isServed = false;
-  /** It asked for more than the way to the brokers. */
-  isAtWork = false;
-  /** The last answer that it got. */
+  hasRequest = false;
+  hasGap = false;
+  /** It sent more than ApiVersions, SASL and Metadata. */
+  isBootstrapped = false;
+  /** Its latest ApiVersions was refused. */
+  isUnnegotiated = false;
+  /** The latest response, and the stream offset of its request. */
   answeredAt: PacketPosition | null = null;
+  answeredOffset = 0;
+  /** The latest request that was given up since then. */
+  unanswered: Unanswered | null = null;
+  /** Those that have counted this connection. */
+  configClients: WeakSet<ConfigClient> | null = null;
   usesSasl = false;
   /** When the broker accepted the latest login, and how long it lasts (KIP-368); null where it has no end. */
   login: { readonly at: PacketPosition; readonly lifetimeMillis: number } | null = null;
@@ -36,17 +50,21 @@ export class Session {
   #sender: { readonly clientId: Uint8Array | null; readonly client: Client } | null = null;
 
   constructor(connection: KafkaConnection) {
-    const { fromStart, tls, certificateName } = connection;
+    const { tls, certificateName } = connection;
     this.connection = connection;
-    this.#fromStart = fromStart;
     if (tls === undefined || certificateName === null) this.#withoutSasl = ANONYMOUS;
     else this.#withoutSasl = certificateName === undefined ? null : `User:${certificateName}`;
+  }
+
+  /** The capture shows that the client did not use SASL. */
+  get hasNoLogin(): boolean {
+    return this.connection.fromStart && !this.#mayHaveMissed && !this.usesSasl;
   }
 
   /** As brokers write it; null where it isn't known. */
   get principal(): string | null {
     if (this.usesSasl) return this.#user === null ? null : `User:${this.#user}`;
-    return this.#fromStart && !this.#mayHaveMissed ? this.#withoutSasl : null;
+    return this.hasNoLogin ? this.#withoutSasl : null;
   }
 
   /** The origin of a request on this connection. */
@@ -60,6 +78,7 @@ export class Session {
 
   /** Bytes of the connection are missing. */
   gap(): void {
+    this.hasGap = true;
     if (!this.isServed) this.#mayHaveMissed = true;
   }
 

@@ -1,4 +1,5 @@
 import { message } from '../../printed/message.ts';
+import { blamedChanges } from '../findings/blame.ts';
 import { aboutChanges, batches, batchMessage } from '../findings/config-changes.ts';
 import { alterations, cutsRetention, fights, riskOf } from '../findings/config-harm.ts';
 import type { Rule } from '../findings/rule.ts';
@@ -13,7 +14,12 @@ export const configChanged: Rule = {
   find(cluster) {
     const fought = new Set(fights(cluster).flat());
     const harmless = alterations(cluster).filter(
-      (change) => change.op !== 'RESET' && !fought.has(change) && !cutsRetention(change, cluster) && riskOf(change) === null,
+      (change) =>
+        change.op !== 'RESET' &&
+        !fought.has(change) &&
+        !blamedChanges(cluster).has(change) &&
+        !cutsRetention(change, cluster) &&
+        riskOf(change) === null,
     );
     return batches(harmless).map((batch) => ({
       ...aboutChanges(batch.changes),

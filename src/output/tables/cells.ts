@@ -63,8 +63,8 @@ export class Cells {
 
   /** A command that shows more of the same captures, behind the words that say what it shows. */
   command(words: readonly string[], what = '', captures = this.#files.captures): Cell {
-    const named = captures.length === 0 || captures.length > MOST_NAMED ? ['CAPTURE'] : captures;
-    const keyLogs = this.#files.keyLogs.flatMap((name) => ['--keylog', name]);
+    const named = captures.length === 0 || captures.length > MOST_NAMED ? ['CAPTURE'] : captures.map(notAnOption);
+    const keyLogs = this.#files.keyLogs.flatMap((name) => ['--keylog', notAnOption(name)]);
     return { text: what + commandText(['kafka-dissect', ...words, ...keyLogs, ...named]), style: this.theme.about, isCommand: true };
   }
 
@@ -114,4 +114,8 @@ function commonFolder([first = '', ...others]: readonly string[]): number {
   let length = first.lastIndexOf('/') + 1;
   while (length > 0 && !others.every((name) => name.startsWith(first.slice(0, length)))) length = first.lastIndexOf('/', length - 2) + 1;
   return length;
+}
+
+function notAnOption(path: string): string {
+  return path.startsWith('-') ? `./${path}` : path;
 }

@@ -44,6 +44,17 @@ export class TablePrinter {
     return lines.map((line) => `${paint(cell.style, line)}\n`).join('');
   }
 
+  /** An item of a nested list: a mark of one column, and paragraphs beside it. Into a pipe it is one line. */
+  item(mark: Cell, paragraphs: readonly Cell[], depth: number): string {
+    const indent = INDENT + (depth + 1) * (1 + GAP);
+    const width = (this.width ?? Number.POSITIVE_INFINITY) - indent;
+    const lines = paragraphs.flatMap((cell) =>
+      linesOf({ ...cell, text: safeText(cell.text) }, width).map((line) => paint(cell.style, line)),
+    );
+    const between = this.width === null ? ' '.repeat(GAP) : `\n${' '.repeat(indent)}`;
+    return `${' '.repeat(indent - 1 - GAP)}${paint(mark.style, mark.text)}${' '.repeat(GAP)}${lines.join(between)}\n`;
+  }
+
   #titleLines({ title, note = '' }: Table): string[] {
     const { heading, about } = this.#theme;
     const [text, beside] = [safeText(title), safeText(note)];

@@ -1,0 +1,103 @@
+import { grouped } from '../../printed/grouped.ts';
+import { type Message, message, plain, typed } from '../../printed/message.ts';
+import { spanOf } from '../instants.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { NamedResource } from '../model/errors.ts';
+import type { Action, Operation, QuotaEntity } from '../model/operations.ts';
+import { aclMessage } from './acls.ts';
+import { aboutResource, type Finding, sentBy, subject } from './rule.ts';
+import * as say from './say.ts';
+import * as see from './see.ts';
+
+/** The admin operations, in order of time. */
+export const adminOperations = derived(({ operations }) => operations.all());
+
+/** What an operation did: `deleted topic "orders"`. */
+export function operationMessage(action: Action): Message {
+  const { typeName, name } = resourceOfAction(action);
+  const it = say.resource(typeName, name);
+  switch (action.kind) {
+    case 'topic-created':
+      return message`created ${it}`;
+    case 'topic-deleted':
+    case 'group-deleted':
+      return message`deleted ${it}`;
+    case 'records-deleted':
+      return message`deleted records of ${it}`;
+    case 'unclean-election':
+      return message`forced an unclean leader election for ${it}`;
+    case 'preferred-election':
+      return message`elected the preferred leaders of ${it}`;
+    case 'reassigned':
+      return message`reassigned partitions of ${it}`;
+    case 'reassignment-cancelled':
+      return message`cancelled the reassignment of ${it}`;
+    case 'partitions-added':
+      return message`increased ${it} to ${action.count} partitions, so keys now map to different partitions`;
+    case 'offsets-set':
+    case 'offsets-deleted':
+      return message`${action.kind === 'offsets-set' ? 'reset' : 'deleted'} the offsets of ${it} in topic ${say.listed(action.topics.map(say.topic))}`;
+    case 'acl-created':
+    case 'acl-deleted': {
+      const { acl, kind } = action;
+      const grant = message`${acl.permission === 'DENY' ? 'denies' : 'allows'} ${say.principal(acl.principal)} ${aclMessage(acl)}`;
+      return message`${kind === 'acl-created' ? 'created an' : 'deleted the'} ACL that ${grant}${acl.isPrefixed ? ' (a prefix)' : ''}`;
+    }
+    case 'quota': {
+      const quota = message`the quota ${plain(action.key)} of ${say.listed(action.entity.map(entityMessage))}`;
+      return action.value === null
+        ? message`removed ${quota}`
+        : message`set ${quota} to ${typed('value', `${action.value}`, `${action.value}`)}`;
+    }
+    default:
+      return message`${action.kind === 'credential-set' ? 'changed' : 'deleted'} the ${plain(action.mechanism)} password of ${it}`;
+  }
+}
+
+function entityMessage({ type, name }: QuotaEntity[number]): Message {
+  if (name === null) return message`the default ${plain(type)}`;
+  return message`${plain(type)} ${typed(type === 'user' ? 'user' : type === 'ip' ? 'host' : 'client', name)}`;
+}
+
+export function resourceOfAction(action: Action): NamedResource {
+  if ('topic' in action) return { typeName: 'TOPIC', name: action.topic };
+  if ('group' in action) return { typeName: 'GROUP', name: action.group };
+  if ('user' in action) return { typeName: 'USER', name: action.user };
+  return 'acl' in action ? action.acl : { typeName: 'QUOTA', name: action.entity.map(({ name }) => name ?? '').join(' ') };
+}
+
+/** The operation before and after each on the same topic's existence, ACL, quota or password. */
+export const neighbours = derived((cluster) => {
+  const targetOf = (each: Operation) => {
+    if (each.kind === 'quota') return [each.entity, each.key];
+    if ('user' in each) return [each.user, each.mechanism];
+    return 'acl' in each ? each.acl : each.kind === 'topic-created' || each.kind === 'topic-deleted' ? each.topic : null;
+  };
+  const series = grouped(
+    adminOperations(cluster).filter((each) => targetOf(each) !== null),
+    targetOf,
+  );
+  return new Map(series.flatMap((all) => all.map((each, index) => [each, { previous: all[index - 1], next: all[index + 1] }] as const)));
+});
+
+/** Whether a client deleted a topic that it had created in the capture itself, as tests do. */
+export function isTrial(cluster: Cluster, deletion: Operation): boolean {
+  const previous = neighbours(cluster).get(deletion)?.previous;
+  return previous?.kind === 'topic-created' && previous.origin.client.id === deletion.origin.client.id;
+}
+
+/** One finding for what each client did by each API. */
+export function operationFindings(operations: readonly Operation[]): Finding[] {
+  return grouped(operations, ({ origin }) => [origin.client.serial, origin.apiKey]).map((group) => {
+    const [{ origin }] = group;
+    return {
+      message: message`${say.sender(origin)} ${say.listed(group.map(operationMessage))}`,
+      count: group.length,
+      ...spanOf(group.map((each) => each.origin.first)),
+      ...sentBy(origin),
+      ...aboutResource(resourceOfAction(group[0])),
+      see: see.request(origin),
+      subjects: group.flatMap((each) => ('topic' in each ? [each, each.origin, subject('topic', each.topic)] : [])),
+    };
+  });
+}

@@ -1,0 +1,74 @@
+import { type Group, indexed, maxOf } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import type { Instant } from '../../printed/time.ts';
+import { compareTimes, elapsed, spanOf } from '../instants.ts';
+import type { Origin } from '../model/clients.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import { isClosed, type LateResponse } from '../model/connections.ts';
+import { THROTTLED } from '../model/errors.ts';
+import { sentBy } from './rule.ts';
+import * as say from './say.ts';
+import { connectionOf } from './tcp.ts';
+
+/** Clients wait 30 s for a response by default (`request.timeout.ms`), some only 5. */
+export const TIMEOUT_MILLIS = 5000;
+
+/** A client's wait for a response, beyond what its request allowed the server. */
+export interface Wait extends LateResponse {
+  readonly outcome: 'late' | 'given-up' | 'overdue';
+  readonly until: Instant | null;
+  /** It stood behind another request that got no response. */
+  readonly isQueued: boolean;
+}
+
+/** In the order in which they began. */
+export const waits = derived((cluster): Wait[] => {
+  const { late, unanswered } = cluster.connections;
+  const inVain = unanswered.all().flatMap(({ origin, reason, patience, behind, answeredAt, isSentWhole }): Wait[] => {
+    const connection = connectionOf(cluster, origin);
+    const isGivenUp = isClosed(reason) && connection?.endedBy === 'client';
+    if (!isSentWhole || connection?.unacknowledged || !(isGivenUp || reason === 'capture-ended')) return [];
+    const until = isGivenUp ? connection.ended : cluster.capture.end;
+    // A broker reads one request of a connection at a time (`SocketServer`).
+    const turn = Math.max(
+      0,
+      elapsed(origin.first, answeredAt) || 0,
+      behind ? behind.patience.allowedMillis - elapsed(behind.origin.first, origin.first) : 0,
+    );
+    const millis = elapsed(origin.first, until) - turn - patience.allowedMillis - mutedMillis(cluster, origin);
+    const { needsIsr } = behind?.patience ?? patience;
+    return millis > 0 ? [{ origin, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue', isQueued: behind !== null }] : [];
+  });
+  const answered = late.all().map((each): Wait => ({ ...each, outcome: 'late', until: each.origin.last, isQueued: false }));
+  return [...answered, ...inVain].sort((one, other) => compareTimes(one.origin.first, other.origin.first));
+});
+
+const throttles = derived(({ errors }) =>
+  indexed(
+    errors.all().filter(({ code }) => code === THROTTLED),
+    ({ origin }) => origin.client,
+  ),
+);
+
+/** A broker doesn't read from a connection while it throttles the client (KIP-219). */
+function mutedMillis(cluster: Cluster, { client, first }: Origin): number {
+  return maxOf(
+    throttles(cluster).get(client) ?? [],
+    ({ last, longestThrottleMillis }) => longestThrottleMillis - Math.abs(elapsed(last, first)),
+  );
+}
+
+/** Waits in a sentence, and the members of its finding. */
+export function describeWaits(group: Group<Wait>) {
+  const origins = group.map(({ origin }) => origin);
+  const millis = maxOf(group, (wait) => wait.millis);
+  const words = {
+    servers: say.listed(origins.map(({ server }) => say.endpoint(server))),
+    apis: say.listed(origins.map(({ apiKey }) => say.api(apiKey))),
+    clients: say.listed(origins.map(({ client }) => say.clientId(client.id))),
+    longest: say.duration(millis),
+  };
+  const effect = message`${words.apis} of ${words.clients} waited up to ${words.longest}`;
+  const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', amount: millis, effect } as const) : null;
+  return { ...words, members: { count: group.length, ...spanOf(origins.map(({ first }) => first)), ...sentBy(group[0].origin), harm } };
+}

@@ -1,0 +1,65 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT, MAX_SUMMARY_ROWS } from '../../limits.ts';
+import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import { type Client, type Origin, originText } from './clients.ts';
+
+/** A client that asked where the brokers are, and for nothing else. */
+export interface Bootstrap {
+  readonly origin: Origin;
+  /** The first few that were advertised to it; none if the server has no Metadata API. */
+  readonly addresses: readonly string[];
+  /** Metadata requests for topics that exist. */
+  requests: number;
+  last: PacketPosition;
+}
+
+/** The ids of brokers or clusters under which something appeared. */
+export interface Sightings {
+  readonly ids: readonly { readonly id: string; readonly origin: Origin }[];
+  latest: string;
+  /** An id came back after another one, so both exist at once. */
+  alternates: boolean;
+}
+
+/** Finds what should have one id and has several. */
+export class Identities<Key> extends BoundedMap<Key, Sightings> {
+  constructor(limits: Limits) {
+    super(limits, 'ids of brokers and clusters', MAX_CLIENTS, ({ ids }) =>
+      ids.reduce((sum, { id, origin }) => sum + id.length + originText(origin), 0),
+    );
+  }
+
+  seen(key: Key, id: string, origin: Origin): void {
+    const known = this.get(key) ?? { ids: [], latest: id, alternates: false };
+    if (known.ids.some((each) => each.id === id)) {
+      known.alternates ||= known.latest !== id;
+      known.latest = id;
+    } else if (known.ids.length < MAX_LISTED_PER_CLIENT) this.set(key, { ...known, ids: known.ids.concat({ id, origin }), latest: id });
+  }
+}
+
+/** How clients find their brokers. */
+export class Bootstraps {
+  readonly unfinished: BoundedMap<Client, Bootstrap>;
+  /** Servers that served a client of another host beyond its bootstrap. */
+  readonly reached: BoundedMap<string, true>;
+  /** Addresses that one Metadata response advertises for several brokers. */
+  readonly sharedAddresses: BoundedMap<string, { readonly nodeIds: readonly number[]; readonly origin: Origin }>;
+  readonly brokersAt: Identities<string>;
+  readonly clustersAt: Identities<string>;
+  readonly clustersOf: Identities<Client>;
+
+  constructor(limits: Limits) {
+    this.unfinished = new BoundedMap(
+      limits,
+      'bootstraps',
+      MAX_SUMMARY_ROWS,
+      ({ origin, addresses }) => originText(origin) + textLength(...addresses),
+    );
+    this.reached = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
+    this.sharedAddresses = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, ({ nodeIds }) => nodeIds.length);
+    this.brokersAt = new Identities(limits);
+    this.clustersAt = new Identities(limits);
+    this.clustersOf = new Identities(limits);
+  }
+}

@@ -1,0 +1,105 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import type { SecretField } from '../../decode/secret-fields.ts';
+import type { Reason } from '../../kafka/exchange.ts';
+import { MAX_SUMMARY_ROWS } from '../../limits.ts';
+import type { NotKafkaRow } from '../../printed/rows.ts';
+import type { WatchedConnections } from '../../tcp/connection-facts.ts';
+import type { TlsFacts } from '../../tls/tls-facts.ts';
+import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
+import { type Origin, originText } from './clients.ts';
+
+/** What a broker may wait for before it responds. */
+export interface Patience {
+  /** The request asks for so long a wait: a long poll, or a JoinGroup. */
+  readonly allowedMillis: number;
+  /** The response needs the whole ISR: Produce with acks=all, and what coordinators write to their logs. */
+  readonly needsIsr: boolean;
+}
+
+/** A request without a response, and the state of its connection then. */
+export interface Unanswered {
+  readonly origin: Origin;
+  readonly apiVersion: number;
+  readonly reason: Reason;
+  readonly bytes: number;
+  readonly isSentWhole: boolean;
+  patience: Patience;
+  /** The oldest request on the connection without a response, if that is another one. */
+  readonly behind: Unanswered | null;
+  /** The last response on the connection. */
+  readonly answeredAt: PacketPosition | null;
+  /** `missing`: the connection is seen from its start, without SASL, and nothing that needs a login was served on it. */
+  readonly login: 'missing' | 'expired' | null;
+  /** The server doesn't offer this version, or no server does. */
+  readonly isUnsupported: boolean;
+  /** ApiVersions was refused on the connection, and not sent again. */
+  readonly isUnnegotiated: boolean;
+}
+
+export interface LateResponse {
+  readonly origin: Origin;
+  /** The server's own time: without what the request asked for, and what it waited behind others. */
+  readonly millis: number;
+  readonly needsIsr: boolean;
+}
+
+/** An exchange after which one side may close the connection in protest. */
+export type Provocation = { readonly origin: Origin } & (
+  | { readonly kind: 'acks-0'; readonly topics: readonly string[] }
+  | { readonly kind: 'large-response'; readonly at: PacketPosition; readonly bytes: number; readonly maxBytes: number | null }
+);
+
+/** A secret that crossed in plaintext. */
+export interface Exposure extends SecretField {
+  readonly first: PacketPosition;
+  readonly apiName: string;
+  readonly clientId: string | null;
+  /** A principal that logs in without Kafka headers shows only later. */
+  readonly sender: { readonly principal: string | null };
+}
+
+/** What happened on connections, besides the contents of messages. */
+export class Connections {
+  watched: WatchedConnections = { facts: () => [], dropped: 0 };
+  /** Kafka connections that began before the capture. */
+  withoutBeginning = 0;
+  readonly unanswered: BoundedList<Unanswered>;
+  readonly late: BoundedList<LateResponse>;
+  /** Requests whose response came after that of a later request. */
+  readonly overtaken: BoundedList<{ readonly origin: Origin; readonly correlationId: number }>;
+  /** The latest of each connection, by stream. */
+  readonly provocations: BoundedMap<number, Provocation>;
+  readonly foreign: BoundedList<Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & { readonly at: PacketPosition }>;
+  /** TLS connections of one listener of which the same is known. */
+  readonly tls: BoundedMap<string, { readonly facts: TlsFacts; connections: number; decrypted: number }>;
+  readonly exposures: BoundedList<Exposure>;
+
+  constructor(limits: Limits) {
+    const textOf = ({ origin }: { readonly origin: Origin }) => originText(origin);
+    this.unanswered = new BoundedList<Unanswered>(limits, 'unanswered requests', MAX_SUMMARY_ROWS, textOf);
+    this.late = new BoundedList<LateResponse>(limits, 'late responses', MAX_SUMMARY_ROWS, textOf);
+    this.overtaken = new BoundedList(limits, 'responses out of order', MAX_SUMMARY_ROWS, (each) => textOf(each));
+    this.provocations = new BoundedMap(
+      limits,
+      'last requests of connections',
+      MAX_SUMMARY_ROWS,
+      (each) => textOf(each) + ('topics' in each ? textLength(...each.topics) : 0),
+    );
+    this.foreign = new BoundedList(limits, 'connections that are not Kafka', MAX_SUMMARY_ROWS);
+    this.tls = new BoundedMap(limits, 'TLS listeners', MAX_SUMMARY_ROWS);
+    this.exposures = new BoundedList(limits, 'exposed secrets', MAX_SUMMARY_ROWS, ({ key, clientId }) => textLength(key, clientId));
+  }
+
+  tlsEnded(facts: TlsFacts): void {
+    const { server, serverName, version, cipher, certificate, reason, alert } = facts;
+    const key = JSON.stringify([server, serverName, version, cipher, certificate, reason, alert?.from, alert?.name]);
+    const alike = this.tls.ensure(key, () => ({ facts, connections: 0, decrypted: 0 }));
+    alike.connections++;
+    if (facts.decrypted) alike.decrypted++;
+  }
+}
+
+/** Whether a response is missing or cut because one side ended the connection. */
+export function isClosed(reason: Reason | null): boolean {
+  return reason === 'connection-closed' || reason === 'connection-reset';
+}

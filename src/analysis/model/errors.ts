@@ -1,0 +1,149 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import type { SaslFacts } from '../../kafka/decoded-exchange.ts';
+import { MAX_SUMMARY_ROWS } from '../../limits.ts';
+import { elapsed, isAfter } from '../instants.ts';
+import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
+import { type Client, type Origin, originText } from './clients.ts';
+
+/** Stands for an error code where a response throttled its client. */
+export const THROTTLED = 0;
+/** Clients retry within a second (`retry.backoff.max.ms`): an error after so long a pause begins another episode. */
+const PAUSE_MILLIS = 10_000;
+
+export interface NamedResource {
+  /** `TOPIC`, `GROUP`, `TRANSACTIONAL_ID`, `BROKER`, … */
+  readonly typeName: string;
+  /** Of a topic perhaps its id. */
+  readonly name: string;
+}
+
+/** What a response and its request say about an error, besides its code. */
+export interface ErrorDetails {
+  readonly message: string | null;
+  /** The group or transactional id that the request was for. */
+  readonly group: string | null;
+  readonly transactionalId: string | null;
+  /** The request fields that explain the error. */
+  readonly fields: readonly (readonly [name: string, value: string | number])[];
+  readonly login: SaslFacts | null;
+  /** A Metadata request that allows the broker to create the topic. */
+  readonly mayCreate: boolean;
+}
+
+/** One error code that one client got from one API for one resource, in one episode. */
+export class Failure {
+  /** Of the first request. */
+  readonly origin: Origin;
+  readonly code: number;
+  readonly resource: NamedResource | null;
+  readonly details: ErrorDetails;
+  /** Responses. */
+  count = 0;
+  /** In refused batches; a retried batch counts each time. */
+  records = 0;
+  smallestBatchBytes = 0;
+  longestThrottleMillis = 0;
+  /** The longest run of errors without a success in between. */
+  longestMillis = 0;
+  longestCount = 0;
+  /** The success after the last error; null if none was seen. */
+  recovered: PacketPosition | null = null;
+  latest: Origin;
+  #runSince: PacketPosition;
+  #runCount = 0;
+  #failing: Set<number> | null = null;
+
+  constructor(origin: Origin, code: number, resource: NamedResource | null, details: ErrorDetails) {
+    this.origin = this.latest = origin;
+    this.code = code;
+    this.resource = resource;
+    this.details = details;
+    this.#runSince = origin.first;
+  }
+
+  get first(): PacketPosition {
+    return this.origin.last;
+  }
+
+  get last(): PacketPosition {
+    return this.latest.last;
+  }
+
+  failed(origin: Origin, partitions: readonly number[]): void {
+    if (this.recovered !== null) [this.#runSince, this.#runCount, this.recovered] = [origin.first, 0, null];
+    if (!isAfter(this.last, origin.last)) this.latest = origin;
+    this.count++;
+    this.longestCount = Math.max(this.longestCount, ++this.#runCount);
+    this.longestMillis = Math.max(this.longestMillis, elapsed(this.#runSince, origin.last) || 0);
+    this.#failing = new Set(partitions);
+  }
+
+  /** Success on another partition than those that failed last is no recovery. */
+  recovers({ last }: Origin, partition: number): boolean {
+    if (!this.#failing?.delete(partition) || this.#failing.size > 0) return false;
+    this.recovered = last;
+    this.#failing = null;
+    return true;
+  }
+}
+
+/** The errors and throttles in responses of all APIs, and whether clients recovered from them. */
+export class Errors {
+  /** The latest episode of each code, by client, API and resource. */
+  readonly #current: BoundedMap<string, Failure[]>;
+  readonly #past: BoundedList<Failure>;
+  /** Failures without a recovery, by API. */
+  readonly #open = new WeakMap<Client, Record<number, number>>();
+
+  constructor(limits: Limits) {
+    const textOf = ({ origin, resource, details: { message, group, transactionalId, fields } }: Failure) =>
+      originText(origin) + textLength(resource?.name, message, group, transactionalId, fields.join());
+    this.#current = new BoundedMap(limits, 'errors', MAX_SUMMARY_ROWS, (all) => all.reduce((sum, each) => sum + textOf(each), 0));
+    this.#past = new BoundedList(limits, 'errors', MAX_SUMMARY_ROWS, textOf);
+  }
+
+  /** Counts one response. */
+  failed(origin: Origin, code: number, resource: NamedResource | null, partitions: readonly number[], details: ErrorDetails): Failure {
+    const key = keyOf(origin, resource, details.login);
+    const all = this.#current.get(key) ?? [];
+    let failure = all.find((each) => each.code === code);
+    if (failure === undefined || elapsed(failure.last, origin.first) >= PAUSE_MILLIS) {
+      if (failure !== undefined) this.#past.push(failure);
+      failure = new Failure(origin, code, resource, details);
+      this.#current.set(key, all.filter((each) => each.code !== code).concat(failure));
+    }
+    if (code !== THROTTLED && (failure.count === 0 || failure.recovered !== null)) this.#countOpen(origin, 1);
+    failure.failed(origin, partitions);
+    return failure;
+  }
+
+  /** Whether this client has yet to recover from an error of this API: only then do its successes matter. */
+  isFailing({ client, apiKey }: Origin): boolean {
+    return Boolean(this.#open.get(client)?.[apiKey]);
+  }
+
+  succeeded(origin: Origin, resource: NamedResource | null, partition: number): void {
+    for (const failure of this.#current.get(keyOf(origin, resource, null)) ?? [])
+      if (failure.recovers(origin, partition)) this.#countOpen(origin, -1);
+  }
+
+  #countOpen({ client, apiKey }: Origin, change: number): void {
+    const open = this.#open.get(client) ?? {};
+    open[apiKey] = (open[apiKey] ?? 0) + change;
+    this.#open.set(client, open);
+  }
+
+  all(): Failure[] {
+    return [...this.#past.values(), ...[...this.#current.values()].flat()];
+  }
+}
+
+function keyOf({ client, apiKey, principal, server }: Origin, resource: NamedResource | null, login: SaslFacts | null): string {
+  return [
+    client.serial,
+    apiKey,
+    principal,
+    login === null ? resource?.typeName : [server, login.mechanism, login.user],
+    resource?.name,
+  ].join(' ');
+}

@@ -1,0 +1,107 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import {
+  MAX_LISTED_PER_CLIENT,
+  MAX_MEASURED_APIS,
+  MAX_STORE_TEXT,
+  MAX_SUMMARY_CLIENTS,
+  MAX_SUMMARY_ROWS,
+  MAX_WINDOW_REQUESTS,
+} from '../../limits.ts';
+import type { Software, UnsupportedRow } from '../../printed/rows.ts';
+import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
+import { BusiestWindow } from './busiest-window.ts';
+import { type Origin, originText } from './clients.ts';
+import { TimeHistogram } from './percentiles.ts';
+
+/** What makes a storm (the output contract). */
+const STORM_SECONDS = 60;
+const STORM_REQUESTS = 100;
+const STORM_ALL_KEYS_SHARE = 0.9;
+
+/** Bytes are without size prefixes. */
+export class RequestCounts {
+  requests = 0;
+  answered = 0;
+  requestBytes = 0;
+  responseBytes = 0;
+}
+
+export class ApiStatistics extends RequestCounts {
+  errors = 0;
+  readonly throttled = { responses: 0, maxMs: 0 };
+  times: Record<'latency' | 'broker' | 'transfer', TimeHistogram> | null = null;
+}
+
+/** The DescribeConfigs requests of one client id. */
+export class ConfigClient extends RequestCounts {
+  first: PacketPosition | null = null;
+  last: PacketPosition | null = null;
+  connections = 0;
+  /** Requests that were decoded to their end, and the resources in them. */
+  decoded = 0;
+  resources = 0;
+  allKeys = 0;
+  readonly versions: Record<string, number> = {};
+  addresses: readonly string[] = [];
+  principals: readonly (string | null)[] = [];
+  software: readonly Software[] = [];
+  readonly busiest = new BusiestWindow(STORM_SECONDS, MAX_WINDOW_REQUESTS);
+
+  get isStorm(): boolean {
+    return (this.busiest.most ?? 0) >= STORM_REQUESTS && this.allKeys / this.resources >= STORM_ALL_KEYS_SHARE;
+  }
+}
+
+/** Counts of requests: by API, by client of DescribeConfigs, and in versions that brokers refuse. */
+export class Requests {
+  readonly apis = new Map<number, ApiStatistics>();
+  readonly configClients: BoundedMap<string | null, ConfigClient>;
+  readonly unsupported: BoundedList<{ readonly origin: Origin; readonly apiVersion: number; readonly outcome: UnsupportedRow['outcome'] }>;
+  /** By {@link versionKey}. */
+  readonly belowKafka4: BoundedMap<string, { readonly origin: Origin; readonly apiVersion: number; requests: number; answered: number }>;
+  readonly #limits: Limits;
+  #listedText = 0;
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+    this.configClients = new BoundedMap(limits, 'clients of DescribeConfigs', MAX_SUMMARY_CLIENTS);
+    this.unsupported = new BoundedList(limits, 'requests in unsupported versions', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
+    this.belowKafka4 = new BoundedMap(limits, 'clients of old versions', MAX_SUMMARY_ROWS);
+  }
+
+  ofApi(apiKey: number): ApiStatistics {
+    let api = this.apis.get(apiKey);
+    if (api === undefined) {
+      api = new ApiStatistics();
+      if (this.apis.size < MAX_MEASURED_APIS)
+        api.times = { latency: new TimeHistogram(), broker: new TimeHistogram(), transfer: new TimeHistogram() };
+      this.apis.set(apiKey, api);
+    }
+    return api;
+  }
+
+  ofConfigClient(id: string | null): ConfigClient {
+    return this.configClients.ensure(id, () => new ConfigClient());
+  }
+
+  /** Lists where a client id was seen, and as whom. */
+  identify(client: ConfigClient, address: string, principal: string | null, software: Software | null): void {
+    if (!client.addresses.includes(address)) client.addresses = this.#with(client.addresses, address, address.length);
+    if (!client.principals.includes(principal)) client.principals = this.#with(client.principals, principal, textLength(principal));
+    if (software !== null && !client.software.some(({ name, version }) => name === software.name && version === software.version))
+      client.software = this.#with(client.software, software, textLength(software.name, software.version));
+  }
+
+  #with<Item>(items: readonly Item[], item: Item, text: number): readonly Item[] {
+    if (items.length >= MAX_LISTED_PER_CLIENT || this.#listedText + text > MAX_STORE_TEXT) {
+      this.#limits.drop('addresses, principals and software of clients');
+      return items;
+    }
+    this.#listedText += text;
+    return items.concat([item]);
+  }
+}
+
+export function versionKey({ client, apiKey }: Origin, apiVersion: number): string {
+  return JSON.stringify([apiKey, apiVersion, client.id]);
+}

@@ -1,0 +1,104 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
+import { elapsed } from '../instants.ts';
+import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
+import type { Origin } from './clients.ts';
+
+/** Followers fetch twice a second (`replica.fetch.wait.max.ms`), and a common pause for garbage collection is shorter. */
+export const SILENCE_MILLIS = 4000;
+
+/** An address to which Kafka requests were sent. */
+export interface Server {
+  readonly address: string;
+  /** The APIs to which it responded. */
+  readonly apis: Set<number>;
+  isPlaintext: boolean;
+  servesWithoutLogin: boolean;
+  lastResponse: PacketPosition | null;
+  lastRedirect: PacketPosition | null;
+  /** What its ApiVersions lists. */
+  offer: {
+    readonly versions: ReadonlyMap<number, { readonly min: number; readonly max: number }>;
+    readonly bytes: number;
+    readonly at: PacketPosition;
+  } | null;
+}
+
+/** A time without a sign of life; null at an end that the capture doesn't have. */
+export interface Silence {
+  readonly from: PacketPosition | null;
+  readonly to: PacketPosition | null;
+}
+
+/** Signs of life of servers, and of brokers as the clients of others. */
+export class Servers {
+  readonly byAddress: BoundedMap<string, Server>;
+  /** Times at which a server said that it no longer leads a partition. */
+  readonly redirects: BoundedList<{ readonly server: string; readonly at: PacketPosition }>;
+  /** Brokers that asked the controller for a controlled shutdown, and those that registered. */
+  readonly announcements: BoundedList<{
+    readonly kind: 'shutdown' | 'start';
+    readonly nodeId: number;
+    readonly server: string;
+    readonly at: PacketPosition;
+  }>;
+  readonly #silences: BoundedList<Silence & { readonly server: string }>;
+  readonly #lastFetches: BoundedMap<number, { origin: Origin }>;
+  readonly #followerSilences: BoundedList<{ readonly nodeId: number; readonly lastFetch: Origin; readonly to: PacketPosition | null }>;
+
+  constructor(limits: Limits) {
+    this.byAddress = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
+    this.redirects = new BoundedList(limits, 'redirects', MAX_SUMMARY_ROWS);
+    this.announcements = new BoundedList(limits, 'starts and shutdowns', MAX_SUMMARY_ROWS);
+    this.#silences = new BoundedList(limits, 'pauses of servers', MAX_SUMMARY_ROWS);
+    this.#lastFetches = new BoundedMap(limits, 'followers', MAX_BROKER_ADDRESSES);
+    this.#followerSilences = new BoundedList(limits, 'pauses of followers', MAX_SUMMARY_ROWS);
+  }
+
+  of(address: string): Server {
+    return this.byAddress.ensure(address, () => ({
+      address,
+      apis: new Set(),
+      isPlaintext: false,
+      servesWithoutLogin: false,
+      lastResponse: null,
+      lastRedirect: null,
+      offer: null,
+    }));
+  }
+
+  responded(address: string, apiKey: number, at: PacketPosition): Server {
+    const server = this.of(address);
+    const pause = server.lastResponse === null ? SILENCE_MILLIS : elapsed(server.lastResponse, at);
+    if (pause >= SILENCE_MILLIS) this.#silences.push({ server: address, from: server.lastResponse, to: at });
+    if (pause > 0) server.lastResponse = at;
+    server.apis.add(apiKey);
+    return server;
+  }
+
+  redirected({ server: address, last }: Origin): void {
+    const server = this.of(address);
+    if (elapsed(server.lastRedirect, last) < SILENCE_MILLIS) return;
+    server.lastRedirect = last;
+    this.redirects.push({ server: address, at: last });
+  }
+
+  followerFetched(nodeId: number, origin: Origin): void {
+    const latest = this.#lastFetches.ensure(nodeId, () => ({ origin }));
+    if (elapsed(latest.origin.last, origin.first) >= SILENCE_MILLIS)
+      this.#followerSilences.push({ nodeId, lastFetch: latest.origin, to: origin.first });
+    if (elapsed(latest.origin.last, origin.last) > 0) latest.origin = origin;
+  }
+
+  /** Times in which a server sent no response on any connection, whether or not anybody waited. In order of time for each server. */
+  silences() {
+    const open = [...this.byAddress.values()].map(({ address, lastResponse }) => ({ server: address, from: lastResponse, to: null }));
+    return [...this.#silences.values(), ...open];
+  }
+
+  /** Times in which a follower fetched from no leader in the capture. */
+  followerSilences() {
+    const open = [...this.#lastFetches].map(([nodeId, { origin }]) => ({ nodeId, lastFetch: origin, to: null }));
+    return [...this.#followerSilences.values(), ...open];
+  }
+}

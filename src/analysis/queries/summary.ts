@@ -1,0 +1,146 @@
+import { grouped, sumOf } from '../../printed/grouped.ts';
+import { message, messageText, plain, typed, withMessages } from '../../printed/message.ts';
+import type { SummaryRecord } from '../../printed/records.ts';
+import type { ApiRow, CaptureRow, ClientRow, RefusalRow, SummaryRow } from '../../printed/rows.ts';
+import { isoTime } from '../../printed/time.ts';
+import { apiFacts, apiNames, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
+import { codeNamed } from '../../schema/codes.ts';
+import { codeName, resourceTypes } from '../../schema/enums.ts';
+import { errorNames } from '../../schema/error-codes.ts';
+import { requiredAcl } from '../../schema/required-acls.ts';
+import { hintOf } from '../findings/hints.ts';
+import { elapsed, inOrder, type PacketNames, spanOf } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { NamedResource } from '../model/errors.ts';
+import type { ConfigOptions } from './config-members.ts';
+import { alterationRows, createdRows } from './config-writes.ts';
+import { findingRows } from './findings.ts';
+
+/** The rows of `summary`: each type together, in the order of the output contract. */
+export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: ConfigOptions): Generator<SummaryRow> {
+  const { packets } = options;
+  const capture = captureRow(cluster, record);
+  yield capture;
+  yield* findingRows(cluster, packets);
+  yield* apiRows(cluster);
+  yield* clientRows(cluster, capture.seconds, packets);
+  yield* refusalRows(cluster, packets);
+  yield* alterationRows(cluster, options);
+  yield* createdRows(cluster, options);
+  yield* versionRows(cluster, packets);
+  yield* connectionRows(cluster, packets);
+}
+
+function captureRow(cluster: Cluster, { packets, bytes, firstTime, lastTime, connections, exchanges, lost }: SummaryRecord): CaptureRow {
+  const seconds = ratio(elapsed(cluster.capture.start, cluster.capture.end), 1000, 6);
+  const [clusters, { withoutBeginning }] = [[...cluster.brokers.clusterIds.keys()], cluster.connections];
+  return { type: 'capture', packets, bytes, firstTime, lastTime, seconds, connections, exchanges, lost, clusters, withoutBeginning };
+}
+
+function apiRows({ requests: { apis } }: Cluster): ApiRow[] {
+  return [...apis]
+    .sort(([one], [other]) => one - other)
+    .map(([apiKey, { requests, answered, errors, requestBytes, responseBytes, times, throttled }]) => ({
+      type: 'api',
+      ...apiMembers(apiKey),
+      requests,
+      answered,
+      errors: apiNames.has(apiKey) ? errors : null,
+      requestBytes,
+      responseBytes,
+      latencyMs: times?.latency.percentiles() ?? null,
+      brokerMs: times?.broker.percentiles() ?? null,
+      transferMs: times?.transfer.percentiles() ?? null,
+      throttled: apiNames.has(apiKey) ? { ...throttled } : null,
+    }));
+}
+
+function clientRows({ requests }: Cluster, seconds: number | null, packets: PacketNames): ClientRow[] {
+  return [...requests.configClients]
+    .sort(([, one], [, other]) => other.requests - one.requests)
+    .map(([clientId, client]) => ({
+      type: 'client',
+      clientId,
+      software: client.software.length === 0 ? null : client.software,
+      addresses: client.addresses,
+      principals: client.principals,
+      connections: client.connections,
+      requests: client.requests,
+      answered: client.answered,
+      versions: { ...client.versions },
+      requestsPerMinute: ratio(client.requests * 60, seconds ?? 0, 2),
+      mostIn60Seconds: client.busiest.most,
+      resourcesPerRequest: ratio(client.resources, client.decoded, 2),
+      allKeysShare: ratio(client.allKeys, client.resources, 4),
+      requestBytes: client.requestBytes,
+      responseBytes: client.responseBytes,
+      storm: client.isStorm,
+      ...(client.first === null ? { packet: null } : packets.ref(client.first)),
+    }));
+}
+
+function refusalRows(cluster: Cluster, packets: PacketNames): RefusalRow[] {
+  const refused = cluster.errors.all().filter(({ origin, resource }) => origin.apiKey === DESCRIBE_CONFIGS && resource !== null);
+  return grouped(refused, ({ origin, resource, code }) => [origin.client.serial, origin.principal, resource, code]).map((episodes) => {
+    const [{ origin, resource, code, details }] = episodes;
+    const { typeName, name } = resource as NamedResource;
+    const { first, last } = spanOf(episodes);
+    const guard = requiredAcl(DESCRIBE_CONFIGS, code)?.resourceType;
+    const acl = guard
+      ? message`DESCRIBE_CONFIGS on ${guard} ${guard === 'CLUSTER' ? 'kafka-cluster' : typed(guard === 'GROUP' ? 'group' : 'topic', name, name)}`
+      : null;
+    const hint = hintOf(cluster, episodes[0], last);
+    const row: RefusalRow = {
+      type: 'refusal',
+      ...packets.ref(first),
+      clientId: origin.client.id,
+      address: origin.client.host,
+      principal: origin.principal,
+      resourceType: codeNamed(resourceTypes, typeName),
+      resourceTypeName: typeName,
+      resourceName: name,
+      errorCode: code,
+      errorName: codeName(errorNames, code),
+      errorMessage: details.message,
+      count: sumOf(episodes, ({ count }) => count),
+      firstTime: isoTime(first),
+      lastTime: isoTime(last),
+      missingAcl: acl && messageText(acl),
+      hint: hint && messageText(hint),
+    };
+    return withMessages(row, { missingAcl: acl, hint });
+  });
+}
+
+function* versionRows({ requests: { unsupported, belowKafka4 } }: Cluster, packets: PacketNames): Generator<SummaryRow> {
+  for (const { origin, apiVersion, outcome } of unsupported.values()) {
+    const { client, endpoint, apiKey, first } = origin;
+    yield { type: 'unsupported', clientId: client.id, client: endpoint, ...apiMembers(apiKey), apiVersion, ...packets.ref(first), outcome };
+  }
+  for (const { origin, apiVersion, requests } of belowKafka4.values()) {
+    const minimum = apiFacts(origin.apiKey)?.minimumInKafka4 ?? null;
+    yield { type: 'belowKafka4', clientId: origin.client.id, ...apiMembers(origin.apiKey), apiVersion, minimum, requests };
+  }
+}
+
+function* connectionRows({ connections: { foreign, tls, exposures } }: Cluster, packets: PacketNames): Generator<SummaryRow> {
+  for (const { at, ...members } of foreign.values()) yield { type: 'notKafka', ...members, ...packets.ref(at) };
+  const unreadFirst = [...tls.values()].sort((one, other) => Number(one.facts.reason === null) - Number(other.facts.reason === null));
+  for (const { facts, ...counts } of unreadFirst) {
+    const { server, serverName, version, cipher, certificate, reason, first } = facts;
+    const text = `the ${facts.alert?.from} ${facts.alert?.words}`;
+    const alert = facts.alert && withMessages({ from: facts.alert.from, name: facts.alert.name, text }, { text: plain(text) });
+    yield { type: 'tls', server, serverName, version, cipher, certificate, reason, alert, ...counts, ...packets.ref(first) };
+  }
+  for (const { first, apiName, path, clientId, sender, key } of inOrder(exposures.all()))
+    yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId, principal: sender.principal, key };
+}
+
+function apiMembers(apiKey: number): Pick<ApiRow, 'apiKey' | 'apiName'> {
+  return { apiKey, apiName: codeName(apiNames, apiKey) };
+}
+
+/** Null where it has no value. */
+function ratio(dividend: number, divisor: number, decimals: number): number | null {
+  return Number.isFinite(dividend / divisor) ? Number((dividend / divisor).toFixed(decimals)) : null;
+}

@@ -1,0 +1,121 @@
+import type { Bodies } from '../../decode/views.ts';
+import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, electionTypes, patternTypes } from '../../schema/enums.ts';
+import type { Acl, Action } from '../model/operations.ts';
+import { type Api, forwardedTo, type Read, type Reader } from './reader.ts';
+
+/** `ScramMechanism` */
+const scramMechanisms: ReadonlyMap<number, string> = new Map([
+  [1, 'SCRAM-SHA-256'],
+  [2, 'SCRAM-SHA-512'],
+]);
+
+const isDone = (result: { readonly errorCode: number } | undefined) => result?.errorCode === 0;
+const isAnyDone = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) => partitions.some(isDone);
+
+/** Records the actions of an exchange that is complete and no dry run. */
+function actions<Name extends Api>(of: (request: Bodies[`${Name}Request`], response: Bodies[`${Name}Response`]) => Action[]): Read<Name> {
+  return ({ origin, request, response }, { operations }) => {
+    if (request === null || response === null || ('validateOnly' in request && request.validateOnly)) return;
+    for (const action of of(request, response)) operations.done(origin, action);
+  };
+}
+
+const direct: Reader = {
+  CreateTopics: actions((_, { topics }) => topics.filter(isDone).map(({ name }) => ({ kind: 'topic-created', topic: name }))),
+  DeleteTopics: actions((_, { responses }) =>
+    responses.filter(isDone).map(({ name, topicId }) => ({ kind: 'topic-deleted', topic: name ?? topicId ?? '' })),
+  ),
+  DeleteRecords: actions((_, { topics }) =>
+    // Kafka Streams purges what it has read from its repartition topics (`TaskManager.maybePurgeCommittedRecords`).
+    topics
+      .filter((topic) => isAnyDone(topic) && !topic.name.endsWith('-repartition'))
+      .map(({ name }) => ({ kind: 'records-deleted', topic: name })),
+  ),
+  CreatePartitions: actions(({ topics }, { results }) => {
+    const done = new Set(results.filter(isDone).map(({ name }) => name));
+    return topics.filter(({ name }) => done.has(name)).map(({ name, count }) => ({ kind: 'partitions-added', topic: name, count }));
+  }),
+  ElectLeaders: actions(({ electionType = 0 }, { replicaElectionResults }) => {
+    const kind = electionTypes.get(electionType) === 'UNCLEAN' ? 'unclean-election' : 'preferred-election';
+    return replicaElectionResults.filter(({ partitionResult }) => partitionResult.some(isDone)).map(({ topic }) => ({ kind, topic }));
+  }),
+  AlterPartitionReassignments: actions(({ topics }, { responses }) => {
+    const done = new Set(
+      responses.flatMap(({ name, partitions }) => partitions.filter(isDone).map((each) => `${each.partitionIndex} ${name}`)),
+    );
+    return topics.flatMap(({ name: topic, partitions }) => {
+      const accepted = partitions.filter(({ partitionIndex }) => done.has(`${partitionIndex} ${topic}`));
+      const kinds = accepted.map(({ replicas }) => (replicas === null ? 'reassignment-cancelled' : 'reassigned'));
+      return [...new Set(kinds)].map((kind) => ({ kind, topic }));
+    });
+  }),
+  DeleteGroups: actions((_, { results }) => results.filter(isDone).map(({ groupId }) => ({ kind: 'group-deleted', group: groupId }))),
+  // Members commit with their generation, admin clients with -1.
+  OffsetCommit: actions((request, response) =>
+    (request.generationIdOrMemberEpoch ?? 0) >= 0 ? [] : offsets('offsets-set', request.groupId, response.topics.filter(isAnyDone)),
+  ),
+  OffsetDelete: actions(({ groupId }, { topics }) => offsets('offsets-deleted', groupId, topics.filter(isAnyDone))),
+  AlterShareGroupOffsets: actions(({ groupId }, { responses }) => offsets('offsets-set', groupId, responses.filter(isAnyDone))),
+  DeleteShareGroupOffsets: actions(({ groupId }, { responses }) => offsets('offsets-deleted', groupId, responses.filter(isDone))),
+  CreateAcls: actions(({ creations }, { results }) =>
+    creations
+      .filter((_, index) => isDone(results[index]))
+      .map((acl) => ({ kind: 'acl-created', acl: aclOf(acl, acl.resourcePatternType, acl) })),
+  ),
+  DeleteAcls: actions((_, { filterResults }) =>
+    filterResults
+      .flatMap(({ matchingAcls }) => matchingAcls.filter(isDone))
+      .map((acl) => ({ kind: 'acl-deleted', acl: aclOf(acl, acl.patternType, acl) })),
+  ),
+  // The response has its entries in the order of a hash map (`ClientQuotaControlManager`).
+  AlterClientQuotas: actions((request, response) => {
+    const done = new Set(response.entries.filter(isDone).map((entry) => JSON.stringify(entityOf(entry))));
+    return request.entries
+      .filter((entry) => done.has(JSON.stringify(entityOf(entry))))
+      .flatMap((entry) =>
+        entry.ops.map(({ key, value, remove }) => ({ kind: 'quota', entity: entityOf(entry), key, value: remove ? null : value })),
+      );
+  }),
+  AlterUserScramCredentials: actions(({ deletions, upsertions }, { results }) => {
+    const done = new Set(results.filter(isDone).map(({ user }) => user));
+    const of = (kind: 'credential-set' | 'credential-deleted', credentials: typeof deletions) =>
+      credentials
+        .filter(({ name }) => done.has(name))
+        .map(({ name, mechanism }) => ({ kind, user: name, mechanism: codeName(scramMechanisms, mechanism) }));
+    return [...of('credential-deleted', deletions), ...of('credential-set', upsertions)];
+  }),
+  DescribeAcls({ response }, { operations }) {
+    for (const resource of response?.resources ?? [])
+      for (const acl of resource.acls.map((entry) => aclOf(resource, resource.patternType, entry)))
+        operations.describedAcls.set(JSON.stringify(acl), acl);
+  },
+};
+
+/** Admin operations other than changes of configs. */
+export const admin: Reader = { ...direct, Envelope: forwardedTo(direct) };
+
+function offsets(
+  kind: 'offsets-set' | 'offsets-deleted',
+  group: string,
+  done: readonly { name?: string; topicName?: string; topicId?: string }[],
+): Action[] {
+  return done.length === 0 ? [] : [{ kind, group, topics: done.map(({ name, topicName, topicId }) => name ?? topicName ?? topicId ?? '') }];
+}
+
+type AclResource = Bodies['DescribeAclsResponse']['resources'][number];
+
+function aclOf(resource: Omit<AclResource, 'acls'>, pattern: number | undefined, entry: AclResource['acls'][number]): Acl {
+  return {
+    typeName: codeName(aclResourceTypes, resource.resourceType),
+    name: resource.resourceName,
+    isPrefixed: patternTypes.get(pattern ?? 0) === 'PREFIXED',
+    principal: entry.principal,
+    host: entry.host,
+    operation: codeName(aclOperations, entry.operation),
+    permission: codeName(aclPermissionTypes, entry.permissionType),
+  };
+}
+
+function entityOf({ entity }: Pick<Bodies['AlterClientQuotasRequest']['entries'][number], 'entity'>) {
+  return entity.map(({ entityType: type, entityName: name }) => ({ type, name })).sort((one, other) => (one.type < other.type ? 1 : -1));
+}

@@ -1,0 +1,65 @@
+import { hostOf, isLoopback } from '../../printed/address.ts';
+import { grouped } from '../../printed/grouped.ts';
+import { apiNames, METADATA } from '../../schema/api-keys.ts';
+import { BROKER } from '../../schema/enums.ts';
+import { endpointOf } from '../model/brokers.ts';
+import type { Reader } from './reader.ts';
+import { preLoginApis } from './session.ts';
+
+const LISTED_ADDRESSES = 3;
+
+/** What servers offer, and which clients get past their bootstrap. */
+export const offers: Reader = {
+  isUnfiltered: true,
+  ApiVersions({ origin, response, decoded, session }, { servers }) {
+    if (response === null) return;
+    session.isUnnegotiated = response.errorCode !== 0;
+    const server = servers.of(origin.server);
+    const bytes = decoded.exchange.response?.size ?? 0;
+    // A server repeats its offer on each connection: one of the same size is taken for the same.
+    if (response.errorCode !== 0 || server.offer?.bytes === bytes) return;
+    const known = response.apiKeys.filter(({ apiKey }) => apiNames.has(apiKey));
+    server.offer = {
+      versions: new Map(known.map(({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }])),
+      bytes,
+      at: origin.last,
+    };
+  },
+  request(apiKey, clientId, first, session, { clients, bootstraps }) {
+    if (session.isBootstrapped || apiKey === METADATA || preLoginApis.has(apiKey)) return;
+    const { client, server } = session.origin(clients, clientId, apiKey, first, first);
+    session.isBootstrapped = client.isBootstrapped = true;
+    bootstraps.unfinished.delete(client);
+    if (!isLoopback(client.host) && client.host !== hostOf(server)) bootstraps.reached.set(server, true);
+  },
+};
+
+/** Which brokers and clusters clients are sent to. */
+export const bootstraps: Reader = {
+  ApiVersions({ origin }, cluster) {
+    if (origin.client.isBootstrapped || cluster.servers.of(origin.server).offer?.versions.has(METADATA) !== false) return;
+    cluster.bootstraps.unfinished.ensure(origin.client, () => ({ origin, addresses: [], requests: 0, last: origin.last }));
+  },
+  Metadata({ origin, request, response }, { bootstraps: model }) {
+    if (response === null) return;
+    const { clusterId } = response;
+    if (clusterId) model.clustersAt.seen(origin.server, clusterId, origin);
+    if (clusterId) model.clustersOf.seen(origin.client, clusterId, origin);
+    const brokers = response.brokers.map(({ nodeId, host, port }) => ({ nodeId, address: endpointOf(host, port) }));
+    for (const same of grouped(brokers, ({ address }) => address))
+      if (same.length > 1) model.sharedAddresses.ensure(same[0].address, () => ({ nodeIds: same.map(({ nodeId }) => nodeId), origin }));
+    if (origin.client.isBootstrapped || brokers.length === 0) return;
+    const addresses = brokers.slice(0, LISTED_ADDRESSES).map(({ address }) => address);
+    const bootstrap = model.unfinished.ensure(origin.client, () => ({ origin, addresses, requests: 0, last: origin.last }));
+    // A client also repeats its request while a topic is missing.
+    if (!request?.topics?.length || response.topics.some(({ errorCode }) => errorCode !== 0)) return;
+    bootstrap.requests++;
+    bootstrap.last = origin.last;
+  },
+  DescribeConfigs({ origin, response }, cluster) {
+    for (const result of response?.results ?? []) {
+      if (result.resourceType === BROKER && result.errorCode === 0 && /^\d+$/.test(result.resourceName))
+        cluster.bootstraps.brokersAt.seen(origin.server, result.resourceName, origin);
+    }
+  },
+};

@@ -1,0 +1,130 @@
+import { copyPosition } from '../../capture/packet.ts';
+import type { Call, Reason } from '../../kafka/exchange.ts';
+import { apiFacts, apiKeysOf, FETCH, PRODUCE } from '../../schema/api-keys.ts';
+import { elapsed } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Patience } from '../model/connections.ts';
+import { isClosed } from '../model/connections.ts';
+import type { ReadExchange, Reader } from './reader.ts';
+import { preLoginApis, type Session } from './session.ts';
+
+const LATE_MILLIS = 1000;
+const LISTED_TOPICS = 4;
+
+/** Their responses wait for records, other members or the controller, as long as the request allows. */
+const heldApis = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
+/** Coordinators respond once their log is replicated (`CoordinatorRuntime`, `TransactionStateManager`). */
+const replicatedApis = apiKeysOf(
+  ...[
+    'OffsetCommit',
+    'TxnOffsetCommit',
+    'OffsetFetch',
+    'Heartbeat',
+    'ConsumerGroupHeartbeat',
+    'ShareGroupHeartbeat',
+    'StreamsGroupHeartbeat',
+  ],
+  ...['LeaveGroup', 'InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'EndTxn', 'WriteTxnMarkers', 'ShareAcknowledge', 'Produce'],
+);
+
+/** Responses that are late, missing or out of order, and connections that don't speak Kafka. */
+export const connections: Reader = {
+  call(call, session, cluster) {
+    const { connection, apiKey, response, reason } = call;
+    if (response !== null) {
+      session.answeredAt = response.last ?? response.first;
+      session.unanswered = null;
+      const server = cluster.servers.responded(connection.server, apiKey, response.first);
+      server.isPlaintext ||= connection.tls === undefined;
+      server.servesWithoutLogin ||= session.isServed && session.hasNoLogin;
+    } else if (reason !== null && reason !== 'no-answer-asked') noteUnanswered(call, reason, session, cluster);
+  },
+
+  every(exchange, cluster) {
+    const { origin, session } = exchange;
+    const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
+    if (response === null) {
+      if (session.unanswered?.origin.first.number === origin.first.number)
+        session.unanswered.patience = patienceOf(origin.apiKey, exchange.request);
+      return;
+    }
+    if (request.streamOffset < session.answeredOffset && !session.hasGap) cluster.connections.overtaken.push({ origin, correlationId });
+    session.answeredOffset = request.streamOffset;
+    if (isClosed(reason))
+      cluster.connections.provocations.set(connection.stream, {
+        kind: 'large-response',
+        origin,
+        at: response.first,
+        bytes: response.size,
+        maxBytes: null,
+      });
+    const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
+    if (!(millis >= LATE_MILLIS)) return;
+    const { allowedMillis, needsIsr } = patienceOf(origin.apiKey, exchange.request);
+    if (millis - allowedMillis >= LATE_MILLIS) cluster.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr });
+  },
+
+  Produce({ origin, request, session }, cluster) {
+    if (request?.acks !== 0) return;
+    const topics = request.topicData.slice(0, LISTED_TOPICS).map(({ name, topicId }) => name ?? topicId ?? '');
+    cluster.connections.provocations.set(session.connection.stream, { kind: 'acks-0', origin, topics });
+  },
+
+  // A broker sends the first batch whole, however little was asked for (KIP-74).
+  Fetch({ origin, request, decoded, session }, cluster) {
+    const bytes = decoded.exchange.response?.size ?? 0;
+    const maxBytes = request?.maxBytes ?? bytes;
+    if (bytes > maxBytes)
+      cluster.connections.provocations.set(session.connection.stream, {
+        kind: 'large-response',
+        origin,
+        at: decoded.exchange.response?.first ?? origin.last,
+        bytes,
+        maxBytes,
+      });
+  },
+
+  watch(watched, cluster) {
+    cluster.connections.watched = watched;
+  },
+  notKafka({ client, server }, protocol, at, cluster) {
+    cluster.connections.foreign.push({ client, server, protocol, at: copyPosition(at) });
+  },
+  tls(facts, cluster) {
+    cluster.connections.tlsEnded(facts);
+  },
+};
+
+function patienceOf(apiKey: number, request: ReadExchange['request']): Patience {
+  if (apiKey === FETCH && request !== null && 'maxWaitMs' in request) return { allowedMillis: request.maxWaitMs, needsIsr: false };
+  if (apiKey === PRODUCE && request !== null && 'acks' in request) return { allowedMillis: 0, needsIsr: request.acks === -1 };
+  return { allowedMillis: heldApis.has(apiKey) ? Number.POSITIVE_INFINITY : 0, needsIsr: replicatedApis.has(apiKey) };
+}
+
+function noteUnanswered(call: Call, reason: Reason, session: Session, cluster: Cluster): void {
+  const { connection, apiKey, apiVersion, first } = call;
+  const origin = session.origin(cluster.clients, call.clientId, apiKey, first, first);
+  const { offer } = cluster.servers.of(connection.server);
+  const { min = 0, max = -1 } = offer === null ? { max: apiFacts(apiKey)?.lastVersion } : (offer.versions.get(apiKey) ?? {});
+  const isUnsupported = apiVersion < min || apiVersion > max;
+  if (isUnsupported && isClosed(reason)) cluster.requests.unsupported.push({ origin, apiVersion, outcome: 'closed' });
+  // The capture or one of our limits lost any other response.
+  if (!isClosed(reason) && !['capture-ended', 'not-answered-in-order', 'no-server-packets', 'frame-too-large'].includes(reason)) return;
+  const { login, answeredAt, isUnnegotiated, unanswered: before } = session;
+  const isExpired = login !== null && elapsed(login.at, first) >= login.lifetimeMillis;
+  const isMissing = session.hasNoLogin && !session.isServed && !preLoginApis.has(apiKey);
+  session.unanswered = {
+    origin,
+    apiVersion,
+    reason,
+    answeredAt,
+    isUnsupported,
+    isUnnegotiated,
+    bytes: call.requestBytes,
+    isSentWhole: call.last !== null,
+    patience: patienceOf(apiKey, null),
+    behind: before?.behind ?? before,
+    login: isExpired ? 'expired' : isMissing ? 'missing' : null,
+  };
+  cluster.connections.unanswered.push(session.unanswered);
+}

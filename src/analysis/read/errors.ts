@@ -1,0 +1,147 @@
+import { textAt } from '../../decode/content.ts';
+import type { Decoded } from '../../decode/decoded.ts';
+import { firstError } from '../../decode/first-error.ts';
+import { fieldsNamed, type Result, resultsOf } from '../../decode/results.ts';
+import { mayBeSecret } from '../../decode/secrets.ts';
+import type { Bodies } from '../../decode/views.ts';
+import { auxAt, bodyEntry, memberEntry, NO_ENTRY, nodeAt } from '../../decode/walk.ts';
+import { grouped } from '../../printed/grouped.ts';
+import { DELETE_ACLS, DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../schema/api-keys.ts';
+import { codeNamed } from '../../schema/codes.ts';
+import { resourceTypes } from '../../schema/enums.ts';
+import { errorCodesOf, UNSUPPORTED_VERSION } from '../../schema/error-codes.ts';
+import { errorFacts } from '../../schema/error-table.ts';
+import { Kind } from '../../schema/plan.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { type ErrorDetails, type NamedResource, THROTTLED } from '../model/errors.ts';
+import { batchesOf } from './partitions.ts';
+import type { ReadExchange, Reader } from './reader.ts';
+
+const redirects = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'NOT_COORDINATOR');
+const NO_DETAILS: ErrorDetails = { message: null, group: null, transactionalId: null, fields: [], login: null, mayCreate: false };
+/** `FindCoordinatorRequest.CoordinatorType` */
+const [GROUP_KEY, TRANSACTION_KEY] = [0, 1];
+
+/** The fields that requests of many APIs have. */
+type AnyRequest = Partial<
+  Pick<Bodies['JoinGroupRequest'], 'groupId'> &
+    Bodies['ProduceRequest'] &
+    Bodies['FindCoordinatorRequest'] &
+    Bodies['MetadataRequest'] &
+    Bodies['SaslHandshakeRequest']
+>;
+
+/** Errors, throttles, and the successes that end them, in responses of all APIs and sizes. */
+export const errors: Reader = {
+  every(exchange, cluster) {
+    const { origin, decoded } = exchange;
+    const { response } = decoded;
+    if (response === null) return;
+    const throttle = memberEntry(response, bodyEntry(response), 'throttleTimeMs');
+    if (throttle !== NO_ENTRY && auxAt(response, throttle) > 0) readThrottle(exchange, auxAt(response, throttle), cluster);
+    const hasError = firstError(response) !== NO_ENTRY;
+    if (!hasError && !cluster.errors.isFailing(origin)) return;
+    const results = resultsOf(response);
+    for (const { code, resource, partition } of results) if (code === 0) cluster.errors.succeeded(origin, resource, partition);
+    if (hasError)
+      readErrors(
+        exchange,
+        response,
+        results.filter(({ code }) => code !== 0),
+        cluster,
+      );
+  },
+};
+
+function readThrottle({ origin }: ReadExchange, millis: number, cluster: Cluster): void {
+  const { throttled } = cluster.requests.ofApi(origin.apiKey);
+  throttled.responses++;
+  throttled.maxMs = Math.max(throttled.maxMs, millis);
+  const failure = cluster.errors.failed(origin, THROTTLED, null, [], NO_DETAILS);
+  failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
+}
+
+function readErrors(exchange: ReadExchange, response: Decoded, results: readonly Result[], cluster: Cluster): void {
+  const { origin, decoded } = exchange;
+  const { apiKey } = origin;
+  cluster.requests.ofApi(apiKey).errors++;
+  const batches = apiKey === PRODUCE ? producedBatches(exchange as ReadExchange<'Produce'>) : null;
+  for (const alike of grouped(results, ({ code }) => code)) {
+    const [{ code, struct }] = alike;
+    if (redirects.has(code)) cluster.servers.redirected(origin);
+    if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))
+      cluster.requests.unsupported.push({ origin, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
+    if (errorFacts(apiKey, code).kind === 'success' && apiKey !== DESCRIBE_CONFIGS) continue;
+    const asked = detailsOf(exchange, code);
+    for (const same of grouped(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
+      const [{ resource, struct: holder }] = same;
+      if (resource !== null && !isChosen(exchange, resource, cluster)) continue;
+      const message = messageIn(response, holder);
+      const partitions = same.map(({ partition }) => partition);
+      const failure = cluster.errors.failed(origin, code, resource, partitions, message === null ? asked : { ...asked, message });
+      for (const batch of partitions.flatMap((partition) => batches?.get(`${partition} ${resource?.name}`) ?? [])) {
+        failure.records += batch.records;
+        failure.smallestBatchBytes = Math.min(failure.smallestBatchBytes || batch.bytes, batch.bytes);
+      }
+    }
+  }
+}
+
+function isChosen({ filter, origin }: ReadExchange, { typeName, name }: NamedResource, { topics }: Cluster): boolean {
+  if (filter === null || origin.apiKey === DELETE_ACLS) return true;
+  return [name, topics.name(name)].some((each) => filter.resource(codeNamed(resourceTypes, typeName), each));
+}
+
+function detailsOf({ origin: { apiKey }, request, decoded }: ReadExchange, code: number): ErrorDetails {
+  const {
+    groupId,
+    transactionalId,
+    key,
+    coordinatorKeys,
+    keyType = GROUP_KEY,
+    allowAutoTopicCreation,
+    mechanism,
+  } = (request ?? {}) as AnyRequest;
+  const coordinated = coordinatorKeys?.length === 1 ? coordinatorKeys[0] : key;
+  return {
+    message: null,
+    group: (keyType === GROUP_KEY ? (groupId ?? coordinated) : null) ?? null,
+    transactionalId: (keyType === TRANSACTION_KEY ? coordinated : transactionalId) ?? null,
+    fields: decoded.request === null ? [] : unambiguousFields(decoded.request, errorFacts(apiKey, code).fields),
+    login: mechanism === undefined ? decoded.sasl : { mechanism, user: null },
+    // Before version 4 every request allows it.
+    mayCreate: apiKey === METADATA && request !== null && allowAutoTopicCreation !== false,
+  };
+}
+
+/** The numbers and texts among these fields that have one value throughout the request. */
+function unambiguousFields(request: Decoded, names: readonly string[]): ErrorDetails['fields'] {
+  return names.flatMap((name) => {
+    const values = Array.from(fieldsNamed(request, bodyEntry(request), [name]), (field) => {
+      const { kind } = nodeAt(request, field);
+      if (kind === Kind.string) return mayBeSecret(request.plan.apiKey, name) ? null : textAt(request, field);
+      return kind === Kind.int16 || kind === Kind.int32 ? auxAt(request, field) : null;
+    });
+    const [value = null, ...others] = new Set(values);
+    return value === null || others.length > 0 ? [] : [[name, value] as const];
+  });
+}
+
+/** The broker's own words; for Produce those about the first refused record (KIP-467), without its partition. */
+function messageIn(response: Decoded, struct: number): string | null {
+  const [ofRecord = NO_ENTRY] = fieldsNamed(response, memberEntry(response, struct, 'recordErrors'), ['batchIndexErrorMessage']);
+  return (
+    textAt(response, ofRecord)?.replace(/ in topic partition \S+$/, '') ||
+    textAt(response, memberEntry(response, struct, 'errorMessage')) ||
+    null
+  );
+}
+
+/** By partition and topic. */
+function producedBatches({ request, decoded }: ReadExchange<'Produce'>) {
+  return new Map(
+    request?.topicData.flatMap(({ name, topicId, partitionData }) =>
+      partitionData.map((each) => [`${each.index} ${name ?? topicId}`, batchesOf(decoded, 'request', each)] as const),
+    ),
+  );
+}

@@ -1,0 +1,45 @@
+import type { Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Reader } from './reader.ts';
+
+/** What brokers say to each other and to the controller. */
+export const replication: Reader = {
+  Fetch({ origin, request }, { servers }) {
+    const nodeId = request?.replicaId ?? request?.replicaState?.replicaId ?? -1;
+    if (nodeId < 0) return;
+    origin.client.nodeId = nodeId;
+    // Only a fetch of the metadata log names the cluster (`KafkaRaftClient`).
+    if (!request?.clusterId) servers.followerFetched(nodeId, origin);
+  },
+  BrokerHeartbeat({ origin, request }, cluster) {
+    if (request?.wantShutDown) announce('shutdown', request.brokerId, origin, cluster);
+  },
+  ControlledShutdown({ origin, request }, cluster) {
+    if (request !== null) announce('shutdown', request.brokerId, origin, cluster);
+  },
+  BrokerRegistration({ origin, request, response }, cluster) {
+    if (request !== null && response?.errorCode === 0) announce('start', request.brokerId, origin, cluster);
+  },
+  AlterPartition({ origin: { last, server }, response }, { topics }) {
+    for (const { topicName, topicId, partitions } of response?.topics ?? []) {
+      const topic = topicName ?? topicId ?? '';
+      for (const { partitionIndex, errorCode, leaderId: leader, leaderEpoch, isr } of partitions) {
+        const replicas = topics.partition(topic, partitionIndex)?.replicas ?? [];
+        if (errorCode === 0)
+          topics.stated(topic, partitionIndex, { leader, leaderEpoch, isr, replicas, since: last, server }, 'controller');
+      }
+    }
+  },
+  // Only a leader accepts records, which identifies brokers that are advertised by host name, as long as no leader has moved.
+  Produce({ origin: { server }, response }, { brokers, topics, servers }) {
+    if (brokers.nodeAt(server) !== null || topics.changes.size + servers.redirects.size > 0 || brokers.clusterIds.size !== 1) return;
+    const [topic] = response?.responses ?? [];
+    const [partition] = topic?.partitionResponses ?? [];
+    const state = partition?.errorCode === 0 ? topics.partition(topic?.name ?? topic?.topicId ?? '', partition.index) : undefined;
+    if (state !== undefined) brokers.leadsAt(server, state.leader);
+  },
+};
+
+function announce(kind: 'shutdown' | 'start', nodeId: number, { server, first }: Origin, { servers }: Cluster): void {
+  servers.announcements.push({ kind, nodeId, server, at: first });
+}

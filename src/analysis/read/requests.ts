@@ -1,0 +1,70 @@
+import { copyPosition, isLater, nanosBetween } from '../../capture/packet.ts';
+import type { Call } from '../../kafka/exchange.ts';
+import { hostOf } from '../../printed/address.ts';
+import { apiFacts, DESCRIBE_CONFIGS, PRODUCE } from '../../schema/api-keys.ts';
+import { utf8Text } from '../../wire/text.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { isClosed } from '../model/connections.ts';
+import { type RequestCounts, versionKey } from '../model/requests.ts';
+import { type Reader, SIZE_PREFIX_BYTES } from './reader.ts';
+import type { Session } from './session.ts';
+
+/** Counts requests, their bytes and their times. */
+export const requests: Reader = {
+  request(apiKey, clientId, first, session, cluster) {
+    if (apiKey !== DESCRIBE_CONFIGS) return;
+    const client = cluster.requests.ofConfigClient(clientId && utf8Text(clientId));
+    client.busiest.add(first);
+    if (client.last === null || isLater(first, client.last)) client.last = copyPosition(first);
+    client.first ??= client.last;
+    session.configClients ??= new WeakSet();
+    if (!session.configClients.has(client)) client.connections++;
+    session.configClients.add(client);
+  },
+
+  call(call, session, cluster) {
+    const { apiKey, apiVersion, connection, last, response, waited } = call;
+    const api = cluster.requests.ofApi(apiKey);
+    count(api, call);
+    if (api.times !== null && response !== null) {
+      if (last !== null) api.times.broker.record(nanosBetween(last, response.first) - (waited?.nanos ?? 0));
+      if (last !== null && response.last !== null) api.times.latency.record(nanosBetween(last, response.last));
+      if (response.last !== null) api.times.transfer.record(nanosBetween(response.first, response.last));
+    }
+    if (apiVersion < (apiFacts(apiKey)?.minimumInKafka4 ?? apiVersion)) countOldVersion(call, session, cluster);
+    if (apiKey !== DESCRIBE_CONFIGS) return;
+    const client = cluster.requests.ofConfigClient(call.clientId && utf8Text(call.clientId));
+    count(client, call);
+    client.versions[apiVersion] = (client.versions[apiVersion] ?? 0) + 1;
+    cluster.requests.identify(client, hostOf(connection.proxiedFor ?? connection.client), session.principal, session.software);
+  },
+
+  DescribeConfigs({ origin, request }, cluster) {
+    if (request === null) return;
+    const client = cluster.requests.ofConfigClient(origin.client.id);
+    client.decoded++;
+    for (const { configurationKeys } of request.resources) {
+      client.resources++;
+      if (!configurationKeys?.length) client.allKeys++;
+    }
+  },
+};
+
+function count(counts: RequestCounts, { requestBytes, response, reason }: Call): void {
+  counts.requests++;
+  counts.requestBytes += requestBytes - SIZE_PREFIX_BYTES;
+  if (response === null) return;
+  counts.responseBytes += response.bytes - SIZE_PREFIX_BYTES;
+  // The capture may lack bytes of a response that the broker sent whole.
+  if (!isClosed(reason)) counts.answered++;
+}
+
+function countOldVersion(call: Call, session: Session, cluster: Cluster): void {
+  const { apiKey, apiVersion, connection } = call;
+  // A client that took a broker's highest version will take a higher one from a newer broker. But Kafka 4 lists versions of Produce that it refuses (KIP-896).
+  if (apiKey !== PRODUCE && cluster.servers.of(connection.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
+  const origin = session.origin(cluster.clients, call.clientId, apiKey, call.first, call.first);
+  const old = cluster.requests.belowKafka4.ensure(versionKey(origin, apiVersion), () => ({ origin, apiVersion, requests: 0, answered: 0 }));
+  old.requests++;
+  if (call.response !== null) old.answered++;
+}

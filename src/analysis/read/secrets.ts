@@ -1,0 +1,60 @@
+import { copyPosition, type PacketPosition } from '../../capture/packet.ts';
+import type { Decoded } from '../../decode/decoded.ts';
+import { readSaslToken, saslBytes } from '../../decode/sasl.ts';
+import { secretFields } from '../../decode/secret-fields.ts';
+import { apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../../schema/api-keys.ts';
+import { codeName } from '../../schema/enums.ts';
+import { utf8Text } from '../../wire/text.ts';
+import type { Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Reader } from './reader.ts';
+
+/** Passwords and bearer tokens of logins in plaintext. */
+export const exposedLogins: Reader = {
+  isUnfiltered: true,
+  SaslAuthenticate({ origin, decoded, session }, { connections }) {
+    const token = decoded.request && saslBytes(decoded.request);
+    if (session.connection.tls !== undefined || token === null || !readSaslToken(decoded.sasl?.mechanism ?? null, token).exposesSecret)
+      return;
+    const sender = { principal: session.principal };
+    connections.exposures.push({
+      first: origin.first,
+      apiName: 'SaslAuthenticate',
+      path: 'authBytes',
+      key: null,
+      clientId: origin.client.id,
+      sender,
+    });
+  },
+  secretToken(first, session, { connections }) {
+    if (session.connection.tls !== undefined) return;
+    const clientId = session.clientId && utf8Text(session.clientId);
+    connections.exposures.push({ first: copyPosition(first), apiName: 'SASL token', path: 'token', key: null, clientId, sender: session });
+  },
+};
+
+/** Secrets in the fields of other messages. */
+export const exposedFields: Reader = {
+  every({ origin, decoded }, cluster) {
+    const { connection, response: frame } = decoded.exchange;
+    if (origin.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;
+    const messages = origin.apiKey === ENVELOPE ? decoded.forwarded : decoded;
+    if (messages?.request) expose(messages.request, origin.first, origin, cluster);
+    // Where decoding stopped, a value may be hidden that the broker would not have called sensitive.
+    if (frame !== null && messages?.response?.error === null) expose(messages.response, frame.first, origin, cluster);
+  },
+};
+
+function expose(message: Decoded, first: PacketPosition, sender: Origin, { connections }: Cluster): void {
+  for (const { path, key } of secretFields(message)) {
+    const inside = sender.apiKey === ENVELOPE ? `${message.plan.side}Data.` : '';
+    connections.exposures.push({
+      first,
+      apiName: codeName(apiNames, sender.apiKey),
+      path: inside + path,
+      key,
+      clientId: sender.client.id,
+      sender,
+    });
+  }
+}

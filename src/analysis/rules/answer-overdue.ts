@@ -1,0 +1,31 @@
+import { message } from '../../printed/message.ts';
+import { FETCH } from '../../schema/api-keys.ts';
+import { waitsByCause } from '../findings/outages.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as see from '../findings/see.ts';
+import { describeWaits, TIMEOUT_MILLIS } from '../findings/waits.ts';
+
+export const answerOverdue: Rule = {
+  code: 'answer-overdue',
+  docs: {
+    what: 'Clients had waited five seconds or more for a response when the capture ended.',
+    routineWhen: 'The capture of that connection ended earlier than the rest.',
+    action: 'Check whether the server is frozen or overloaded, or capture for longer.',
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive'],
+  *find(cluster) {
+    for (const [cause, all] of waitsByCause(cluster)) {
+      const [wait, ...others] = all.filter(
+        (each) => each.outcome === 'overdue' && each.millis >= TIMEOUT_MILLIS && each.origin.apiKey !== FETCH,
+      );
+      if (wait === undefined) continue;
+      const { servers, apis, clients, longest, members } = describeWaits([wait, ...others]);
+      yield {
+        ...members,
+        message: message`${servers} had not answered ${apis} of ${clients} by the end of the capture, after ${longest}`,
+        see: see.lines('all', ['--status', 'unanswered'], typeof cause === 'string' ? ['--server', cause] : []),
+        explainedBy: [cause],
+      };
+    }
+  },
+};

@@ -1,0 +1,54 @@
+import { message } from '../../printed/message.ts';
+import { apiKeysOf } from '../../schema/api-keys.ts';
+import { waitsByCause } from '../findings/outages.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+import { describeWaits, type Wait } from '../findings/waits.ts';
+
+/** One late response may be of a broker that was busy for a moment. */
+const MIN_RESPONSES = 5;
+/** A healthy broker responds to these within milliseconds; admin operations may take their time. */
+const promptApis = apiKeysOf(
+  'Produce',
+  'Fetch',
+  'Metadata',
+  'ListOffsets',
+  'OffsetFetch',
+  'OffsetCommit',
+  'Heartbeat',
+  'ApiVersions',
+  'DescribeConfigs',
+);
+
+export const answersSlow: Rule = {
+  code: 'answers-slow',
+  docs: {
+    what: 'Responses took over a second longer than their requests allowed for.',
+    routineWhen: 'It happens a few times, as while a broker starts.',
+    action: "If only acks=all and commits are late, check the followers. Otherwise check this broker's disks, CPU and request queue.",
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive'],
+  *find(cluster) {
+    for (const [cause, all] of waitsByCause(cluster)) {
+      const isExplained = typeof cause !== 'string';
+      // The finding of an outage says what was late at the broker itself.
+      const counts = ({ origin }: Wait) => (isExplained ? !cause.servers.includes(origin.server) : promptApis.has(origin.apiKey));
+      const [wait, ...others] = all.filter((each) => each.outcome === 'late' && counts(each));
+      if (wait === undefined) continue;
+      const { servers, apis, longest, members } = describeWaits([wait, ...others]);
+      const isOften = members.count >= MIN_RESPONSES;
+      if (!isExplained && !isOften && members.harm === null) continue;
+      const needIsr = wait.needsIsr && others.every(({ needsIsr }) => needsIsr);
+      yield {
+        ...members,
+        message: isExplained
+          ? message`${servers} waited for that follower: ${say.counted(members.count, 'response')} to ${apis} took up to ${longest}`
+          : message`${say.counted(members.count, 'response')} of ${say.broker(cluster.brokers.nodeAt(cause), cause)} to ${apis} came late, by up to ${longest}${needIsr ? '; they wait for the whole ISR, so a follower may be the slow one' : ''}`,
+        see: see.lines('all', ['--slower-than', '1s', '--server', wait.origin.server]),
+        harm: isOften ? members.harm : null,
+        explainedBy: [cause],
+      };
+    }
+  },
+};

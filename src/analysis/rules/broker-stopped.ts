@@ -1,0 +1,53 @@
+import { sumOf } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import { apiKeysOf } from '../../schema/api-keys.ts';
+import { describeOutage, type Outage, outages } from '../findings/outages.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+import type { Cluster } from '../model/cluster.ts';
+
+const quorumApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerHeartbeat');
+
+export const brokerStopped: Rule = {
+  code: 'broker-stopped',
+  docs: {
+    what: 'A broker closed all its connections: it was shut down, was killed, or crashed.',
+    routineWhen: 'It is a controlled shutdown, as in a rolling restart, and clients reach the new leaders within seconds.',
+    action: "If it was not planned, read the broker's log and its host's kernel log (the OOM killer) at that time.",
+  },
+  *find(cluster) {
+    for (const outage of outages(cluster).filter(({ kind }) => kind !== 'unresponsive')) {
+      const { broker, millis, delay, members } = describeOutage(cluster, outage);
+      const closed = outage.stops.flatMap((stop) => stop.closed);
+      const failed = sumOf(outage.stops, (stop) => stop.failed.length);
+      const isPlanned = outage.kind === 'shutdown';
+      // No other broker can take over from the only one; the other voters do from a controller.
+      const isCovered = isPlanned ? failed === 0 || cluster.brokers.count !== 1 : isController(cluster, outage);
+      const how =
+        closed.length > 0 ? message`closed all its connections at once` : message`stopped fetching as a follower and closed its connection`;
+      yield {
+        ...members,
+        message: say.joined(
+          '; ',
+          isPlanned
+            ? message`${broker} handed over its partitions in a controlled shutdown`
+            : message`${broker} ${how}: it stopped, with no sign of a controlled shutdown`,
+          delay?.effect ?? (!isCovered && failed > 0 && message`${say.counted(failed, 'connection attempt')} failed`),
+          outage.back === null ? message`it was not seen again` : message`it was back after ${say.duration(millis)}`,
+        ),
+        count: closed.length || 1,
+        ...(closed[0] && { client: closed[0].client }),
+        see: delay ? see.lines('all', ['--slower-than', '2s']) : see.lines('all', ['--server', outage.seenAt]),
+        harm: delay ?? (isCovered ? null : { kind: 'blocked', amount: millis }),
+      };
+    }
+  },
+};
+
+function isController(cluster: Cluster, { servers }: Outage): boolean {
+  return (
+    servers.length > 0 &&
+    servers.every((server) => [...quorumApis].some((apiKey) => cluster.servers.byAddress.get(server)?.apis.has(apiKey)))
+  );
+}

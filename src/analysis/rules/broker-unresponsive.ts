@@ -1,0 +1,31 @@
+import { message } from '../../printed/message.ts';
+import { describeOutage, outages } from '../findings/outages.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+
+export const brokerUnresponsive: Rule = {
+  code: 'broker-unresponsive',
+  docs: {
+    what: 'A broker kept its connections open, but responded to nothing or stopped fetching as a follower. Healthy brokers hold back acks=all until it leaves the ISR.',
+    routineWhen: 'Never.',
+    action: 'Look for a long garbage collection, a stalled disk, or a paused VM or container on that broker.',
+  },
+  *find(cluster) {
+    for (const outage of outages(cluster).filter(({ kind }) => kind === 'unresponsive')) {
+      const { broker, millis, delay, members } = describeOutage(cluster, outage);
+      const time = message`for ${outage.back === null ? 'the last ' : ''}${say.duration(millis)}`;
+      const what =
+        outage.servers.length > 0
+          ? message`responded to nothing ${time}, with its connections open: frozen, most likely`
+          : message`was silent as a follower ${time}: frozen or cut off, most likely`;
+      yield {
+        ...members,
+        message: say.joined('; ', message`${broker} ${what}`, delay?.effect, outage.back && message`then it recovered`),
+        count: 1,
+        see: see.lines('all', outage.back === null && outage.servers.length > 0 ? ['--status', 'unanswered'] : ['--slower-than', '2s']),
+        harm: { kind: 'blocked', amount: millis },
+      };
+    }
+  },
+};

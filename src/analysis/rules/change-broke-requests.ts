@@ -1,0 +1,60 @@
+import { indexed } from '../../printed/grouped.ts';
+import { type Message, message, plain } from '../../printed/message.ts';
+import { codeName, resourceTypes } from '../../schema/enums.ts';
+import { type Culprit, culprits, cureOf } from '../findings/blame.ts';
+import { changeMessage } from '../findings/config-changes.ts';
+import { operationMessage, resourceOfAction } from '../findings/operations.ts';
+import { aboutResource, type Rule, sentBy } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+import { describeTroubles, troubles } from '../findings/triage.ts';
+
+export const changeBrokeRequests: Rule = {
+  code: 'change-broke-requests',
+  docs: {
+    what: 'Somebody changed a config, an ACL, a quota or a password, or deleted a topic, and requests then failed with the error that Kafka gives for that change.',
+    routineWhen: 'The change was meant to stop those clients.',
+    action: 'Undo the change, or adapt the clients.',
+  },
+  causedBy: ['topic-replaced'],
+  *find(cluster) {
+    for (const [culprit, group] of indexed(troubles(cluster), ({ failure }) => culprits(cluster).get(failure))) {
+      if (culprit === undefined) continue;
+      const { change, origin, at } = culprit;
+      const { effect, ending, members } = describeTroubles(cluster, group);
+      const cure = cureOf(
+        culprit,
+        group.map(({ failure }) => failure),
+      );
+      const isConfig = 'resource' in change;
+      const resource = isConfig
+        ? { typeName: codeName(resourceTypes, change.resource.type), name: change.resource.name }
+        : resourceOfAction(change);
+      const did = isConfig ? changeMessage(change) : message`${who(culprit)} ${operationMessage(change)}`;
+      yield {
+        message: message`${did}; ${effect}${cure ? message`, until ${who(cure)} ${undid(cure)}` : ending}`,
+        count: members.count,
+        first: at,
+        last: members.last,
+        ...(origin && sentBy(origin)),
+        ...aboutResource(resource),
+        see: isConfig
+          ? ['timeline', ...see.byResource(resource.typeName, resource.name), ...see.byKey(change.key)]
+          : see.request(change.origin),
+        harm: !isConfig && change.kind === 'topic-deleted' ? { kind: 'records-lost', amount: 1 } : members.harm,
+        explainedBy: [change],
+        subjects: [culprit, ...members.subjects],
+      };
+    }
+  },
+};
+
+function who({ origin }: Culprit): Message {
+  return origin === null ? plain('somebody') : say.sender(origin);
+}
+
+function undid({ change }: Culprit) {
+  if ('resource' in change) return change.op === 'DELETE' ? 'removed it' : change.isUndo ? 'changed it back' : 'changed it again';
+  if (change.kind === 'quota') return change.value === null ? 'removed it' : 'raised it';
+  return change.kind === 'acl-deleted' ? 'deleted it' : 'created it again';
+}

@@ -1,0 +1,27 @@
+import { message } from '../../printed/message.ts';
+import { closedFor } from '../findings/closings.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+
+export const closedUnanswered: Rule = {
+  code: 'closed-unanswered',
+  docs: {
+    what: 'A server closed the connection instead of responding.',
+    routineWhen: 'The connection had been idle, or the broker was shutting down, and the client retried.',
+    action: "Read the server's log at that time: only that says why for certain.",
+  },
+  *find(cluster) {
+    yield* closedFor(
+      cluster,
+      'too-large',
+      ({ bytes }) => message`: the request of ${say.bytes(bytes)} is too large for it (socket.request.max.bytes), most likely`,
+    );
+    yield* closedFor(
+      cluster,
+      'not-kafka',
+      () => message` without a response: it speaks TLS, or is not a Kafka broker but ZooKeeper or the like, most likely`,
+    );
+    yield* closedFor(cluster, 'idle', () => message` without a response: the connection had been idle for too long, most likely`);
+    yield* closedFor(cluster, 'unknown', () => message` without a response`);
+  },
+};

@@ -1,0 +1,24 @@
+import { blamedChanges } from '../findings/blame.ts';
+import { adminOperations, operationFindings } from '../findings/operations.ts';
+import type { Rule } from '../findings/rule.ts';
+import type { Operation } from '../model/operations.ts';
+
+const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
+
+export const clusterChanged: Rule = {
+  code: 'cluster-changed',
+  docs: {
+    what: "Somebody changed ACLs, quotas, passwords, partitions or a group's offsets, or deleted a group.",
+    routineWhen: 'It is planned work.',
+    action: 'Nothing, if you expected it.',
+  },
+  find(cluster) {
+    const { groups } = cluster;
+    const isShown = (each: Operation) =>
+      // A consumer that assigns its own partitions commits as an admin client does.
+      each.kind === 'offsets-set'
+        ? groups.hasMembers(each.group) && !groups.isMember(each.origin.client, each.group)
+        : !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
+    return operationFindings(adminOperations(cluster).filter(isShown));
+  },
+};

@@ -1,0 +1,41 @@
+import { hostOf, portOf } from '../../printed/address.ts';
+import { message } from '../../printed/message.ts';
+import { outageConnections } from '../findings/outages.ts';
+import type { Rule } from '../findings/rule.ts';
+import { isForKafka, perServer, tcpConnections } from '../findings/tcp.ts';
+import { elapsed, spanOf } from '../instants.ts';
+
+export const connectionRefused: Rule = {
+  code: 'connection-refused',
+  docs: {
+    what: 'A host refused connections: nothing listens on that port, or a firewall rejects them.',
+    routineWhen: 'The broker was starting, and other brokers served meanwhile.',
+    action: 'Check that the broker runs, and its listeners and advertised.listeners.',
+  },
+  find(cluster) {
+    const all = tcpConnections(cluster);
+    const lastAccepted = new Map(all.filter(({ answer }) => answer === 'accepted').map(({ server, first }) => [server, first]));
+    const refused = all.filter(
+      (each) =>
+        each.answer === 'refused' &&
+        isForKafka(cluster, each.server) &&
+        !lastAccepted.has(otherLocalhost(each.server)) &&
+        !outageConnections(cluster).has(each),
+    );
+    return perServer(refused, ({ server, clients, some }, group) => {
+      const address = group[0].server;
+      const { nodeId } = cluster.brokers.of(address);
+      const what = message`${server} refused ${some} of ${clients}`;
+      if (elapsed(spanOf(group).last, lastAccepted.get(address) ?? null) > 0)
+        return { message: message`${what}, and accepted later ones: it was starting, most likely`, harm: null };
+      const though = nodeId === null ? '' : message`, though broker ${nodeId} advertises that address (advertised.listeners)`;
+      return { message: message`${what}: nothing listens there, most likely${though}` };
+    });
+  },
+};
+
+/** `localhost` has two addresses: a client that is refused at one tries the other. */
+function otherLocalhost(server: string): string {
+  const host = hostOf(server);
+  return host === '::1' ? `127.0.0.1:${portOf(server)}` : host === '127.0.0.1' ? `[::1]:${portOf(server)}` : '';
+}

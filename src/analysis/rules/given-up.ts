@@ -1,0 +1,29 @@
+import { message } from '../../printed/message.ts';
+import { waitsByCause } from '../findings/outages.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+import { describeWaits, TIMEOUT_MILLIS } from '../findings/waits.ts';
+
+export const givenUp: Rule = {
+  code: 'given-up',
+  docs: {
+    what: 'Clients closed their connections after waiting five seconds or more for a response.',
+    routineWhen: 'The client was shutting down.',
+    action: "Check the server's load and its followers. The request may have been carried out all the same.",
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive'],
+  *find(cluster) {
+    for (const [cause, all] of waitsByCause(cluster)) {
+      const [wait, ...others] = all.filter((each) => each.outcome === 'given-up' && each.millis >= TIMEOUT_MILLIS);
+      if (wait === undefined) continue;
+      const { servers, apis, clients, longest, members } = describeWaits([wait, ...others]);
+      yield {
+        ...members,
+        message: message`${clients} gave up waiting for ${apis} from ${servers} after ${longest}, ${say.times(members.count)}`,
+        see: see.lines('all', ['--status', 'unanswered'], typeof cause === 'string' ? ['--server', cause] : []),
+        explainedBy: [cause],
+      };
+    }
+  },
+};

@@ -1,0 +1,52 @@
+import { grouped, indexed } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import { adminOperations } from '../findings/operations.ts';
+import { outageBehind } from '../findings/outages.ts';
+import { aboutResource, type Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+import { isAfter, spanOf } from '../instants.ts';
+import type { PartitionChange } from '../model/topics.ts';
+
+export const leaderChanged: Rule = {
+  code: 'leader-changed',
+  docs: {
+    what: 'Another broker became the leader of partitions, or they lost their leader.',
+    routineWhen: 'Clients reach the new leader within seconds, as in a rolling restart or a reassignment.',
+    action: "If it was not planned, read the old leader's log at that time.",
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'cluster-changed'],
+  *find(cluster) {
+    const { topics } = cluster;
+    const moves = topics.changes
+      .all()
+      .filter(({ from, to }) => from.leader !== to.leader && from.leader >= 0)
+      .map((each) => ({ ...each, topic: topics.name(each.topic) }));
+    const planned = indexed(adminOperations(cluster), (each) =>
+      each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
+    );
+    const causeOf = ({ topic, from, to }: PartitionChange) =>
+      outageBehind(cluster, from.leader, to) ??
+      planned.get(topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin ??
+      outageBehind(cluster, to.leader, to);
+    for (const [cause, all] of indexed(moves, causeOf)) {
+      const away = cause !== undefined && 'nodeId' in cause ? cause.nodeId : null;
+      for (const group of grouped(all, ({ to }) => [to.leader < 0, to.leader === away])) {
+        const brokers = (side: 'from' | 'to') => say.listed(group.map((each) => say.broker(each[side].leader)));
+        const isOffline = group[0].to.leader < 0;
+        const sentence = isOffline
+          ? message`${say.partitions(group)} had no leader after ${brokers('from')}`
+          : message`The leader of ${say.partitions(group)} moved from ${brokers('from')} to ${brokers('to')}`;
+        yield {
+          message: sentence,
+          count: group.length,
+          ...spanOf(group.map(({ to }) => to.since)),
+          ...aboutResource({ typeName: 'TOPIC', name: group[0].topic }),
+          see: see.lines('Metadata,DescribeTopicPartitions'),
+          harm: isOffline ? { kind: 'blocked', amount: group.length, effect: sentence } : null,
+          explainedBy: cause === undefined ? [] : [cause],
+        };
+      }
+    }
+  },
+};

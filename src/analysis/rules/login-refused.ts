@@ -1,0 +1,29 @@
+import { message, plain, typed } from '../../printed/message.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { describeTroubles, reasonMessage, troublesOf } from '../findings/triage.ts';
+
+export const loginRefused: Rule = {
+  code: 'login-refused',
+  docs: {
+    what: 'A broker refused a SASL login.',
+    routineWhen: 'It is a scanner, or one mistyped password.',
+    action: "Check the client's credentials, and that its sasl.mechanism is enabled on that listener.",
+  },
+  causedBy: ['change-broke-requests'],
+  *find(cluster) {
+    for (const group of troublesOf(cluster, 'login', ({ code, details }) => [code, details.login])) {
+      const {
+        origin,
+        details: { login },
+      } = group[0].failure;
+      const { clients, errors, often, members } = describeTroubles(cluster, group);
+      const user = login?.user ? message` as ${typed('user', login.user)}` : '';
+      const mechanism = login?.mechanism ? message` with ${plain(login.mechanism)}` : '';
+      yield {
+        ...members,
+        message: message`${say.endpoint(origin.server)} refused the login of ${clients}${user}${mechanism} ${often}: ${errors}, ${reasonMessage(group[0].failure)}`,
+      };
+    }
+  },
+};

@@ -1,0 +1,37 @@
+import { grouped } from '../../printed/grouped.ts';
+import { message, typed } from '../../printed/message.ts';
+import { TOPIC } from '../../schema/enums.ts';
+import { aboutResource, type Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+import { spanOf } from '../instants.ts';
+
+const KEY = 'min.insync.replicas';
+
+export const replicasShort: Rule = {
+  code: 'replicas-short',
+  docs: {
+    what: 'A topic has fewer replicas than its min.insync.replicas.',
+    routineWhen: 'The brokers run Kafka 3.7 or later, which makes do with the replicas there are (KAFKA-15583).',
+    action: 'Lower min.insync.replicas, or add replicas.',
+  },
+  *find({ configs, topics }) {
+    const short = [...configs.resources()].flatMap((resource) => {
+      const replicas = resource.type === TOPIC ? topics.partition(resource.name, 0) : undefined;
+      const wanted = replicas?.replicas.length ? configs.valueAt(resource, KEY) : null;
+      if (!replicas || !wanted || !(Number(wanted.value) > replicas.replicas.length)) return [];
+      return { name: resource.name, server: replicas.server, has: replicas.replicas.length, wants: `${wanted.value}`, at: wanted.at };
+    });
+    for (const group of grouped(short, ({ has, wants }) => [has, wants])) {
+      const [{ name, server, has, wants }] = group;
+      yield {
+        message: message`${KEY} is ${typed('value', wants, wants)} for topic ${say.listed(group.map((each) => say.topic(each.name)))}, with only ${say.counted(has, 'replica')}: brokers before Kafka 3.7 refuse acks=all there`,
+        count: group.length,
+        ...spanOf(group.map(({ at }) => at)),
+        server,
+        ...aboutResource({ typeName: 'TOPIC', name }),
+        see: ['timeline', ...see.byResource('TOPIC', name), ...see.byKey(KEY)],
+      };
+    }
+  },
+};

@@ -1,0 +1,44 @@
+import { grouped } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import { type Rule, sentBy } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import * as see from '../findings/see.ts';
+import { connectionOf } from '../findings/tcp.ts';
+import { elapsed, spanOf } from '../instants.ts';
+
+/** A client closes as soon as it has read the size. */
+const CLOSE_MILLIS = 250;
+
+export const responseTooLarge: Rule = {
+  code: 'response-too-large',
+  docs: {
+    what: 'A client closed the connection again and again at the same large response.',
+    routineWhen: 'Never.',
+    action:
+      "Raise the client's limit for responses (receive.message.max.bytes in librdkafka). A broker sends the first batch whole, whatever fetch.max.bytes says.",
+  },
+  *find(cluster) {
+    const closed = [...cluster.connections.provocations.values()]
+      .filter((each) => each.kind === 'large-response')
+      .filter(({ origin, at }) => {
+        const connection = connectionOf(cluster, origin);
+        return connection?.endedBy === 'client' && elapsed(at, connection.ended) < CLOSE_MILLIS;
+      });
+    for (const group of grouped(closed, ({ origin, bytes }) => [origin.client.serial, origin.apiKey, bytes])) {
+      // Once may be a client that was shutting down.
+      if (group.length < 2) continue;
+      const [{ origin, bytes, maxBytes }] = group;
+      const span = spanOf(group.map((each) => each.origin));
+      const asked = maxBytes === null ? '' : message`, larger than the ${say.bytes(maxBytes)} that it asked for`;
+      yield {
+        message: message`${say.sender(origin)} closed the connection ${say.times(group.length)} at a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)}${asked}: too large for the client, most likely`,
+        count: group.length,
+        ...span,
+        ...sentBy(origin),
+        see: see.request(origin),
+        harm: { kind: 'blocked', amount: elapsed(span.first, span.last) },
+        subjects: [origin.client],
+      };
+    }
+  },
+};

@@ -1,0 +1,37 @@
+import { message } from '../../printed/message.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { inOrder, spanOf } from '../instants.ts';
+
+export const secretsReadable: Rule = {
+  code: 'secrets-readable',
+  docs: {
+    what: 'Passwords or tokens crossed the network in plaintext. Whoever has the capture has them.',
+    routineWhen: 'It is a test cluster.',
+    action: 'Rotate them, use TLS on that listener, and share the capture only through --redact.',
+  },
+  *find({ connections }) {
+    const all = inOrder(connections.exposures.all());
+    // A broker forwards to the controller the same secret that its client sent.
+    const sent = new Set(all.filter(({ apiName }) => apiName !== 'Envelope').map(({ key }) => key));
+    const exposures = all.filter(({ apiName, key }) => apiName !== 'Envelope' || !sent.has(key));
+    const [first] = exposures;
+    if (first === undefined) return;
+    const logins = exposures.filter(({ apiName }) => /^sasl/i.test(apiName)).length;
+    const others = exposures.length - logins;
+    const what = say.joined(
+      ' and ',
+      logins > 0 && say.counted(logins, 'login'),
+      others > 0 && say.counted(others, logins > 0 ? 'other secret' : 'secret'),
+    );
+    yield {
+      message: message`Passwords were readable on the wire: ${what}, of ${say.listed(exposures.map(({ clientId }) => say.clientId(clientId)))}`,
+      count: exposures.length,
+      ...spanOf(exposures.map((each) => each.first)),
+      clientId: first.clientId,
+      principal: first.sender.principal,
+      see: ['summary', '--rows', 'exposure'],
+      harm: { kind: 'secrets-exposed', amount: exposures.length },
+    };
+  },
+};

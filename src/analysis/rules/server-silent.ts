@@ -1,0 +1,29 @@
+import { sumOf } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import { outageConnections } from '../findings/outages.ts';
+import type { Rule } from '../findings/rule.ts';
+import { isForKafka, isIgnored, perServer, tcpConnections } from '../findings/tcp.ts';
+
+export const serverSilent: Rule = {
+  code: 'server-silent',
+  docs: {
+    what: 'Connection attempts to an address got no reply at all.',
+    routineWhen: 'It is an old entry in bootstrap.servers, and clients reach another.',
+    action: 'Check routes and firewalls, and advertised.listeners if a broker advertises that address.',
+  },
+  find(cluster) {
+    const ignored = tcpConnections(cluster).filter(
+      (each) => isIgnored(each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
+    );
+    return perServer(ignored, ({ server, clients, some }, group) => {
+      const { nodeId } = cluster.brokers.of(group[0].server);
+      const why =
+        nodeId === null
+          ? ''
+          : message`: broker ${nodeId} advertises that address (advertised.listeners), and is down or unreachable from there`;
+      return {
+        message: message`${server} gave no reply to ${sumOf(group, ({ attempts }) => attempts)} SYNs of ${clients}, for ${some}${why}`,
+      };
+    });
+  },
+};

@@ -1,0 +1,22 @@
+import { maxOf } from '../../printed/grouped.ts';
+import { message } from '../../printed/message.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { describeTroubles, troublesOf } from '../findings/triage.ts';
+
+export const throttled: Rule = {
+  code: 'throttled',
+  docs: {
+    what: 'A client exceeded its quota. The broker then ignores its connection for a while (KIP-219), which looks like a slow broker to the client.',
+    routineWhen: 'The quota is meant to hold this client back.',
+    action: 'List the quotas with kafka-configs --describe --entity-type clients, or users.',
+  },
+  causedBy: ['change-broke-requests'],
+  *find(cluster) {
+    for (const group of troublesOf(cluster, 'throttle', ({ origin }) => [origin.client.id, origin.principal])) {
+      const { clients, apis, often, members } = describeTroubles(cluster, group);
+      const longest = say.duration(maxOf(group, ({ failure }) => failure.longestThrottleMillis));
+      yield { ...members, message: message`${clients} was throttled by its quota ${often}, for up to ${longest} after ${apis}` };
+    }
+  },
+};

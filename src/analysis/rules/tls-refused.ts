@@ -1,0 +1,34 @@
+import { message, plain } from '../../printed/message.ts';
+import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
+import { closedAt, isTls, tcpConnections } from '../findings/tcp.ts';
+
+export const tlsRefused: Rule = {
+  code: 'tls-refused',
+  docs: {
+    what: 'A TLS handshake failed. The alert says which side refused what.',
+    routineWhen: 'It is a scanner that tries protocol versions.',
+    action: 'Check certificates, trust stores, ssl.client.auth and the enabled protocols on both sides.',
+  },
+  *find(cluster) {
+    // A client also sends an alert when a plaintext listener closes on it.
+    const plaintext = new Set(
+      tcpConnections(cluster)
+        .filter((each) => closedAt(isTls, each))
+        .map(({ server }) => server),
+    );
+    for (const { facts, connections } of cluster.connections.tls.values()) {
+      const { server, version, alert, first } = facts;
+      if (alert === null || (version === null && alert.from === 'client' && plaintext.has(server))) continue;
+      yield {
+        message: message`TLS with ${say.endpoint(server)} failed on ${say.counted(connections, 'connection')}: the ${alert.from} ${plain(alert.words)}`,
+        count: connections,
+        first,
+        last: null,
+        server,
+        see: ['summary', '--rows', 'tls'],
+        harm: { kind: 'failed', amount: connections },
+      };
+    }
+  },
+};
