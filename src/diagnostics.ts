@@ -90,6 +90,8 @@ export const diagnosticCodes = {
   'answer-limited': lostWarning,
   /** A secret crossed the wire in plain text. */
   'sensitive-value-exposed': warning,
+  /** Topics are shown by their ids, or a filter by name couldn't judge them. */
+  'topic-id-unnamed': warning,
 } as const satisfies Record<string, CodeFacts>;
 
 /** What a diagnostic is about. */

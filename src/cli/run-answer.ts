@@ -1,10 +1,11 @@
 import type { FilterOptions } from '../filters/filter-options.ts';
 import type { Answer } from '../library/answer.ts';
+import type { Redactor } from '../redact/redactor.ts';
 import { type AnswerArguments, answerOutput, RowPrinter, type ShowRows } from './answers.ts';
 import type { ExitCode } from './exit-code.ts';
 import { type FilterArguments, filterOptionsOf } from './filter-options.ts';
 import { type RedactArguments, redactorOf } from './redact-option.ts';
-import { runDissection } from './run.ts';
+import { type LiveDisplay, runDissection } from './run.ts';
 import { type CaptureArguments, captureNames, runSettings } from './run-settings.ts';
 
 /** The options of a command that answers in rows, as yargs parses them, and the words with the command's name first. */
@@ -16,7 +17,8 @@ export interface AnswerCommandArguments extends CaptureArguments, FilterArgument
 type MakeAnswer<Row> = (
   captures: readonly string[],
   settings: { readonly filter: FilterOptions; readonly showSecrets: boolean },
-) => Answer<Row>;
+  redactor: Redactor | null,
+) => Answer<Row> & { readonly display?: LiveDisplay };
 
 /** Reads the captures for an answer, and prints its rows. */
 export async function runAnswer<Row extends object>(
@@ -27,15 +29,19 @@ export async function runAnswer<Row extends object>(
 ): Promise<ExitCode> {
   const words = parsed._;
   const captures = captureNames(parsed, words);
-  const answer = makeAnswer(captures, {
-    filter: filterOptionsOf(parsed),
-    showSecrets: parsed.showSecrets ?? false,
-  });
   const redactor = await redactorOf(parsed);
+  const answer = makeAnswer(
+    captures,
+    {
+      filter: filterOptionsOf(parsed),
+      showSecrets: parsed.showSecrets ?? false,
+    },
+    redactor,
+  );
   const printer = await RowPrinter.create(parsed, show, redactor, captures);
   const settings = await runSettings(parsed, words);
   return runDissection(
     { ...settings, filter: answer.filter, redactor, showsSummary: isWholeSummary && printer.isForEyes },
-    answerOutput(answer, printer),
+    { ...answerOutput(answer, printer), display: answer.display },
   );
 }

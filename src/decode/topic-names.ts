@@ -8,16 +8,32 @@ import { bodyEntry, memberEntry, NO_ENTRY, nextAt } from './walk.ts';
 /** The topic of KRaft's metadata, which has the same id everywhere (`Uuid.METADATA_TOPIC_ID`). */
 export const METADATA_TOPIC = '__cluster_metadata';
 const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';
+/** `Uuid.ZERO_UUID` */
+export const NO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
 const NAMES: readonly string[] = ['name', 'topicName', 'topic'];
 
 /** The names of topics by their ids, as messages tell them that have both. */
 export class TopicNames {
+  /** Ids that were {@link shown} without a name. */
+  readonly shownIds = new Set<string>();
   readonly #names = new Map([[METADATA_TOPIC_ID, METADATA_TOPIC]]);
   readonly #telling = new WeakMap<MessagePlan, readonly PlanNode[]>();
 
   /** The name of the topic with this id, as Kafka prints ids; null where nothing told it so far. */
   get(id: string): string | null {
     return this.#names.get(id) ?? null;
+  }
+
+  hasName(name: string): boolean {
+    for (const known of this.#names.values()) if (known === name) return true;
+    return false;
+  }
+
+  /** The name to show for an id, or else the id. */
+  shown(id: string): string {
+    const name = this.get(id);
+    if (name === null && this.shownIds.size < MAX_TOPIC_NAMES) this.shownIds.add(id);
+    return name ?? id;
   }
 
   /** The topic that a struct names, by its name or by an id that was told before; null where it names none. */

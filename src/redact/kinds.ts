@@ -10,6 +10,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
   ...['code', 'severity', 'type', 'outcome', 'protocol', 'op', 'key', 'field', 'apiName', 'errorName', 'resourceTypeName', 'sourceName'],
   ...['version', 'cipher', 'notAfter', 'reason', 'from', 'id', 'causedBy'],
   ...['evidence', 'effect', 'explanation'],
+  ...['role', 'compression', 'committedTime', 'highWatermarkTime'],
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],
 ]);
 
@@ -18,6 +19,8 @@ export const memberKinds: ReadonlyMap<string, string> = new Map([
   ['clientId', 'client'],
   ['value', 'value'],
   ['topic', 'topic'],
+  ['topicId', 'topic'],
+  ['producers', 'client'],
   ['topicName', 'topic'],
   ['topics', 'topic'],
   ['topicNames', 'topic'],

@@ -9,6 +9,10 @@ export class CoarseLatency {
   #data: number[] = [];
   #maxMicros = 0;
 
+  get isEmpty(): boolean {
+    return this.#data.length === 0;
+  }
+
   /** Ignores NaN, and responses recorded before their requests. */
   add(nanos: number): void {
     if (!(nanos >= 0)) return;

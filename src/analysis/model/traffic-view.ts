@@ -18,7 +18,7 @@ export const flowsOf = derived((cluster): readonly Flow[] => {
   for (const traffic of cluster.traffic.topics()) {
     const topic = cluster.topics.name(traffic.topic);
     for (const [key, flow] of traffic.flows) {
-      const { group } = flow;
+      const group = flow.group ?? (flow.role === 'consumer' ? cluster.groups.groupOf(flow.origin.client, topic) : null);
       join(flows, `${key} ${topic}`, topic === flow.topic && group === flow.group ? flow : { ...flow, topic, group }, joinFlows);
     }
   }

@@ -23,8 +23,6 @@ const ENTRY_TEXT = 256;
 export interface Flow {
   readonly role: Role;
   readonly topic: string;
-  /** Where messages referred to the topic by its id. */
-  readonly topicId: string | null;
   /** Of the latest request. */
   origin: Origin;
   first: PacketPosition;
@@ -69,6 +67,9 @@ export interface PartitionLog {
 interface TopicTraffic {
   readonly serial: number;
   readonly topic: string;
+  isId: boolean;
+  /** Exchanges in which it was the first id without a name. */
+  exchanges: number;
   readonly flows: Map<number, Flow>;
   /** By partition, one for each server. */
   readonly logs: Map<number, readonly PartitionLog[]>;
@@ -94,6 +95,7 @@ export class Traffic {
   readonly #room = { flows: MAX_FLOWS, partitions: MAX_TRAFFIC_PARTITIONS };
   readonly #limits: Limits;
   readonly #states: Topics;
+  #lastUnnamed: Origin | null = null;
 
   constructor(limits: Limits, states: Topics) {
     this.#limits = limits;
@@ -104,9 +106,8 @@ export class Traffic {
     return this.#topics.values();
   }
 
-  /** A partition at each server, under one name or id of its topic. */
-  logsOf(topic: string, partition: number): readonly PartitionLog[] {
-    return this.#topics.get(topic)?.logs.get(partition) ?? [];
+  isId(topic: string): boolean {
+    return this.#topics.get(topic)?.isId ?? false;
   }
 
   /** A request or its response names a topic. Returns the flow for the events of its partitions; null at the limit. */
@@ -117,7 +118,8 @@ export class Traffic {
     if (flow === undefined) {
       if (!this.#take('flows', topic.length + originText(origin))) return null;
       const known = this.#topic(topic);
-      flow = newFlow(origin, role, known.topic, isId, this.resolution);
+      flow = newFlow(origin, role, known.topic, this.resolution);
+      known.isId = isId;
       known.flows.set(key, flow);
     }
     // A request without a response is reported late.
@@ -125,6 +127,10 @@ export class Traffic {
     if (isAfter(flow.first, origin.first)) flow.first = origin.first;
     flow.principal = origin.principal ?? flow.principal;
     flow.requests++;
+    if (isId && origin !== this.#lastUnnamed && this.#states.name(topic) === topic) {
+      this.#lastUnnamed = origin;
+      this.#topic(topic).exchanges++;
+    }
     flow.latency.add(latencyNanos);
     return flow;
   }
@@ -192,7 +198,7 @@ export class Traffic {
   }
 
   #log({ origin: { server }, topic, partition }: PartitionEvent): PartitionLog | null {
-    const logs = this.logsOf(topic, partition);
+    const logs = this.#topics.get(topic)?.logs.get(partition) ?? [];
     for (const log of logs) if (log.server === server) return log;
     if (!this.#take('partitions', topic.length + logs.length)) return null;
     const known = this.#topic(topic);
@@ -204,7 +210,7 @@ export class Traffic {
   #topic(topic: string): TopicTraffic {
     let known = this.#topics.get(topic);
     if (known === undefined) {
-      known = { serial: this.#topics.size, topic, flows: new Map(), logs: new Map() };
+      known = { serial: this.#topics.size, topic, isId: false, exchanges: 0, flows: new Map(), logs: new Map() };
       this.#topics.set(topic, known);
     }
     return known;
@@ -252,11 +258,10 @@ function addVolume(flow: Flow, time: number, { records, bytes, count }: Batches,
   flow.volume.add(time, sign * records, sign * bytes);
 }
 
-function newFlow(origin: Origin, role: Role, topic: string, isId: boolean, resolution: Resolution): Flow {
+function newFlow(origin: Origin, role: Role, topic: string, resolution: Resolution): Flow {
   return {
     role,
     topic,
-    topicId: isId ? topic : null,
     origin,
     first: origin.first,
     principal: null,

@@ -53,6 +53,10 @@ export class ClusterReader implements TrafficObserver {
     return this.#cluster;
   }
 
+  get cluster(): Cluster {
+    return this.#cluster;
+  }
+
   /** Reports what the model dropped at its limits. */
   report(diagnostics: DiagnosticSink): void {
     for (const [what, count] of this.#cluster.limits.dropped) {

@@ -168,6 +168,12 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     routineWhen: null,
     action: 'recordsError in the NDJSON has the position.',
   },
+  'topic-id-unnamed': {
+    what: 'Fetch and Produce refer to topics by id from version 13, and the capture has no message with both the id and the name. A filter by name leaves such exchanges out.',
+    routineWhen: 'The capture is shorter than metadata.max.age.ms, five minutes by default.',
+    action:
+      'Look up the id with kafka-topics --describe, and filter with --resource topic:ID. Run that command against the captured broker during a capture to have the names filled in.',
+  },
   'trailing-bytes': {
     what: "Bytes follow the end of a message's body.",
     routineWhen: 'A client pads its requests, which brokers accept.',

@@ -9,6 +9,7 @@ import { errorNames } from '../../schema/error-codes.ts';
 import { plainName, resourceText, resourceTypeName } from '../resource-text.ts';
 import { shownResources } from '../shown-configs.ts';
 import { counted, missingReason, reasonText } from '../words.ts';
+import { requestGist, responseGist } from './traffic-gist.ts';
 
 const ALTER_APIS: ReadonlySet<number> = new Set([33, 44]);
 const NONE = 0;
@@ -23,11 +24,12 @@ export interface Answer {
 }
 
 /** What a request asks for: `topic orders`, `12 topics, all keys`, `broker 1: log.retention.ms`. May hold bytes from the wire. */
-export function askedText({ exchange, request, forwarded, sasl }: DecodedExchange): string {
+export function askedText(decoded: DecodedExchange): string {
+  const { exchange, request, forwarded, sasl } = decoded;
   const { apiKey } = exchange;
-  if (forwarded !== null) return `Envelope: ${messageText(forwarded.apiKey, forwarded.request)}`;
+  if (forwarded !== null) return `Envelope: ${messageText(forwarded.apiKey, forwarded.request, decoded)}`;
   if (sasl !== null) return `SaslAuthenticate${saslText(sasl)}`;
-  if (apiKey !== DESCRIBE_CONFIGS) return messageText(apiKey, request);
+  if (apiKey !== DESCRIBE_CONFIGS) return messageText(apiKey, request, decoded);
   const resources = request === null ? [] : resourcesOf(request);
   const what = resources.length === 0 ? '' : resourcesText(resources);
   if (request === null) return 'not decoded';
@@ -36,9 +38,13 @@ export function askedText({ exchange, request, forwarded, sasl }: DecodedExchang
 }
 
 /** `IncrementalAlterConfigs topic orders` */
-function messageText(apiKey: number, request: Decoded | null): string {
-  const resources = request === null ? [] : resourcesOf(request);
-  return [codeName(apiNames, apiKey), resourcesText(resources)].filter((part) => part !== '').join(' ');
+function messageText(apiKey: number, request: Decoded | null, decoded: DecodedExchange): string {
+  const what = request === null ? '' : isAboutConfigs(request) ? resourcesText(resourcesOf(request)) : requestGist(request, decoded);
+  return what === '' ? codeName(apiNames, apiKey) : `${codeName(apiNames, apiKey)} ${what}`;
+}
+
+function isAboutConfigs({ plan: { apiKey } }: Decoded): boolean {
+  return apiKey === DESCRIBE_CONFIGS || ALTER_APIS.has(apiKey);
 }
 
 function saslText({ mechanism, user }: SaslFacts): string {
@@ -47,11 +53,12 @@ function saslText({ mechanism, user }: SaslFacts): string {
 
 /** What was answered: `26 configs`, `retention.ms=3600000 (DYNAMIC_TOPIC_CONFIG)`, `1 of 3 refused: TOPIC_AUTHORIZATION_FAILED`, `no answer: connection reset`. */
 export function answerOf(decoded: DecodedExchange, showSecrets: boolean): Answer {
-  const { exchange, reason, response, leftOut } = decoded;
+  const { exchange, reason, response } = decoded;
+  if (reason === 'no-answer-asked') return { text: 'acks=0', isBad: false };
   if (exchange.response === null) return { text: `no answer${missingReason(reason)}`, isBad: true };
   const why = reason === null ? '' : `: ${reasonText(reason)}`;
   if (response === null) return { text: `not decoded${why}`, isBad: true };
-  const { text, isBad } = contentsOf(response, leftOut?.response?.size ?? 0);
+  const { text, isBad } = contentsOf(decoded.forwarded?.response ?? response, decoded);
   if (reason === null && !isBad) return { text: fewConfigs(decoded, showSecrets) ?? text, isBad };
   return reason === null ? { text, isBad } : { text: `${text}, partial${why}`, isBad: true };
 }
@@ -70,15 +77,14 @@ function fewConfigs(decoded: DecodedExchange, showSecrets: boolean): string | nu
   return texts.length === 0 ? null : texts.join(', ');
 }
 
-function contentsOf(response: Decoded, leftOut: number): Answer {
-  const body = bodyEntry(response);
-  const results = resultsEntry(response, body);
-  if (results === NO_ENTRY) return statusOf(response, body);
+function contentsOf(response: Decoded, decoded: DecodedExchange): Answer {
+  const results = isAboutConfigs(response) ? resultsEntry(response, bodyEntry(response)) : NO_ENTRY;
+  if (results === NO_ENTRY) return responseGist(response, decoded);
   const errors = new Set<string>();
   let refused = 0;
   let total = 0;
   let configs = 0;
-  let missing = leftOut;
+  let missing = decoded.leftOut?.response?.size ?? 0;
   for (const result of childEntries(response, results)) {
     const error = memberEntry(response, result, 'errorCode');
     const list = memberEntry(response, result, 'configs');
@@ -107,13 +113,6 @@ function missingConfigs(response: Decoded, list: number): number {
 /** The list of results; AlterConfigs and IncrementalAlterConfigs call it responses. */
 function resultsEntry(response: Decoded, body: number): number {
   return memberEntry(response, body, ALTER_APIS.has(response.plan.apiKey) ? 'responses' : 'results');
-}
-
-/** What a response without results says: its error, or how large it is. */
-function statusOf(response: Decoded, body: number): Answer {
-  const error = memberEntry(response, body, 'errorCode');
-  if (error === NO_ENTRY || auxAt(response, error) === NONE) return { text: counted(response.length, 'byte'), isBad: false };
-  return { text: codeName(errorNames, auxAt(response, error)), isBad: true };
 }
 
 function resourcesText(resources: readonly Resource[]): string {

@@ -1,6 +1,7 @@
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Exchange } from '../../kafka/exchange.ts';
 import { latencyMillis } from '../../printed/envelope.ts';
+import { DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { millisText } from '../quantities.ts';
 import { safeText } from '../safe-text.ts';
@@ -77,7 +78,9 @@ export class LinePrinter {
     const columns = this.#columns;
     const id = clientId === null ? '(null)' : quoteUtf8(clientId, 0, clientId.length).slice(1, -1);
     const asked = safeText(askedText(decoded));
-    const answer = answerOf(decoded, this.#showSecrets);
+    const { text, isBad } = answerOf(decoded, this.#showSecrets);
+    // Requests of other APIs often fill their column, and would run into the response.
+    const answer = { text: exchange.apiKey === DESCRIBE_CONFIGS ? text : `-> ${text}`, isBad };
     // A long client id takes what the texts behind it leave.
     const spare = columns.asked + columns.answer - columnsOf(asked) - columnsOf(safeText(answer.text));
     const taken = Math.max(0, Math.min(columnsOf(id) - columns.clientId, spare));

@@ -32,6 +32,7 @@ import type {
   UnsupportedRow,
   ValueRow,
 } from '../rows.ts';
+import type { TrafficRow } from '../traffic-rows.ts';
 import { connectionCounts, exchangeCounts, losses } from './exchange-schema.ts';
 import {
   added,
@@ -52,6 +53,7 @@ import {
   text,
   time,
 } from './json-schema.ts';
+import { trafficSchemas } from './traffic-schema.ts';
 
 const packetRef: Members<PacketRef> = {
   packet: count('Number from 1, as Wireshark counts'),
@@ -377,7 +379,7 @@ const exchangeDetail = object<ExchangeDetailRecord>({
 });
 
 /** The rows of summary, timeline and diff, and what show adds to its exchange, by their type. */
-type AnswerRow = SummaryRow | TimelineRow | DifferenceRow | UnseenRow | ExchangeDetailRecord;
+type AnswerRow = SummaryRow | TrafficRow | TimelineRow | DifferenceRow | UnseenRow | ExchangeDetailRecord;
 
 export const answerSchemas: { readonly [Type in AnswerRow['type']]: Schema<Extract<AnswerRow, { readonly type: Type }>> } = {
   capture,
@@ -397,5 +399,6 @@ export const answerSchemas: { readonly [Type in AnswerRow['type']]: Schema<Extra
   history,
   difference,
   unseen,
+  ...trafficSchemas,
   'exchange-detail': exchangeDetail,
 };

@@ -1,0 +1,269 @@
+import type { Filter } from '../../filters/filter.ts';
+import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
+import { isoTime } from '../../printed/time.ts';
+import {
+  type FlowRow,
+  type GroupRow,
+  type LagMembers,
+  type LagRow,
+  type PartitionRow,
+  TIME_PARTS,
+  type TopicMembers,
+  type TopicRow,
+  type TrafficRow,
+} from '../../printed/traffic-rows.ts';
+import { codeName, compressionTypes, GROUP } from '../../schema/enums.ts';
+import { errorNames } from '../../schema/error-codes.ts';
+import { isAfter, spanOf } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { secondsOf } from '../model/series.ts';
+import type { Flow, PartitionLog } from '../model/traffic.ts';
+import type { Role } from '../model/traffic-events.ts';
+import { clusterIdOf, flowsOf, knownSince, type Lag, lagAt, lagsOf, partitionsOf, plus } from '../model/traffic-view.ts';
+
+const NAMED_PRODUCERS = 3;
+/** Topics, and groups in topics, that `summary` has. */
+const SUMMARY_ROWS = 10;
+
+/** Who writes, who reads, and who is behind. Each type of rows comes largest first. */
+export class TrafficQuery {
+  readonly #cluster: Cluster;
+  readonly #filter: Filter | null;
+  readonly #flows: readonly Flow[];
+  readonly #lags: readonly Lag[];
+  /** Seconds since 1970; null without times. */
+  readonly #span: { readonly start: number; readonly end: number } | null;
+
+  /** The filter's resources choose rows, now that ids have all the names that they will get. */
+  constructor(cluster: Cluster, filter: Filter | null) {
+    this.#cluster = cluster;
+    this.#filter = filter;
+    const flows = flowsOf(cluster);
+    this.#flows = flows.filter(({ topic, group }) => this.#isChosen(topic, group)).sort((one, other) => other.bytes - one.bytes);
+    this.#lags = lagsOf(cluster).filter(({ topic, group }) => this.#isChosen(topic, group));
+    const { start, end } = cluster.capture;
+    const times = filter?.window
+      ? [...flows.flatMap(({ first, origin }) => [first, origin.last]), ...this.#lags.flatMap(({ committed }) => committed.seen ?? [])]
+      : [];
+    const { first, last } = times.length > 0 ? spanOf(times) : { first: start, last: end };
+    this.#span = first && last && { start: secondsOf(first), end: secondsOf(last) };
+  }
+
+  *rows(): Generator<TrafficRow> {
+    yield* this.topics();
+    yield* this.flows();
+    yield* this.partitions();
+    yield* this.groups();
+    yield* this.lags();
+  }
+
+  /** The short form. */
+  summaryRows(): (TopicRow | GroupRow)[] {
+    return [...this.topics(SUMMARY_ROWS), ...this.groups(SUMMARY_ROWS)];
+  }
+
+  *topics(most?: number): Generator<TopicRow> {
+    const volume = (flows: readonly Flow[]) => total(flows, 'producer', 'bytes') || total(flows, 'consumer', 'bytes') || 0;
+    for (const flows of largestFirst(
+      grouped(this.#flows, ({ topic }) => topic),
+      volume,
+    ).slice(0, most)) {
+      const producers = flows.filter(({ role }) => role === 'producer');
+      const ids = [...new Set(producers.map(({ origin }) => origin.client.id))];
+      yield {
+        type: 'topic',
+        ...this.#topicMembers(flows[0].topic),
+        records: total(flows, 'producer', 'records'),
+        bytes: total(flows, 'producer', 'bytes'),
+        recordsRefused: total(flows, 'producer', 'recordsRefused'),
+        bytesConsumed: total(flows, 'consumer', 'bytes'),
+        bytesReplicated: total(flows, 'follower', 'bytes'),
+        producers: ids.slice(0, NAMED_PRODUCERS),
+        producerCount: ids.length,
+        bytesOverTime: this.#bytesOverTime(producers),
+      };
+    }
+  }
+
+  *flows(): Generator<FlowRow> {
+    for (const flow of this.#flows) {
+      const { role, origin, principal, group, requests, uncounted, acks, batches } = flow;
+      const codecs = [...compressionTypes].filter(([code]) => (flow.codecs >> code) & 1).map(([, name]) => name.toLowerCase());
+      yield {
+        type: 'flow',
+        role,
+        clientId: origin.client.id,
+        client: origin.client.host,
+        principal,
+        group,
+        ...this.#topicMembers(flow.topic),
+        requests,
+        records: total([flow], role, 'records'),
+        bytes: total([flow], role, 'bytes'),
+        recordsRefused: total([flow], 'producer', 'recordsRefused'),
+        uncounted,
+        errors: Object.fromEntries(Array.from(flow.errors ?? [], ([code, count]) => [codeName(errorNames, code), count])),
+        acks,
+        compression: codecs.join(',') || null,
+        recordsPerBatch: batches === 0 ? null : rounded(flow.records / batches),
+        latencyMs: flow.latency.percentiles(),
+        firstTime: isoTime(flow.first),
+        lastTime: isoTime(origin.last),
+        bytesOverTime: this.#bytesOverTime([flow]),
+      };
+    }
+  }
+
+  *partitions(): Generator<PartitionRow> {
+    const read = new Set(this.#lags.map(({ topic }) => topic));
+    const chosen = partitionsOf(this.#cluster).filter(({ topic }) => read.has(topic) || this.#isChosen(topic, null));
+    const written = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);
+    const volume = (log: PartitionLog) => log.bytesProduced || log.bytesConsumed || written(log);
+    const topics = grouped(chosen, ({ topic, server }) => [topic, clusterIdOf(this.#cluster, server)]);
+    for (const logs of largestFirst(topics, (each) => sumOf(each, volume))) {
+      const all = sumOf(logs, written);
+      for (const log of logs.sort(
+        (one, other) => written(other) - written(one) || volume(other) - volume(one) || one.partition - other.partition,
+      )) {
+        const { recordsProduced, recordsRefused, recordsUnconfirmed, bytesProduced, bytesConsumed, bytesReplicated } = log;
+        yield {
+          type: 'partition',
+          ...this.#partitionMembers(log),
+          leader: this.#leaderOf(log),
+          recordsProduced,
+          recordsRefused,
+          recordsUnconfirmed,
+          share: recordsProduced === null || all === 0 ? null : rounded(written(log) / all),
+          bytesProduced,
+          bytesConsumed,
+          bytesReplicated,
+          highWatermark: log.highWatermark.value,
+          lastStableOffset: log.lastStableOffset.value,
+        };
+      }
+    }
+  }
+
+  *groups(most?: number): Generator<GroupRow> {
+    const groups = grouped(this.#lags, ({ group, topic, server }) => [group, topic, clusterIdOf(this.#cluster, server)]);
+    for (const lags of largestFirst(groups, (each) => each.map(lagOf).reduce(plus) ?? -1).slice(0, most)) {
+      const [{ group, topic }] = lags;
+      const known = lags.filter((lag) => lagOf(lag) !== null);
+      yield {
+        type: 'group',
+        group,
+        ...this.#topicMembers(topic),
+        partitions: Math.max(lags.length, this.#cluster.topics.partitionCount(topic) ?? 0),
+        partitionsKnown: known.length,
+        ...this.#lagMembers(known),
+        lagOverTime: this.#lagOverTime(known),
+      };
+    }
+  }
+
+  *lags(): Generator<LagRow> {
+    for (const lag of [...this.#lags].sort((one, other) => (lagOf(other) ?? -1) - (lagOf(one) ?? -1))) {
+      const { group, committed, log } = lag;
+      yield {
+        type: 'lag',
+        group,
+        ...this.#partitionMembers(lag),
+        committed: committed.value,
+        committedTime: committed.seen && isoTime(committed.seen),
+        highWatermark: log?.highWatermark.value ?? null,
+        highWatermarkTime: log?.highWatermark.seen ? isoTime(log.highWatermark.seen) : null,
+        ...this.#lagMembers(lagOf(lag) === null ? [] : [lag]),
+      };
+    }
+  }
+
+  #isChosen(topic: string, group: string | null): boolean {
+    const filter = this.#filter;
+    if (!filter?.topics || (group !== null && filter.resource(GROUP, group))) return true;
+    const { topicId } = this.#topicMembers(topic);
+    return filter.topics.has(topic === topicId ? null : topic, topicId);
+  }
+
+  #topicMembers(topic: string): TopicMembers {
+    const { topics, traffic } = this.#cluster;
+    return { topic, topicId: traffic.isId(topic) ? topic : topics.id(topic) };
+  }
+
+  #partitionMembers({ topic, partition, server }: PartitionLog | Lag) {
+    const clusterId = clusterIdOf(this.#cluster, server);
+    return { ...this.#topicMembers(topic), partition, ...(clusterId === null ? {} : { clusterId }) };
+  }
+
+  /** Only the leader accepts a Produce, which may be newer than any Metadata. */
+  #leaderOf({ topic, partition, producer, server }: PartitionLog): number | null {
+    const { topics, brokers } = this.#cluster;
+    const state = topics.partition(topic, partition);
+    const stated = state !== undefined && brokers.mayBeOneCluster(state.server, server) ? state : null;
+    const isNewer = producer !== null && (stated === null || isAfter(producer.first, stated.since));
+    return (isNewer ? brokers.of(producer.server).nodeId : null) ?? stated?.leader ?? null;
+  }
+
+  #lagMembers(known: readonly Lag[]): LagMembers {
+    if (known.length === 0) return { lag: null, firstLag: null, lagSeconds: null, lagSecondsAtLeast: null };
+    const end = this.#span?.end ?? null;
+    const behind = known.filter(lagOf);
+    const arrival = ({ log, committed }: Lag) => log?.highWatermark.passed(committed.value ?? 0) ?? null;
+    const atLeast = end && rounded(maxOf(behind, (lag) => end - (arrival(lag) ?? lag.log?.highWatermark.first?.time ?? end)));
+    return {
+      lag: known.map(lagOf).reduce(plus),
+      firstLag: end && sumOf(known, (lag) => lagAt(lag, 0)),
+      lagSeconds: behind.every((lag) => arrival(lag) !== null) ? atLeast : null,
+      lagSecondsAtLeast: atLeast,
+    };
+  }
+
+  /** At the end of each part. */
+  #lagOverTime(known: readonly Lag[]): (number | null)[] | null {
+    if (this.#span === null || known.length === 0) return null;
+    const { start, end } = this.#span;
+    const since = known.reduce((earliest, lag) => Math.min(earliest, knownSince(lag) ?? end), end);
+    return Array.from({ length: TIME_PARTS }, (_, part) => {
+      const time = end - ((end - start) * (TIME_PARTS - 1 - part)) / TIME_PARTS;
+      return time < since ? null : sumOf(known, (lag) => lagAt(lag, time));
+    });
+  }
+
+  /** A bucket is spread evenly over the parts that it overlaps. */
+  #bytesOverTime(flows: readonly Flow[]): number[] | null {
+    if (this.#span === null || this.#span.end === this.#span.start || !flows.some(isCounted)) return null;
+    const { start, end } = this.#span;
+    const partAt = (time: number) => Math.max(0, Math.min(TIME_PARTS, ((time - start) / (end - start)) * TIME_PARTS));
+    const parts: number[] = Array(TIME_PARTS).fill(0);
+    for (const { volume } of flows) {
+      for (const { time, seconds, bytes } of volume.buckets()) {
+        const [from, to] = [partAt(time), partAt(time + seconds)];
+        for (let part = Math.floor(from); part < to; part++)
+          (parts[part] as number) += (bytes * (Math.min(to, part + 1) - Math.max(from, part))) / (to - from);
+      }
+    }
+    return parts.map(Math.round);
+  }
+}
+
+function lagOf({ committed, log }: Lag): number | null {
+  const end = log?.highWatermark.value ?? null;
+  return committed.value === null || end === null || end < committed.value ? null : end - committed.value;
+}
+
+/** Without a batch, only whole exchanges show that there was none. */
+function isCounted({ bytes, recordsRefused, uncounted, latency }: Flow): boolean {
+  return bytes > 0 || recordsRefused > 0 || (uncounted === 0 && !latency.isEmpty);
+}
+
+function total(flows: readonly Flow[], role: Role, member: 'records' | 'bytes' | 'recordsRefused'): number | null {
+  return flows.reduce<number | null>((sum, flow) => (flow.role === role && isCounted(flow) ? plus(sum, flow[member]) : sum), null);
+}
+
+function largestFirst<Item>(items: readonly Item[], sizeOf: (item: Item) => number): Item[] {
+  const sized = items.map((item) => ({ item, size: sizeOf(item) }));
+  return sized.sort((one, other) => other.size - one.size).map(({ item }) => item);
+}
+
+function rounded(value: number): number {
+  return Math.round(value * 1000) / 1000;
+}

@@ -1,0 +1,29 @@
+import { newsRows } from '../analysis/queries/news.ts';
+import { allReaders } from '../analysis/read/index.ts';
+import type { ReadSettings } from '../library/settings.ts';
+import { trafficAnswer } from '../library/traffic.ts';
+import { Cells } from '../output/tables/cells.ts';
+import { LiveView } from '../output/tables/live-view.ts';
+import { RowTimes } from '../output/tables/row-times.ts';
+import { TablePrinter } from '../output/tables/table.ts';
+import type { Theme } from '../output/theme.ts';
+import type { TimeStyle } from '../output/time.ts';
+import type { Redactor } from '../redact/redactor.ts';
+import { LiveScreen } from './live-screen.ts';
+
+/** The answer of `traffic`, with a screen that shows it while it grows. */
+export function liveTraffic(settings: ReadSettings, redactor: Redactor | null, theme: Theme, times: TimeStyle) {
+  const answer = trafficAnswer(settings, allReaders);
+  const view = new LiveView();
+  function* redacted<Row extends object>(rows: Iterable<Row>): Generator<Row> {
+    for (const row of rows) yield redactor?.row(row) ?? row;
+  }
+  const display = new LiveScreen((record, columns, height) => {
+    const cluster = answer.observer.snapshot(record);
+    const query = answer.query(cluster);
+    const rows = { flows: redacted(query.flows()), groups: [...redacted(query.groups())], news: [...redacted(newsRows(cluster))] };
+    const cells = new Cells(theme, new RowTimes(times, record), { captures: [], keyLogs: [], isRedacted: redactor !== null });
+    return view.lines(rows, record, new TablePrinter(columns, theme), cells, height);
+  });
+  return { ...answer, display };
+}

@@ -1,0 +1,66 @@
+import type { TopicNames } from '../decode/topic-names.ts';
+import { unjudgedExchanges } from '../decode/unnamed-topics.ts';
+import type { TopicFilter } from '../dissection/contract.ts';
+import { TOPIC } from '../schema/enums.ts';
+import type { ResourceTest } from './resource-pattern.ts';
+
+/** 16 bytes in base64url. */
+const ID = /^[\w-]{21}[AQgw]$/;
+/** `Topic.LEGAL_CHARS`: anything else is a pattern. */
+const NAME = /^[\w.-]+$/;
+const TOPIC_TYPE = /^(topic|2):/i;
+const ANY_TYPE = /^[^/]*:/;
+/** A diagnostic names a few of them. */
+const REMEMBERED_IDS = 1000;
+
+/** Which topics `--resource` asks for, by name or by id, and what it couldn't judge for want of a name. */
+export class TopicChoice implements TopicFilter {
+  readonly #test: ResourceTest;
+  /** Ids, names and patterns. */
+  readonly #asked: readonly string[];
+  /** Those that an id alone can't be compared with. */
+  readonly #names: readonly string[];
+  readonly #unjudgedIds = new Set<string>();
+  #unjudged = 0;
+  #lastUnjudged: object | null = null;
+
+  constructor(parts: readonly string[], test: ResourceTest) {
+    this.#test = test;
+    this.#asked = parts.filter((part) => TOPIC_TYPE.test(part) || !ANY_TYPE.test(part)).map((part) => part.replace(TOPIC_TYPE, ''));
+    this.#names = this.#asked.includes('*') ? [] : this.#asked.filter((part) => !ID.test(part) || part === part.toLowerCase());
+  }
+
+  /** Patterns are for names: `a*` would match ids by chance. */
+  has(name: string | null, id: string | null): boolean {
+    if (id !== null && this.#asked.includes(id)) return true;
+    return name === null ? this.#asked.includes('*') : this.#test({ type: TOPIC, name });
+  }
+
+  /** Whether the topic with this id might be asked for by its name. */
+  needsNameOf(id: string): boolean {
+    return this.#names.length > 0 && !this.#asked.includes(id);
+  }
+
+  needsMoreThan(known: TopicNames): boolean {
+    return this.#names.some((name) => !NAME.test(name) || !known.hasName(name));
+  }
+
+  /** An exchange wasn't chosen, and has an id without a name. */
+  passedOver(exchange: object, id: string): void {
+    if (!this.needsNameOf(id)) return;
+    if (exchange !== this.#lastUnjudged) this.#unjudged++;
+    this.#lastUnjudged = exchange;
+    if (this.#unjudgedIds.size < REMEMBERED_IDS) this.#unjudgedIds.add(id);
+  }
+
+  unjudged(known: TopicNames) {
+    const ids = [...this.#unjudgedIds];
+    return ids.length === 0
+      ? null
+      : unjudgedExchanges(
+          this.#unjudged,
+          ids,
+          ids.filter((id) => this.has(known.get(id), id)),
+        );
+  }
+}

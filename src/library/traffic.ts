@@ -1,0 +1,77 @@
+import type { Cluster } from '../analysis/model/cluster.ts';
+import { TrafficQuery } from '../analysis/queries/traffic.ts';
+import { ClusterReader } from '../analysis/read/cluster-reader.ts';
+import { commits } from '../analysis/read/commits.ts';
+import { fetches } from '../analysis/read/fetch.ts';
+import { groupMembers } from '../analysis/read/groups.ts';
+import { partitionStates } from '../analysis/read/metadata.ts';
+import { produces } from '../analysis/read/produce.ts';
+import type { Reader } from '../analysis/read/reader.ts';
+import { unjudgedExchanges, unnamedTopics } from '../decode/unnamed-topics.ts';
+import type { DiagnosticSink } from '../diagnostics.ts';
+import { Filter } from '../filters/filter.ts';
+import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
+import { sumOf } from '../printed/grouped.ts';
+import type { TrafficRow } from '../printed/traffic-rows.ts';
+import type { Answer } from './answer.ts';
+import { observe } from './reading.ts';
+import type { ReadSettings } from './settings.ts';
+
+/**
+ * Says who produces to and consumes from which topic, and how far each group is behind: the rows of the command `traffic`, each type
+ * largest first. Rejects and throws as {@link dissect} does.
+ *
+ * ```ts
+ * const producers = (await traffic('capture.pcap')).filter((row) => row.type === 'flow' && row.role === 'producer');
+ * ```
+ */
+export async function traffic(captures: GivenCapture | readonly GivenCapture[], settings: ReadSettings = {}): Promise<TrafficRow[]> {
+  const answer = trafficAnswer(settings);
+  return [...answer.rows(await observe(captureInputs(captures), settings, answer))];
+}
+
+export interface TrafficAnswer extends Answer<TrafficRow> {
+  readonly observer: ClusterReader;
+  query(cluster: Cluster): TrafficQuery;
+}
+
+/** Finds the rows of `traffic` in one dissection. Throws a `FilterError` for a filter that can't be understood. */
+export function trafficAnswer(
+  { filter: options = {} }: Pick<ReadSettings, 'filter'>,
+  readers: readonly Reader[] = [partitionStates, produces, fetches, commits, groupMembers],
+): TrafficAnswer {
+  // Resources choose rows, not exchanges: one request has many topics, and the name of an id may come later.
+  const { resource: _, ...others } = options;
+  const [ofRows, filter] = [Filter.of(options), Filter.of(others)];
+  const observer = new ClusterReader(readers, filter);
+  const query = (cluster: Cluster) => new TrafficQuery(cluster, ofRows);
+  return {
+    filter,
+    exchanges: { exchange() {} },
+    observer,
+    query,
+    report(diagnostics) {
+      observer.report(diagnostics);
+      reportUnnamed(observer.cluster, ofRows, diagnostics);
+    },
+    rows: (record) => query(observer.snapshot(record)).rows(),
+  };
+}
+
+function reportUnnamed({ traffic, topics }: Cluster, filter: Filter | null, diagnostics: DiagnosticSink): void {
+  const all = [...traffic.topics()];
+  // Kafka's internal topics have only followers, and hardly any message names them: no reason to warn of every capture.
+  const ofClients = all.filter(({ flows }) => [...flows.values()].some(({ role }) => role !== 'follower'));
+  const isUnnamed = ({ topic }: { topic: string }) => traffic.isId(topic) && topics.name(topic) === topic;
+  const unnamed = (ofClients.length > 0 ? ofClients : all).filter(isUnnamed);
+  const unjudged = all.filter(isUnnamed).filter(({ topic }) => filter?.topics?.needsNameOf(topic));
+  const ids = (each: typeof unnamed) => each.map(({ topic }) => topic);
+  if (unjudged.length > 0)
+    diagnostics.report(
+      unjudgedExchanges(
+        sumOf(unjudged, ({ exchanges }) => exchanges),
+        ids(unjudged),
+      ),
+    );
+  else if (unnamed.some(({ topic }) => filter?.topics?.has(null, topic) ?? true)) diagnostics.report(unnamedTopics(ids(unnamed)));
+}

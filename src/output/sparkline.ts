@@ -1,0 +1,8 @@
+const BARS = '▁▂▃▄▅▆▇█';
+
+/** A bar for each value, from 0 to the largest: `_` is 0, and `·` unknown. */
+export function sparkline(values: readonly (number | null)[] | null): string {
+  if (values === null) return '';
+  const most = Math.max(...values.map((value) => value ?? 0));
+  return values.map((value) => (value === null ? '·' : value <= 0 ? '_' : BARS[Math.ceil((value / most) * BARS.length) - 1])).join('');
+}

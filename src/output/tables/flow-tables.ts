@@ -1,0 +1,243 @@
+import { grouped } from '../../printed/grouped.ts';
+import type { FlowRow, GroupRow, LagMembers, LagRow, PartitionRow, TopicRow, TrafficRow } from '../../printed/traffic-rows.ts';
+import { bytesText, countText, millisText } from '../quantities.ts';
+import { sparkline } from '../sparkline.ts';
+import type { Cells } from './cells.ts';
+import type { Cell, Column, Table, TablePrinter } from './table.ts';
+
+/** What a terminal shows without --rows. */
+const MOST_TOPICS = 15;
+const MOST_CLIENTS = 5;
+const MOST_ROWS = 20;
+const SHARE_COLUMNS = 8;
+
+/** A column with its cells; one whose cells are all null is left out. */
+export type ColumnOf<Row> = Column & { cell(row: Row): Cell | null };
+
+export function tableOf<Row>(title: string, rows: readonly Row[], all: readonly ColumnOf<Row>[], cells: Cells): Table {
+  const columns = all.filter(({ cell }) => rows.some((row) => cell(row) !== null));
+  const empty = cells.plain('');
+  return { title, columns, prose: columns.at(-1)?.heading === '', rows: rows.map((row) => columns.map(({ cell }) => cell(row) ?? empty)) };
+}
+
+/** The tables of `traffic`. Into a pipe, and where one type of rows is asked for, nothing is left out. */
+export function showTraffic(rows: readonly TrafficRow[], printer: TablePrinter, cells: Cells): string {
+  if (rows.length === 0) return printer.text(cells.plain('No Produce, Fetch or committed offset to show.'));
+  const of = <Type extends TrafficRow['type']>(type: Type) =>
+    rows.filter((row): row is Extract<TrafficRow, { type: Type }> => row.type === type);
+  const isWhole = printer.width === null || rows[0]?.type === rows.at(-1)?.type;
+  const table = <Row extends TrafficRow>(all: Row[], make: (rows: Row[], cells: Cells) => Table, choose: (rows: Row[]) => Row[]): Table => {
+    const shown = isWhole ? all : choose(all);
+    const more = all.length - shown.length;
+    return {
+      ...make(shown, cells),
+      footers: more === 0 ? [] : [cells.command(['traffic', '--rows', all[0]?.type ?? ''], `and ${countText(more)} more: `)],
+    };
+  };
+  const first = <Row>(all: Row[]) => all.slice(0, MOST_ROWS);
+  const [topics, flows] = [of('topic'), of('flow')];
+  const tables = [
+    flows.length === 0
+      ? topicTable(topics, cells)
+      : table(
+          flows,
+          (shown) => flowTable(shown, topics, cells),
+          (all) => largestFlows(all, topics),
+        ),
+    table(of('group'), groupTable, first),
+    table(of('lag'), lagTable, (all) => first(all.filter(({ lag }) => lag))),
+    table(of('partition'), partitionTable, (all) => first(all.filter((row) => row.recordsProduced !== null || row.bytesConsumed))),
+  ];
+  const head = printer.text(cells.heading(cells.times.span()));
+  return [head, ...tables.map((each) => printer.print(each))].filter((part) => part !== '').join('\n');
+}
+
+/** The largest topics with their producers, and the groups with their lag: what `summary` shows. */
+export function shortTrafficTables(topics: readonly TopicRow[], groups: readonly GroupRow[], cells: Cells): Table[] {
+  const written = topics.filter(({ producerCount, bytesConsumed }) => producerCount > 0 || bytesConsumed);
+  const unnamed = written.some(({ topic, topicId }) => topic === topicId)
+    ? [cells.muted('Topics that the capture never names are shown by their ids: kafka-topics --describe lists both.')]
+    : [];
+  const footers = [...unnamed, cells.command(['traffic'], 'All traffic: ')];
+  return [{ ...topicTable(written, cells), title: 'Largest topics', footers }, groupTable(groups, cells)];
+}
+
+/** Those with errors first, so that a client which gets nothing through isn't cut off. Followers only where they are all there is. */
+function largestFlows(flows: readonly FlowRow[], topics: readonly TopicRow[]): FlowRow[] {
+  const clients = flows.filter(({ role }) => role !== 'follower');
+  const largest = new Set(topics.slice(0, MOST_TOPICS).map(({ topic }) => topic));
+  const chosen = (clients.length > 0 ? clients : flows).filter(({ topic }) => largest.has(topic));
+  const shown = new Set([
+    ...clients.filter(({ errors }) => Object.keys(errors).length > 0).slice(0, MOST_CLIENTS),
+    ...grouped(chosen, ({ topic, role }) => [topic, role]).flatMap((each) => each.slice(0, MOST_CLIENTS)),
+  ]);
+  return flows.filter((flow) => shown.has(flow));
+}
+
+const count = (value: number | null, cells: Cells) => cells.known(value === null ? null : countText(value));
+const size = (value: number | null, cells: Cells) => cells.known(value === null ? null : bytesText(value));
+
+function topicTable(rows: readonly TopicRow[], cells: Cells): Table {
+  const producers = ({ producers, producerCount }: TopicRow) =>
+    producers.map(clientText).join(', ') +
+    (producerCount > producers.length ? ` and ${countText(producerCount - producers.length)} more` : '');
+  const table = tableOf(
+    'Topics',
+    rows,
+    [
+      { heading: 'topic', cell: (row) => cells.subject(row.topic) },
+      { heading: 'records', isNumber: true, cell: (row) => count(row.records, cells) },
+      { heading: 'refused', isNumber: true, cell: (row) => (row.recordsRefused ? cells.bad(countText(row.recordsRefused)) : null) },
+      { heading: 'in', isNumber: true, cell: (row) => size(row.bytes, cells) },
+      { heading: 'out', isNumber: true, isExtra: true, cell: (row) => size(row.bytesConsumed, cells) },
+      { heading: 'over time', cell: (row) => cells.good(sparkline(row.bytesOverTime)) },
+      { heading: 'producers', cell: (row) => (row.producerCount === 0 ? cells.muted('none seen') : cells.plain(producers(row))) },
+    ],
+    cells,
+  );
+  return { ...table, prose: true };
+}
+
+export function clientText(clientId: string | null): string {
+  return clientId || '(no client id)';
+}
+
+const directions = { producer: 'from', consumer: 'to', follower: 'to follower' } as const;
+const roles = Object.keys(directions);
+
+/** Each topic on a line of its own, with its clients below it. */
+function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells: Cells): Table {
+  const ranks = new Map(topics.map(({ topic }, rank) => [topic, rank]));
+  const byTopic = grouped(flows, ({ topic }) => topic).sort(
+    ([one], [other]) => (ranks.get(one.topic) ?? 0) - (ranks.get(other.topic) ?? 0),
+  );
+  const ambiguous = new Set(
+    grouped(flows, ({ topic, role, clientId }) => [topic, role, clientId]).flatMap((same) => (same.length > 1 ? same : [])),
+  );
+  const lines = byTopic.flatMap((each) => [
+    each[0].topic,
+    ...each.sort((one, other) => roles.indexOf(one.role) - roles.indexOf(other.role)),
+  ]);
+  const last = new Set(byTopic.map((each) => each.at(-1)));
+  const name = (row: FlowRow) => {
+    const client = clientText(row.clientId) + (ambiguous.has(row) ? ` at ${row.client}` : '');
+    return `${last.has(row) ? '└' : '├'} ${directions[row.role]} ${client}${row.group === null ? '' : ` (${row.group})`}`;
+  };
+  const ofFlow = (cell: (row: FlowRow) => Cell | null) => (line: FlowRow | string) => (typeof line === 'string' ? null : cell(line));
+  const extra = (heading: string, text: (row: FlowRow) => string | number | null, isNumber = false) => ({
+    heading,
+    isNumber,
+    isExtra: true,
+    cell: ofFlow((row) => (text(row) === null ? null : cells.muted(text(row) ?? ''))),
+  });
+  return tableOf(
+    'Producers and consumers',
+    lines,
+    [
+      { heading: 'topic, client (group)', cell: (line) => (typeof line === 'string' ? cells.subject(line) : cells.plain(name(line))) },
+      { heading: 'records', isNumber: true, cell: ofFlow((row) => count(row.records, cells)) },
+      { heading: 'bytes', isNumber: true, cell: ofFlow((row) => size(row.bytes, cells)) },
+      { heading: 'over time', cell: ofFlow((row) => cells.good(sparkline(row.bytesOverTime))) },
+      extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)),
+      extra('p95', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
+      extra('host', (row) => row.client),
+      extra('codec', (row) => row.compression),
+      extra('per batch', (row) => row.recordsPerBatch?.toFixed(1) ?? null, true),
+      extra('principal', (row) => row.principal),
+      { heading: '', cell: ofFlow((row) => troubleCell(row, cells)) },
+    ],
+    cells,
+  );
+}
+
+/** Errors that retries overcame are worth a look, but no failure. */
+function troubleCell({ recordsRefused, errors, uncounted }: FlowRow, cells: Cells): Cell | null {
+  const text = [
+    ...(recordsRefused ? [`${countText(recordsRefused)} refused`] : []),
+    ...Object.entries(errors).map(([name, times]) => `${name} ×${countText(times)}`),
+    ...(uncounted > 0 ? [`not counted: cut or malformed batches ×${countText(uncounted)}`] : []),
+  ].join(', ');
+  return text === '' ? null : recordsRefused ? cells.bad(text) : cells.notable(text);
+}
+
+function partitionTable(rows: readonly PartitionRow[], cells: Cells): Table {
+  const bar = (share: number) => '▇'.repeat(Math.round(share * SHARE_COLUMNS));
+  const table = tableOf(
+    'Partitions',
+    rows,
+    [
+      { heading: 'partition', cell: (row) => cells.subject(`${row.topic}-${row.partition}`) },
+      { heading: 'cluster', cell: (row) => (row.clusterId ? cells.muted(row.clusterId) : null) },
+      { heading: 'leader', isNumber: true, cell: (row) => cells.muted(row.leader === -1 ? 'none' : (row.leader ?? '?')) },
+      { heading: 'records', isNumber: true, cell: (row) => count(row.recordsProduced, cells) },
+      { heading: 'refused', isNumber: true, cell: (row) => (row.recordsRefused ? cells.bad(countText(row.recordsRefused)) : null) },
+      {
+        heading: 'unconfirmed',
+        isNumber: true,
+        cell: (row) => (row.recordsUnconfirmed ? cells.notable(countText(row.recordsUnconfirmed)) : null),
+      },
+      { heading: 'share', isNumber: true, cell: ({ share }) => (share === null ? null : cells.plain(`${Math.round(share * 100)}%`)) },
+      { heading: '', isExtra: true, cell: ({ share }) => (share === null ? null : cells.good(bar(share))) },
+      { heading: 'in', isNumber: true, isExtra: true, cell: (row) => size(row.bytesProduced, cells) },
+      { heading: 'out', isNumber: true, isExtra: true, cell: (row) => size(row.bytesConsumed, cells) },
+      { heading: 'high watermark', isNumber: true, isExtra: true, cell: (row) => count(row.highWatermark, cells) },
+      { heading: 'replicated', isNumber: true, isExtra: true, cell: (row) => size(row.bytesReplicated, cells) },
+    ],
+    cells,
+  );
+  return { ...table, note: "share of the topic's records in this capture" };
+}
+
+export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
+  const table = tableOf(
+    'Consumer lag',
+    rows,
+    [
+      { heading: 'group', cell: (row) => cells.subject(row.group) },
+      { heading: 'topic', cell: (row) => cells.plain(row.topic) },
+      { heading: 'at first', isNumber: true, isExtra: true, cell: (row) => count(row.firstLag, cells) },
+      {
+        heading: 'lag',
+        isNumber: true,
+        cell: (row) => (row.lag !== null && isPartial(row) ? cells.plain(`≥${countText(row.lag)}`) : count(row.lag, cells)),
+      },
+      { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
+      { heading: 'over time', cell: (row) => row.lagOverTime && cells[row.lag === 0 ? 'muted' : 'notable'](sparkline(row.lagOverTime)) },
+      {
+        heading: 'partitions',
+        isExtra: true,
+        cell: (row) => (isPartial(row) ? cells.muted(`${row.partitionsKnown} of ${row.partitions}`) : null),
+      },
+    ],
+    cells,
+  );
+  return rows.some(isPartial) ? { ...table, note: '≥ and ?: the capture lacks the offsets of some partitions' } : table;
+}
+
+function isPartial({ partitions, partitionsKnown }: GroupRow): boolean {
+  return partitionsKnown < partitions;
+}
+
+function lagTable(rows: readonly LagRow[], cells: Cells): Table {
+  return tableOf(
+    'Lag by partition',
+    rows,
+    [
+      { heading: 'group', cell: (row) => cells.subject(row.group) },
+      { heading: 'partition', cell: (row) => cells.plain(`${row.topic}-${row.partition}`) },
+      { heading: 'lag', isNumber: true, cell: (row) => count(row.lag, cells) },
+      { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
+      { heading: 'committed', isNumber: true, isExtra: true, cell: (row) => count(row.committed, cells) },
+      { heading: 'seen', isExtra: true, cell: (row) => cells.clock(row.committedTime) },
+      { heading: 'high watermark', isNumber: true, isExtra: true, cell: (row) => count(row.highWatermark, cells) },
+      { heading: 'seen', isExtra: true, cell: (row) => cells.clock(row.highWatermarkTime) },
+    ],
+    cells,
+  );
+}
+
+function behindCell({ lag, lagSeconds, lagSecondsAtLeast: seconds }: LagMembers, cells: Cells): Cell {
+  if (lag === 0 || seconds === null) return cells.muted(lag === 0 ? '-' : '?');
+  const text = seconds < 600 ? `${seconds.toFixed(seconds < 10 ? 1 : 0)} s` : `${Math.floor(seconds / 60)} min`;
+  return cells.plain(lagSeconds === null ? `>${text}` : text);
+}

@@ -1,0 +1,139 @@
+import type { SummaryRecord } from '../../printed/records.ts';
+import type { FindingRow } from '../../printed/rows.ts';
+import type { FlowRow, GroupRow } from '../../printed/traffic-rows.ts';
+import { bytesText, countText } from '../quantities.ts';
+import { sparkline } from '../sparkline.ts';
+import type { Cells } from './cells.ts';
+import { clientText, groupTable, tableOf } from './flow-tables.ts';
+import type { Table, TablePrinter } from './table.ts';
+
+/** Redraws that a sparkline spans, and that a rate is averaged over. */
+const SHOWN_DRAWS = 12;
+const AVERAGED_DRAWS = 3;
+/** Shares of the screen that the lower tables may take. */
+const GROUPS_SHARE = 0.3;
+const NEWS_SHARE = 0.35;
+
+/** Totals since the start. News come newest first. */
+export interface LiveRows {
+  readonly flows: Iterable<FlowRow>;
+  readonly groups: readonly GroupRow[];
+  readonly news: readonly FindingRow[];
+}
+
+/** A flow's totals at the latest redraws, the newest last. */
+interface History {
+  readonly label: string;
+  readonly records: number[];
+  readonly bytes: number[];
+  readonly errors: number[];
+}
+
+/** One screen of current rates, lag and news. Rates are differences between redraws, by the capture's clock. */
+export class LiveView {
+  /** Seconds of capture time at the latest redraws. */
+  readonly #times = [0];
+  #histories = new Map<string, History>();
+
+  /** At most `height` lines. */
+  lines({ flows, groups, news }: LiveRows, record: SummaryRecord, printer: TablePrinter, cells: Cells, height: number): string[] {
+    this.#sample(flows, record);
+    const fitted = <Row>(rows: readonly Row[], room: number, make: (rows: readonly Row[], cells: Cells) => Table) => {
+      let lines: string[] = [];
+      for (let count = Math.min(rows.length, Math.floor(room)); count > 0 && (lines.length === 0 || lines.length > room); count--) {
+        const table = make(rows.slice(0, count), cells);
+        const note = count < rows.length ? { note: `${count} of ${countText(rows.length)}` } : {};
+        lines = ['', ...linesOf(printer.print({ ...table, ...note }))];
+      }
+      return lines.slice(0, room);
+    };
+    const gaps = record.lost['tcp-gap']?.count;
+    const head = [
+      cells.heading(
+        `${record.packets === 0 ? 'Waiting for packets' : `${cells.times.span()}  ${countText(record.packets)} packets`}  Ctrl-C: totals`,
+      ),
+      ...(gaps ? [cells.bad(`Rates are too low where packets are missing: ${countText(gaps)} gaps so far.`)] : []),
+      ...(record.connections.tls > 0 ? [cells.bad('Encrypted connections are not counted: see --keylog.')] : []),
+      ...(record.packets > 0 && this.#histories.size === 0 ? [cells.plain('No producer or consumer seen yet.')] : []),
+    ].flatMap((cell) => linesOf(printer.text(cell)));
+    const below = [...fitted(groups, height * GROUPS_SHARE, groupTable), ...fitted(news, height * NEWS_SHARE, newsTable)];
+    const isFailing = ({ errors }: History) => Number(this.#rate(errors) > 0);
+    const busiest = [...this.#histories.values()].sort(
+      (one, other) => isFailing(other) - isFailing(one) || this.#rate(other.bytes) - this.#rate(one.bytes),
+    );
+    const rates = fitted(busiest, height - head.length - below.length, (rows) => this.#rateTable(rows, cells));
+    return [...head, ...rates, ...below].slice(0, height);
+  }
+
+  /** The instances of a client id on all hosts are one line. */
+  #sample(flows: Iterable<FlowRow>, { firstTime, lastTime }: SummaryRecord): void {
+    const histories = new Map<string, History>();
+    const zeros = this.#times.map(() => 0);
+    const next = (totals = zeros) => totals.slice(-SHOWN_DRAWS).concat(0);
+    for (const { role, clientId, topic, topicId, records, bytes, errors } of flows) {
+      if (role === 'follower') continue;
+      const labelOf = (name: string | null) =>
+        role === 'producer' ? `${clientText(clientId)} → ${name}` : `${name} → ${clientText(clientId)}`;
+      const label = labelOf(topic);
+      // The topic may have been known by its id until now.
+      const before = this.#histories.get(role + label) ?? this.#histories.get(role + labelOf(topicId));
+      const history = histories.get(role + label) ?? {
+        label,
+        records: next(before?.records),
+        bytes: next(before?.bytes),
+        errors: next(before?.errors),
+      };
+      histories.set(role + label, history);
+      const last = history.bytes.length - 1;
+      (history.records[last] as number) += records ?? 0;
+      (history.bytes[last] as number) += bytes ?? 0;
+      for (const count of Object.values(errors)) (history.errors[last] as number) += count;
+    }
+    this.#histories = histories;
+    if (this.#times.push((Date.parse(lastTime ?? '') - Date.parse(firstTime ?? '')) / 1000 || 0) > SHOWN_DRAWS + 1) this.#times.shift();
+  }
+
+  /** Per second. A burst counts as a second's worth. */
+  #rate(totals: readonly number[], to = totals.length - 1, from = Math.max(0, to - AVERAGED_DRAWS)): number {
+    const growth = (values: readonly number[]) => (values[to] as number) - (values[from] as number);
+    return Math.max(0, growth(totals)) / Math.max(1, growth(this.#times));
+  }
+
+  #rateTable(rows: readonly History[], cells: Cells): Table {
+    const perSecond = (totals: readonly number[]) => {
+      const rate = this.#rate(totals);
+      return rate > 0 && rate < 10 ? rate.toFixed(1) : countText(Math.round(rate));
+    };
+    const recent = (totals: readonly number[]) => sparkline(totals.slice(1).map((_, at) => this.#rate(totals, at + 1, at)));
+    return tableOf(
+      'Producers and consumers',
+      rows,
+      [
+        { heading: 'from → to', cell: ({ label }) => cells.plain(label) },
+        { heading: 'records/s', isNumber: true, cell: ({ records }) => cells.plain(perSecond(records)) },
+        { heading: 'bytes/s', isNumber: true, cell: ({ bytes }) => cells.plain(bytesText(Math.round(this.#rate(bytes)))) },
+        { heading: 'errors/s', isNumber: true, cell: ({ errors }) => (this.#rate(errors) > 0 ? cells.bad(perSecond(errors)) : null) },
+        { heading: 'recently', isExtra: true, cell: ({ bytes }) => cells.good(recent(bytes).padStart(SHOWN_DRAWS, '·')) },
+        { heading: 'records', isNumber: true, isExtra: true, cell: ({ records }) => cells.muted(countText(records.at(-1) ?? 0)) },
+      ],
+      cells,
+    );
+  }
+}
+
+function newsTable(rows: readonly FindingRow[], cells: Cells): Table {
+  return tableOf(
+    'Newest findings and config changes',
+    rows,
+    [
+      { heading: '', cell: ({ firstTime }) => cells.clock(firstTime) },
+      { heading: '', cell: ({ severity }) => (severity === 'problem' ? cells.bad('✖') : cells.notable('•')) },
+      { heading: '', cell: ({ text }) => cells.plain(text) },
+    ],
+    cells,
+  );
+}
+
+function linesOf(text: string): string[] {
+  return text.split('\n').slice(0, -1);
+}

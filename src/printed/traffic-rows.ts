@@ -1,0 +1,116 @@
+// The rows of `traffic`. What the capture doesn't show is null. Bytes are those of record batches as sent, compressed or not.
+
+/** Members named `…OverTime` divide the capture, or what `--since` and `--until` leave of it, into so many equal parts. */
+export const TIME_PARTS = 12;
+
+/** The topic that a row is about. */
+export interface TopicMembers {
+  /** Its name, or its id where no message has both. */
+  readonly topic: string;
+  readonly topicId: string | null;
+}
+
+/** The totals of a topic's flows. */
+export interface TopicRow extends TopicMembers {
+  readonly type: 'topic';
+  /** Of its producers. */
+  readonly records: number | null;
+  readonly bytes: number | null;
+  readonly recordsRefused: number | null;
+  readonly bytesConsumed: number | null;
+  readonly bytesReplicated: number | null;
+  /** Client ids of the three largest producers, and how many client ids there are. */
+  readonly producers: readonly (string | null)[];
+  readonly producerCount: number;
+  readonly bytesOverTime: readonly number[] | null;
+}
+
+/** What one client id on one host wrote to a topic, or read from it. */
+export interface FlowRow extends TopicMembers {
+  readonly type: 'flow';
+  readonly role: 'producer' | 'consumer' | 'follower';
+  readonly clientId: string | null;
+  /** The host: a client has a connection to each broker. */
+  readonly client: string;
+  readonly principal: string | null;
+  readonly group: string | null;
+  /** Exchanges that name the topic: an idle fetch session names none. */
+  readonly requests: number;
+  /** Of a producer, the accepted and the unconfirmed ones. Never transaction markers. */
+  readonly records: number | null;
+  readonly bytes: number | null;
+  readonly recordsRefused: number | null;
+  /** How often a partition's batches were cut or malformed: above 0, `records` and `bytes` are too low. */
+  readonly uncounted: number;
+  /** Partition results by error name, each attempt counted. */
+  readonly errors: Readonly<Record<string, number>>;
+  /** Of the latest Produce; -1 is `all`. */
+  readonly acks: number | null;
+  /** `none`, `lz4`; several are separated by commas. */
+  readonly compression: string | null;
+  readonly recordsPerBatch: number | null;
+  /** At most 5 % too high. That of a Fetch includes its wait for records. */
+  readonly latencyMs: { readonly p50: number; readonly p95: number; readonly p99: number; readonly max: number } | null;
+  readonly firstTime: string | null;
+  readonly lastTime: string | null;
+  readonly bytesOverTime: readonly number[] | null;
+}
+
+/** What went into a partition and out of it. A batch that was sent again counts once, by its last attempt. */
+export interface PartitionRow extends TopicMembers {
+  readonly type: 'partition';
+  readonly partition: number;
+  /** Where the captures have several clusters. */
+  readonly clusterId?: string;
+  readonly leader: number | null;
+  readonly recordsProduced: number | null;
+  readonly recordsRefused: number | null;
+  /** With acks=0, without a response, or appended but not acknowledged by the ISR. */
+  readonly recordsUnconfirmed: number | null;
+  /** Of the topic's produced and unconfirmed records in the capture, from 0 to 1. */
+  readonly share: number | null;
+  readonly bytesProduced: number | null;
+  readonly bytesConsumed: number | null;
+  readonly bytesReplicated: number | null;
+  readonly highWatermark: number | null;
+  readonly lastStableOffset: number | null;
+}
+
+/** How far a group is behind. */
+export interface LagMembers {
+  /** High watermark minus committed offset; null if one is unknown, or the group has passed the last high watermark seen. */
+  readonly lag: number | null;
+  /** When both were first known. */
+  readonly firstLag: number | null;
+  /** How long the oldest uncommitted record had waited at the end; null if the capture didn't see it arrive. */
+  readonly lagSeconds: number | null;
+  /** The same, or for such a record the time since the capture first showed that it exists. */
+  readonly lagSecondsAtLeast: number | null;
+}
+
+/** A group's lag in a topic, over the partitions where it is known. */
+export interface GroupRow extends TopicMembers, LagMembers {
+  readonly type: 'group';
+  readonly group: string;
+  /** Partitions of the topic, and those of them whose lag is known. */
+  readonly partitions: number;
+  readonly partitionsKnown: number;
+  readonly lagOverTime: readonly (number | null)[] | null;
+}
+
+/** A group's lag in a partition. */
+export interface LagRow extends TopicMembers, LagMembers {
+  readonly type: 'lag';
+  readonly group: string;
+  readonly partition: number;
+  /** Where the captures have several clusters. */
+  readonly clusterId?: string;
+  /** The last that were seen. */
+  readonly committed: number | null;
+  readonly committedTime: string | null;
+  readonly highWatermark: number | null;
+  readonly highWatermarkTime: string | null;
+}
+
+/** A row of `traffic`. */
+export type TrafficRow = TopicRow | FlowRow | PartitionRow | GroupRow | LagRow;
