@@ -15,13 +15,15 @@ type Draw = (record: SummaryRecord, columns: number, rows: number) => readonly s
 
 /** Redraws the terminal's alternate screen every second. A pipe that ends within the first second never opens it. */
 export class LiveScreen implements LiveDisplay {
+  readonly #isPiped: boolean;
   readonly #draw: Draw;
   readonly #writer = new StdoutWriter();
   readonly #onExit = () => this.stop();
   #timer: NodeJS.Timeout | undefined;
   #isOpen = false;
 
-  constructor(draw: Draw) {
+  constructor(isPiped: boolean, draw: Draw) {
+    this.#isPiped = isPiped;
     this.#draw = draw;
   }
 
@@ -29,8 +31,9 @@ export class LiveScreen implements LiveDisplay {
     const redraw = () => {
       const began = performance.now();
       const record = recordNow();
-      // Until the capture's header comes, sudo or ssh may be asking for a password on this terminal.
-      if (record.bytes > 0) this.#show(this.#draw(record, process.stdout.columns || COLUMNS, (process.stdout.rows || ROWS) - 1));
+      // Until packets come through a pipe, sudo or ssh may be asking for a password on this terminal.
+      if (record.packets > 0 || !this.#isPiped)
+        this.#show(this.#draw(record, process.stdout.columns || COLUMNS, (process.stdout.rows || ROWS) - 1));
       const took = performance.now() - began;
       this.#timer = setTimeout(redraw, Math.max(REDRAW_MILLIS, took * DRAW_PARTS) - took);
     };

@@ -7,18 +7,20 @@ import { LiveView } from '../output/tables/live-view.ts';
 import { RowTimes } from '../output/tables/row-times.ts';
 import { TablePrinter } from '../output/tables/table.ts';
 import type { Theme } from '../output/theme.ts';
-import type { TimeStyle } from '../output/time.ts';
 import type { Redactor } from '../redact/redactor.ts';
+import type { AnswerArguments } from './answers.ts';
 import { LiveScreen } from './live-screen.ts';
+import { timeStyle } from './time-style.ts';
 
 /** The answer of `traffic`, with a screen that shows it while it grows. */
-export function liveTraffic(settings: ReadSettings, redactor: Redactor | null, theme: Theme, times: TimeStyle) {
+export function liveTraffic(settings: ReadSettings, redactor: Redactor | null, theme: Theme, parsed: AnswerArguments) {
   const answer = trafficAnswer(settings, allReaders);
+  const times = timeStyle(parsed, 'table');
   const view = new LiveView();
   function* redacted<Row extends object>(rows: Iterable<Row>): Generator<Row> {
     for (const row of rows) yield redactor?.row(row) ?? row;
   }
-  const display = new LiveScreen((record, columns, height) => {
+  const display = new LiveScreen(parsed.interface === undefined, (record, columns, height) => {
     const cluster = answer.observer.snapshot(record);
     const query = answer.query(cluster);
     const rows = { flows: redacted(query.flows()), groups: [...redacted(query.groups())], news: [...redacted(newsRows(cluster))] };

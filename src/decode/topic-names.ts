@@ -12,16 +12,28 @@ const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';
 export const NO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
 const NAMES: readonly string[] = ['name', 'topicName', 'topic'];
 
+interface NameListener {
+  named(id: string, name: string): void;
+}
+
 /** The names of topics by their ids, as messages tell them that have both. */
 export class TopicNames {
   /** Ids that were {@link shown} without a name. */
   readonly shownIds = new Set<string>();
   readonly #names = new Map([[METADATA_TOPIC_ID, METADATA_TOPIC]]);
+  #listener: NameListener | null = null;
   readonly #telling = new WeakMap<MessagePlan, readonly PlanNode[]>();
 
   /** The name of the topic with this id, as Kafka prints ids; null where nothing told it so far. */
   get(id: string): string | null {
     return this.#names.get(id) ?? null;
+  }
+
+  /** Passes on the names that are known, and from now on each that is learned. */
+  shareWith(listener: NameListener): void {
+    if (listener === this.#listener) return;
+    this.#listener = listener;
+    for (const [id, name] of this.#names) listener.named(id, name);
   }
 
   hasName(name: string): boolean {
@@ -55,6 +67,7 @@ export class TopicNames {
       const name = textAt(decoded, nameEntry(decoded, index));
       if (id !== NO_ENTRY && name !== null && (this.#names.size < MAX_TOPIC_NAMES || this.#names.has(uuidAt(decoded, id)))) {
         this.#names.set(uuidAt(decoded, id), name);
+        this.#listener?.named(uuidAt(decoded, id), name);
       }
     }
   }

@@ -8,7 +8,7 @@ export function unnamedTopics(ids: readonly string[]) {
 }
 
 /** Says what a filter by name couldn't judge. `matching` ids got a name that it asks for only later. */
-export function unjudgedExchanges(count: number, ids: readonly string[], matching: readonly string[] = []) {
+export function unjudgedExchanges(count: number | string, ids: readonly string[], matching: readonly string[] = []) {
   const subject = `--resource could not judge ${count} ${count === 1 ? 'exchange' : 'exchanges'}, whose topic ids had no name`;
   const advice =
     matching.length === 0

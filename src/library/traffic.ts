@@ -66,12 +66,11 @@ function reportUnnamed({ traffic, topics }: Cluster, filter: Filter | null, diag
   const unnamed = (ofClients.length > 0 ? ofClients : all).filter(isUnnamed);
   const unjudged = all.filter(isUnnamed).filter(({ topic }) => filter?.topics?.needsNameOf(topic));
   const ids = (each: typeof unnamed) => each.map(({ topic }) => topic);
-  if (unjudged.length > 0)
-    diagnostics.report(
-      unjudgedExchanges(
-        sumOf(unjudged, ({ exchanges }) => exchanges),
-        ids(unjudged),
-      ),
-    );
+  // An exchange counts for each of its topics.
+  const count = sumOf(
+    unjudged.flatMap(({ flows }) => [...flows.values()]),
+    ({ requests }) => requests,
+  );
+  if (count > 0) diagnostics.report(unjudgedExchanges(unjudged.length > 1 ? `up to ${count}` : count, ids(unjudged)));
   else if (unnamed.some(({ topic }) => filter?.topics?.has(null, topic) ?? true)) diagnostics.report(unnamedTopics(ids(unnamed)));
 }

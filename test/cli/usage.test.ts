@@ -18,7 +18,7 @@ const errors: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["tcpdump's filter as a format", ['-f', 'port 9092', 'x.pcap'], /not port 9092; write --filter 'port 9092' with --interface/],
   ["tcpdump's filter behind captures", ['x.pcap', 'port', '9092'], /port 9092 is not a file: write --filter 'port 9092' with --interface/],
   ["an option of Kafka's tools", ['--topic', 'orders', 'x.pcap'], /there is no option --topic: use --resource topic:NAME/],
-  ["another command's format", ['-f', 'csv', 'x.pcap'], /not csv; that is for summary, timeline or diff/],
+  ["another command's format", ['-f', 'csv', 'x.pcap'], /not csv; that is for summary, traffic, timeline or diff/],
   ['a format left out', ['x.pcap', '--format'], /--format needs tree, ndjson, line or configs/],
   ['an option in place of a value', ['--key', '--quiet', 'x.pcap'], /--key needs a value, and --quiet is an option/],
   ['standard input twice', ['-', '-'], /- is given more than once/],
@@ -63,7 +63,7 @@ test('--help explains every option, below the examples', async (t) => {
 });
 
 test('-h fits on a terminal of 24 lines of 80 columns, for every command', async (t) => {
-  for (const command of ['', 'summary', 'timeline', 'diff', 'show', 'explain', 'schema', 'completion']) {
+  for (const command of ['', 'summary', 'traffic', 'timeline', 'diff', 'show', 'explain', 'schema', 'completion']) {
     const { code, stdout, stderr } = await runCli([...(command === '' ? [] : [command]), '-h']);
     t.is(code, 0, stderr);
     const lines = stdout.trimEnd().split('\n');

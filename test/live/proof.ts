@@ -30,7 +30,7 @@ export interface Watched {
 }
 
 /** Why nothing live can be had here, or null. */
-function whyNotLive(): string | null {
+export function whyNotLive(): string | null {
   const missing = ['java', 'mvn', 'npm', 'tcpdump'].map(whyMissing).find((reason) => reason !== null);
   if (missing) return missing;
   // Opens the interface, says what link types it has, and ends.

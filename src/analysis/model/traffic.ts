@@ -68,8 +68,6 @@ interface TopicTraffic {
   readonly serial: number;
   readonly topic: string;
   isId: boolean;
-  /** Exchanges in which it was the first id without a name. */
-  exchanges: number;
   readonly flows: Map<number, Flow>;
   /** By partition, one for each server. */
   readonly logs: Map<number, readonly PartitionLog[]>;
@@ -95,7 +93,6 @@ export class Traffic {
   readonly #room = { flows: MAX_FLOWS, partitions: MAX_TRAFFIC_PARTITIONS };
   readonly #limits: Limits;
   readonly #states: Topics;
-  #lastUnnamed: Origin | null = null;
 
   constructor(limits: Limits, states: Topics) {
     this.#limits = limits;
@@ -104,6 +101,11 @@ export class Traffic {
 
   topics(): Iterable<TopicTraffic> {
     return this.#topics.values();
+  }
+
+  /** A partition at each server, under one name or id of its topic. */
+  logsOf(topic: string, partition: number): readonly PartitionLog[] {
+    return this.#topics.get(topic)?.logs.get(partition) ?? [];
   }
 
   isId(topic: string): boolean {
@@ -127,10 +129,6 @@ export class Traffic {
     if (isAfter(flow.first, origin.first)) flow.first = origin.first;
     flow.principal = origin.principal ?? flow.principal;
     flow.requests++;
-    if (isId && origin !== this.#lastUnnamed && this.#states.name(topic) === topic) {
-      this.#lastUnnamed = origin;
-      this.#topic(topic).exchanges++;
-    }
     flow.latency.add(latencyNanos);
     return flow;
   }
@@ -198,7 +196,7 @@ export class Traffic {
   }
 
   #log({ origin: { server }, topic, partition }: PartitionEvent): PartitionLog | null {
-    const logs = this.#topics.get(topic)?.logs.get(partition) ?? [];
+    const logs = this.logsOf(topic, partition);
     for (const log of logs) if (log.server === server) return log;
     if (!this.#take('partitions', topic.length + logs.length)) return null;
     const known = this.#topic(topic);
@@ -210,7 +208,7 @@ export class Traffic {
   #topic(topic: string): TopicTraffic {
     let known = this.#topics.get(topic);
     if (known === undefined) {
-      known = { serial: this.#topics.size, topic, isId: false, exchanges: 0, flows: new Map(), logs: new Map() };
+      known = { serial: this.#topics.size, topic, isId: false, flows: new Map(), logs: new Map() };
       this.#topics.set(topic, known);
     }
     return known;

@@ -93,7 +93,7 @@ export class TrafficQuery {
         type: 'flow',
         role,
         clientId: origin.client.id,
-        client: origin.client.host,
+        client: origin.client.host.includes(':') ? `[${origin.client.host}]` : origin.client.host,
         principal,
         group,
         ...this.#topicMembers(flow.topic),

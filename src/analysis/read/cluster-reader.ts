@@ -85,6 +85,7 @@ export class ClusterReader implements TrafficObserver {
   }
 
   exchange(decoded: DecodedExchange): void {
+    decoded.context?.topics.shareWith(this.#cluster.topics);
     this.#read(this.#unfiltered, decoded);
     const chosen = this.#filter?.apply(decoded);
     if (!chosen) return;

@@ -7,7 +7,6 @@ import { redactOptions } from '../redact-option.ts';
 import { runAnswer } from '../run-answer.ts';
 import { captureNames } from '../run-settings.ts';
 import { createTerminalTheme } from '../terminal.ts';
-import { timeStyle } from '../time-style.ts';
 
 const ABOUT =
   "Shows who produces to and consumes from which topic, each partition's share, and each group's lag. With --interface or a pipe, a " +
@@ -35,7 +34,7 @@ export const trafficCommand = defineCommand({
     const canRedraw = process.stdout.isTTY && process.env['TERM'] !== 'dumb' && (parsed.format ?? 'table') === 'table';
     if (canRedraw && (parsed.interface !== undefined || !captureNames(parsed, parsed._).every(isFile))) {
       const [{ liveTraffic }, theme] = await Promise.all([import('../live-traffic.ts'), createTerminalTheme(parsed)]);
-      return runAnswer(parsed, (_, settings, redactor) => liveTraffic(settings, redactor, theme, timeStyle(parsed, 'table')), showTraffic);
+      return runAnswer(parsed, (_, settings, redactor) => liveTraffic(settings, redactor, theme, parsed), showTraffic);
     }
     const { trafficAnswer } = await import('../../library/traffic.ts');
     return runAnswer(parsed, (_, settings) => trafficAnswer(settings), showTraffic);

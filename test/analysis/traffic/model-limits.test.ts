@@ -1,0 +1,71 @@
+import test from 'ava';
+import type { Origin } from '../../../src/analysis/model/clients.ts';
+import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import { Retries } from '../../../src/analysis/model/retries.ts';
+import { Counter, Gauge, Resolution } from '../../../src/analysis/model/series.ts';
+import { Batches } from '../../../src/decode/records/batch-headers.ts';
+import { MAX_COMMITTED_OFFSETS, MAX_FLOWS, MAX_RETRIED_BATCHES, MAX_SERIES_POINTS, MAX_TRAFFIC_PARTITIONS } from '../../../src/limits.ts';
+import { sumOf } from '../../../src/printed/grouped.ts';
+
+const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
+const origin: Origin = {
+  client: new Cluster().clients.of('app', 'h'),
+  endpoint: 'h:1',
+  principal: null,
+  server: 's:1',
+  apiKey: 0,
+  first: at(1),
+  last: at(2),
+};
+/** Takes the room of 100 entries. */
+const topic = 't'.repeat(99 * 256);
+
+test('flows beyond MAX_FLOWS are refused and reported', (t) => {
+  const { traffic, limits } = new Cluster();
+  for (let serial = 0; serial <= MAX_FLOWS / 100; serial++)
+    traffic.requested({ ...origin, client: { ...origin.client, serial } }, 'producer', topic, false, 1);
+  t.deepEqual([...limits.dropped.values()], [1]);
+  t.is(traffic.requested(origin, 'producer', topic, false, 1)?.requests, 2);
+});
+
+test('partitions beyond MAX_TRAFFIC_PARTITIONS are refused and reported', (t) => {
+  const { traffic, limits } = new Cluster();
+  for (let partition = 0; partition <= MAX_TRAFFIC_PARTITIONS / 100; partition++)
+    traffic.watermarks({ origin, topic, partition, highWatermark: 1, lastStableOffset: 1, logStartOffset: 0 });
+  t.deepEqual([...limits.dropped.values()], [1]);
+});
+
+test('offsets beyond MAX_COMMITTED_OFFSETS are dropped and reported', (t) => {
+  const { offsets, limits } = new Cluster();
+  const event = { origin, group: 'g', topic: 't', partition: 0, offset: 1 };
+  for (let producerId = 0; producerId <= MAX_COMMITTED_OFFSETS; producerId++)
+    offsets.committedInTransaction({ producerId, producerEpoch: 0 }, event);
+  t.deepEqual([...limits.dropped.values()], [1]);
+});
+
+test('a retry is recognised among the last MAX_RETRIED_BATCHES', (t) => {
+  const retries = new Retries<number>();
+  const event = { origin, topic: 't', partition: 0, acks: 1, batches: new Batches(), errorCode: 6, baseOffset: -1 };
+  for (let serial = 0; serial <= 2 * MAX_RETRIED_BATCHES; serial++) retries.failed(serial, event, serial);
+  t.deepEqual(
+    [0, MAX_RETRIED_BATCHES].map((serial) => retries.replaced(serial, event)),
+    [undefined, MAX_RETRIED_BATCHES],
+  );
+});
+
+test('series share MAX_SERIES_POINTS by widening their buckets, and keep their totals', (t) => {
+  const resolution = new Resolution();
+  const counters = Array.from({ length: MAX_SERIES_POINTS / 32 }, () => new Counter(resolution));
+  for (let second = 0; second < 33; second++) for (const counter of counters) counter.add(second, 1, 10);
+  const buckets = counters[0]?.buckets() ?? [];
+  t.deepEqual([buckets.length, buckets[0]?.seconds, sumOf(buckets, ({ bytes }) => bytes)], [17, 2, 330]);
+});
+
+test('a gauge of a whole day keeps few points, and still knows when a steady offset passed a value', (t) => {
+  const gauge = new Gauge(new Resolution());
+  for (let second = 0; second <= 86_400; second++) gauge.set(at(second), 100 + 10 * second);
+  t.true(gauge.points().length <= 512);
+  t.deepEqual([gauge.first, gauge.value, gauge.at(-1), gauge.passed(99)], [{ time: 0, value: 100 }, 864_100, null, null]);
+  t.true(Math.abs((gauge.passed(500_100) ?? 0) - 50_000) <= 1);
+  t.true(Math.abs((gauge.at(50_000) ?? 0) - 500_100) <= 10);
+});

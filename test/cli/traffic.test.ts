@@ -1,0 +1,115 @@
+import test from 'ava';
+import { Chalk } from 'chalk';
+import { type FlowRow, type SummaryRecord, summary, traffic } from '../../src/index.ts';
+import { Cells } from '../../src/output/tables/cells.ts';
+import { showTraffic } from '../../src/output/tables/flow-tables.ts';
+import { LiveView } from '../../src/output/tables/live-view.ts';
+import { RowTimes } from '../../src/output/tables/row-times.ts';
+import { TablePrinter } from '../../src/output/tables/table.ts';
+import { createTheme } from '../../src/output/theme.ts';
+import { captureOf, metadata, type Said, timeAt } from '../analysis/lab.ts';
+import { batch, commit, fetch, idOf, produce, topicNames } from '../analysis/traffic-lab.ts';
+import { runCli } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
+import { onTerminal } from '../helpers/terminal.ts';
+
+const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
+const theme = createTheme(new Chalk({ level: 0 }));
+const printer = new TablePrinter(80, theme);
+const cells = new Cells(theme, new RowTimes('utc', { firstTime: timeAt(0), lastTime: timeAt(9) }), {
+  captures: [],
+  keyLogs: [],
+  isRedacted: false,
+});
+const records = [batch(5, { offset: 120 })];
+
+test('the tables fit 80 columns, and show the refused records and the pause', async (t) => {
+  const text = showTraffic(await traffic(INCIDENT), printer, cells);
+  t.regex(text, /invoices\n.*from billing .*[▁-█]_{4,}[▁-█].*\s+30 refused, MESSAGE_TOO_LARGE/);
+  t.deepEqual(
+    text.split('\n').filter((line) => line.length > 80),
+    [],
+  );
+});
+
+test('--redact leaves no name, id or address, in any format', async (t) => {
+  const says = [
+    produce(1, { 'orders-0': { records }, 'audit-0': { records } }, { version: 13 }),
+    topicNames(2, 'orders'),
+    commit(3, 'billing', { 'orders-0': { committedOffset: 1 } }),
+  ];
+  const path = scratchFile(t, 'a.pcap', captureOf({ client: '[2001:db8::4711]:40000', server: '[2001:db8::1]:9092', says }));
+  for (const format of ['table', 'ndjson', 'csv', 'markdown']) {
+    const { stdout, stderr } = await runCli(['traffic', '--redact', '-f', format, path]);
+    t.regex(stdout, /group-[\da-f]{12}/);
+    t.notRegex(stdout + stderr, new RegExp(`orders|billing|writer|:4711|:db8|${idOf('orders')}|${idOf('audit')}`));
+  }
+});
+
+const lines: [Said, string][] = [
+  [produce(1, { 'orders-0': { records, baseOffset: 120 } }), 'Produce orders-0: 5 records -> offset 120'],
+  [produce(1, { 'orders-0': { records, errorCode: 10 } }), 'Produce orders-0: 5 records -> MESSAGE_TOO_LARGE'],
+  [
+    produce(1, { 'a-0': { records }, 'b-1': { records, errorCode: 6 } }),
+    'Produce a-0: 5 records, b-1: 5 records -> b-1: NOT_LEADER_OR_FOLLOWER',
+  ],
+  [produce(1, { 'orders-0': { records } }, { acks: 0, version: 13 }), `Produce ${idOf('orders')}-0: 5 records -> acks=0`],
+  [fetch(1, { 'orders-0': { fetchOffset: 120 } }, { 'orders-0': { records } }), 'Fetch orders-0 @120 -> 5 records @120-124'],
+  [fetch(1, {}, { 'orders-0': { records } }), 'Fetch -> orders-0: 5 records @120-124'],
+  [fetch(1, { 'a-0': {}, 'a-1': {}, 'a-2': {}, 'a-3': {} }, { 'a-0': {} }), 'Fetch a-0 @0, a-1 @0, a-2 @0 +1 -> no records'],
+  [commit(1, 'billing', { 'orders-0': { committedOffset: 125 } }), 'OffsetCommit group billing orders-0 @125 -> ok'],
+  [metadata(1, [[1, 'kafka', 9092]]), 'Metadata -> 1 broker, 0 topics'],
+];
+
+for (const [said, line] of lines) {
+  test(`-f line: ${line}`, async (t) => {
+    const { stdout } = await runCli(['--api', 'all', '-f', 'line', scratchFile(t, 'a.pcap', captureOf({ says: [said] }))]);
+    t.is(/ v\d+ (.*) (-|\S+ ms)\n/.exec(stdout.replaceAll(/ +/g, ' '))?.[1], line);
+  });
+}
+
+const byId = (at: number, topic: string) => produce(at, { [`${topic}-0`]: { records } }, { version: 13 });
+const lateName = captureOf({ says: [byId(1, 'orders'), byId(2, 'audit'), topicNames(3, 'orders'), byId(4, 'orders')] });
+const choose = (resource: string) => ['--api', 'Produce', '-f', 'line', '--resource', resource];
+
+test('a filter by name finds exchanges of a file before the name comes, and counts those without one', async (t) => {
+  const { stdout, stderr } = await runCli([...choose('topic:orders'), scratchFile(t, 'a.pcap', lateName)]);
+  t.is(stdout.match(/Produce orders-0/g)?.length, 2);
+  t.regex(stderr, /could not judge 1 exchange,/);
+});
+
+test('in a pipe it names the id that would have matched', async (t) => {
+  const { stdout, stderr } = await runCli([...choose('topic:orders'), '-'], { input: lateName });
+  t.is(stdout.match(/Produce/g)?.length, 1);
+  t.regex(stderr, new RegExp(`could not judge 2 exchanges.*topic:${idOf('orders')}`));
+});
+
+test('a filter takes an id, which is explained once', async (t) => {
+  const { stdout, stderr } = await runCli([...choose(`topic:${idOf('audit')}`), scratchFile(t, 'a.pcap', lateName)]);
+  t.is(stdout.match(/Produce/g)?.length, 1);
+  t.is(stderr.match(/shown by its id/g)?.length, 1);
+});
+
+test('the live view shows recent rates, also across the naming of an id, and fits its screen', async (t) => {
+  const flow = (await traffic(lateName)).find((row) => row.type === 'flow') as FlowRow;
+  const news = (await summary(INCIDENT)).filter((row) => row.type === 'finding');
+  const idle = Array.from({ length: 40 }, (_, index) => ({ ...flow, clientId: `idle-${index}` }));
+  const view = new LiveView();
+  let screen: string[] = [];
+  for (let second = 1; second <= 20; second++) {
+    const total = second <= 15 ? 1000 * second : 15_000 + 100 * (second - 15);
+    const busy = { ...flow, topic: second < 19 ? idOf('orders') : 'orders', records: total, bytes: 10 * total };
+    const record = { packets: 1, firstTime: timeAt(0), lastTime: timeAt(second), lost: {}, connections: { tls: 0 } } as SummaryRecord;
+    screen = view.lines({ flows: [...idle, busy], groups: [], news }, record, printer, cells, 23);
+  }
+  t.regex(screen.join('\n'), /of 41\n.*\n +writer → orders +100 +1,000 B +█{7}▁{5} +15,500\n[\s\S]*Newest findings/);
+  t.is(screen.length, 23);
+});
+
+test('a live pipe is drawn on the alternate screen, and the totals follow when it ends', async (t) => {
+  const path = scratchFile(t, 'a.pcap', lateName);
+  const sent = await onTerminal(`(cat ${path}; sleep 6) | kafka_dissect traffic`, { NO_COLOR: '1' }, 80);
+  const [live = '', totals = ''] = sent.split('\x1b[?1049l');
+  t.regex(live, /\[\?1049h[\s\S]*writer → orders/);
+  t.regex(totals, /from writer +10 /);
+});
