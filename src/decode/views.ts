@@ -7,15 +7,10 @@ import { auxAt, bodyEntry, memberEntry, NO_ENTRY, nextAt } from './walk.ts';
 
 export type { Bodies };
 
-/** A struct on a tape. Each struct of a plan has a subclass with a getter for each field. */
-class View {
+/** A struct on a tape. Each struct of a plan has a class with a getter for each field. */
+interface View {
   readonly $message: Decoded;
   readonly $entry: number;
-
-  constructor(message: Decoded, entry: number) {
-    this.$message = message;
-    this.$entry = entry;
-  }
 }
 
 type Read = (message: Decoded, entry: number) => unknown;
@@ -95,19 +90,30 @@ function arrayReader(readElement: Read): Read {
 }
 
 function structReader({ fields }: PlanNode): Read {
-  class Struct extends View {}
-  const define = (field: PlanNode, find: (message: Decoded, struct: number) => number) => {
+  class Struct implements View {
+    // Only declared: V8 leaves its fast path for field initializers that many classes share.
+    declare readonly $message: Decoded;
+    declare readonly $entry: number;
+
+    constructor(message: Decoded, entry: number) {
+      this.$message = message;
+      this.$entry = entry;
+    }
+  }
+  /** A tagged field has no position. */
+  const define = (field: PlanNode, position: number | null) => {
     const read = readerOf(field);
     Object.defineProperty(Struct.prototype, field.jsonName, {
       get(this: View) {
-        const entry = find(this.$message, this.$entry);
-        return entry === NO_ENTRY ? undefined : read(this.$message, entry);
+        const { $message, $entry } = this;
+        const entry = position === null ? memberEntry($message, $entry, field.jsonName) : nthChild($message, $entry, position);
+        return entry === NO_ENTRY ? undefined : read($message, entry);
       },
     });
   };
   for (const [position, field] of fields.entries()) {
-    if (field.kind !== Kind.tags) define(field, (message, struct) => nthChild(message, struct, position));
-    for (const tagged of field.known.values()) define(tagged, (message, struct) => memberEntry(message, struct, tagged.jsonName));
+    if (field.kind !== Kind.tags) define(field, position);
+    for (const tagged of field.known.values()) define(tagged, null);
   }
   return (message, entry) => (auxAt(message, entry) < 0 ? null : new Struct(message, entry));
 }

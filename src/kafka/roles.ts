@@ -37,14 +37,15 @@ function clientBySearch(a: SeekBuffer, b: SeekBuffer, oracle: FrameOracle): Dire
 
 function score(requests: SeekBuffer, responses: SeekBuffer, oracle: FrameOracle): number {
   let best = 0;
-  for (const mark of requests.marks) {
-    if (mark.isRuledOut) continue;
+  const { bytes, marks } = requests;
+  for (const mark of marks.slice(requests.marksRuledOut)) {
     const { offset } = mark;
     const available = requests.end - offset;
-    if (available < FIXED_HEAD_BYTES || offset < requests.start) continue;
-    const { bytes } = requests;
-    mark.isRuledOut = !isLikelyHead(bytes, offset, available, int32(bytes, offset));
-    if (mark.isRuledOut) continue;
+    if (available < FIXED_HEAD_BYTES) break;
+    if (offset < requests.start || !isLikelyHead(bytes, offset, available, int32(bytes, offset))) {
+      if (mark === marks[requests.marksRuledOut]) requests.marksRuledOut++;
+      continue;
+    }
     const name = hasTextClientId(bytes, offset, available) ? nameScore(int16(bytes, offset + 12)) : 0;
     const end = offset + 4 + int32(bytes, offset);
     const decodes = end <= requests.end && oracle.isRequest(bytes, offset, end) === true ? DECODES : 0;

@@ -6,8 +6,6 @@ import type { SpareBuffers } from './spare-buffers.ts';
 interface Mark {
   offset: number;
   readonly position: PacketPosition;
-  /** No request header stands here: the roles are guessed again after each segment, and need not look twice. */
-  isRuledOut: boolean;
 }
 
 const FIRST_BYTES = 256;
@@ -28,6 +26,8 @@ export class SeekBuffer {
   /** Marks, and offsets inside segments, before these were looked at in vain as frame starts. */
   marksTried = 0;
   scanned = 0;
+  /** Marks before this one hold no request header: the roles are guessed after each segment, and need not look at them again. */
+  marksRuledOut = 0;
   readonly #spare: SpareBuffers;
 
   constructor(spare: SpareBuffers) {
@@ -54,7 +54,7 @@ export class SeekBuffer {
 
   append(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     this.#makeRoom(end - start);
-    this.marks.push({ offset: this.end, position: copyPosition(position), isRuledOut: false });
+    this.marks.push({ offset: this.end, position: copyPosition(position) });
     this.bytes.set(bytes.subarray(start, end), this.end);
     this.end += end - start;
   }
@@ -111,6 +111,7 @@ export class SeekBuffer {
     let over = 0;
     while (over < this.marks.length && (this.marks[over + 1]?.offset ?? this.end) <= this.start) over++;
     this.marks.splice(0, over);
+    this.marksRuledOut = Math.max(0, this.marksRuledOut - over);
     this.marksTried = Math.max(this.#isFrontCut ? 1 : 0, this.marksTried - over);
     this.scanned = Math.max(this.scanned, this.start);
   }
