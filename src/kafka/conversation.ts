@@ -5,7 +5,7 @@ import type { ScanStep } from '../schema/scan-steps.ts';
 import type { MessageSide } from '../schema/schemas.ts';
 import type { CloseCause, Direction, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
 import type { ClientIds } from './client-ids.ts';
-import type { AnswerSink, Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
+import type { Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
 import type { FrameOracle } from './frame-finder.ts';
 import type { FrameFacts } from './frame-splitter.ts';
 import type { Keeper, KeptBytes } from './kept-bytes.ts';
@@ -25,8 +25,6 @@ export interface KafkaOptions {
   readonly exchanges: ExchangeSink;
   /** Takes header-level facts of all traffic, for those who count it. */
   readonly traffic: TrafficSink | null;
-  /** Null or absent where nobody takes them. */
-  readonly answers?: AnswerSink | null;
   readonly diagnostics: DiagnosticSink;
   /** Takes over the connections that turn out to be TLS; where there is none, they are only named. */
   readonly encrypted?: StreamSinkFactory;
@@ -142,28 +140,14 @@ export class Conversation implements Keeper {
   }
 
   /**
-   * A response ended with the packet `last`, or was damaged, for that reason. `frame`: its bytes, where they were asked for; `alone`: those of
-   * an answer that is taken without its request.
+   * A response ended with the packet `last`, or was damaged, for that reason. `frame`: its bytes, where they were asked for.
    */
-  answered(
-    request: PendingRequest,
-    response: FrameFacts,
-    last: PacketPosition | null,
-    frame: Frame | null,
-    damage: Reason | null,
-    alone: Frame | null = null,
-  ): void {
+  answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
     this.pending.answered(request);
     const waited = this.turns.answered(request, response.first, last);
     if (this.options.traffic !== null) {
       const { size, first } = response;
-      this.#call(
-        request,
-        { bytes: 4 + size, first: copyPosition(first), last: last === null ? null : copyPosition(last) },
-        damage,
-        waited,
-        alone,
-      );
+      this.#call(request, { bytes: 4 + size, first: copyPosition(first), last: last === null ? null : copyPosition(last) }, damage, waited);
     }
     if (frame === null) return;
     this.#count();
@@ -229,13 +213,7 @@ export class Conversation implements Keeper {
     });
   }
 
-  #call(
-    request: PendingRequest,
-    response: Call['response'],
-    reason: Reason | null,
-    waited: Waited | null = null,
-    alone: Frame | null = null,
-  ): void {
+  #call(request: PendingRequest, response: Call['response'], reason: Reason | null, waited: Waited | null = null): void {
     if (this.options.traffic === null) return;
     const { apiKey, apiVersion, correlationId, clientId, bytes, first, last } = request;
     const call: Call = {
@@ -252,7 +230,6 @@ export class Conversation implements Keeper {
       reason,
     };
     this.options.traffic.call(call);
-    if (alone !== null) this.options.answers?.answer(call, alone);
   }
 
   /** Request bytes are missing: there may be answers to what they held, and a token among them. */

@@ -135,14 +135,6 @@ export interface Call {
   readonly reason: Reason | null;
 }
 
-/** Takes answers alone, where the exchanges aren't asked for. */
-export interface AnswerSink {
-  /** Whether it takes an answer of an API that has so many bytes. */
-  takes(apiKey: number, bytes: number): boolean;
-  /** Comes behind the call. `frame` is borrowed. */
-  answer(call: Call, frame: Frame): void;
-}
-
 /** Takes the requests of all APIs as they are answered or given up, and what isn't Kafka. */
 export interface TrafficSink {
   /** A request begins. `clientId` may be kept, `first` is borrowed. */

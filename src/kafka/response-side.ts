@@ -67,12 +67,7 @@ export class ResponseSide extends ConversationSide {
     const use = this.#use(request, bytes, start, available, frame);
     // What isn't collected can't speak for another.
     if (use === FrameUse.skip) this.#candidates = NO_REQUESTS;
-    return this.#isTakenAlone(request, frame) ? FrameUse.collect : use;
-  }
-
-  /** Whether somebody takes the answer without its request. */
-  #isTakenAlone({ apiKey, isAsked }: PendingRequest, frame: FrameFacts): boolean {
-    return !isAsked && this.conversation.options.answers?.takes(apiKey, frame.size) === true && !this.isTooLarge(frame);
+    return use;
   }
 
   /** The token that a frame answers: the next in turn, unless its answer may be lost and this be that of a later request. */
@@ -121,8 +116,7 @@ export class ResponseSide extends ConversationSide {
       conversation.report('server', position, { code: 'response-before-request', message: 'a response was recorded before its request' });
     }
     const kept = request.isAsked ? this.frameOf(bytes, start, end, frame, copyPosition(position), null) : null;
-    const alone = this.#isTakenAlone(request, frame) ? this.borrowedFrame(bytes.subarray(start, end), frame, position, null) : null;
-    conversation.answered(request, frame, position, kept, null, alone);
+    conversation.answered(request, frame, position, kept, null);
   }
 
   damaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
@@ -135,8 +129,7 @@ export class ResponseSide extends ConversationSide {
     const { conversation } = this;
     this.#noteOrder(request, frame);
     const kept = request.isAsked ? this.frameOf(bytes, start, end, frame, null, cause) : null;
-    const alone = this.#isTakenAlone(request, frame) ? this.borrowedFrame(bytes.subarray(start, end), frame, null, cause) : null;
-    conversation.answered(request, frame, null, kept, cause, alone);
+    conversation.answered(request, frame, null, kept, cause);
   }
 
   headDamaged(_bytes: Uint8Array, _start: number, _end: number, frame: FrameFacts, cause: Reason): void {

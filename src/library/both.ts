@@ -8,12 +8,9 @@ export function both(one: TrafficObserver, other: TrafficObserver): TrafficObser
   const tell = (say: (observer: TrafficObserver) => void) => each.forEach(say);
   return {
     apis: new Set([...one.apis, ...other.apis]),
-    answerApis: new Set(each.flatMap(({ answerApis = [] }) => [...answerApis])),
     followsMetadataLog: each.some(({ followsMetadataLog }) => followsMetadataLog),
     begins: (start) => tell((observer) => observer.begins?.(start)),
     exchange: (exchange) => tell((observer) => takes(observer, exchange) && observer.exchange(exchange)),
-    answer: (call, response) => tell((observer) => observer.answerApis?.has(call.apiKey) && observer.answer?.(call, response)),
-    connections: (facts) => tell((observer) => observer.connections?.(facts)),
     tls: (facts) => tell((observer) => observer.tls?.(facts)),
     tlsExpected: (...found) => tell((observer) => observer.tlsExpected?.(...found)),
     request: (...request) => tell((observer) => observer.request(...request)),

@@ -3,6 +3,7 @@ import type { ForeignProtocol } from '../kafka/foreign-protocol.ts';
 import type { CertificateFacts, TlsReason } from '../tls/tls-facts.ts';
 import type { FindingCode, FindingSeverity } from './findings.ts';
 import type { Losses } from './records.ts';
+import type { GroupRow, TopicRow } from './traffic-rows.ts';
 
 // The rows that summary, timeline and diff print, one a line of NDJSON, with the members in this order. Packet numbers count from 1 as
 // Wireshark does; beside each stands the name of its capture where several are read. Times are UTC, null where the capture has none.
@@ -296,7 +297,9 @@ export type SummaryRow =
   | BelowKafka4Row
   | NotKafkaRow
   | TlsRow
-  | ExposureRow;
+  | ExposureRow
+  | TopicRow
+  | GroupRow;
 
 export interface ConfigMembers extends ResourceMembers {
   /** Node id as text where Metadata tells it, else the address of the server that answered. */

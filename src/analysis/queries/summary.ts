@@ -15,6 +15,7 @@ import type { NamedResource } from '../model/errors.ts';
 import type { ConfigOptions } from './config-members.ts';
 import { alterationRows, createdRows } from './config-writes.ts';
 import { findingRows } from './findings.ts';
+import { TrafficQuery } from './traffic.ts';
 
 /** The rows of `summary`: each type together, in the order of the output contract. */
 export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: ConfigOptions): Generator<SummaryRow> {
@@ -29,6 +30,7 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: C
   yield* createdRows(cluster, options);
   yield* versionRows(cluster, packets);
   yield* connectionRows(cluster, packets);
+  yield* new TrafficQuery(cluster, options.choice ?? null).summaryRows();
 }
 
 function captureRow(cluster: Cluster, { packets, bytes, firstTime, lastTime, connections, exchanges, lost }: SummaryRecord): CaptureRow {
