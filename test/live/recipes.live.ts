@@ -1,0 +1,81 @@
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { join } from 'node:path';
+import { createServer as createTlsServer } from 'node:tls';
+import test, { type ExecutionContext } from 'ava';
+import { whyMissing } from '../helpers/maven.ts';
+import { runScript } from '../helpers/run-cli.ts';
+import { scratchFolder } from '../helpers/scratch.ts';
+import { rsa } from '../helpers/tls-recording.ts';
+import { Running, until } from './running.ts';
+
+function recipe(title: string, whyNot: string | null, implementation: (t: ExecutionContext) => Promise<void>): void {
+  if (whyNot === null) test(title, implementation);
+  else test.skip(`${title} (skipped: ${whyNot})`, implementation);
+}
+
+function printed(document: string, pattern: RegExp): string {
+  const found = pattern.exec(readFileSync(document, 'utf8'))?.[1];
+  if (found === undefined) throw new Error(`${document} lacks ${pattern}`);
+  return found;
+}
+
+async function listen(t: ExecutionContext, server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+/** Python loads OpenSSL by dlopen, and `-E` keeps it from writing a key log itself; openssl is linked with it, as kcat is. */
+const tlsClients = {
+  python3: `-E -c 'import socket, ssl; ssl.SSLContext().wrap_socket(socket.create_connection(("127.0.0.1", PORT))).recv(1)'`,
+  openssl: 's_client -quiet -connect 127.0.0.1:PORT',
+};
+for (const [program, args] of Object.entries(tlsClients)) {
+  recipe(`keylog.c of docs/tls.md logs the secrets of ${program}`, whyMissing('cc') ?? whyMissing(program), async (t) => {
+    const folder = scratchFolder(t);
+    const secrets: string[] = [];
+    const server = createTlsServer(rsa, (socket) =>
+      socket
+        .on('error', () => {})
+        .resume()
+        .end(),
+    );
+    const port = await listen(
+      t,
+      server.on('keylog', (line) => secrets.push(line.toString().trim())),
+    );
+    writeFileSync(join(folder, 'keylog.c'), printed('docs/tls.md', /^```c\n(.*?)^```/ms));
+    const script = `${printed('docs/tls.md', /^(cc -shared.*\n.*) kcat /m)} ${program} ${args.replace('PORT', String(port))}`;
+    const { code, stderr } = await runScript(script, {}, folder);
+    t.is(code, 0, stderr);
+    t.deepEqual(readFileSync(join(folder, 'client.keys'), 'utf8').trim().split('\n').sort(), secrets.sort());
+  });
+}
+
+const mayCapture = process.getuid?.() === 0 && spawnSync('tcpdump', ['-i', 'lo', '-L']).status === 0;
+for (const document of ['docs/capturing.md', 'docs/fleet/README.md']) {
+  recipe(`the tcpdump -G of ${document} survives its rotations`, mayCapture ? null : 'needs root and tcpdump', async (t) => {
+    const folder = scratchFolder(t);
+    mkdirSync(join(folder, 'hosts', 'broker-1'), { recursive: true });
+    const port = await listen(
+      t,
+      createServer((socket) => socket.end()),
+    );
+    // As printed, but every second, and of this test's own server alone.
+    const command = printed(document, /^ *(?:sudo )?(.*tcpdump .* -G .*)$/m)
+      .replace(/-G \d+/, '-G 1')
+      .replace('-i any', '-i lo')
+      .replace('9092', String(port));
+    const tcpdump = new Running('sh', ['-c', `exec env ${command}`], { cwd: folder });
+    const hasRotated = async () => {
+      await once(connect(port, '127.0.0.1').resume(), 'close');
+      return tcpdump.hasEnded || readdirSync(folder, { recursive: true }).filter((name) => name.includes('.pcap')).length >= 3;
+    };
+    await until(() => `rotations: ${tcpdump.words}`, hasRotated, 60_000);
+    t.false(tcpdump.hasEnded, tcpdump.words);
+    await tcpdump.stop();
+  });
+}
