@@ -22,6 +22,9 @@ export interface Archive {
   readonly files: AsyncIterator<ArchivedFile>;
 }
 
+/** Gives the reader of an archive's file with that index, or throws a {@link CaptureError} where it is no capture. */
+type FileOpener = (source: ByteSource, index: number) => Promise<CaptureReader>;
+
 /** Files that aren't read for one reason. */
 interface Refused {
   /** About the first, whose name stands in quotes. */
@@ -42,7 +45,9 @@ export class ArchiveReader implements CaptureReader {
   readonly packet: Packet;
   readonly goesBack = true;
   readonly #archive: Archive;
-  readonly #openFile: (source: ByteSource) => Promise<CaptureReader>;
+  readonly #openFile: FileOpener;
+  /** Files met so far, captures or not. */
+  #files = 0;
   readonly #diagnostics: DiagnosticSink;
   #reader: CaptureReader | null = null;
   /** The capture at work has given all its packets. */
@@ -52,8 +57,8 @@ export class ArchiveReader implements CaptureReader {
   /** What isn't read, by the reason: a bundle for support has thousands of logs. */
   readonly #refused = new Map<string, Refused>();
 
-  /** `openFile` gives the reader of a file, which fills `packet`, or throws a {@link CaptureError} where it is no capture. */
-  constructor(archive: Archive, packet: Packet, diagnostics: DiagnosticSink, openFile: (source: ByteSource) => Promise<CaptureReader>) {
+  /** The readers of `openFile` fill `packet`. */
+  constructor(archive: Archive, packet: Packet, diagnostics: DiagnosticSink, openFile: FileOpener) {
     this.#archive = archive;
     this.packet = packet;
     this.#diagnostics = diagnostics;
@@ -85,8 +90,14 @@ export class ArchiveReader implements CaptureReader {
       await this.#reader?.fill();
       return;
     }
+    await this.skipCapture();
+  }
+
+  /** Goes on to the next capture; false where none is left. */
+  async skipCapture(): Promise<boolean> {
     await this.#openNext();
     this.#tellRefused();
+    return this.#reader !== null;
   }
 
   async close(): Promise<void> {
@@ -125,10 +136,11 @@ export class ArchiveReader implements CaptureReader {
   }
 
   async #tryFile({ name, source, problem }: ArchivedFile): Promise<CaptureReader | null> {
+    const index = this.#files++;
     if (UNTOLD.test(name)) return null;
     // What can't be looked into may be a capture.
     if (problem !== null) return this.#refuse(name, problem, 'capture-unreadable');
-    const opened = await this.#openFile(source).catch(captureError);
+    const opened = await this.#openFile(source, index).catch(captureError);
     if (!(opened instanceof CaptureError)) return opened;
     if (opened.problem === 'empty') return null;
     return this.#refuse(name, withoutAdvice(opened.reason), opened.cause instanceof SourceError ? opened.cause.code : 'record-suspicious');

@@ -93,7 +93,7 @@ export class ClassicReader extends RecordReader {
     // A record of zeros has no time: it wasn't captured in 1970.
     if (packet.fileOffset < this.#zerosEnd && capturedLength === 0) packet.seconds = Number.NaN;
     else this.#lastSeconds = seconds;
-    if (packet.number === 1) this.#firstSeconds = seconds;
+    if (Number.isNaN(this.#firstSeconds)) this.#firstSeconds = seconds;
     return Step.packet;
   }
 

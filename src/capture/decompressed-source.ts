@@ -95,7 +95,8 @@ export abstract class DecompressedSource implements ByteSource {
 
   /** Why the input ended before its time. */
   protected cut(): SourceError {
-    return this.input.failure ?? new SourceError('capture-truncated', `the ${this.format} stream is cut short`);
+    const kind = this.format === 'zip' || this.format === 'tar' ? 'archive' : 'stream';
+    return this.input.failure ?? new SourceError('capture-truncated', `the ${this.format} ${kind} is cut short`);
   }
 
   /** Reports a checksum that isn't that of the last `bytes` decompressed bytes. */

@@ -1,10 +1,9 @@
-import type { CaptureInput } from '../platform/open-source.ts';
-import type { PacketPosition } from './packet.ts';
+import { type PacketPosition, Step } from './packet.ts';
 import type { CaptureReader } from './record-reader.ts';
 
 /** One of several captures that are merged. */
 export class MergedCapture {
-  readonly input: CaptureInput;
+  /** Index among the captures given, or among the files of its archive. */
   readonly capture: number;
   /** Null while the capture isn't open, which one that has packets only later needn't be. */
   reader: CaptureReader | null = null;
@@ -16,9 +15,17 @@ export class MergedCapture {
   seconds = Number.NEGATIVE_INFINITY;
   nanos = 0;
 
-  constructor(input: CaptureInput, capture: number) {
-    this.input = input;
+  constructor(capture: number) {
     this.capture = capture;
+  }
+
+  /** Reads up to the first packet, for its time. Returns whether there is one. */
+  async begin(reader: CaptureReader): Promise<boolean> {
+    this.goesBack = reader.goesBack ?? false;
+    let step = reader.next();
+    for (; step === Step.starved; step = reader.next()) await reader.fill();
+    if (step === Step.packet) this.setTime(reader.packet);
+    return step === Step.packet;
   }
 
   setTime(position: PacketPosition): void {

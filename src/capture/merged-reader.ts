@@ -31,7 +31,7 @@ export class MergedReader implements CaptureReader {
 
   next(): Step {
     for (;;) {
-      const one = this.#current ?? this.#waiting.pop();
+      const one = this.#current ?? this.#takeNext();
       if (one === undefined) return Step.ended;
       this.#current = one;
       const reader = one.reader;
@@ -43,7 +43,7 @@ export class MergedReader implements CaptureReader {
         this.packet.hasOtherTap = reader.packet.hasOtherTap || (other !== undefined && nanosBetween(one, other) < WAIT_NANOS_ALONE);
         return Step.packet;
       }
-      const step = reader.next();
+      const step = this.nextOf(reader);
       if (step === Step.starved) return step;
       if (step === Step.ended) this.#retire(one, reader);
       else this.#advance(one, reader.packet);
@@ -72,6 +72,22 @@ export class MergedReader implements CaptureReader {
 
   get inputBytesRead(): number {
     return this.#openReaders().reduce((sum, reader) => sum + reader.inputBytesRead, this.#closedInputBytesRead);
+  }
+
+  /** Whether another capture may be opened beside those that are. */
+  protected mayOpenAnother(): boolean {
+    return true;
+  }
+
+  /** The earliest capture, or the earliest open one where no other may be opened. */
+  #takeNext(): MergedCapture | undefined {
+    const waiting = this.#waiting;
+    const open = waiting.at(-1)?.reader === null ? waiting.findLastIndex(({ reader }) => reader !== null) : -1;
+    return open < 0 || this.mayOpenAnother() ? waiting.pop() : waiting.splice(open, 1)[0];
+  }
+
+  protected nextOf(reader: CaptureReader): Step {
+    return reader.next();
   }
 
   #advance(one: MergedCapture, packet: Packet): void {

@@ -7,6 +7,8 @@ export interface ByteSource {
    * the end. Rejects with a {@link SourceError} where the bytes end before their time. One call at a time.
    */
   read(target: Uint8Array, start: number, end: number): Promise<number>;
+  /** Moves on by at most so many bytes without reading them, and returns by how many. Absent where that can't be done. */
+  seek?(bytes: number): number;
   /** Frees what is held. A read that waits resolves to 0 or rejects. */
   close(): Promise<void>;
   /** Bytes taken so far from the file or stream itself, compressed where it is. */

@@ -22,6 +22,7 @@ export class DescriptorSource implements ByteSource {
   readonly inputBytes: number | undefined;
   readonly #descriptor: number;
   #closed = false;
+  #hasSought = false;
   #sinceTurn = 0;
   #reading: Promise<unknown> = Promise.resolve();
 
@@ -41,8 +42,17 @@ export class DescriptorSource implements ByteSource {
     }
   }
 
+  /** Not on standard input, which may have begun anywhere in its file. */
+  seek(bytes: number): number {
+    if (this.inputBytes === undefined || this.#descriptor === STANDARD_INPUT) return 0;
+    const moved = Math.max(0, Math.min(bytes, this.inputBytes - this.inputBytesRead));
+    this.inputBytesRead += moved;
+    this.#hasSought = true;
+    return moved;
+  }
+
   async #readFile(target: Uint8Array, start: number, end: number): Promise<number> {
-    const bytesRead = readSync(this.#descriptor, target, start, end - start, null);
+    const bytesRead = readSync(this.#descriptor, target, start, end - start, this.#hasSought ? this.inputBytesRead : null);
     this.#sinceTurn += bytesRead;
     if (this.#sinceTurn >= TURN_BYTES) {
       this.#sinceTurn = 0;

@@ -24,6 +24,8 @@ const archives: Readonly<Record<string, Uint8Array>> = {
   'a zip archive whose sizes stand behind its files': zipArchive(files.map((file) => ({ ...file, descriptor: 'signed' as const }))),
   'a zip archive whose sizes stand there without a signature': zipArchive(files.map((file) => ({ ...file, descriptor: 'bare' as const }))),
   'a zip archive whose large sizes stand there': zipArchive(files.map((file) => ({ ...file, descriptor: 'large' as const }))),
+  'a stored Zip64 archive': zipArchive(files.map((file) => ({ ...file, method: 0, zip64: true }))),
+  'a deflated Zip64 archive': zipArchive(files.map((file) => ({ ...file, zip64: true }))),
   'a zip archive of gz files': zipArchive(files.map(({ name, bytes }) => ({ name, bytes: gzipSync(bytes) }))),
   'a tar archive': tarArchive(files),
   'a tar.gz': gzipSync(tarArchive(files)),

@@ -213,3 +213,11 @@ for (const [size, expected] of [
     t.deepEqual(brief(diagnostics), [...expected]);
   });
 }
+
+test('a tail of zeros of any length is reported once, and gives no packets', async (t) => {
+  for (const zeros of [5, 16, 100, 4000, 5000]) {
+    const { packets, diagnostics } = await readBytes(Buffer.concat([pcapFile([Uint8Array.of(1)]), Buffer.alloc(zeros)]));
+    t.deepEqual([packets.length, diagnostics.map(({ bytes }) => bytes)], [1, [zeros]]);
+    t.regex(diagnostics[0]?.message ?? '', /zeros/);
+  }
+});

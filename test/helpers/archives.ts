@@ -12,16 +12,19 @@ export interface ZippedFile {
   /** Checksum and sizes behind the content, as written by programs that don't know them before; with a signature or without one. */
   descriptor?: 'signed' | 'bare' | 'large';
   checksum?: number;
+  /** The sizes stand in an extra field. */
+  zip64?: boolean;
 }
 
 /** A zip archive (PKWARE's APPNOTE.TXT), but for the entries of its directory. */
 export function zipArchive(files: readonly ZippedFile[]): Uint8Array {
-  const parts = files.map(({ name, bytes, method = 8, encrypted, descriptor, checksum = crc32(bytes) }) => {
+  const parts = files.map(({ name, bytes, method = 8, encrypted, descriptor, zip64, checksum = crc32(bytes) }) => {
     const content = method === 8 ? deflateRawSync(bytes) : bytes;
     const sizes = (size: number) => [...little(checksum, 4), ...little(content.length, size), ...little(bytes.length, size)];
     const flags = (encrypted ? 1 : 0) | (descriptor === undefined ? 0 : 8);
     const header = [0x50, 0x4b, 3, 4, 20, 0, flags, 0, method, 0, 0, 0, 0, 0, ...(descriptor === undefined ? sizes(4) : Array(12).fill(0))];
-    const extra = [1, 2, 3];
+    if (zip64) header.fill(0xff, 18);
+    const extra = zip64 ? [0x55, 0x54, 1, 0, 0, 1, 0, 16, 0, ...little(bytes.length, 8), ...little(content.length, 8)] : [1, 2, 3];
     const signature = descriptor === 'bare' ? [] : [0x50, 0x4b, 7, 8];
     const behind = descriptor === undefined ? [] : [...signature, ...sizes(descriptor === 'large' ? 8 : 4)];
     return concat(header, little(name.length, 2), little(extra.length, 2), Buffer.from(name), extra, content, behind);
