@@ -85,7 +85,8 @@ export class HalfStream {
    * `isOver`.
    */
   isOutside(seq: number, most: number, isOver: boolean): boolean {
-    if (!this.open) return this.ackSeen && (((seq - this.lowestAck) | 0) < -MAX_HELD_BYTES || ((seq - this.acked) | 0) > most);
+    if (!this.open && !this.ackSeen) return this.seen && this.distanceTo(seq) > most;
+    if (!this.open) return ((seq - this.lowestAck) | 0) < -MAX_HELD_BYTES || ((seq - this.acked) | 0) > most;
     if (((seq - this.base) | 0) < (this.beginsWhole ? -1 : -MAX_HELD_BYTES)) return true;
     return ((seq - this.next) | 0) > (isOver ? 0 : most);
   }

@@ -66,6 +66,7 @@ async function extracted(t: ExecutionContext, path: string, chosen: readonly Exc
   for (const exchange of chosen) packets.add(exchange);
   const blocks: Uint8Array[] = [];
   await writeExtract([path], packets, new PcapngWriter((block) => blocks.push(Uint8Array.from(block)), [path], 'test'));
+  t.true(packets.isComplete);
   const file = scratchFile(t, 'extract.pcapng', Buffer.concat(blocks));
   const secrets = await secretsIn(path);
   const keyLogs = secrets.length === 0 ? [] : [scratchFile(t, 'extract.keys', secrets)];
@@ -160,3 +161,13 @@ for (const [what, capture] of Object.entries(connections)) {
     }
   });
 }
+
+test('notices that a capture was overwritten between the two readings', async (t) => {
+  const [before = '', after = ''] = [3, 2].map((count) =>
+    scratchFile(t, 'ring.pcap', pcapFile(tcpConversation({ messages: sampleMessages(count), close: false }))),
+  );
+  const packets = new ExtractedPackets();
+  for (const { exchange } of (await dissected(before)).exchanges) packets.add(exchange);
+  await writeExtract([after], packets, new PcapngWriter(() => {}, [after], 'test'));
+  t.false(packets.isComplete);
+});

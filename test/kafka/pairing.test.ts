@@ -343,3 +343,29 @@ const waits = [
   },
 ];
 for (const { title, steps, waited } of waits) test(`a request waits for its turn ${title}`, (t) => t.deepEqual(play(steps).waited, waited));
+
+const repeatedIds: readonly (readonly [title: string, steps: readonly Step[], exchanges: readonly string[]])[] = [
+  [
+    'not to a request that the broker passed over',
+    [client(describe(5, 'a')), client(describe(6, 'a')), server(described(6, 'a')), client(describe(5, 'a')), server(described(5, 'a'))],
+    ['6 complete 2-2/3-3', '5 complete 4-4/5-5', '5 unanswered not-answered-in-order 1-1/'],
+  ],
+  [
+    'to the request for its resource',
+    [client(describe(5, 'a')), client(describe(5, 'b')), server(described(5, 'b'))],
+    ['5 complete 2-2/3-3', '5 unanswered not-answered-in-order 1-1/'],
+  ],
+  [
+    'of any API to the request behind a lost response',
+    [client(request(3, 1, 5)), serverGap(20), client(request(3, 1, 5)), server(response(5))],
+    ['5 partial version-unsupported 3-3/4-4', '5 unanswered gap 1-1/'],
+  ],
+  [
+    'to none where a loss leaves two equally likely',
+    [client(request(3, 1, 5)), client(request(3, 1, 5)), serverGap(20), server(response(5))],
+    ['5 unanswered gap 1-1/', '5 unanswered gap 2-2/'],
+  ],
+];
+for (const [title, steps, exchanges] of repeatedIds) {
+  test(`a response with a repeated id belongs ${title}`, (t) => t.deepEqual(play(steps, { asksFor: () => true }).exchanges, exchanges));
+}

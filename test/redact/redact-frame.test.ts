@@ -21,6 +21,10 @@ const plans = [
   ...([3, 19, 33, 44, 29] as const).flatMap((apiKey) => [planOf(apiKey, 1, 'request', schemas), planOf(apiKey, 1, 'response', schemas)]),
   planOf(3, 12, 'response', schemas),
   planOf(19, 7, 'request', schemas),
+  // With texts in tagged fields.
+  planOf(18, 3, 'response', schemas),
+  planOf(1, 12, 'request', schemas),
+  planOf(0, 10, 'response', schemas),
 ];
 
 function bodyOf(decoded: Decoded): Value {

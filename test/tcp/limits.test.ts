@@ -145,3 +145,14 @@ for (const { title, row } of shapes) {
     t.true(milliseconds < 30_000, `${milliseconds} ms`);
   });
 }
+
+for (const [limit, stream] of [
+  [2, ''],
+  [1, '#3 '],
+] as const) {
+  test(`MAX_EVICTED_CONNECTIONS: the older of two evicted connections ${stream ? 'begins anew' : 'is resumed'} where ${limit} are remembered`, (t) => {
+    const rows = [1, 2, 3].flatMap((port) => handshake.map((row) => `${row} port=${port}`));
+    const { events } = run([...rows, '> 1 abc port=1'], { limits: { connections: 1, evictedConnections: limit } });
+    t.is(events[0], `${stream}>abc`);
+  });
+}

@@ -1,0 +1,67 @@
+import { chmodSync, copyFileSync, linkSync, lstatSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { runCli, runScript } from '../helpers/run-cli.ts';
+import { scratchFolder } from '../helpers/scratch.ts';
+
+/** A folder of files that must not be lost, and a way to run a command line in which `@` stands for it. */
+function evidence(t: ExecutionContext) {
+  const folder = scratchFolder(t);
+  const path = (name: string) => join(folder, name);
+  copyFileSync('captures/kafka2.8-franz-v4.pcap', path('a.pcap'));
+  copyFileSync('captures/kafka4.1-kafkajs-v2.pcap.gz', path('b.gz'));
+  copyFileSync('captures/kafka4.1-tls-failing-handshakes.keys', path('keys'));
+  writeFileSync(path('old'), '<html>');
+  symlinkSync('a.pcap', path('soft'));
+  linkSync(path('a.pcap'), path('hard'));
+  const run = (line: string) =>
+    line.includes('kafka_dissect') ? runScript(line, {}, folder) : runCli(line.split(' ').map((word) => word.replace('@', `${folder}/`)));
+  return { path, run, contents: () => readdirSync(folder).map((name) => [name, readFileSync(path(name), 'hex')]) };
+}
+
+const failures = [
+  ['report @a.pcap -o @a.pcap', 2, /would write over .*a\.pcap/],
+  ['report @a.pcap -o @soft', 2, /would write over/],
+  ['-w @hard @a.pcap', 2, /would write over/],
+  ['--keylog @keys -w @keys @a.pcap', 2, /would write over .*keys/],
+  ['report -o @b.gz @a.pcap', 2, /would replace a capture/],
+  ['report -o @keys @a.pcap', 2, /would replace a capture, key log/],
+  ['report --empty -o @a.pcap', 2, /would replace a capture/],
+  ['-w @a.pcap @missing', 1, /a\.pcap was not replaced/],
+  ['--redact -w @a.pcap @b.gz @missing', 1, /a\.pcap was not replaced/],
+  ['-w @new @missing', 1, /new was not written/],
+  ['report -o @old @missing', 1, /old was not replaced/],
+  ['report -o @nowhere/x.html @a.pcap', 74, /nowhere\/x\.html.*ENOENT/],
+  ['-w @a.pcap/x @a.pcap', 74, /a\.pcap\/x.*ENOTDIR/],
+  ['report -o @ @a.pcap', 74, /EISDIR/],
+  ['kafka_dissect --redact -w a.pcap < a.pcap', 2, /would write over standard input/],
+  ['kafka_dissect -w - a.pcap >> a.pcap', 2, /would write over a\.pcap/],
+  ['ulimit -f 2; kafka_dissect -w old a.pcap', 74, /old.*EFBIG/],
+  ['ulimit -f 2; kafka_dissect report -o old a.pcap', 74, /old.*EFBIG/],
+] as const;
+for (const [line, code, message] of failures) {
+  test(`${line} exits ${code} and leaves the folder as it was`, async (t) => {
+    const { run, contents } = evidence(t);
+    const before = contents();
+    const ended = await run(line);
+    t.is(ended.code, code);
+    t.regex(ended.stderr, message);
+    t.deepEqual(contents(), before);
+  });
+}
+
+test('a file is replaced through its link, and keeps its mode', async (t) => {
+  const { run, path } = evidence(t);
+  symlinkSync('old', path('latest'));
+  chmodSync(path('old'), 0o660);
+  for (const _ of ['text', 'page']) t.is((await run('report -o @latest @a.pcap')).code, 0);
+  t.true(lstatSync(path('latest')).isSymbolicLink() && readFileSync(path('old')).includes('<title>'));
+  t.is(statSync(path('old')).mode & 0o777, 0o660);
+});
+
+test('- and pipes are written directly', async (t) => {
+  const { run, path } = evidence(t);
+  t.true((await run('report -o - @a.pcap')).stdout.includes('<title>'));
+  t.true((await run('mkfifo pipe; cat pipe & kafka_dissect -w pipe a.pcap; wait')).stdout.includes('Extract by'));
+  t.true(statSync(path('pipe')).isFIFO());
+});

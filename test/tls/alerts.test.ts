@@ -1,0 +1,18 @@
+import test from 'ava';
+import { decrypt } from '../helpers/decrypt.ts';
+import { ecdsa, recordTls } from '../helpers/tls-recording.ts';
+
+const cases = [
+  [{}, 40, 'handshake_failure', /requires a client certificate/],
+  [{}, 42, 'bad_certificate', /requires a client certificate/],
+  [ecdsa, 42, 'bad_certificate', /refused the certificate/],
+] as const;
+for (const [certificate, code, name, words] of cases) {
+  test(`TLS 1.2: ${name} behind the client's Finished is read without a key log, as ${words.source}`, async (t) => {
+    const { sent } = await recordTls([], { client: { maxVersion: 'TLSv1.2', ...certificate }, server: { requestCert: true } });
+    const untilFinished = sent.slice(0, sent.findLastIndex(({ direction }) => direction === 0) + 1);
+    const { facts } = decrypt([...untilFinished, { direction: 1, bytes: Uint8Array.of(21, 3, 3, 0, 2, 2, code) }], '');
+    t.like(facts, { reason: 'handshake-failed', alert: { from: 'server', name } });
+    t.regex(facts.alert?.words ?? '', words);
+  });
+}
