@@ -287,7 +287,8 @@ export class PcapngReader extends RecordReader {
     packet.end = offset + dataOffset + capturedLength;
     packet.originalLength = originalLength;
     packet.linkType = described.linkType;
-    packet.hasOtherTap = this.#interfaces.length > 1;
+    // An extract has one interface for all that are alike.
+    packet.hasOtherTap = this.#interfaces.length > 1 || this.#isExtract;
     packet.fcsBytes = described.fcsBytes;
     packet.fine = described.unitsPerSecond > 1_000_000;
     packet.fileOffset = this.window.offsetOf(offset);

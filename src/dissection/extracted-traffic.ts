@@ -45,9 +45,13 @@ export class ExtractedTraffic implements SegmentSink {
     for (const part of parts) this.#next.segment(part);
   }
 
+  get hasOmissions(): boolean {
+    return this.#places.size > 0;
+  }
+
   /** Whether requests were left out between the connection's previous one and that which begins in this packet. */
   followsOmission(connection: KafkaConnection, first: PacketPosition): boolean {
-    const places = this.#places.size === 0 ? undefined : this.#places.get(keyOf(first));
+    const places = this.hasOmissions ? this.#places.get(keyOf(first)) : undefined;
     if (places === undefined) return false;
     const leftOut = places.at(-1)?.leftOut;
     if (leftOut === undefined) return true;
@@ -58,7 +62,7 @@ export class ExtractedTraffic implements SegmentSink {
 
   /** The exchange with the places that its frames had in the connection. */
   restored(exchange: Exchange): Exchange {
-    if (this.#places.size === 0) return exchange;
+    if (!this.hasOmissions) return exchange;
     const { request, response } = exchange;
     return { ...exchange, request: this.#restoredFrame(request), response: response && this.#restoredFrame(response) };
   }

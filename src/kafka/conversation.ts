@@ -20,6 +20,8 @@ export interface KafkaOptions {
   readonly asksOn?: (connection: KafkaConnection, apiKey: number) => boolean;
   /** How to scan a frame whose records aren't needed; null, or not given, for one that is needed whole. */
   readonly scanSteps?: (request: PendingRequest, side: MessageSide) => readonly ScanStep[] | null;
+  /** Whether frames may be absent without a gap, as SASL tokens are from an extract. */
+  readonly hasOmissions?: () => boolean;
   readonly maxFrameBytes: number;
   readonly oracle: FrameOracle;
   readonly exchanges: ExchangeSink;
@@ -92,6 +94,11 @@ export class Conversation implements Keeper {
   expectTokens(): void {
     this.tokensFollow = true;
     this.tokenAnswered = !this.connection.fromStart;
+  }
+
+  /** The client's next frame is a token, whatever it looks like. */
+  get isTokenNext(): boolean {
+    return this.tokensFollow && !this.tokenAnswered && !this.options.hasOmissions?.();
   }
 
   /** TCP sequence number of the byte at that offset of what a side sends; null where the packets have no such numbers. */

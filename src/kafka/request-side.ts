@@ -51,9 +51,9 @@ export class RequestSide extends ConversationSide {
   }
 
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
-    const { tokensFollow, tokenAnswered } = this.conversation;
+    const { tokensFollow, isTokenNext } = this.conversation;
     if (size > this.mostBytes || size < 0 || (size === 0 && !tokensFollow)) return -1;
-    return tokensFollow && !tokenAnswered ? 4 : requestHeadBytes(bytes, start, available, size);
+    return isTokenNext ? 4 : requestHeadBytes(bytes, start, available, size);
   }
 
   head(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
@@ -91,7 +91,7 @@ export class RequestSide extends ConversationSide {
 
   #isToken(bytes: Uint8Array, start: number, available: number, size: number): boolean {
     if (!this.conversation.tokensFollow) return false;
-    return !this.conversation.tokenAnswered || !isPlausibleHead(bytes, start, available, size);
+    return this.conversation.isTokenNext || !isPlausibleHead(bytes, start, available, size);
   }
 
   #token(frame: FrameFacts): FrameUse {

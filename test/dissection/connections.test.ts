@@ -80,10 +80,15 @@ test('two lossy taps whose clocks are 1.5 s apart fill in for each other, as fil
   const writer = new PcapngWriter();
   const blocks = taps.flat().map(({ tap, bytes, millis }) => writer.enhanced([...bytes], { interface: tap, time: BigInt(millis * 1000) }));
   const both = scratchFile(t, 'both.pcapng', concat(writer.section(), writer.interface(), writer.interface(), ...blocks));
-  for (const captures of [files, [both]]) t.deepEqual(await statuses(...captures), Array(30).fill('complete'));
+  for (const captures of [files, [both], [await extract(t, both)]]) t.deepEqual(await statuses(...captures), Array(30).fill('complete'));
 });
 
 for (const options of [[], ['--redact']]) {
+  test(`${[...options, '-w'].join(' ')}: the request behind left-out SASL tokens is not taken for one`, async (t) => {
+    const all = ['--api', 'all', 'captures/kafka1.1-sarama-sasl-tokens-v1.pcap'];
+    t.deepEqual(await statuses('--api', 'all', await extract(t, ...options, ...all)), await statuses(...all));
+  });
+
   test(`${[...options, '-w'].join(' ')}: a user is anonymous only where no login can have been left out`, async (t) => {
     const after = async (packets: Uint8Array[]) => principals(await extract(t, ...options, saved(t, packets)));
     t.deepEqual(await after(connection([...login, ...describes(1)])), []);
