@@ -62,7 +62,7 @@ export class JoinedReader implements CaptureReader {
     this.#sinks.diagnostics.report({
       code: 'record-suspicious',
       message:
-        'the capture that begins here is older than the one before it, so exchanges may be lost; give each as a file of its own, or their archive by name instead of a pipe, and they are merged by time',
+        'the capture that begins here is older than the one before it: exchanges that span both may be lost; give them as separate files, or their archive by name instead of a pipe, and they are merged by time',
       ...packetNamed(this.packet),
       fileOffset: this.packet.fileOffset,
     });
