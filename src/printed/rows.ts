@@ -363,19 +363,27 @@ export interface KnownValue extends Redactable {
   readonly sourceName: string | null;
 }
 
+/** A config before or after a change. */
+export interface HistoryValue extends KnownValue {
+  /** Whether the resource overrides the default; null where that isn't known. */
+  readonly isSet: boolean | null;
+}
+
 /** What shows a change: the response to its request, a record of the metadata log, or DescribeConfigs responses. */
 export type ConfigEvidence = 'accepted' | 'metadata-log' | 'described';
 
 /** `none`: the config already had that value. `unknown`: the old value isn't in the capture. `not-applied`: brokers kept reporting the old value. */
 export type ConfigEffect = 'changed' | 'none' | 'unknown' | 'not-applied';
 
-/** One change of a config in the cluster, however many brokers reported it. With a request in `by`, `notBefore` is the time of that request. */
+/** One change of a config in the cluster, however many brokers reported it. With a request in `by` or `inherited`, `notBefore` is the time of that request. */
 export interface HistoryRow extends Omit<ChangeRow, 'type' | 'broker' | 'from' | 'to'> {
   readonly type: 'history';
   /** Null unless other brokers keep another value. */
   readonly broker: string | null;
-  readonly from: KnownValue;
-  readonly to: KnownValue;
+  readonly from: HistoryValue;
+  readonly to: HistoryValue;
+  /** A secret: brokers never report its value. */
+  readonly isSensitive: boolean;
   readonly evidence: readonly ConfigEvidence[];
   readonly effect: ConfigEffect;
 }

@@ -59,7 +59,7 @@ export function resourcesMessage(items: readonly { readonly resource: Resource }
 }
 
 export function authorMessage({ by }: ConfigChange): Message {
-  return by === null ? plain('Somebody whose request was not captured') : say.sender(by);
+  return by === null ? plain('Somebody whose request was not seen') : say.sender(by);
 }
 
 /** `"ops" changed retention.ms of topic "orders" from 7 days to 1 hour`, for changes that differ only in their resources. */

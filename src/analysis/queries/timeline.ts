@@ -24,17 +24,17 @@ export function historyRows(cluster: Cluster, options: ConfigOptions): HistoryRo
 }
 
 function chosenChanges({ configs }: Cluster, { choice, onlySet }: ConfigOptions): ConfigChange[] {
-  return configs.changes().filter(({ resource, key, from, to, isChosen, evidence }) => {
+  return configs.changes().filter(({ resource, key, from, to, isChosen, shownAt, previous }) => {
     if (choice && !(choice.resource(resource.type, resource.name) && choice.key(key))) return false;
     if (onlySet && from.source === DEFAULT_CONFIG && to.source === DEFAULT_CONFIG) return false;
-    // A request that the filter left out still shows where it gave a value that the chosen responses have.
-    return isChosen || evidence.includes('described');
+    // A request that the filter left out still shows where the chosen responses have the values before and after it.
+    return isChosen || (shownAt !== null && (previous === null ? from.source !== null : previous.shownAt !== null));
   });
 }
 
 function historyRow(change: ConfigChange, { configs }: Cluster, options: ConfigOptions): HistoryRow {
   const { by: write, edit, inherited, isSecret } = change;
-  const isHidden = isSecret && !options.showSecrets;
+  const shown = (state: ConfigChange['from']) => Object.assign(sourced(state, isSecret && !options.showSecrets), { isSet: state.isSet });
   const clusterId = configs.history.servers.clusterIdOf(change.server);
   return {
     type: 'history',
@@ -42,8 +42,9 @@ function historyRow(change: ConfigChange, { configs }: Cluster, options: ConfigO
     ...resourceMembers(change.resource),
     key: change.key,
     ...(clusterId === null ? {} : { clusterId }),
-    from: sourced(change.from, isHidden),
-    to: sourced(change.to, isHidden),
+    from: shown(change.from),
+    to: shown(change.to),
+    isSensitive: isSecret,
     notBefore: isoTime(change.notBefore),
     notAfter: isoTime(change.notAfter),
     ...causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options),

@@ -24,6 +24,7 @@ export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
         to.value,
         to.source,
         effect,
+        by.length,
         requests.length > 0 ? requests : notAfter?.slice(0, SECONDS),
       ];
     }),

@@ -20,7 +20,7 @@ export function showDiff(all: readonly (DifferenceRow | UnseenRow)[], printer: T
     cells,
   );
   if (rows.length === 0) return unseen || 'No differences.\n';
-  return (unseen && `${unseen}\n`) + differencesText(rows, printer, cells);
+  return differencesText(rows, printer, cells) + (unseen && `\n${unseen}`);
 }
 
 function differencesText(rows: readonly DifferenceRow[], printer: TablePrinter, cells: Cells): string {

@@ -1,5 +1,6 @@
-import type { CauseMembers, HistoryRow, KnownValue, TimelineRow, UnseenRow } from '../../printed/rows.ts';
-import { meaningOf } from '../config-text.ts';
+import { grouped } from '../../printed/grouped.ts';
+import type { CauseMembers, HistoryRow, HistoryValue, TimelineRow, UnseenRow } from '../../printed/rows.ts';
+import { configText, meaningOf } from '../config-text.ts';
 import { resourceText } from '../resource-text.ts';
 import { together } from '../wrap.ts';
 import type { Cells } from './cells.ts';
@@ -23,7 +24,6 @@ export function* showTimeline(rows: Iterable<TimelineRow | UnseenRow>, printer: 
   const unchanged = values.tables(changes, printer.width === null, cells);
   const isEmpty = changes.length + unchanged.length === 0;
   if (isEmpty && unseen.length === 0) yield printer.text(cells.plain('No change found in the configs that were read or written.'));
-  if (unseen.length > 0) yield unseenText(unseen, isEmpty, printer, cells) + (isEmpty ? '' : '\n');
   const title = `Config changes, ${cells.times.day()}`;
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
   const nameOf = ({ resourceTypeName, resourceName, clusterId }: HistoryRow) =>
@@ -34,22 +34,26 @@ export function* showTimeline(rows: Iterable<TimelineRow | UnseenRow>, printer: 
   } else if (changes.length > 0) {
     const histories = configHistories(changes);
     yield printer.text(cells.heading(title));
-    for (const history of histories) yield `\n${printer.print(historyTable(history, nameOf, cells))}`;
+    const isNew = ({ steps }: ConfigHistory) => steps.length === 1 && isInitial(steps[0]);
+    for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, nameOf, cells))}`;
+    if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), nameOf, cells))}`;
     const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
     for (const command of cells.showFirst(requests, 'Show the first change: ')) yield `\n${printer.text(command)}`;
   }
   for (const [index, table] of unchanged.entries()) yield (index + changes.length > 0 ? '\n' : '') + printer.print(table);
+  if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
 }
 
 function historyTable({ key, resources, steps }: ConfigHistory, nameOf: (row: HistoryRow) => string, cells: Cells): Table {
-  const valueCells = (text: string, { value }: KnownValue) => [
-    value === null ? cells.muted(text) : cells.good(text),
-    cells.muted(meaningOf(key, value)),
+  const valueCells = (state: HistoryValue) => [
+    cells[state.value === null ? 'muted' : 'good'](valueText(steps[0], state)),
+    cells.muted(meaningOf(key, state.value)),
   ];
   const [first] = steps;
   const { from } = first;
-  const origin = from.sourceName !== null ? sourceText(from.sourceName) : from.value === null ? 'not in the capture' : '';
-  const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(valueText(from), from), cells.muted(origin)]];
+  const origin =
+    from.sourceName !== null ? sourceText(from.sourceName) : from.value === null && from.isSet === null ? 'not in the capture' : '';
+  const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(from), cells.muted(origin)]];
   const isNumber = [from, ...steps.map(({ to }) => to)].every(({ value }) => value === null || /^-?\d+$/.test(value));
   return {
     title: key,
@@ -60,16 +64,37 @@ function historyTable({ key, resources, steps }: ConfigHistory, nameOf: (row: Hi
       ...before,
       ...withoutRepeats(steps).map(({ step, count }) => [
         cells.clock(timeOf(step)),
-        ...valueCells(newValueText(step), step.to),
+        ...valueCells(step.to),
         reasonCell(step, count, cells),
       ]),
     ],
   };
 }
 
+/** The configs that topics were created with, and kept. */
+function newTopicTable(histories: readonly ConfigHistory[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+  return {
+    title: 'New topics',
+    columns: [{ heading: '' }, { heading: '' }],
+    prose: true,
+    rows: grouped(histories, ({ resources, steps }) => [steps[0].notBefore, resources.map(nameOf)]).map((group) => {
+      const [{ resources, steps }] = group;
+      const configs = group.map(({ key, steps: [{ to }] }) => configText(key, to.value)).join(', ');
+      const did = `created ${listText(resources.map(nameOf))} with ${configs}`;
+      return [cells.clock(timeOf(steps[0])), cells.plain(steps[0].by.map((cause) => requestText(cause, did, cells)).join())];
+    }),
+  };
+}
+
+function requestText(cause: CauseMembers, did: string, cells: Cells): string {
+  return `${senderText(cause)} ${did} ${together(`(packet ${cells.packetText(cause)})`)}`;
+}
+
 function lineTable(title: string, changes: readonly HistoryRow[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
-  const withMeaning = (text: string, key: string, { value }: KnownValue) =>
-    cells.good(meaningOf(key, value) ? `${text} (${meaningOf(key, value)})` : text);
+  const valueCell = (row: HistoryRow, state: HistoryValue) => {
+    const meaning = meaningOf(row.key, state.value);
+    return cells.good(valueText(row, state) + (meaning && ` (${meaning})`));
+  };
   return {
     title,
     columns: ['time', 'resource', 'key', 'from', 'to', 'changed by'].map((heading) => ({ heading })),
@@ -77,8 +102,8 @@ function lineTable(title: string, changes: readonly HistoryRow[], nameOf: (row: 
       cells.clock(timeOf(row)),
       cells.subject(nameOf(row)),
       cells.plain(row.key),
-      withMeaning(isInitial(row) ? '-' : valueText(row.from), row.key, row.from),
-      withMeaning(newValueText(row), row.key, row.to),
+      isInitial(row) ? cells.muted('-') : valueCell(row, row.from),
+      valueCell(row, row.to),
       reasonCell(row, 1, cells),
     ]),
   };
@@ -97,21 +122,18 @@ function withoutRepeats(steps: readonly HistoryRow[]): { step: HistoryRow; count
 }
 
 /** That of the request, else of the first response or record with the new value. */
-function timeOf({ by, notBefore, notAfter }: HistoryRow): string | null {
-  return by.length > 0 ? notBefore : notAfter;
+function timeOf({ by, inherited, notBefore, notAfter }: HistoryRow): string | null {
+  return by.length + inherited.length > 0 ? notBefore : notAfter;
 }
 
-function valueText({ value, valueRedacted }: KnownValue): string {
-  return valueRedacted ? 'hidden' : value === '' ? '""' : (value ?? '?');
-}
-
-function newValueText({ to }: HistoryRow): string {
-  return to.value === null && (to.source === null || to.sourceName === 'DEFAULT_CONFIG') ? 'default' : valueText(to);
+function valueText({ isSensitive }: HistoryRow, { value, valueRedacted, source, sourceName, isSet }: HistoryValue): string {
+  if (valueRedacted || (value === null && isSensitive && source !== null && sourceName !== 'DEFAULT_CONFIG')) return 'hidden';
+  return value === '' ? '""' : (value ?? (isSet === false ? 'default' : '?'));
 }
 
 function reasonCell(row: HistoryRow, count: number, cells: Cells): Cell {
   const { by, inherited, from, to, effect, evidence, broker, notBefore, notAfter } = row;
-  const request = (cause: CauseMembers, did: string) => `${senderText(cause)} ${did} ${together(`(packet ${cells.packetText(cause)})`)}`;
+  const request = (cause: CauseMembers, did: string) => requestText(cause, did, cells);
   const causes = [
     ...by.map((cause) => request(cause, `${actionText(cause, 'it', row)}${count > 1 ? ` ${count} times` : ''}`)),
     ...inherited.map((cause) =>

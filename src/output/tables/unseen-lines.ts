@@ -5,7 +5,7 @@ import type { TablePrinter } from './table.ts';
 /** What an answer could not see; empty where it saw all. `isEmpty`: the answer has no other rows. */
 export function unseenText(rows: readonly UnseenRow[], isEmpty: boolean, printer: TablePrinter, cells: Cells): string {
   return printer.print({
-    title: isEmpty ? 'Nothing to show, but this answer is incomplete' : 'This answer is incomplete',
+    title: isEmpty ? 'Cannot tell from this capture' : 'This may be incomplete',
     columns: [{ heading: '' }],
     rows: rows.map(({ explanation }) => [cells.notable(`${explanation}.`)]),
   });

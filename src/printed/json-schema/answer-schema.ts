@@ -16,7 +16,7 @@ import type {
   ExposureRow,
   FindingRow,
   HistoryRow,
-  KnownValue,
+  HistoryValue,
   NotKafkaRow,
   PacketRef,
   Percentiles,
@@ -317,7 +317,12 @@ const change = object<ChangeRow>({
   ...causes,
 });
 
-const knownValue = object<KnownValue>({ ...redactable, source: nullable(integer()), sourceName: nullable(text()) });
+const knownValue = object<HistoryValue>({
+  ...redactable,
+  isSet: nullable(boolean()),
+  source: nullable(integer()),
+  sourceName: nullable(text()),
+});
 
 const history = object<HistoryRow>({
   type: constant('history'),
@@ -325,6 +330,7 @@ const history = object<HistoryRow>({
   broker: nullable(text('Null unless other brokers keep another value')),
   from: knownValue,
   to: knownValue,
+  isSensitive: boolean(),
   ...causes,
   evidence: array(oneOf(['accepted', 'metadata-log', 'described'])),
   effect: oneOf(['changed', 'none', 'unknown', 'not-applied']),

@@ -2,7 +2,7 @@ import test from 'ava';
 import { timeline } from '../../../src/index.ts';
 import type { ChangeRow } from '../../../src/printed/rows.ts';
 import { configRecord, type PlainRecord, recordBatch } from '../../helpers/record-batch.ts';
-import { alter, captureOf, type Said, type Talk, timeAt } from '../lab.ts';
+import { alter, captureOf, describe, replaceAll, type Said, type Talk, timeAt } from '../lab.ts';
 
 const TOPIC = 2;
 const METADATA_TOPIC = 'AAAAAAAAAAAAAAAAAAAAAQ';
@@ -111,4 +111,37 @@ test('configs of a snapshot are what later changes begin from', async (t) => {
     changes.map(({ from, to }) => [from.value, to.value]),
     [['1000', '2000']],
   );
+});
+
+async function historyIn(...talks: readonly Talk[]): Promise<string[]> {
+  const rows = (await timeline(captureOf(...talks))).filter((row) => row.type === 'history');
+  return rows.map(({ from, to, by, evidence }) => `${from.value} ${to.value} ${by[0]?.clientId} ${evidence.toSorted()}`);
+}
+
+for (const skew of [0, -30, 30]) {
+  test(`a request, its record and a response are one change, with the controller's clock ${skew} s off`, async (t) => {
+    const read = (at: number, value: string) => describe(at, 'topic:orders', [{ key: 'retention.ms', value, source: 1 }]);
+    const history = await historyIn(
+      { says: [read(40, '1'), alter(45, 'topic:orders', [['retention.ms', 0, '2']], { takes: 0.1 }), read(46, '2')] },
+      { client: '10.0.0.2:42000', says: [fetched(45.05, 'raft', [4, 45.02 + skew, retention('2')])] },
+    );
+    t.deepEqual(history, ['1 2 tool accepted,described,metadata-log']);
+  });
+}
+
+test('the log decides the order of two requests in flight together', async (t) => {
+  const history = await historyIn(
+    { says: [alter(5, 'topic:orders', [['retention.ms', 0, '1']], { clientId: 'slow', takes: 0.5 })] },
+    { client: '10.0.0.7:41000', says: [alter(5.1, 'topic:orders', [['retention.ms', 0, '2']], { clientId: 'fast', takes: 0.1 })] },
+    { client: '10.0.0.2:42000', says: [fetched(5.41, 'raft', [4, 5.15, retention('2')], [5, 5.4, retention('1')])] },
+  );
+  t.deepEqual(history, ['null 2 fast accepted,metadata-log', '2 1 slow accepted,metadata-log']);
+});
+
+test('the log shows what an AlterConfigs removed', async (t) => {
+  const history = await historyIn(
+    { says: [{ ...replaceAll(5, 'topic:orders', {}), takes: 0.1 }] },
+    { client: '10.0.0.2:42000', says: [fetched(5.05, 'raft', [4, 5.02, retention(null)])] },
+  );
+  t.deepEqual(history, ['null null tool accepted,metadata-log']);
 });

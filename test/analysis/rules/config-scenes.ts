@@ -98,7 +98,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'without its request, but not at an address that alternates',
     trigger: [ops(retention(1, week), retention(20, hour, OWN))],
-    says: `problem: Somebody whose request was not captured ${CUT}`,
+    says: `problem: Somebody whose request was not seen ${CUT}`,
     nearMiss: [ops(...[1, 2, 3, 4].map((at) => retention(at, at % 2 === 0 ? hour : week, OWN)))],
   },
   {

@@ -4,10 +4,9 @@ import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../../schema/api-ke
 import { BROKER, BROKER_LOGGER, TOPIC } from '../../../schema/enums.ts';
 import { compareTimes, elapsed, inOrder, isAfter } from '../../instants.ts';
 import type { Brokers } from '../brokers.ts';
-import { inMillis } from './config-set.ts';
 import { type Cause, type ConfigResource, type ConfigWrite, LOOK_BACK, MAX_LAG_MILLIS } from './facts.ts';
 import { fallbackKeys } from './synonyms.ts';
-import { afterEdit, agree, type ConfigEdit, type ConfigValue, reported, UNKNOWN } from './values.ts';
+import { afterEdit, agree, type ConfigEdit, type ConfigValue, mayResultFrom, reported, UNKNOWN } from './values.ts';
 
 /** A new value that a server showed at `notAfter`, and not yet at `notBefore`. */
 export interface Turn {
@@ -97,5 +96,5 @@ export class Causes {
 function gives(resource: Resource, edit: ConfigEdit, { value, source, isSet }: ConfigValue): boolean {
   const after = afterEdit(resource, edit, UNKNOWN);
   const seen = source ? reported(resource, value, source) : { value, source, isSet };
-  return agree(after, seen) || agree({ ...after, value: inMillis({ key: edit.key, ...after }) }, seen);
+  return agree(after, seen) && mayResultFrom(edit, value);
 }

@@ -19,18 +19,23 @@ export interface DatedValue extends ConfigValue {
   readonly server: string;
 }
 
+/** A config at a time; null is the end of the capture. */
+type Place = Pick<ConfigChange, 'resource' | 'key' | 'server' | 'by'> & { readonly at: PacketPosition | null };
+
 /** The changes of all configs. */
 export class ConfigHistory {
   readonly servers: Servers;
   readonly causes: Causes;
   readonly #resources: readonly ConfigResource[];
   readonly #defaults = new Map<string, Defaults>();
+  readonly #hasDefaultWrites: boolean;
   #changes: ConfigChange[] | null = null;
   /** By key, then by resource; filled for the keys that {@link valueAt} is asked for. */
   readonly #byKey = new Map<string, Map<string, ConfigChange[]>>();
 
   constructor(resources: readonly ConfigResource[], logs: readonly MetadataLog[], brokers: Brokers) {
     this.#resources = resources;
+    this.#hasDefaultWrites = resources.some((resource) => isClusterDefault(resource) && resource.writes.some(isAccepted));
     this.servers = new Servers(resources, logs, brokers);
     this.causes = new Causes(resources, brokers);
   }
@@ -40,7 +45,7 @@ export class ConfigHistory {
     this.#changes ??= this.#resources
       .flatMap((resource) => [...this.servers.split(resource).values()])
       .flatMap((resource) => replay(resource, this.servers, this.causes).flatMap((changes) => this.#finished(changes)))
-      .sort((one, other) => compareTimes(orderOf(one), orderOf(other)));
+      .sort((one, other) => compareTimes(orderOf(one), orderOf(other)) || one.inherited.length - other.inherited.length);
     return this.#changes;
   }
 
@@ -51,9 +56,7 @@ export class ConfigHistory {
     const change = changes[Math.max(0, count - 1)];
     const seen = change ? { ...(count === 0 ? change.from : change.to), at: change.at, server: change.server } : firstSeen(resource, key);
     if (seen === null) return null;
-    // The default may have changed since.
-    const inherited = seen.isSet === false && !isClusterDefault(resource) ? this.#defaultsOf(seen.server).at(resource, key, at) : seen;
-    const { value, source } = inherited.value === null || seen.source === DYNAMIC_BROKER_CONFIG ? seen : inherited;
+    const { value, source } = this.#withDefault({ resource, key, server: seen.server, at, by: null }, seen, true);
     return value === null ? null : { ...seen, value, source };
   }
 
@@ -72,8 +75,8 @@ export class ConfigHistory {
   #finished(changes: ConfigChange[]): ConfigChange[] {
     let previous: ConfigChange | null = null;
     for (const change of changes) {
-      change.from = this.#withDefault(change, change.from);
-      change.to = this.#withDefault(change, change.to);
+      change.from = this.#withDefault(change, change.from, change.by !== null);
+      change.to = this.#withDefault(change, change.to, change.shownAt === null);
       change.isSecret ||= isSecretConfig(change.resource.type, change.key);
       change.effect = effectOf(change);
       change.previous = previous;
@@ -85,13 +88,17 @@ export class ConfigHistory {
     return changes.filter(({ effect, edit }) => effect !== 'none' || (edit !== null && (edit.op !== 'REPLACE_ALL' || edit.value !== null)));
   }
 
-  #withDefault({ resource, key, server, at, by }: ConfigChange, state: ConfigValue): ConfigValue {
-    if (state.value !== null || state.source !== null) return state;
-    if (!isClusterDefault(resource))
-      return state.isSet === false ? completed(state, this.#defaultsOf(server).at(resource, key, at)) : state;
-    const defaults = this.#defaultsOf(server);
-    if (state.isSet === false) return completed(state, defaults.static(resource, key));
-    return by === null ? state : defaults.at(resource, key, at);
+  /** `mayBeOld`: the state was seen earlier, and a request may have changed the default since. */
+  #withDefault({ resource, key, server, at, by }: Place, state: ConfigValue, mayBeOld: boolean): ConfigValue {
+    const isBlank = state.value === null && state.source === null;
+    if (isClusterDefault(resource)) {
+      if (!isBlank || (by === null && state.isSet !== false)) return state;
+      const defaults = this.#defaultsOf(server);
+      return state.isSet === false ? completed(state, defaults.static(resource, key)) : defaults.at(resource, key, at);
+    }
+    if (state.isSet !== false || !(isBlank || (mayBeOld && this.#hasDefaultWrites && state.source !== DYNAMIC_BROKER_CONFIG))) return state;
+    const inherited = this.#defaultsOf(server).at(resource, key, at);
+    return inherited.value === null ? state : inherited;
   }
 
   #defaultsOf(server: string): Defaults {

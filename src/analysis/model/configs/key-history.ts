@@ -5,7 +5,7 @@ import { elapsed, isAfter } from '../../instants.ts';
 import { type Causes, isCreation, type Turn } from './causes.ts';
 import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS, SETTLED_MILLIS } from './facts.ts';
 import type { Servers } from './servers.ts';
-import { afterEdit, agree, type ConfigValue, completed, isSameValue, stored, UNKNOWN } from './values.ts';
+import { afterEdit, agree, type ConfigValue, completed, isSameValue, mayResultFrom, stored, UNKNOWN } from './values.ts';
 
 /** A config's value as one server reported it. */
 export interface Sighting {
@@ -106,10 +106,14 @@ export class KeyHistory {
     const shown = this.#shownBy(sighting, applied);
     if (shown >= 0) this.#confirm(shown, 'described', sighting);
     // After A, B, A in quick succession, a broker that still says A may have B to come.
-    if (shown >= 0 && shown === changes.length - 1) return isRepeat && !isSettled ? applied : changes.length;
+    const isAmbiguous =
+      !isSettled &&
+      changes.slice(Math.max(applied, shown - LOOK_BACK), shown + 1).some(({ from }) => from.isSet !== null && agree(from, state));
+    const reached = shown < 0 || isAmbiguous ? applied : shown + 1;
+    if (shown >= 0 && shown === changes.length - 1) return reached;
     if (latest !== undefined && applied < changes.length && (shown >= 0 || isRepeat || this.#isStale(sighting, latest, isSettled))) {
       if (isSettled && latest.by !== null && !latest.evidence.includes('described')) this.#contradict(latest, sighting);
-      return Math.max(applied, shown + 1);
+      return reached;
     }
     const last = before !== null && applied === changes.length ? before : current;
     if (last === null || isRepeat || (last !== before && agree(last.state, state))) {
@@ -128,9 +132,10 @@ export class KeyHistory {
   /** The index of the newest change with this value that the broker can be showing; -1 for none. */
   #shownBy({ state, at }: Sighting, applied: number): number {
     for (let index = this.changes.length - 1; index >= Math.max(applied, this.changes.length - LOOK_BACK); index--) {
-      const { to, notAfter, evidence } = this.changes[index] as ConfigChange;
+      const { to, notAfter, shownAt, edit } = this.changes[index] as ConfigChange;
       // The default behind a removed override is only inferred until a broker shows it.
-      if (agree(to, state) || (to.isSet === false && state.isSet === false && !evidence.includes('described'))) return index;
+      const isDefault = to.isSet === false && state.isSet === false && shownAt === null;
+      if (isDefault || (agree(to, state) && (edit === null || mayResultFrom(edit, state.value)))) return index;
       if (elapsed(notAfter, at) > MAX_LAG_MILLIS) break;
     }
     return -1;
@@ -138,6 +143,7 @@ export class KeyHistory {
 
   /** Whether a broker shows the value from before the recent changes, which is then known. */
   #isStale({ state, at }: Sighting, latest: ConfigChange, isSettled: boolean): boolean {
+    if (latest.shownAt !== null && elapsed(latest.shownAt, at) > MAX_LAG_MILLIS) return false;
     const oldest = this.changes.slice(-LOOK_BACK).find(({ notAfter }) => !(elapsed(notAfter, at) >= SETTLED_MILLIS)) ?? latest;
     if (!agree(oldest.from, state) || oldest.op === 'CREATE' || (isSettled && oldest.from.value === null)) return false;
     oldest.from = completed(oldest.from, state);
@@ -180,6 +186,7 @@ export class KeyHistory {
     const { to, notAfter } = turn;
     const cause = given ?? this.#unconfirmedFor(turn);
     const by = cause?.write ?? null;
+    const sent = (by ?? inherited.at(-1)?.write)?.first;
     const server = by?.server ?? turn.server;
     this.changes.push({
       resource: this.#resource,
@@ -192,9 +199,9 @@ export class KeyHistory {
       by,
       edit: cause?.edit ?? null,
       inherited,
-      at: by?.first ?? notAfter,
+      at: sent ?? notAfter,
       server,
-      notBefore: by?.first ?? turn.notBefore,
+      notBefore: sent ?? turn.notBefore,
       notAfter: by && isAfter(by.first, notAfter) ? by.last : notAfter,
       evidence: given === null && by?.errorCode === 0 ? ['accepted', evidence] : ONLY[evidence],
       broker: null,

@@ -98,3 +98,10 @@ export function completed(state: ConfigValue, other: ConfigValue): ConfigValue {
   if (state.value !== null && state.source !== null) return state;
   return { value: state.value ?? other.value, source: state.source ?? other.source, isSet: state.isSet ?? other.isSet };
 }
+
+/** Whether a list can be the result of an edit, whatever it was before. */
+export function mayResultFrom({ op, value }: ConfigEdit, list: string | null): boolean {
+  if (list === null || (op !== 'APPEND' && op !== 'SUBTRACT')) return true;
+  const items = new Set(listItems(list));
+  return listItems(value ?? '').every((item) => items.has(item) === (op === 'APPEND'));
+}

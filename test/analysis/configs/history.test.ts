@@ -1,0 +1,185 @@
+import { deepStrictEqual } from 'node:assert';
+import test from 'ava';
+import fc from 'fast-check';
+import { canonical } from '../../../src/analysis/model/configs/values.ts';
+import { type HistoryRow, type ReadSettings, summary, timeline } from '../../../src/index.ts';
+import { alter, captureOf, describe, envelope, metadata, type Said, type Talk } from '../lab.ts';
+
+const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
+const [OWN, OF_BROKER, OF_CLUSTER, STATIC, DEFAULT] = [1, 2, 3, 4, 5];
+const KEY = 'cleanup.policy';
+
+const nodes: Talk = {
+  client: '10.0.0.5:1',
+  says: [
+    metadata(
+      0,
+      [1, 2, 3].map((id) => [id, `10.0.0.${id}`, 9092]),
+    ),
+  ],
+};
+const broker = (id: number, ...says: readonly Said[]): Talk => ({ client: `10.0.0.9:4000${id}`, server: `10.0.0.${id}:9092`, says });
+const read = (at: number, value: string, source = OWN) => describe(at, 'topic:orders', [{ key: KEY, value, source }]);
+const write = (at: number, op: number, value: string, more: Partial<Said> = {}) => alter(at, 'topic:orders', [[KEY, op, value]], more);
+const writeDefault = (at: number, name: string, value: string) => alter(at, `broker:${name}`, [[`log.${KEY}`, SET, value]]);
+
+async function historyOf(talks: readonly Talk[], settings: ReadSettings = {}): Promise<HistoryRow[]> {
+  return (await timeline(captureOf(nodes, ...talks), settings)).filter((row) => row.type === 'history');
+}
+
+function textOf({ from, to, by, inherited, effect, broker: only }: HistoryRow): string {
+  const who = by[0]?.clientId ?? (inherited[0] ? 'default' : 'nobody');
+  return `${from.value ?? '?'} -> ${to.value ?? '?'} ${who} ${effect}${only === null ? '' : ` on ${only}`}`;
+}
+
+const cases: readonly (readonly [title: string, talks: readonly Talk[], history: readonly string[]])[] = [
+  [
+    'before and after from two brokers',
+    [broker(1, read(1, 'a'), write(2, DELETE, '')), broker(2, read(3, 'b', DEFAULT))],
+    ['a -> b tool changed'],
+  ],
+  ['the same without the request', [broker(1, read(1, 'a')), broker(2, read(3, 'b'))], ['a -> b nobody changed']],
+  ['one change at three brokers', [1, 2, 3].map((id) => broker(id, read(id, 'a'), read(10 + id, 'b'))), ['a -> b nobody changed']],
+  ['brokers with different defaults', [broker(1, read(1, 'a', STATIC), read(30, 'a', STATIC)), broker(2, read(3, 'b', STATIC))], []],
+  ['a request that nobody reads back', [broker(1, write(2, SET, 'b'))], ['? -> b tool unknown']],
+  [
+    'a stale response shows the old value',
+    [broker(1, write(2, SET, 'b')), broker(2, read(2.1, 'a'), read(3, 'b'))],
+    ['a -> b tool changed'],
+  ],
+  [
+    'APPEND and SUBTRACT',
+    [broker(1, read(1, 'a,b'), write(2, APPEND, 'b,c'), write(3, SUBTRACT, 'a'), write(4, SUBTRACT, 'x'))],
+    ['a,b -> a,b,c tool changed', 'a,b,c -> b,c tool changed', 'b,c -> b,c tool none'],
+  ],
+  ["APPEND doesn't start from a broker's default", [broker(1, read(1, 'a', STATIC), write(2, APPEND, 'b'))], ['a -> ? tool changed']],
+  [
+    'a stale response after an APPEND to an unknown list',
+    [broker(1, write(2, APPEND, 'b'), read(2.1, 'a'), read(3, 'a,b'))],
+    ['a -> a,b tool changed'],
+  ],
+  [
+    'a request without a response that took effect',
+    [broker(1, read(1, 'a'), read(3, 'b')), broker(2, write(2, SET, 'b', { response: null }))],
+    ['a -> b tool changed'],
+  ],
+  [
+    'one that carried another value',
+    [broker(1, read(1, 'a'), read(3, 'b')), broker(2, write(2, SET, 'c', { response: null }))],
+    ['a -> b nobody changed'],
+  ],
+  [
+    'a change that is reverted unseen',
+    [broker(1, read(1, 'a'), write(2, SET, 'b'), read(3, 'b'), read(30, 'a'))],
+    ['a -> b tool changed', 'b -> a nobody changed'],
+  ],
+  [
+    'the same, read at a new broker',
+    [broker(1, read(1, 'a'), write(2, SET, 'b'), read(3, 'b')), broker(2, read(300, 'a'))],
+    ['a -> b tool changed', 'b -> a nobody changed'],
+  ],
+  [
+    'two requests in flight, of which the first wins',
+    [
+      broker(1, write(2, SET, 'b', { clientId: 'slow', takes: 1 })),
+      broker(2, write(2.5, SET, 'c')),
+      broker(3, read(1, 'a'), read(30, 'b')),
+    ],
+    ['a -> c tool changed', 'c -> b slow changed'],
+  ],
+  [
+    'a cluster-wide default',
+    [broker(1, read(1, 'a', DEFAULT), writeDefault(2, '', 'b')), broker(2, read(3, 'b', OF_CLUSTER))],
+    ['a -> b tool changed', 'a -> b default changed'],
+  ],
+  [
+    "one broker's default",
+    [
+      broker(1, read(1, 'a', DEFAULT), writeDefault(2, '1', 'b'), read(3, 'b', OF_BROKER)),
+      broker(2, read(4, 'a', DEFAULT), read(40, 'a', DEFAULT)),
+    ],
+    ['? -> b tool unknown', 'a -> b default changed on 1'],
+  ],
+  [
+    'a default that changed since the topic was read',
+    [broker(1, read(1, 'a', DEFAULT), writeDefault(2, '', 'b'), write(3, SET, 'c'), write(4, DELETE, ''))],
+    ['a -> b tool changed', 'b -> c tool changed', 'c -> b tool changed'],
+  ],
+];
+
+for (const [title, talks, history] of cases) {
+  test(title, async (t) => {
+    t.deepEqual((await historyOf(talks)).map(textOf), history);
+  });
+}
+
+test('however brokers lag, the history is that of the requests', async (t) => {
+  const writes = fc.array(fc.record({ after: fc.constantFrom(0.1, 1, 15, 90), value: fc.constantFrom('a', 'b', 'c', null) }), {
+    maxLength: 6,
+  });
+  const reads = fc.array(fc.tuple(fc.nat(6), fc.constantFrom(0.03, 0.55, 2.55, 12.55)), { maxLength: 8 });
+  const brokers = fc.array(fc.record({ lag: fc.constantFrom(0, 0.2, 3), reads }), { minLength: 1, maxLength: 3 });
+  const property = fc.asyncProperty(writes, brokers, async (steps, readers) => {
+    const states = [
+      { at: 1, value: null },
+      ...steps.map(({ value }, index) => ({ at: steps.slice(0, index + 1).reduce((sum, { after }) => sum + after, 5), value })),
+    ];
+    const readAt = (at: number, lag: number) => {
+      const value = states.findLast((state) => state.at <= at - lag)?.value;
+      return value ? read(at, value) : read(at, 'd', DEFAULT);
+    };
+    const talks = readers.map(({ lag, reads: chosen }, index) => {
+      const times = new Set(chosen.map(([step, delay]) => Number(((states[step]?.at ?? 1) + delay).toFixed(2))));
+      return broker(index + 1, ...(index === 0 ? [readAt(0.5, 0)] : []), ...[...times].sort((a, b) => a - b).map((at) => readAt(at, lag)));
+    });
+    const says = states.slice(1).map(({ at, value }, index) => write(at, value ? SET : DELETE, value ?? '', { clientId: `w${index}` }));
+    const expected = steps.map(({ value }, index) => {
+      const before = states[index]?.value;
+      return `${before ?? 'd'} -> ${value ?? 'd'} w${index} ${before === value ? 'none' : 'changed'}`;
+    });
+    deepStrictEqual((await historyOf([...talks, { client: '10.0.0.8:5', says }])).map(textOf), expected);
+  });
+  await t.notThrowsAsync(fc.assert(property, { seed: 29, numRuns: Number(process.env['RUNS'] ?? 100) }));
+});
+
+test('a time filter leaves out earlier requests, and a client filter those of others', async (t) => {
+  const talks = [broker(1, write(2, SET, 'a', { clientId: 'early' }), read(11, 'a'), write(12, SET, 'b'))];
+  t.deepEqual((await historyOf(talks, { filter: { since: '+10s' } })).map(textOf), ['a -> b tool changed']);
+  t.deepEqual((await historyOf(talks, { filter: { clientId: 'early' } })).map(textOf), ['? -> a early unknown']);
+});
+
+test('two clusters with a topic of the same name have a history each', async (t) => {
+  const captures = ['captures/kafka4.2-java-sasl-reauth-v4.pcap', 'captures/incident-orders-retention.pcap.gz'];
+  const rows = await timeline(captures, { filter: { resource: 'topic:orders', key: 'retention.ms' } });
+  t.deepEqual(
+    rows.filter((row) => row.type === 'history').map(({ from }) => from.value),
+    ['604800000', '3600000', '86400000'],
+  );
+});
+
+const request = write(2, SET, 'b', { takes: 1 });
+const copies = (...says: readonly Said[]): Talk => ({ client: '10.0.0.1:50000', server: '10.0.0.3:9093', says });
+const copy = (at: number, inner = request, host = 9) => envelope(at, inner, 'User:alice', [10, 0, 0, host]);
+const forwardings: readonly (readonly [title: string, envelopes: readonly Said[], principals: readonly (string | null)[]])[] = [
+  ['is the same request, and names its principal', [copy(2.1)], ['User:alice']],
+  ['may be sent twice', [copy(2.1), copy(2.5)], ['User:alice']],
+  ['may be completed last', [{ ...copy(2.1), takes: 2 }], ['User:alice']],
+  ['after the response is another request', [copy(4)], [null, 'User:alice']],
+  ['with another correlation id is another request', [copy(2.1, { ...request, correlationId: 8 })], [null, 'User:alice']],
+  ['of another host is another request', [copy(2.1, request, 8)], [null, 'User:alice']],
+];
+
+for (const [title, envelopes, principals] of forwardings) {
+  test(`an Envelope ${title}`, async (t) => {
+    const capture = captureOf({ ...broker(1, metadata(0, []), request), handshake: false }, copies(...envelopes));
+    t.deepEqual(
+      (await summary(capture)).flatMap((row) => (row.type === 'alteration' ? [row.principal] : [])),
+      principals,
+    );
+  });
+}
+
+test('values are compared as Kafka parses them', (t) => {
+  const spellings = [' 010', '+5', '.50', '1.0E-4', 'TRUE', 'a , b', '9223372036854775807', 'Gzip'];
+  t.deepEqual(spellings.map(canonical), ['10', '5', '0.5', '0.0001', 'true', 'a,b', '9223372036854775807', 'Gzip']);
+});

@@ -1,0 +1,54 @@
+import test from 'ava';
+import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import { summary, timeline } from '../../../src/index.ts';
+import { MAX_CONFIG_BYTES } from '../../../src/limits.ts';
+import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
+import { runCli } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
+import { alter, captureOf, describe, frame } from '../lab.ts';
+
+const LONG = 30_000;
+
+test('equal configs are stored once, and others up to MAX_CONFIG_BYTES', (t) => {
+  const { configs, limits } = new Cluster();
+  const setOf = (value: string) => configs.sets.of([{ key: 'k', value, source: 5, isSensitive: false, fallback: null }]);
+  t.is(setOf('a'), setOf('a'));
+  const count = Math.floor(MAX_CONFIG_BYTES / (3 * LONG));
+  const kept = Array.from({ length: count }, (_, at) => setOf(String(at).padEnd(LONG))).filter(Boolean).length;
+  t.true(kept > 0.98 * count && kept < count);
+  t.deepEqual([...limits.dropped], [['described resources', count - kept]]);
+});
+
+test('past the limit, timeline and diff say so, --strict fails, and alterations are still found', async (t) => {
+  const length = Math.ceil(MAX_CONFIG_BYTES / (3 * 6 * LONG));
+  const says = Array.from({ length }, (_, at) => describe(at, `topic:t${at}`, [{ key: 'k', value: String(at).padEnd(LONG, '\x01') }]));
+  const path = scratchFile(t, 'full.pcap', captureOf({ says: [...says, alter(length, 'topic:orders', [['retention.ms', 0, '1']])] }));
+  const table = await runCli(['timeline', '--strict', '-f', 'table', path]);
+  t.regex(table.stdout, /topic orders.*A limit was reached/s);
+  t.is(table.status, 3);
+  const rows = await runCli(['diff', '--left', '@+1s', '--right', '@+2s', path]);
+  t.like(JSON.parse(rows.stdout), { type: 'unseen', reason: 'limit' });
+});
+
+test('a response over 8 MiB is read whole, and its secrets are still found', async (t) => {
+  const config = { name: 'k', readOnly: false, configSource: 1, synonyms: [], configType: 2, documentation: 'd'.repeat(LONG) };
+  const results = Array.from({ length: 300 }, (_, at) => ({
+    ...{ errorCode: 0, errorMessage: null, resourceType: 2, resourceName: `t${at}` },
+    configs: [{ ...config, value: `v${at}`, isSensitive: at === 7 }],
+  }));
+  const messages = [
+    { from: 'client' as const, bytes: frame(32, 4, 'request', { correlationId: 1, clientId: 'ui' }, describe(0, 'topic:t0', []).request) },
+    { from: 'server' as const, bytes: frame(32, 4, 'response', { correlationId: 1 }, { throttleTimeMs: 0, results }) },
+  ];
+  const ends = { client: { address: '10.0.0.9', port: 40000 }, server: { address: '10.0.0.1', port: 9092 } };
+  const capture = pcapFile(tcpConversation({ ...ends, messages, mss: 65_000 }).map((bytes) => ({ bytes })));
+  t.deepEqual(
+    (await timeline(capture, { filter: { key: 'k' } })).map((row) => row.type === 'value' && row.value),
+    results.map((_, at) => (at === 7 ? '<redacted, 2 bytes>' : `v${at}`)),
+  );
+  const rows = await summary(capture, { filter: { key: 'k' } });
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'exposure' ? [row.field] : [])),
+    ['results[7].configs[0].value'],
+  );
+});
