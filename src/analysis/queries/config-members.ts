@@ -43,17 +43,21 @@ export function causeMembers(
   isSecret: boolean,
   { packets, showSecrets }: ConfigOptions,
 ): Pick<ChangeRow, 'by' | 'inherited'> {
-  const membersOf = ({ write, edit }: Cause): CauseMembers => ({
-    ...packets.ref(write.first),
-    apiName: codeName(apiNames, write.apiKey),
-    clientId: write.client.id,
-    client: write.endpoint,
-    principal: write.principal,
-    op: edit.op,
-    ...redactable(edit.value, !showSecrets && (isSecret || isSecretConfig(write.resource.type, edit.key))),
-  });
+  // Not by spreading, which makes objects that are slow to build and large.
+  const membersOf = ({ write, edit }: Cause): CauseMembers =>
+    Object.assign(
+      packets.ref(write.first),
+      {
+        apiName: codeName(apiNames, write.apiKey),
+        clientId: write.client.id,
+        client: write.endpoint,
+        principal: write.principal,
+        op: edit.op,
+      },
+      redactable(edit.value, !showSecrets && (isSecret || isSecretConfig(write.resource.type, edit.key))),
+    );
   return {
     by: by.map(membersOf),
-    inherited: inherited.map((cause) => ({ ...membersOf(cause), ...resourceMembers(cause.write.resource), key: cause.edit.key })),
+    inherited: inherited.map((cause) => Object.assign(membersOf(cause), resourceMembers(cause.write.resource), { key: cause.edit.key })),
   };
 }

@@ -1,7 +1,7 @@
 import type { HistoryRow, TimelineRow } from '../../printed/rows.ts';
 import { isoTime } from '../../printed/time.ts';
 import { DEFAULT_CONFIG } from '../../schema/enums.ts';
-import { isAfter } from '../instants.ts';
+import { compareTimes, isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ConfigChange } from '../model/configs/facts.ts';
 import { brokerRows, type TimelineOptions } from './broker-values.ts';
@@ -9,9 +9,11 @@ import { type ConfigOptions, causeMembers, resourceMembers, sourced } from './co
 
 /** The cluster's history and what each broker reported, in order of time. Each row is made when it is asked for. */
 export function* timelineRows(cluster: Cluster, options: TimelineOptions): Generator<TimelineRow> {
-  const changes = chosenChanges(cluster, options).reverse();
+  const changes = chosenChanges(cluster, options)
+    .sort((one, other) => compareTimes(knownAt(one), knownAt(other)))
+    .reverse();
   for (const { at, rows } of brokerRows(cluster, options)) {
-    while (changes.length > 0 && !isAfter((changes.at(-1) as ConfigChange).notAfter, at))
+    while (changes.length > 0 && !isAfter(knownAt(changes.at(-1) as ConfigChange), at))
       yield historyRow(changes.pop() as ConfigChange, cluster, options);
     yield* rows;
   }
@@ -21,6 +23,10 @@ export function* timelineRows(cluster: Cluster, options: TimelineOptions): Gener
 /** The `history` rows alone. */
 export function historyRows(cluster: Cluster, options: ConfigOptions): HistoryRow[] {
   return chosenChanges(cluster, options).map((change) => historyRow(change, cluster, options));
+}
+
+function knownAt({ notAfter, previous }: ConfigChange): ConfigChange['at'] {
+  return previous !== null && isAfter(previous.notAfter, notAfter) ? previous.notAfter : notAfter;
 }
 
 function chosenChanges({ configs }: Cluster, { choice, onlySet }: ConfigOptions): ConfigChange[] {

@@ -139,7 +139,7 @@ test('however brokers lag, the history is that of the requests', async (t) => {
     });
     deepStrictEqual((await historyOf([...talks, { client: '10.0.0.8:5', says }])).map(textOf), expected);
   });
-  await t.notThrowsAsync(fc.assert(property, { seed: 29, numRuns: Number(process.env['RUNS'] ?? 100) }));
+  await t.notThrowsAsync(fc.assert(property, { seed: 29, numRuns: 100 }));
 });
 
 test('a time filter leaves out earlier requests, and a client filter those of others', async (t) => {

@@ -25,7 +25,7 @@ test('past the limit, timeline and diff say so, --strict fails, and alterations 
   const path = scratchFile(t, 'full.pcap', captureOf({ says: [...says, alter(length, 'topic:orders', [['retention.ms', 0, '1']])] }));
   const table = await runCli(['timeline', '--strict', '-f', 'table', path]);
   t.regex(table.stdout, /topic orders.*A limit was reached/s);
-  t.is(table.status, 3);
+  t.is(table.code, 3);
   const rows = await runCli(['diff', '--left', '@+1s', '--right', '@+2s', path]);
   t.like(JSON.parse(rows.stdout), { type: 'unseen', reason: 'limit' });
 });

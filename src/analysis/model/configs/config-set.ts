@@ -57,34 +57,55 @@ export function inMillis({ key, value }: Synonym): string | null {
   return value === null || unit === null ? value : String(Math.max(-1, Number(value) * unit));
 }
 
+function isIdentical(one: ConfigEntry, other: ConfigEntry): boolean {
+  const isSame = (a: Synonym | null, b: Synonym | null) => a === b || (a !== null && b !== null && a.key === b.key && isSameEntry(a, b));
+  return one.isSensitive === other.isSensitive && isSame(one, other) && isSame(one.fallback, other.fallback);
+}
+
+type StoredEntry = ConfigEntry & { readonly id: number };
+
 /** Stores each distinct entry, list of keys and set once: most topics have the same defaults. */
 export class ConfigSets {
-  readonly #entries = new Map<string, ConfigEntry & { readonly id: number }>();
+  readonly #entries = new Map<string, StoredEntry>();
   readonly #layouts = new Map<string, ReadonlyMap<string, number>>();
   readonly #sets = new Map<string, ConfigSet>();
   readonly #reserve: (bytes: number) => boolean;
+  /** The next resource mostly has the same entries in the same places, which saves looking them up. */
+  #previous: { readonly entries: readonly StoredEntry[]; readonly positions: ReadonlyMap<string, number> } | null = null;
 
   constructor(reserve: (bytes: number) => boolean) {
     this.#reserve = reserve;
   }
 
   /** Null where there is no room. */
-  of(configs: Iterable<ConfigEntry>): ConfigSet | null {
-    const entries = [];
-    for (const { key, value, source, isSensitive, fallback } of configs) {
-      const text = JSON.stringify([key, value, source, isSensitive, fallback]);
-      const make = () => ({ key, value, source, isSensitive, fallback, id: this.#entries.size });
-      const entry = this.#intern(this.#entries, text, 2 * text.length, make);
-      if (entry === null) return null;
-      entries.push(entry);
-    }
-    return this.#setOf(entries.slice(), entries.map(({ id }) => id).join());
+  of(configs: readonly ConfigEntry[]): ConfigSet | null {
+    const previous = this.#previous;
+    const entries = configs.map((config, at) => {
+      const likely = previous?.entries[at];
+      return likely !== undefined && isIdentical(likely, config) ? likely : this.#entryOf(config);
+    });
+    if (!entries.every((entry) => entry !== null)) return null;
+    const hasSameKeys = previous?.entries.length === entries.length && entries.every(({ key }, at) => previous.entries[at]?.key === key);
+    const positions = hasSameKeys ? previous.positions : this.#layoutOf(entries.map(({ key }) => key));
+    if (positions === null) return null;
+    this.#previous = { entries, positions };
+    return this.#intern(this.#sets, entries.map(({ id }) => id).join(), 8 * entries.length, () => new ConfigSet(entries, positions));
   }
 
-  #setOf(entries: readonly ConfigEntry[], id: string): ConfigSet | null {
-    const keys = entries.map(({ key }) => key);
-    const positions = this.#intern(this.#layouts, JSON.stringify(keys), 48 * keys.length, () => new Map(keys.map((key, at) => [key, at])));
-    return positions && this.#intern(this.#sets, id, 8 * keys.length, () => new ConfigSet(entries, positions));
+  #entryOf({ key, value, source, isSensitive, fallback }: ConfigEntry): StoredEntry | null {
+    const text = JSON.stringify([key, value, source, isSensitive, fallback]);
+    return this.#intern(this.#entries, text, 2 * text.length, () => ({
+      key,
+      value,
+      source,
+      isSensitive,
+      fallback,
+      id: this.#entries.size,
+    }));
+  }
+
+  #layoutOf(keys: readonly string[]): ReadonlyMap<string, number> | null {
+    return this.#intern(this.#layouts, JSON.stringify(keys), 48 * keys.length, () => new Map(keys.map((key, at) => [key, at])));
   }
 
   #intern<Value>(known: Map<string, Value>, id: string, bytes: number, make: () => Value): Value | null {

@@ -17,6 +17,7 @@ interface Sighting extends ConfigValue {
 /** The defaults of one cluster, as topics and brokers without an override show them, and as requests set them. */
 export class Defaults {
   readonly #clusterWide: ConfigResource | undefined;
+  readonly #firstSeen = new Map<object, PacketPosition>();
   /** By broker key. */
   readonly #sightings = new Map<string, Sighting[]>();
 
@@ -55,6 +56,9 @@ export class Defaults {
 
   #add(resource: Resource, { configs, first }: Description): void {
     for (const entry of configs.entries) {
+      const seen = this.#firstSeen.get(entry);
+      if (overrides.has(entry.source) || (seen !== undefined && entry.value !== null && !isAfter(seen, first))) continue;
+      this.#firstSeen.set(entry, first);
       const state = configs.effective(resource, entry);
       const brokerKey = brokerKeyOf(resource, entry.key);
       if (brokerKey === undefined || state.value === null || overrides.has(state.source)) continue;

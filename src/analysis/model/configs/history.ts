@@ -45,7 +45,7 @@ export class ConfigHistory {
     this.#changes ??= this.#resources
       .flatMap((resource) => [...this.servers.split(resource).values()])
       .flatMap((resource) => replay(resource, this.servers, this.causes).flatMap((changes) => this.#finished(changes)))
-      .sort((one, other) => compareTimes(orderOf(one), orderOf(other)) || one.inherited.length - other.inherited.length);
+      .sort(compareChanges);
     return this.#changes;
   }
 
@@ -109,6 +109,12 @@ export class ConfigHistory {
     }
     return this.#defaults.get(this.servers.clusterOf(server)) ?? new Defaults([]);
   }
+}
+
+/** The changes that follow a default have the time of its request, and come behind it as they were seen. */
+function compareChanges(one: ConfigChange, other: ConfigChange): number {
+  const isInherited = one.inherited.length + other.inherited.length > 0;
+  return compareTimes(orderOf(one), orderOf(other)) || (isInherited ? compareTimes(one.notAfter, other.notAfter) : 0);
 }
 
 /** A request that was overtaken by a later one stays behind it. */

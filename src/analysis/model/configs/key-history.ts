@@ -125,7 +125,7 @@ export class KeyHistory {
     // Overrides are the same on all brokers of a cluster; defaults may differ.
     const isClusterWide = (state.isSet || last.state.isSet) && this.#servers.isOneCluster(last.server, server);
     const isExplained = inherited.length > 0 || this.#unconfirmedFor(turn) !== null;
-    if (before !== null || isClusterWide || isExplained) this.#add(last.state, turn, 'described', null, true, inherited);
+    if (before !== null || isClusterWide || isExplained) this.#add(last.state, turn, 'described', null, true, inherited.slice());
     return changes.length;
   }
 

@@ -34,11 +34,12 @@ export function sightsOf(descriptions: readonly Description[]): Sight[] {
 export function varyingKeys(sets: readonly ConfigSet[]): Set<string> {
   const varying = new Set<string>();
   if (sets.every((set) => set === sets[0])) return varying;
-  const first = new Map<string, ConfigEntry>();
-  for (const { entries } of new Set(sets)) {
+  const [base, ...others] = new Set(sets);
+  const beyondBase = new Map<string, ConfigEntry>();
+  for (const { entries } of others) {
     for (const entry of entries) {
-      const known = first.get(entry.key);
-      if (known === undefined) first.set(entry.key, entry);
+      const known = base?.get(entry.key) ?? beyondBase.get(entry.key);
+      if (known === undefined) beyondBase.set(entry.key, entry);
       else if (!isSameEntry(known, entry)) varying.add(entry.key);
     }
   }
