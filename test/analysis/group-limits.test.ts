@@ -1,0 +1,40 @@
+import test from 'ava';
+import { Cluster } from '../../src/analysis/model/cluster.ts';
+import { Batches } from '../../src/decode/records/batch-headers.ts';
+import { MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS, MAX_PRODUCERS } from '../../src/limits.ts';
+
+const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
+const client = new Cluster().clients.of('worker', '10.0.0.9');
+const origin = { client, endpoint: '10.0.0.9:40000', principal: null, server: '10.0.0.1:9092', apiKey: 0, first: at, last: at };
+
+test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) => {
+  const { groups, limits } = new Cluster();
+  for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) groups.seen(origin, 'billing', `m${member}`, 1);
+  t.is(groups.membersOf('billing').length, MAX_GROUP_MEMBERS);
+  t.is(groups.member('billing', 'm0'), undefined);
+  t.is(limits.dropped.get('group members'), 1);
+});
+
+test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others are still followed', (t) => {
+  const { fetchers, limits } = new Cluster();
+  const fetcher = fetchers.began(0, {
+    origin,
+    minBytes: 1,
+    maxWaitMs: 500,
+    isReadCommitted: false,
+    sessionEpoch: -1,
+    addsSession: false,
+    errorCode: 0,
+  });
+  for (let partition = 0; partition <= MAX_FETCH_POSITIONS; partition++) fetchers.position(fetcher, 'orders', partition);
+  t.not(fetchers.position(fetcher, 'orders', 0), null);
+  t.deepEqual([...limits.dropped.values()], [1]);
+});
+
+test('beyond MAX_PRODUCERS the oldest connection is dropped, and reported', (t) => {
+  const { producers, limits } = new Cluster();
+  const event = { origin, topic: 'orders', partition: 0, acks: 1, batches: new Batches(), errorCode: 0, baseOffset: 0 };
+  for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.acknowledged(stream, event);
+  t.false(producers.senders.has(0));
+  t.is(limits.dropped.get('producing connections'), 1);
+});
