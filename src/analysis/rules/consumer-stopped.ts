@@ -1,14 +1,13 @@
 import { hostOf } from '../../printed/address.ts';
-import { grouped, maxOf, sumOf, unique } from '../../printed/grouped.ts';
+import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
 import type { Instant } from '../../printed/time.ts';
-import { indexed, instantAt, partitionsIn, positionsByReader, readerKey } from '../findings/consumers.ts';
+import { instantAt, partitionsIn, positionsByReader, readerKey } from '../findings/consumers.ts';
 import { type Finding, type Rule, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { secondsOf } from '../model/series.ts';
-import type { Flow } from '../model/traffic.ts';
 import { flowsOf, knownSince, type Lag, lagsOf } from '../model/traffic-view.ts';
 
 /** Longer than a rebalance or a quick restart takes. */
@@ -66,12 +65,23 @@ export const consumerStopped: Rule = {
   },
 };
 
-const consumersOf = derived((cluster) =>
-  indexed(
-    flowsOf(cluster).filter(({ role }) => role === 'consumer'),
-    ({ topic }) => topic,
-  ),
-);
+/** Whether a group, or by its serial a client of no known group, fetched records of a topic between two times. */
+const fetchTimes = derived((cluster) => {
+  const times = new Map<string, Map<number, number>>();
+  for (const { role, topic, group, origin, first, volume } of flowsOf(cluster)) {
+    if (role !== 'consumer') continue;
+    const add = (reader: string | number | null, from: number, to: number) => {
+      const key = JSON.stringify([topic, reader]);
+      const spans = times.get(key) ?? new Map<number, number>();
+      times.set(key, spans.set(Math.floor(from), Math.max(to, spans.get(Math.floor(from)) ?? 0)));
+    };
+    for (const { time, seconds } of volume.buckets()) add(group ?? origin.client.serial, time, time + seconds);
+    // Under null: when a client of no known group began, which may have replaced a member.
+    if (group === null) add(null, secondsOf(first), secondsOf(first));
+  }
+  return (topic: string, reader: string | number | null, from: number, to: number) =>
+    [...(times.get(JSON.stringify([topic, reader])) ?? [])].some(([start, end]) => end > from && start < to);
+});
 
 /** Commits also vanish from a capture when the coordinator moves, so their absence alone proves nothing. `heardAt`: the group's last request. */
 function stallOf(cluster: Cluster, lags: readonly Lag[], hasLeft: boolean, heardAt: number): Stall | null {
@@ -101,12 +111,10 @@ function ceasedFetching(cluster: Cluster, stall: Stall): boolean {
     const logs = [topic, cluster.topics.id(topic) ?? topic].flatMap((key) => cluster.traffic.logsOf(key, partition));
     return logs.some(({ server, highWatermark }) => hosts.includes(hostOf(server)) && highWatermark.at(to) !== highWatermark.at(from));
   };
-  const [lag] = stall.lags;
-  const mayBeMember = ({ group, origin, first }: Flow) =>
-    group === null ? origin.client === lag?.committer?.client || secondsOf(first) > stall.from : group === lag?.group;
-  const fetched = ({ volume }: Flow) => volume.buckets().some(({ time, seconds }) => time + seconds > from && time < to);
-  const flows = unique(stall.lags, ({ topic }) => topic).flatMap(consumersOf(cluster));
-  return stall.lags.some(grew) && !flows.filter(mayBeMember).some(fetched);
+  const fetched = ([{ topic, group, committer }]: readonly [Lag, ...Lag[]]) =>
+    [group, committer?.client.serial ?? group].some((reader) => fetchTimes(cluster)(topic, reader, from, to)) ||
+    fetchTimes(cluster)(topic, null, stall.from, to);
+  return stall.lags.some(grew) && !grouped(stall.lags, ({ topic }) => topic).some(fetched);
 }
 
 /** The part of a time without progress in which records waited; null if they were few, or it was short. */

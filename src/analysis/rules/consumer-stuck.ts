@@ -1,6 +1,6 @@
-import { grouped } from '../../printed/grouped.ts';
+import { grouped, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
-import { aboutTopic, consumer, lagOfReader, partitionsIn, positionsOf, readerKey } from '../findings/consumers.ts';
+import { aboutTopic, consumer, lagOfReader, partitionsIn, positionsByReader, positionsOf, readerKey } from '../findings/consumers.ts';
 import { type Finding, type Rule, sentBy, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -40,16 +40,22 @@ export const consumerStuck: Rule = {
 };
 
 function* seekingBack(cluster: Cluster): Generator<Stuck> {
-  for (const position of positionsOf(cluster)) {
-    for (const reread of [position.reread, position.longestReread]) {
-      if (reread === null) continue;
-      const { first, last, count, offset } = reread;
-      // Generous, since retries may back off exponentially.
-      const hasReadOn = elapsed(last, position.behind?.seen ?? null) > Math.max(MIN_MILLIS, (10 * elapsed(first, last)) / count);
-      const commit = lagOfReader(cluster, position)?.committed.last;
-      const hasCommitted = commit && commit.value > offset && commit.time > secondsOf(last);
-      yield { ...reread, position, isOver: hasCommitted || hasReadOn || reread !== position.reread };
-    }
+  const rereads = positionsOf(cluster).flatMap((position) =>
+    [position.longestReread, position.reread].flatMap((reread) => (reread ? { ...reread, position } : [])),
+  );
+  for (const same of grouped(rereads, ({ position, offset }) => [readerKey(cluster, position), offset])) {
+    const count = sumOf(same, (each) => each.count);
+    if (count < MIN_READS) continue;
+    const { position, offset } = same.at(-1) ?? same[0];
+    const { first, last } = spanOf(same);
+    // Generous, since retries may back off exponentially.
+    const pause = Math.max(MIN_MILLIS, (10 * elapsed(first, last)) / count);
+    const hasReadOn = positionsByReader(cluster)(readerKey(cluster, position)).some(
+      ({ behind }) => elapsed(last, behind?.seen ?? null) > pause,
+    );
+    const commit = lagOfReader(cluster, position)?.committed.last;
+    const hasCommitted = commit && commit.value > offset && commit.time > secondsOf(last);
+    yield { offset, count, first, last, position, isOver: hasCommitted || hasReadOn || offset !== position.reread?.offset };
   }
 }
 

@@ -14,6 +14,7 @@ import { partitionOf } from '../model/traffic-view.ts';
 const MIN_MILLIS = 10_000;
 /** A producer that keeps writing may hold a transaction for a whole checkpoint interval: 60 s in Connect. */
 const CHECKPOINT_MILLIS = 120_000;
+const TOPIC_ID = /^[\w-]{21}[AQgw]$/;
 
 interface Blocked {
   readonly position: FetchPosition;
@@ -45,12 +46,22 @@ export const transactionOpen: Rule = {
 
 function* blockedIn(cluster: Cluster): Generator<Blocked> {
   const writersIn = indexed(cluster.producers.writers.values(), (writer) => partitionKey(cluster, writer));
+  const writersAt = indexed(cluster.producers.writers.values(), ({ origin, partition }) => `${partition} ${origin.server}`);
+  const isUnnamed = ({ topic }: { topic: string }) => TOPIC_ID.test(cluster.topics.name(topic));
   const writersWith = indexed(cluster.producers.writers.values(), ({ transactionalId }) => transactionalId);
   for (const position of positionsOf(cluster)) {
     const wait = [position.wait, position.longestWait].find((each) => waitMillis(each) >= MIN_MILLIS);
     if (!wait) continue;
     const writers = writersIn(partitionKey(cluster, position));
-    const owner = writers.find(({ starts }) => starts.includes(wait.offset));
+    const beganIt = ({ starts }: TransactionalWriter) => starts.includes(wait.offset);
+    // Where one side has the topic's name and the other only an id, broker, partition and offset must single out the producer.
+    const guess = () => {
+      const alike = writersAt(`${position.partition} ${position.origin.server}`).filter(
+        (each) => isUnnamed(each) !== isUnnamed(position) && beganIt(each),
+      );
+      return alike.length === 1 ? alike[0] : undefined;
+    };
+    const owner = writers.find(beganIt) ?? guess();
     const suspects = owner ? writersWith(owner.transactionalId) : writers;
     const isAbandoned = suspects.every(({ origin }) => elapsed(origin.last, wait.until.last) >= MIN_MILLIS);
     // The end may show on another connection only.
@@ -66,7 +77,9 @@ function findingOf(cluster: Cluster, same: readonly [Blocked, ...Blocked[]]): Fi
   const held = grouped(same, (each) => each.position.partition).map(([each]) => each.wait);
   const count = sumOf(held, ({ highWatermark, offset }) => highWatermark - offset);
   const millis = waitMillis(wait);
-  const transaction = owner ? message`Transaction ${say.quoted(owner.transactionalId)} of ${say.sender(owner.origin)}` : 'A transaction';
+  const name = owner && message`${say.quoted(owner.transactionalId)} of ${say.sender(owner.origin)}`;
+  const isCertain = owner && cluster.topics.name(owner.topic) === topic;
+  const transaction = name ? (isCertain ? message`Transaction ${name}` : message`A transaction, most likely ${name},`) : 'A transaction';
   const readers = say.listed(positions.map((each) => consumer(cluster, each)));
   const offsets = held.length === 1 ? message` (last stable offset ${wait.offset}, high watermark ${wait.highWatermark})` : '';
   const groups = positions.flatMap(({ origin }) => cluster.groups.groupOf(origin.client, topic) ?? []);

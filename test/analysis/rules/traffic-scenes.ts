@@ -261,6 +261,32 @@ export const trafficScenes: readonly Scene[] = [
     nearMiss: [importer, reader(each(16, (n) => waitsAt(n + 1, 50 + n)))],
   },
   {
+    code: 'transaction-open',
+    about: 'the producer has only the id of the topic',
+    trigger: [by('importer', 1, { ...inTransaction(0.5, 50), version: 13 }), reader(each(16, (n) => waitsAt(n + 1, 50)))],
+    says: /^problem: A transaction, most likely "import-7" of "importer", has been open/,
+    nearMiss: [importer, reader(each(9, (n) => waitsAt(n + 1, 50)))],
+  },
+  {
+    code: 'consumer-stuck',
+    about: 'retries on one connection after another',
+    trigger: range(2).map((port) =>
+      by(
+        'reader',
+        port,
+        each(4, (n) => reads(4 * port + n, 7, 3, 10)),
+      ),
+    ),
+    says: /^problem: .* 8 times in 7 seconds/,
+    nearMiss: range(2).map((port) =>
+      by(
+        'reader',
+        port,
+        each(4, (n) => reads(4 * port + n, 7 + port, 2, 10)),
+      ),
+    ),
+  },
+  {
     code: 'fetch-busy-loop',
     about: 'empty responses at once; not as many with records',
     trigger: [reader(each(102, (n) => changed(reads(n / 500, 7, 0, 7), { minBytes: 0 })))],
