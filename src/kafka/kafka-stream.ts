@@ -1,5 +1,6 @@
 import { assignPosition, noPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
 import type { DiagnosticCode, Side } from '../diagnostics.ts';
+import { SEEK_BYTES } from '../limits.ts';
 import type {
   CloseCause,
   Direction,
@@ -228,11 +229,28 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   close(cause: CloseCause): void {
     if (this.ignoring) return;
     if (this.#sides === null) this.#decide(true);
+    const mayBeLoneResponse = this.#mayBeLoneResponse();
     this.#undecided?.forget();
     if (this.#sides !== null) this.#closeSides(this.#sides, cause);
     if (this.#isKafka) return;
-    if (this.#clientSpoke && !this.#lostBytes) this.#notKafka(nothingLikeIt, this.#lastPosition);
+    if (mayBeLoneResponse) {
+      const message = 'protocol unknown: only one side sent data, perhaps the response to a request before the capture';
+      this.#options.diagnostics.report({
+        code: 'not-kafka',
+        message,
+        ...packetNamed(this.#lastPosition),
+        stream: this.#tcp.stream,
+        atEdge: true,
+      });
+    } else if (this.#clientSpoke && !this.#lostBytes) this.#notKafka(nothingLikeIt, this.#lastPosition);
     else this.#diagnostics.open();
+  }
+
+  /** The connection began before the capture, one side sent a little, and the other only acknowledged it. */
+  #mayBeLoneResponse(): boolean {
+    if (this.#sides !== null || this.#lostBytes || !this.#tcp.hasPackets(0) || !this.#tcp.hasPackets(1)) return false;
+    const [one, other] = [this.#passed(0), this.#passed(1)];
+    return (one === 0) !== (other === 0) && one + other <= SEEK_BYTES;
   }
 
   #closeSides(sides: Sides, cause: CloseCause): void {
