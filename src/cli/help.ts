@@ -23,7 +23,7 @@ Examples:
   kafka-dissect -i eth0 --filter 'port 9092'                    live, from an interface
   tcpdump -i any -U --immediate-mode -B 32768 -w - port 9092 | kafka-dissect   live, from tcpdump
   kafka-dissect summary capture.pcap                            what went wrong, and why
-  kafka-dissect traffic capture.pcap                            who writes, who reads, who is behind
+  kafka-dissect traffic capture.pcap                            producers, consumers and lag
   kafka-dissect timeline --key retention.ms capture.pcap        who changed retention.ms, and when
   kafka-dissect diff --left broker:1 --right broker:2 a.pcap    what differs between two brokers
   kafka-dissect show 17 capture.pcap                            all about one exchange, for Wireshark too
@@ -52,7 +52,7 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
        kafka-dissect COMMAND [options] CAPTURE..
 
   summary CAPTURE             what went wrong, and why
-  traffic CAPTURE             who writes, who reads, who is behind
+  traffic CAPTURE             producers, consumers and lag
   timeline CAPTURE            who changed which config, and when
   diff BEFORE AFTER           which configs differ
   show 17 CAPTURE             everything about one exchange

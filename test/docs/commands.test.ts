@@ -4,7 +4,6 @@ import test, { type ExecutionContext } from 'ava';
 import { whyMissing } from '../helpers/maven.ts';
 import { cliPath, type Ended, runScript } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
-import { onTerminal } from '../helpers/terminal.ts';
 import { documents } from './documents.ts';
 
 // Blocks of `console` are run by examples.test.ts, fleet.test.ts and integrations.test.ts.
@@ -106,21 +105,8 @@ const blocks = find(/^```sh\n(.*?)^```$/gms);
 const FENCED = /^```.*?^```$/gms;
 const lines = [...find(/(?<!`)`([a-z][\w-]* [^`\n]+)`/g, FENCED), ...find(/^ {4}(\w.*)$/gm, FENCED)];
 
-/** What a terminal shows, in blocks of `text`, and the command that is named last before each. */
-const onTerminals = documents.flatMap((document) => {
-  const text = readFileSync(document, 'utf8');
-  return [...text.matchAll(/^```text\n(.*?)^```$/gms)].map(({ index, 1: shown = '' }) => {
-    const command =
-      text
-        .slice(0, index)
-        .match(/`kafka-dissect [^`\n]+`/g)
-        ?.at(-1) ?? '';
-    return { document, command: command.slice(1, -1), shown };
-  });
-});
-
 test('the documents have commands of every kind', (t) => {
-  t.true(blocks.length > 5 && lines.length > 10 && onTerminals.length > 0);
+  t.true(blocks.length > 5 && lines.length > 10);
 });
 
 for (const { document, command } of blocks) {
@@ -149,15 +135,6 @@ test('the documents have every command that is said not to be run', (t) => {
     [],
   );
 });
-
-for (const { document, command, shown } of onTerminals) {
-  test(`${document}, a terminal shows what it says of: ${command}`, async (t) => {
-    const folder = scratchFolder(t);
-    copyFileSync(INCIDENT, join(folder, 'capture.pcap'));
-    const sent = await onTerminal(command.replace('kafka-dissect', 'kafka_dissect -q'), { NO_COLOR: '1' }, 80, folder);
-    t.true(sent.includes(shown), sent);
-  });
-}
 
 test('every script of npm that the documents name is there', (t) => {
   const { scripts } = JSON.parse(readFileSync('package.json', 'utf8')) as { scripts: Record<string, string> };

@@ -50,7 +50,7 @@ test('a line for each config, and for each resource that was refused', (t) => {
 
 test('what was not answered is said', (t) => {
   const text = printed(exchangeOf({ response: null, reason: 'connection-reset' }));
-  t.regex(text, /no answer: connection reset/);
+  t.regex(text, /no response: connection reset/);
 });
 
 test('a narrow terminal has the source below, and colours change nothing else', (t) => {

@@ -55,7 +55,7 @@ function saslText({ mechanism, user }: SaslFacts): string {
 export function answerOf(decoded: DecodedExchange, showSecrets: boolean): Answer {
   const { exchange, reason, response } = decoded;
   if (reason === 'no-answer-asked') return { text: 'acks=0', isBad: false };
-  if (exchange.response === null) return { text: `no answer${missingReason(reason)}`, isBad: true };
+  if (exchange.response === null) return { text: `no response${missingReason(reason)}`, isBad: true };
   const why = reason === null ? '' : `: ${reasonText(reason)}`;
   if (response === null) return { text: `not decoded${why}`, isBad: true };
   const { text, isBad } = contentsOf(decoded.forwarded?.response ?? response, decoded);
