@@ -18,6 +18,8 @@ export class KeptBytes {
   /** What each takes, the one silent for longest first. */
   readonly #taken = new Map<Keeper, number>();
   #bytes = 0;
+  /** The latest to take more than half of the limit. It isn't counted, or one large response would evict its own request. */
+  #large: Keeper | null = null;
 
   constructor(limit: number) {
     this.#limit = limit;
@@ -25,9 +27,13 @@ export class KeptBytes {
 
   /** A keeper's bytes became more or fewer. */
   update(keeper: Keeper): void {
+    if (keeper.keptBytes > this.#limit / 2) this.#large = keeper;
+    else if (this.#large === keeper) this.#large = null;
     this.#count(keeper);
+    const room = this.#limit + (this.#large === null ? 0 : (this.#taken.get(this.#large) ?? 0));
     for (const oldest of this.#taken.keys()) {
-      if (this.#bytes <= this.#limit || oldest === keeper) return;
+      if (this.#bytes <= room || oldest === keeper) return;
+      if (oldest === this.#large) continue;
       oldest.giveUp();
       this.#count(oldest);
     }

@@ -27,7 +27,7 @@ for (const { limit, sizes, givenUp } of [
   { limit: 31, sizes: [10, 10, 10], givenUp: [0, 0, 0] },
   { limit: 30, sizes: [10, 10, 10], givenUp: [0, 0, 0] },
   { limit: 29, sizes: [10, 10, 10], givenUp: [1, 0, 0] },
-  { limit: 30, sizes: [10, 10, 30], givenUp: [1, 1, 0] },
+  { limit: 30, sizes: [10, 10, 10, 15], givenUp: [1, 1, 0, 0] },
 ]) {
   test(`room for ${limit} bytes: of ${sizes.join(', ')} those silent for longest give theirs up: ${givenUp.join(', ')}`, (t) => {
     t.deepEqual(fill(limit, sizes), givenUp);
@@ -36,7 +36,12 @@ for (const { limit, sizes, givenUp } of [
 
 test('one that takes more than the limit alone is left its bytes: a frame of any allowed size can be read', (t) => {
   t.deepEqual(fill(10, [100]), [0]);
-  t.deepEqual(fill(10, [5, 100]), [1, 0]);
+});
+
+test('one large frame neither evicts small ones nor is evicted by them, but a second large one takes its place', (t) => {
+  t.deepEqual(fill(10, [5, 100, 5]), [0, 0, 0]);
+  t.deepEqual(fill(10, [100, 5, 5, 5]), [0, 1, 0, 0]);
+  t.deepEqual(fill(10, [100, 100]), [1, 0]);
 });
 
 test('whoever moved last is the last to go', (t) => {
@@ -50,13 +55,15 @@ test('whoever moved last is the last to go', (t) => {
 });
 
 test('what was freed counts no more', (t) => {
-  const kept = new KeptBytes(10);
-  const [one, two] = [new Box(), new Box()];
+  const kept = new KeptBytes(20);
+  const [one, two, oldest] = [new Box(), new Box(), new Box()];
+  oldest.keptBytes = 10;
+  kept.update(oldest);
   one.keptBytes = 10;
   kept.update(one);
   one.keptBytes = 0;
   kept.update(one);
   two.keptBytes = 10;
   kept.update(two);
-  t.deepEqual([one.givenUp, two.givenUp], [0, 0]);
+  t.deepEqual([oldest.givenUp, one.givenUp, two.givenUp], [0, 0, 0]);
 });
