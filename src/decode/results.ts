@@ -9,7 +9,7 @@ import { auxAt, bodyEntry, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 export interface Result {
   readonly code: number;
   /** A topic may be named by its id. Null for the request as a whole. */
-  readonly resource: { readonly typeName: string; readonly name: string } | null;
+  readonly resource: { readonly typeName: string; readonly name: string; readonly isId?: boolean } | null;
   /** -1 for none. */
   readonly partition: number;
   /** The tape entry of the struct that holds the code. */
@@ -32,7 +32,7 @@ function collect(response: Decoded, struct: number, outer: Result['resource'], r
     const name = kind === Kind.string ? textAt(response, field) : null;
     if (jsonName === 'partitionIndex' || jsonName === 'index' || jsonName === 'partition') partition = auxAt(response, field);
     else if (jsonName === 'resourceType') typeName = codeName(names ?? resourceTypes, auxAt(response, field));
-    else if (jsonName === 'topicId' && resource === outer) resource = { typeName: 'TOPIC', name: uuidAt(response, field) };
+    else if (jsonName === 'topicId' && resource === outer) resource = { typeName: 'TOPIC', name: uuidAt(response, field), isId: true };
     else if (name === null) continue;
     else if (jsonName === 'name' || jsonName === 'topic' || jsonName === 'topicName') resource = { typeName: 'TOPIC', name };
     else if (jsonName === 'groupId') resource = { typeName: 'GROUP', name };

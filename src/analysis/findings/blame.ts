@@ -10,7 +10,8 @@ import type { ConfigChange } from '../model/configs/facts.ts';
 import { topicKeyOf } from '../model/configs/synonyms.ts';
 import { type Failure, THROTTLED } from '../model/errors.ts';
 import type { Acl, Operation } from '../model/operations.ts';
-import { flowsOf } from '../model/traffic-view.ts';
+import { secondsOf } from '../model/series.ts';
+import { flowsOf, lagsOf } from '../model/traffic-view.ts';
 import { coversOperation, coversResource, type MissingAcl, missingAcl } from './acls.ts';
 import { adminOperations, neighbours } from './operations.ts';
 
@@ -79,7 +80,8 @@ export const culprits = derived((cluster) => {
     const isOwn = code === THROTTLED || details.login !== null || isAuthorizationError(code);
     return [code, topicOf(failure), isOwn && [origin.client.serial, origin.apiKey, details.login]];
   };
-  for (const alike of grouped(inOrder(cluster.errors.all()), symptomOf)) {
+  const failures = inOrder(cluster.errors.all());
+  for (const alike of grouped(failures, symptomOf)) {
     const candidates = [...new Set([null, topicOf(alike[0])])].flatMap((topic) => suspects.get(topic)?.slice(-MAX_SUSPECTS) ?? []);
     for (const failure of alike) {
       const culprit = candidates.findLast((each) => each.causes(failure) && wasInForce(cluster, each, failure));
@@ -87,6 +89,13 @@ export const culprits = derived((cluster) => {
       // A topic is also unknown before it is created.
       else if (!unknownTopicErrors.has(failure.code)) break;
     }
+  }
+  // A Fetch may name the topic by an id whose name isn't in the capture, while a commit fails for its name at the same moment.
+  const errorOf = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
+  const blamed = indexed(found, ([failure]) => errorOf(failure));
+  for (const failure of failures.filter((each) => each.resource?.isId && topicOf(each) === each.resource.name && !found.has(each))) {
+    const twin = blamed.get(errorOf(failure))?.find(([other]) => Math.abs(elapsed(other.first, failure.first)) < PROPAGATION_MILLIS);
+    if (twin !== undefined && wasInForce(cluster, twin[1], failure)) found.set(failure, twin[1]);
   }
   return found;
 });
@@ -201,9 +210,15 @@ function aclCauses(cluster: Cluster, operation: Extract<Operation, { acl: Acl }>
 }
 
 const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
+const commitsByClient = derived((cluster) => indexed(lagsOf(cluster), ({ committer }) => committer?.client));
 
 function hadAccess(cluster: Cluster, client: Client, { typeName, name, operation }: MissingAcl, before: PacketPosition): boolean {
   const flows = (flowsByClient(cluster).get(client) ?? []).filter((flow) => isAfter(before, flow.first));
   const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
-  return flows.some(({ topic, group, role }) => (typeName === 'GROUP' ? group : topic) === name && role !== otherRole);
+  const committed = (commitsByClient(cluster).get(client) ?? []).filter(
+    (lag) => operation !== 'WRITE' && lag.committed.at(secondsOf(before)) !== null,
+  );
+  return [...committed, ...flows.filter(({ role }) => role !== otherRole)].some(
+    ({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name,
+  );
 }

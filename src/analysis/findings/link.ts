@@ -35,7 +35,8 @@ export function link(found: readonly Pick<Linked, 'rule' | 'finding'>[]): Linked
 /** The latest finding of the best code that shares a subject with the symptom, and during which it began. */
 function causeOf({ rule, finding }: Linked, bySubject: ReadonlyMap<Subject, readonly Linked[]>): Linked | null {
   const spansIt = ({ first, last, until = last }: Finding) =>
-    elapsed(finding.first, first) <= EARLY_MILLIS && elapsed(until, finding.first) <= LATE_MILLIS;
+    finding.explainedBy !== undefined ||
+    (elapsed(finding.beganBy ?? finding.first, first) <= EARLY_MILLIS && elapsed(until, finding.first) <= LATE_MILLIS);
   for (const code of rule.causedBy ?? []) {
     for (const subject of finding.explainedBy ?? finding.subjects ?? []) {
       const cause = bySubject.get(subject)?.findLast((other) => other.rule.code === code && spansIt(other.finding));

@@ -1,10 +1,11 @@
-import { grouped } from '../../printed/grouped.ts';
+import { type Group, grouped, indexed } from '../../printed/grouped.ts';
 import { type Message, message, plain, typed } from '../../printed/message.ts';
-import { spanOf } from '../instants.ts';
+import { elapsed, spanOf } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { NamedResource } from '../model/errors.ts';
 import type { Action, Operation, QuotaEntity } from '../model/operations.ts';
 import { aclMessage } from './acls.ts';
+import { valuesMessage } from './config-changes.ts';
 import { aboutResource, type Finding, sentBy, subject } from './rule.ts';
 import * as say from './say.ts';
 import * as see from './see.ts';
@@ -14,8 +15,13 @@ export const adminOperations = derived(({ operations }) => operations.all());
 
 /** What an operation did: `deleted topic "orders"`. */
 export function operationMessage(action: Action): Message {
-  const { typeName, name } = resourceOfAction(action);
-  const it = say.resource(typeName, name);
+  return actionsMessage([action]);
+}
+
+/** For actions that differ only in their topics or groups. */
+function actionsMessage(alike: Group<Action>): Message {
+  const [action] = alike;
+  const it = say.listed(alike.map(resourceOfAction).map(({ typeName, name }) => say.resource(typeName, name)));
   switch (action.kind) {
     case 'topic-created':
       return message`created ${it}`;
@@ -90,14 +96,37 @@ export function isTrial(cluster: Cluster, deletion: Operation): boolean {
 export function operationFindings(operations: readonly Operation[]): Finding[] {
   return grouped(operations, ({ origin }) => [origin.client.serial, origin.apiKey]).map((group) => {
     const [{ origin }] = group;
+    const alike = grouped(group, (each) => ({ ...each, origin: null, topic: null, group: null }));
     return {
-      message: message`${say.sender(origin)} ${say.listed(group.map(operationMessage))}`,
+      message: message`${say.sender(origin)} ${say.listed(alike.map(actionsMessage))}`,
       count: group.length,
       ...spanOf(group.map((each) => each.origin.first)),
       ...sentBy(origin),
       ...aboutResource(resourceOfAction(group[0])),
       see: see.request(origin),
-      subjects: group.flatMap((each) => ('topic' in each ? [each, each.origin, subject('topic', each.topic)] : [])),
+      subjects: group.flatMap((each) => ('topic' in each ? [each, each.origin.first, subject('topic', each.topic)] : [])),
     };
   });
+}
+
+/** Topics that were deleted and created again: trials only where their configs changed by it. */
+export function* replacements(cluster: Cluster, areTrials: boolean): Generator<Finding> {
+  const configs = indexed(
+    cluster.configs.changes().filter(({ op, effect }) => op === 'CREATE' && effect !== 'none'),
+    ({ resource }) => resource.name,
+  );
+  for (const [deleted, { next: created }] of neighbours(cluster)) {
+    if (deleted.kind !== 'topic-deleted' || created?.kind !== 'topic-created' || isTrial(cluster, deleted) !== areTrials) continue;
+    const changed = (configs.get(deleted.topic) ?? []).filter(({ by }) => by?.first.number === created.origin.first.number);
+    if (areTrials && changed.length === 0) continue;
+    const [finding] = operationFindings([deleted]) as [Finding];
+    const who = created.origin.client === deleted.origin.client ? '' : message`${say.sender(created.origin)} `;
+    const values = say.listed(changed.map((each) => message`${plain(each.key)} went${valuesMessage(each)}`));
+    const after = say.duration(elapsed(deleted.origin.first, created.origin.first));
+    yield {
+      ...finding,
+      message: message`${finding.message}, and ${who}created it again ${after} later: its records are gone${changed.length > 0 ? message`, and ${values}` : ''}`,
+      see: see.lines('DeleteTopics,CreateTopics'),
+    };
+  }
 }

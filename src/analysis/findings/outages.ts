@@ -1,12 +1,14 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { hostOf } from '../../printed/address.ts';
-import { indexed, lastWhere } from '../../printed/grouped.ts';
+import { indexed, lastWhere, unique } from '../../printed/grouped.ts';
 import type { Instant } from '../../printed/time.ts';
 import { FETCH, PRODUCE } from '../../schema/api-keys.ts';
 import { elapsed, inOrder, spanOf } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import type { PartitionState } from '../model/topics.ts';
+import { lagsOf } from '../model/traffic-view.ts';
+import { subject } from './rule.ts';
 import * as say from './say.ts';
 import { SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
 import { connectionOf } from './tcp.ts';
@@ -120,7 +122,7 @@ function* silentFollowers(cluster: Cluster, known: readonly Outage[]): Generator
   const held = waits(cluster).filter(
     (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && !known.some((each) => delays(cluster, each, wait)),
   );
-  if (held.length === 0) return;
+  const byEndpoint = indexed(waits(cluster), ({ origin }) => origin.endpoint);
   for (const { nodeId, lastFetch, to } of cluster.servers.followerSilences()) {
     const connection = connectionOf(cluster, lastFetch);
     const hasClosed = connection?.endedBy === 'client' && elapsed(lastFetch.last, connection.ended) < EARLY_MILLIS;
@@ -134,11 +136,12 @@ function* silentFollowers(cluster: Cluster, known: readonly Outage[]): Generator
       stops: [],
     };
     // A follower that waits for its leader is not the one that is silent.
-    const isWaiting = waits(cluster).some(
-      ({ origin, millis }) => origin === lastFetch || (origin.endpoint === lastFetch.endpoint && millis >= SILENCE_MILLIS),
-    );
-    const isLong = elapsed(outage.first, to ?? cluster.capture.end) >= SILENCE_MILLIS;
-    if (isLong && !isWaiting && held.some((wait) => delays(cluster, outage, wait))) yield outage;
+    const isWaiting = byEndpoint
+      .get(lastFetch.endpoint)
+      ?.some(({ origin, millis }) => origin.first.number === lastFetch.first.number && millis >= SILENCE_MILLIS);
+    const millis = elapsed(outage.first, to ?? cluster.capture.end);
+    const wait = lastWhere(held, ({ origin }) => elapsed(outage.first, origin.first) < Math.min(millis, ISR_MILLIS));
+    if (millis >= SILENCE_MILLIS && !isWaiting && wait !== undefined && delays(cluster, outage, wait)) yield outage;
   }
 }
 
@@ -153,6 +156,12 @@ function delays(cluster: Cluster, outage: Outage, { origin: { server, first }, n
   if (!isDuring(cluster, outage, server, first)) return false;
   // A controlled shutdown takes the broker out of every ISR first.
   return outage.servers.includes(server) || (needsIsr && outage.kind !== 'shutdown' && elapsed(outage.first, first) < ISR_MILLIS);
+}
+
+/** False only if the broker is known to hold no replica of the topic. */
+export function mayHost({ topics }: Cluster, { nodeId }: Outage, topic: string): boolean {
+  const replicas = topics.replicasOf(topic);
+  return nodeId === null || replicas.length === 0 || replicas.includes(nodeId);
 }
 
 /** Waits by the outage that explains them, else by their server. */
@@ -177,17 +186,19 @@ export function describeOutage(cluster: Cluster, outage: Outage) {
   const all = waitsByCause(cluster).get(outage) ?? [];
   const ofRecords = all.filter(({ origin }) => origin.apiKey === PRODUCE);
   const [wait, ...others] = (ofRecords.length > 0 ? ofRecords : all).filter(({ millis }) => millis >= SILENCE_MILLIS);
-  const until = back ?? cluster.capture.end;
+  const until = back ?? { ...first, seconds: first.seconds + ISR_MILLIS / 1000 };
+  const consumed = outage.kind === 'shutdown' ? [] : unique(lagsOf(cluster), ({ topic }) => topic);
+  const topics = consumed.filter((topic) => mayHost(cluster, outage, topic)).map((topic) => subject('topic', topic));
   return {
     broker: say.broker(nodeId, server),
-    millis: elapsed(first, until),
+    millis: elapsed(first, back ?? cluster.capture.end),
     delay: wait && describeWaits([wait, ...others]).members.harm,
     members: {
       first,
       last: back ?? first,
       until,
       ...(server && { server }),
-      subjects: [outage, ...all.map(({ origin }) => origin.client)],
+      subjects: [outage, ...topics, ...all.map(({ origin }) => origin.client)],
     },
   };
 }

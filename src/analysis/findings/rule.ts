@@ -59,8 +59,10 @@ export interface Finding extends Pick<FindingRow, 'client' | 'server' | 'clientI
   /** With harm it is a problem, else a notice. */
   readonly harm?: Harm | null;
   readonly subjects?: readonly Subject[];
-  /** Its cause must have one of these as a subject; one of its own subjects where this is absent. */
+  /** Where the rule knows the mechanism: subjects that only the cause has. Otherwise a cause must share a subject and span the beginning. */
   readonly explainedBy?: readonly Subject[];
+  /** The latest time at which it may have begun, if `first` is only the earliest. */
+  readonly beganBy?: Instant;
   /** Until when it can cause others, if that is later than `last`. */
   readonly until?: Instant | null;
 }

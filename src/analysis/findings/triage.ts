@@ -17,7 +17,7 @@ import { elapsed, inOrder, spanOf } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { type Failure, THROTTLED } from '../model/errors.ts';
 import { type Culprit, culprits, unknownTopicErrors } from './blame.ts';
-import { isDuring, type Outage, outages } from './outages.ts';
+import { isDuring, mayHost, type Outage, outages } from './outages.ts';
 import { type Finding, sentBy } from './rule.ts';
 import * as say from './say.ts';
 import * as see from './see.ts';
@@ -51,7 +51,17 @@ const outageErrors = errorCodesOf(
 );
 /** The rules about consumers report these. */
 const fetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH');
-const fencingErrors = errorCodesOf('PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'FENCED_INSTANCE_ID', 'UNRELEASED_INSTANCE_ID');
+/** The rules about groups and exclusive ids may explain these. */
+const membershipErrors = errorCodesOf(
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'FENCED_MEMBER_EPOCH',
+  'REBALANCE_IN_PROGRESS',
+  'PRODUCER_FENCED',
+  'INVALID_PRODUCER_EPOCH',
+  'FENCED_INSTANCE_ID',
+  'UNRELEASED_INSTANCE_ID',
+);
 const notFoundErrors = new Set([...unknownTopicErrors, ...errorCodesOf('GROUP_ID_NOT_FOUND')]);
 /** Without these, producers and consumers can't work. */
 const dataPathApis = apiKeysOf(
@@ -122,10 +132,9 @@ function familyOf({ code, origin: { apiKey } }: Failure): Trouble['family'] {
 
 function outageBehindFailure(cluster: Cluster, { code, origin, resource, first }: Failure): Outage | undefined {
   if (!outageErrors.has(code)) return undefined;
-  const replicas = resource?.typeName === 'TOPIC' && recordApis.has(origin.apiKey) ? cluster.topics.replicasOf(resource.name) : [];
-  const mayHost = ({ nodeId }: Outage) => nodeId === null || replicas.length === 0 || replicas.includes(nodeId);
+  const isAffected = (outage: Outage) => resource === null || !recordApis.has(origin.apiKey) || mayHost(cluster, outage, resource.name);
   return outages(cluster).findLast(
-    (outage) => mayHost(outage) && [origin.first, first].some((at) => isDuring(cluster, outage, origin.server, at)),
+    (outage) => [origin.first, first].some((at) => isDuring(cluster, outage, origin.server, at)) && isAffected(outage),
   );
 }
 
@@ -187,7 +196,7 @@ export function describeTroubles({ topics }: Cluster, group: Group<Trouble>) {
     see: see.lines(apiNamesSeen, errorFilter, see.byClient(origins.map(({ client }) => client.id))),
     harm: group.some(({ isHarmful }) => isHarmful) ? { kind, amount: kind === 'blocked' ? millis : records || count, effect } : null,
     subjects: origins.map(({ client }) => client),
-    explainedBy: cause === undefined ? failures.map((each) => (fencingErrors.has(each.code) ? each.origin.client : each)) : [cause],
+    ...(!errors.some(({ code }) => membershipErrors.has(code)) && { explainedBy: cause === undefined ? failures : [cause] }),
   } satisfies Omit<Finding, 'message'>;
   return { ...words, effect, members };
 }

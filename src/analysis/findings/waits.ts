@@ -5,7 +5,7 @@ import { compareTimes, elapsed, spanOf } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { isClosed, type LateResponse } from '../model/connections.ts';
-import { THROTTLED } from '../model/errors.ts';
+import { type Failure, THROTTLED } from '../model/errors.ts';
 import { sentBy } from './rule.ts';
 import * as say from './say.ts';
 import { connectionOf } from './tcp.ts';
@@ -17,8 +17,6 @@ export const TIMEOUT_MILLIS = 5000;
 export interface Wait extends LateResponse {
   readonly outcome: 'late' | 'given-up' | 'overdue';
   readonly until: Instant | null;
-  /** It stood behind another request that got no response. */
-  readonly isQueued: boolean;
 }
 
 /** In the order in which they began. */
@@ -37,9 +35,12 @@ export const waits = derived((cluster): Wait[] => {
     );
     const millis = elapsed(origin.first, until) - turn - patience.allowedMillis - mutedMillis(cluster, origin);
     const { needsIsr } = behind?.patience ?? patience;
-    return millis > 0 ? [{ origin, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue', isQueued: behind !== null }] : [];
+    return millis > 0 ? [{ origin, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
   });
-  const answered = late.all().map((each): Wait => ({ ...each, outcome: 'late', until: each.origin.last, isQueued: false }));
+  const answered = late
+    .all()
+    .filter(({ origin, millis }) => millis > 2 * mutedMillis(cluster, origin))
+    .map((each): Wait => ({ ...each, outcome: 'late', until: each.origin.last }));
   return [...answered, ...inVain].sort((one, other) => compareTimes(one.origin.first, other.origin.first));
 });
 
@@ -52,10 +53,9 @@ const throttles = derived(({ errors }) =>
 
 /** A broker doesn't read from a connection while it throttles the client (KIP-219). */
 function mutedMillis(cluster: Cluster, { client, first }: Origin): number {
-  return maxOf(
-    throttles(cluster).get(client) ?? [],
-    ({ last, longestThrottleMillis }) => longestThrottleMillis - Math.abs(elapsed(last, first)),
-  );
+  const isAround = (each: Failure) =>
+    elapsed(first, each.first) < each.longestThrottleMillis && elapsed(each.last, first) < each.longestThrottleMillis;
+  return maxOf(throttles(cluster).get(client)?.filter(isAround) ?? [], (each) => each.longestThrottleMillis);
 }
 
 /** Waits in a sentence, and the members of its finding. */

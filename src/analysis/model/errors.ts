@@ -13,8 +13,9 @@ const PAUSE_MILLIS = 10_000;
 export interface NamedResource {
   /** `TOPIC`, `GROUP`, `TRANSACTIONAL_ID`, `BROKER`, … */
   readonly typeName: string;
-  /** Of a topic perhaps its id. */
   readonly name: string;
+  /** `name` is the id of a topic. */
+  readonly isId?: boolean;
 }
 
 /** What a response and its request say about an error, besides its code. */
@@ -58,7 +59,7 @@ export class Failure {
     this.code = code;
     this.resource = resource;
     this.details = details;
-    this.#runSince = origin.first;
+    this.#runSince = origin.last;
   }
 
   get first(): PacketPosition {
@@ -70,7 +71,7 @@ export class Failure {
   }
 
   failed(origin: Origin, partitions: readonly number[]): void {
-    if (this.recovered !== null) [this.#runSince, this.#runCount, this.recovered] = [origin.first, 0, null];
+    if (this.recovered !== null) [this.#runSince, this.#runCount, this.recovered] = [origin.last, 0, null];
     if (!isAfter(this.last, origin.last)) this.latest = origin;
     this.count++;
     this.longestCount = Math.max(this.longestCount, ++this.#runCount);

@@ -33,6 +33,8 @@ export interface PartitionChange {
 export class Topics {
   /** Of leader, ISR or replicas. */
   readonly changes: BoundedList<PartitionChange>;
+  /** Of the latest record of the metadata log that was applied. */
+  logOffset = -1;
   readonly #names: BoundedMap<string, string>;
   readonly #ids: BoundedMap<string, string>;
   readonly #states: BoundedMap<string, PartitionState>;

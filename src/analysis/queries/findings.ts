@@ -12,7 +12,7 @@ export function findingRows(cluster: Cluster, packets: PacketNames): FindingRow[
   const ids = new Map(all.map((linked, index) => [linked, `f${index + 1}`]));
   return all.map((linked) => {
     const { rule, cause } = linked;
-    const { message, count, first, last, see, harm, subjects, explainedBy, until, ...members } = linked.finding;
+    const { message, count, first, last, see, harm, subjects, explainedBy, beganBy, until, ...members } = linked.finding;
     const row: FindingRow = {
       type: 'finding',
       code: rule.code,

@@ -108,6 +108,7 @@ function noteUnanswered(call: Call, reason: Reason, session: Session, cluster: C
   const { min = 0, max = -1 } = offer === null ? { max: apiFacts(apiKey)?.lastVersion } : (offer.versions.get(apiKey) ?? {});
   const isUnsupported = apiVersion < min || apiVersion > max;
   if (isUnsupported && isClosed(reason)) cluster.requests.unsupported.push({ origin, apiVersion, outcome: 'closed' });
+  if (reason === 'not-answered-in-order' && session.hasGap) return;
   // The capture or one of our limits lost any other response.
   if (!isClosed(reason) && !['capture-ended', 'not-answered-in-order', 'no-server-packets', 'frame-too-large'].includes(reason)) return;
   const { login, answeredAt, isUnnegotiated, unanswered: before } = session;

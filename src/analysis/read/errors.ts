@@ -107,7 +107,7 @@ function detailsOf({ origin: { apiKey }, request, decoded }: ReadExchange, code:
     message: null,
     group: (keyType === GROUP_KEY ? (groupId ?? coordinated) : null) ?? null,
     transactionalId: (keyType === TRANSACTION_KEY ? coordinated : transactionalId) ?? null,
-    fields: decoded.request === null ? [] : unambiguousFields(decoded.request, errorFacts(apiKey, code).fields),
+    fields: decoded.request === null || mechanism !== undefined ? [] : unambiguousFields(decoded.request, errorFacts(apiKey, code).fields),
     login: mechanism === undefined ? decoded.sasl : { mechanism, user: null },
     // Before version 4 every request allows it.
     mayCreate: apiKey === METADATA && request !== null && allowAutoTopicCreation !== false,

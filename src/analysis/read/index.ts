@@ -8,6 +8,7 @@ import { exclusiveIds } from './exclusive-ids.ts';
 import { fetches } from './fetch.ts';
 import { groupMembers } from './groups.ts';
 import { partitionStates } from './metadata.ts';
+import { metadataLog } from './metadata-log.ts';
 import { produces } from './produce.ts';
 import type { Reader } from './reader.ts';
 import { replication } from './replication.ts';
@@ -19,6 +20,7 @@ export const allReaders: readonly Reader[] = [
   // In the order in which they see an exchange.
   partitionStates,
   replication,
+  metadataLog,
   offers,
   bootstraps,
   requests,

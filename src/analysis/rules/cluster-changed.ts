@@ -1,5 +1,5 @@
 import { blamedChanges } from '../findings/blame.ts';
-import { adminOperations, operationFindings } from '../findings/operations.ts';
+import { adminOperations, operationFindings, replacements } from '../findings/operations.ts';
 import type { Rule } from '../findings/rule.ts';
 import type { Operation } from '../model/operations.ts';
 
@@ -19,6 +19,6 @@ export const clusterChanged: Rule = {
       each.kind === 'offsets-set'
         ? groups.hasMembers(each.group) && !groups.isMember(each.origin.client, each.group)
         : !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
-    return operationFindings(adminOperations(cluster).filter(isShown));
+    return [...replacements(cluster, true), ...operationFindings(adminOperations(cluster).filter(isShown))];
   },
 };

@@ -154,6 +154,7 @@ function findingOf(group: string, stalls: readonly Stall[], hasLeft: boolean): F
     message: message`${effect}, and its lag there reached ${say.counted(count, 'record')}; ${state}`,
     count,
     first: instantAt(from),
+    beganBy: instantAt(from + MIN_SECONDS / 2),
     last: instantAt(to),
     resourceTypeName: 'GROUP',
     resourceName: group,

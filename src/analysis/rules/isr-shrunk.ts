@@ -6,7 +6,7 @@ import { outageBehind } from '../findings/outages.ts';
 import { aboutResource, type Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import * as see from '../findings/see.ts';
-import { elapsed, spanOf } from '../instants.ts';
+import { spanOf } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { PartitionState } from '../model/topics.ts';
 
@@ -35,7 +35,7 @@ export const isrShrunk: Rule = {
       const isBack = group.every(({ back }) => back !== null);
       const verb = group.some(({ hasLeft }) => hasLeft) ? 'left' : 'was missing from';
       yield {
-        message: message`${say.broker(nodeId)} ${verb} the ISR of ${say.partitions(group)}${isBack ? message`, and was in sync again ${say.duration(elapsed(span.first, span.last))} later` : ''}`,
+        message: message`${say.broker(nodeId)} ${verb} the ISR of ${say.partitions(group)}${isBack ? ', and rejoined it' : ''}`,
         count: group.length,
         ...span,
         ...aboutResource({ typeName: 'TOPIC', name: topic }),

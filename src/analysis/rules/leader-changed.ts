@@ -27,7 +27,7 @@ export const leaderChanged: Rule = {
     );
     const causeOf = ({ topic, from, to }: PartitionChange) =>
       outageBehind(cluster, from.leader, to) ??
-      planned.get(topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin ??
+      planned.get(topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first ??
       outageBehind(cluster, to.leader, to);
     for (const [cause, all] of indexed(moves, causeOf)) {
       const away = cause !== undefined && 'nodeId' in cause ? cause.nodeId : null;

@@ -23,7 +23,7 @@ export const recordsRefused: Rule = {
     action:
       'Run explain with the name of the error. A producer drops its records at once, or for a retriable error after delivery.timeout.ms.',
   },
-  causedBy: ['change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'clients-fenced', 'address-shared'],
+  causedBy: ['clients-fenced', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
   *find(cluster) {
     for (const group of troublesOf(cluster, 'records', ({ code }) => code)) {
       const [{ failure, cause }] = group;

@@ -16,7 +16,7 @@ export const requestRefused: Rule = {
     routineWhen: 'It is one mistyped name, or a retry succeeded.',
     action: 'Run explain with the name of the error.',
   },
-  causedBy: ['change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'clients-fenced', 'address-shared'],
+  causedBy: ['clients-fenced', 'group-unsettled', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
   *find(cluster) {
     const hint = (failure: Failure) => hintOf(cluster, failure, failure.last);
     const identity = (failure: Failure) => {

@@ -22,7 +22,9 @@ export const responseTooLarge: Rule = {
       .filter((each) => each.kind === 'large-response')
       .filter(({ origin, at }) => {
         const connection = connectionOf(cluster, origin);
-        return connection?.endedBy === 'client' && elapsed(at, connection.ended) < CLOSE_MILLIS;
+        // franz-go cancels a fetch by closing, and the response then runs into a reset.
+        const millis = elapsed(at, connection?.ended ?? null);
+        return connection?.endedBy === 'client' && millis >= 0 && millis < CLOSE_MILLIS;
       });
     for (const group of grouped(closed, ({ origin, bytes }) => [origin.client.serial, origin.apiKey, bytes])) {
       // Once may be a client that was shutting down.

@@ -1,14 +1,18 @@
 import test from 'ava';
 import { rules } from '../../../src/analysis/rules/index.ts';
 import type { FindingCode } from '../../../src/printed/findings.ts';
+import { findingCodes } from '../../../src/printed/findings.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
+import { brokerScenes } from './broker-scenes.ts';
 import { configScenes } from './config-scenes.ts';
+import { connectionScenes } from './connection-scenes.ts';
+import { errorScenes } from './error-scenes.ts';
 import { groupScenes } from './group-scenes.ts';
 import { findingsIn } from './scene.ts';
 import { trafficScenes } from './traffic-scenes.ts';
 
-const scenes = [...configScenes, ...groupScenes, ...trafficScenes];
+const scenes = [...brokerScenes, ...connectionScenes, ...errorScenes, ...configScenes, ...groupScenes, ...trafficScenes];
 
 for (const { code, about, trigger, says, nearMiss } of scenes) {
   test(`${code}: ${about}`, async (t) => {
@@ -47,4 +51,8 @@ test('no finding can be its own cause', (t) => {
     }
   };
   t.notThrows(() => rules.map(({ code }) => visit([code])));
+});
+
+test('every code of the output contract has one rule', (t) => {
+  t.deepEqual(rules.map(({ code }) => code).sort(), [...findingCodes].sort());
 });

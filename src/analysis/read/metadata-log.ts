@@ -1,0 +1,42 @@
+import type { Decoded } from '../../decode/decoded.ts';
+import { type Bodies, entryOf, viewOf } from '../../decode/views.ts';
+import type { Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Reader } from './reader.ts';
+
+/** A broker that starts fetches old records, which say nothing about the present. */
+const FRESH_MILLIS = 5000;
+/** `BrokerRegistrationInControlledShutdownChange` */
+const IN_CONTROLLED_SHUTDOWN = 1;
+
+/** What KRaft's metadata log says about brokers and partitions. */
+export const metadataLog: Reader = {
+  metadataLog({ origin, response, decoded }, cluster) {
+    if (response === null || !('responses' in response) || decoded.response === null) return;
+    for (const partition of response.responses.flatMap(({ partitions }) => partitions)) {
+      for (const { record, meaning } of decoded.context?.ownRecords(decoded.response, entryOf(partition, 'records')) ?? []) {
+        const isFresh = Math.abs(origin.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
+        // Every broker fetches every record.
+        if (!isFresh || Number(record.offset) <= cluster.topics.logOffset || !meaning.value?.data) continue;
+        cluster.topics.logOffset = Number(record.offset);
+        readRecord(meaning.value.data, origin, cluster);
+      }
+    }
+  },
+};
+
+function readRecord(data: Decoded, { server, last: at }: Origin, { topics, servers }: Cluster): void {
+  const as = <Name extends keyof Bodies>(name: Name) => (data.plan.name === name ? viewOf<Name>(data) : null);
+  const [registered, changed] = [as('RegisterBrokerRecord'), as('BrokerRegistrationChangeRecord')];
+  if (registered) servers.announcements.push({ kind: 'start', nodeId: registered.brokerId, server, at });
+  if (changed?.inControlledShutdown === IN_CONTROLLED_SHUTDOWN)
+    servers.announcements.push({ kind: 'shutdown', nodeId: changed.brokerId, server, at });
+  const change = as('PartitionRecord') ?? as('PartitionChangeRecord');
+  if (change === null) return;
+  // A change has only the fields that changed, and the leader epoch grows with each new leader (`PartitionRegistration.merge`).
+  const known = topics.partition(change.topicId, change.partitionId);
+  const [leader, isr, replicas] = [change.leader ?? known?.leader, change.isr ?? known?.isr, change.replicas ?? known?.replicas ?? []];
+  const leaderEpoch = known === undefined || known.leaderEpoch < 0 ? -1 : known.leaderEpoch + Number(leader !== known.leader);
+  if (leader !== undefined && isr !== undefined)
+    topics.stated(change.topicId, change.partitionId, { leader, leaderEpoch, isr, replicas, since: at, server }, 'controller');
+}

@@ -1,0 +1,97 @@
+import type { EncodableStruct } from '../../src/encode/encode.ts';
+import { apiKeyNamed } from '../../src/schema/api-keys.ts';
+import { metadata, type Said, type Talk } from './lab.ts';
+import { idOf } from './traffic-lab.ts';
+
+// Admin requests, and a cluster whose broker N is at 10.0.0.N:9092.
+
+export const OK = { errorCode: 0, errorMessage: null };
+
+export function exchange(at: number, api: string, version: number, request: EncodableStruct, response: EncodableStruct): Said {
+  return {
+    api: apiKeyNamed(api) as number,
+    version,
+    at,
+    request: { timeoutMs: 1000, validateOnly: false, ...request },
+    response: { throttleTimeMs: 0, ...OK, ...response },
+  };
+}
+
+let port = 41_000;
+
+/** A connection of its own, from a client with this id to broker 1. */
+export function from(clientId: string, says: readonly Said[], more: Partial<Talk> = {}): Talk {
+  return { client: `10.0.0.9:${port++}`, says: says.map((said) => ({ ...said, clientId })), ...more };
+}
+
+export const unanswered = (said: Said): Said => ({ ...said, response: null });
+
+/** Metadata of three brokers, and of topic `orders` with one partition. */
+export function orders(
+  at: number,
+  {
+    errorCode = 0,
+    leaderId = 1,
+    leaderEpoch = 0,
+    isrNodes = [1, 2, 3],
+    replicaNodes = [1, 2, 3],
+    host = '10.0.0.N',
+    allowAutoTopicCreation = false,
+  } = {},
+): Said {
+  const said = metadata(
+    at,
+    [1, 2, 3].map((id) => [id, host.replace('N', `${id}`), 9092]),
+  );
+  const partitions =
+    errorCode === 0 ? [{ errorCode, partitionIndex: 0, leaderId, leaderEpoch, replicaNodes, isrNodes, offlineReplicas: [] }] : [];
+  const topics = [{ errorCode, name: 'orders', topicId: idOf('orders'), isInternal: false, topicAuthorizedOperations: 0, partitions }];
+  return { ...said, request: { ...said.request, topics, allowAutoTopicCreation }, response: { ...said.response, topics } };
+}
+
+export const deleteTopic = (at: number, name = 'orders') =>
+  exchange(at, 'DeleteTopics', 4, { topicNames: [name] }, { responses: [{ name, ...OK }] });
+
+export function createTopic(at: number, configs: Readonly<Record<string, string>> = {}, errorCode = 0): Said {
+  const list = Object.entries(configs).map(([name, value]) => ({ name, value }));
+  const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 5, assignments: [], configs: list, ...OK, errorCode }];
+  return exchange(at, 'CreateTopics', 4, { topics }, { topics });
+}
+
+/** Allows the anonymous user to WRITE to `orders`, unless `fields` say otherwise. */
+export function aclChange(at: number, api: 'CreateAcls' | 'DeleteAcls' | 'DescribeAcls', fields: EncodableStruct = {}): Said {
+  const acl = {
+    resourceType: 2,
+    resourceName: 'orders',
+    patternType: 3,
+    principal: 'User:ANONYMOUS',
+    host: '*',
+    operation: 4,
+    permissionType: 3,
+    ...OK,
+    ...fields,
+  };
+  const filter = {
+    resourceTypeFilter: 1,
+    resourceNameFilter: null,
+    patternTypeFilter: 1,
+    principalFilter: null,
+    hostFilter: null,
+    operation: 1,
+    permissionType: 1,
+  };
+  const request = { ...filter, filters: [filter], creations: [{ ...acl, resourcePatternType: acl.patternType }] };
+  return exchange(at, api, 2, request, {
+    results: [OK],
+    filterResults: [{ ...OK, matchingAcls: [acl] }],
+    resources: [{ ...acl, acls: [acl] }],
+  });
+}
+
+/** A quota of client id `shop`; null removes it. */
+export function quota(at: number, key: string, value: number | null): Said {
+  const entries = [
+    { entity: [{ entityType: 'client-id', entityName: 'shop' }], ops: [{ key, value: value ?? 0, remove: value === null }], ...OK },
+  ];
+  return exchange(at, 'AlterClientQuotas', 1, { entries }, { entries });
+}

@@ -1,0 +1,100 @@
+import test from 'ava';
+import { BoundedMap, Limits } from '../../../src/analysis/model/bounded.ts';
+import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import {
+  MAX_BROKER_ADDRESSES,
+  MAX_CLIENTS,
+  MAX_LISTED_PER_CLIENT,
+  MAX_MEASURED_APIS,
+  MAX_PARTITION_STATES,
+  MAX_STORE_TEXT,
+  MAX_SUMMARY_CLIENTS,
+  MAX_SUMMARY_ROWS,
+  MAX_WINDOW_REQUESTS,
+} from '../../../src/limits.ts';
+import { runCli } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
+import { captureOf, describe } from '../lab.ts';
+
+const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
+const server = '10.0.0.1:9092';
+const origin = {
+  client: new Cluster().clients.of('app', '10.0.0.9'),
+  endpoint: '10.0.0.9:1',
+  principal: null,
+  server,
+  apiKey: 32,
+  first: at,
+  last: at,
+};
+const details = { message: null, group: null, transactionalId: null, fields: [], login: null, mayCreate: false };
+const state = { leader: 1, leaderEpoch: 0, isr: [1], replicas: [1], since: at, server };
+
+const stores: readonly (readonly [what: string, limit: number, add: (cluster: Cluster, n: number) => unknown])[] = [
+  ['clients', MAX_CLIENTS, ({ clients }, n) => clients.of(`${n}`, 'h')],
+  ['clients', MAX_STORE_TEXT / 10_000, ({ clients }, n) => clients.of(`${n}`.padEnd(9998), 'h')],
+  ['listeners', MAX_BROKER_ADDRESSES, ({ brokers }, port) => brokers.advertised({ clusterId: 'a', nodeId: 1, host: '10.0.0.1', port })],
+  ['clusters', MAX_BROKER_ADDRESSES, ({ brokers }, n) => brokers.advertised({ clusterId: `${n}`, nodeId: 1, host: '10.0.0.1', port: 1 })],
+  ['states of partitions', MAX_PARTITION_STATES, ({ topics }, n) => topics.stated('t', n, state, 'broker')],
+  ['errors', MAX_SUMMARY_ROWS, ({ errors }, n) => errors.failed(origin, 29, { typeName: 'TOPIC', name: `${n}` }, [], details)],
+  [
+    'requests in unsupported versions',
+    MAX_SUMMARY_ROWS,
+    ({ requests }) => requests.unsupported.push({ origin, apiVersion: 9, outcome: 'closed' }),
+  ],
+  [
+    'clients of old versions',
+    MAX_SUMMARY_ROWS,
+    ({ requests }, n) => requests.belowKafka4.set(`${n}`, { origin, apiVersion: 0, requests: 1, answered: 1 }),
+  ],
+  [
+    'connections that are not Kafka',
+    MAX_SUMMARY_ROWS,
+    ({ connections }) => connections.foreign.push({ client: 'c', server, protocol: 'TLS', at }),
+  ],
+  ['clients of DescribeConfigs', MAX_SUMMARY_CLIENTS, ({ requests }, n) => requests.ofConfigClient(`${n}`)],
+  [
+    'addresses, principals and software of clients',
+    MAX_LISTED_PER_CLIENT,
+    ({ requests }, n) => requests.identify(requests.ofConfigClient('a'), `${n}`, null, null),
+  ],
+];
+
+for (const [what, limit, add] of stores) {
+  test(`${limit} ${what} are kept, and further ones are reported`, (t) => {
+    const cluster = new Cluster();
+    for (let n = 0; n < limit; n++) add(cluster, n);
+    t.is(cluster.limits.dropped.size, 0);
+    for (const n of [limit, limit + 1]) add(cluster, n);
+    t.deepEqual([...cluster.limits.dropped], [[what, 2]]);
+  });
+}
+
+test('a full map drops its oldest entries, and goes on updating the others', (t) => {
+  const map = new BoundedMap<string, number>(new Limits(), 'things', 2);
+  for (const [value, key] of [...'abcbdd'].entries()) map.set(key, value);
+  t.deepEqual(Object.fromEntries(map), { c: 2, d: 5 });
+});
+
+test('times are measured for a limited number of API keys', (t) => {
+  const { requests } = new Cluster();
+  const apis = Array.from({ length: MAX_MEASURED_APIS + 1 }, (_, apiKey) => requests.ofApi(apiKey));
+  t.is(apis.filter(({ times }) => times !== null).length, MAX_MEASURED_APIS);
+});
+
+test("the count of a client's busiest minute is capped", (t) => {
+  const { busiest } = new Cluster().requests.ofConfigClient('app');
+  for (let n = 0; n <= MAX_WINDOW_REQUESTS; n++) busiest.add(at);
+  t.is(busiest.most, MAX_WINDOW_REQUESTS);
+});
+
+test('past a limit the summary itself says so, and --strict exits with 3', async (t) => {
+  const says = Array.from({ length: MAX_STORE_TEXT / 30_000 + 2 }, (_, n) =>
+    describe(n, 'topic:orders', [], { clientId: `${n}`.padEnd(30_000) }),
+  );
+  const path = scratchFile(t, 'many.pcap', captureOf({ says }));
+  const { code, stdout, stderr } = await runCli(['summary', '--strict', '-f', 'table', '--rows', 'finding', path]);
+  t.is(code, 3);
+  t.regex(stdout, /A limit was reached, so findings may be missing: \d+ clients/);
+  t.notRegex(stdout + stderr, /Nothing stands out|lost nothing/);
+});

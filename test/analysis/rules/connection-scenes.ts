@@ -1,0 +1,319 @@
+import { from, orders, unanswered } from '../cluster-lab.ts';
+import { apiVersions, describe, frame, metadata, type Raw, type Said, saslAuthenticate, saslHandshake, type Talk } from '../lab.ts';
+import { batch, fetch, produce } from '../traffic-lab.ts';
+import type { Scene } from './scene.ts';
+
+const text = (at: number, side: Raw['from'], said: string): Raw => ({ at, from: side, bytes: Buffer.from(said, 'latin1') });
+const clientHello = text(1, 'client', '\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00');
+const alert = (side: Raw['from']) => text(1.1, side, '\x15\x03\x03\x00\x02\x02\x28');
+const proxied = text(0.5, 'client', 'PROXY TCP4 192.0.2.1 10.0.0.1 5 9092\r\n');
+const browser = text(1, 'client', 'GET / HTTP/1.1\r\nHost: broker\r\n\r\n');
+const offer = (...keys: number[]): Said => ({
+  ...apiVersions(1, 'kgo', 'v1'),
+  response: { errorCode: 0, throttleTimeMs: 0, apiKeys: keys.map((apiKey) => ({ apiKey, minVersion: 0, maxVersion: 12 })) },
+});
+const hello = offer(0, 3, 32);
+const read = (at: number, version = 4) => describe(at, 'topic:orders', [], { version });
+const served = from('other', [orders(0), read(2)]);
+const closedAfter = (...says: (Said | Raw)[]): Talk => ({ says, closedBy: 'server' });
+const attempt = (server: string, syn: 'refused' | 'ignored', retransmissions = 0): Talk => ({
+  says: [],
+  server,
+  syn,
+  retransmissions,
+  closedAt: 1,
+});
+const probes = (length: number) => Array.from({ length }, (_, index) => from('probe', [], { closedAt: index + 1 }));
+const byName = [1, 2, 3, 4, 5, 6].map((at) => orders(at, { host: 'kafka-N.example' }));
+const local = metadata(1, [[1, 'localhost', 9092]]);
+const authenticate = saslAuthenticate(2, '\0ann\0pass');
+const loginFor60s = [saslHandshake(1, 'PLAIN'), { ...authenticate, response: { ...authenticate.response, sessionLifetimeMs: 60_000 } }];
+const largeFetch = (at: number) =>
+  from('reader', [fetch(at, {}, { 'orders-0': { records: [batch(1, { valueBytes: 40_000 })] } }, { fields: { maxBytes: 30_000 } })]);
+const largeStart: Raw = {
+  at: 2,
+  from: 'client',
+  bytes: frame(
+    0,
+    9,
+    'request',
+    { correlationId: 8, clientId: 'tool' },
+    produce(2, { 'orders-0': { records: [Buffer.alloc(2 << 20)] } }).request,
+  ).subarray(0, 5000),
+};
+const brokers = (...ids: number[]) =>
+  from(
+    'ui',
+    ids.map((id, at) => describe(at, `broker:${id}`, [])),
+  );
+const clusters = (...ids: string[]) =>
+  from(
+    'ui',
+    ids.map((id, at) => metadata(at, [], id)),
+  );
+const misdirected = produce(2, { 'orders-0': { errorCode: 6 } });
+
+/** Two requests, then responses with these correlation ids. */
+function pipelined(...ids: number[]): Talk {
+  const response = (correlationId: number): Raw => ({
+    at: 3,
+    from: 'server',
+    bytes: frame(32, 4, 'response', { correlationId }, read(0).response ?? {}),
+  });
+  return { says: [...[1, 2].map((correlationId) => ({ ...unanswered(read(correlationId)), correlationId })), ...ids.map(response)] };
+}
+
+export const connectionScenes: readonly Scene[] = [
+  {
+    code: 'server-silent',
+    about: 'SYNs without a reply, unlike one still on its way',
+    trigger: [served, attempt('10.0.0.2:9092', 'ignored', 3)],
+    says: /^problem: 10.0.0.2:9092 gave no reply to 4 SYNs .* broker 2 advertises/,
+    nearMiss: [served, attempt('10.0.0.2:9092', 'ignored')],
+  },
+  {
+    code: 'connection-refused',
+    about: "a broker's port, unlike a database's",
+    trigger: [served, attempt('10.0.0.5:9092', 'refused')],
+    says: /^problem: 10.0.0.5:9092 refused 1 connection of 10.0.0.9: nothing listens/,
+    nearMiss: [served, attempt('10.0.0.5:5432', 'refused')],
+  },
+  {
+    code: 'connection-refused',
+    about: 'a broker that was starting is a notice',
+    trigger: [attempt('10.0.0.1:9092', 'refused'), from('other', [read(5)])],
+    says: /^notice: .* it was starting/,
+    nearMiss: [served],
+  },
+  {
+    code: 'advertised-unreachable',
+    about: 'a name, unless the client goes on',
+    trigger: [from('app', byName)],
+    says: /^problem: 10.0.0.1:9092 advertises brokers at kafka-1.example:9092/,
+    nearMiss: [from('app', [...byName, read(8)])],
+  },
+  {
+    code: 'advertised-unreachable',
+    about: 'localhost, unless a port is forwarded',
+    trigger: [{ says: [local] }],
+    says: /each client's own host: "tool" \(10.0.0.9\) never connected/,
+    nearMiss: [{ says: [local] }, served],
+  },
+  {
+    code: 'advertised-unreachable',
+    about: 'localhost, unless on the host itself',
+    trigger: [{ says: [local] }],
+    says: /localhost:9092/,
+    nearMiss: [{ client: '10.0.0.1:40000', says: [local] }],
+  },
+  {
+    code: 'never-acknowledged',
+    about: 'a request on a connection that was idle',
+    trigger: [{ says: [read(1), unanswered(read(301))], closedBy: null, retransmissions: 7 }],
+    says: /^problem: DescribeConfigs of "tool" was sent 8 times .* idle for 5 minutes/,
+    nearMiss: [{ says: [read(1), unanswered(read(301))], closedBy: null }],
+  },
+  {
+    code: 'plain-to-tls',
+    about: 'an alert for a request',
+    trigger: [closedAfter(unanswered(hello), alert('server'))],
+    says: /^problem: 10.0.0.1:9092 speaks TLS, but .* spoke plaintext/,
+    nearMiss: [closedAfter(clientHello, alert('server'))],
+  },
+  {
+    code: 'tls-to-plain',
+    about: 'a listener, unlike a web server',
+    trigger: [served, closedAfter(clientHello)],
+    says: /has no TLS, others speak plaintext to it$/,
+    nearMiss: [served, { ...closedAfter(clientHello), server: '10.0.0.5:443' }],
+  },
+  {
+    code: 'tls-refused',
+    about: "the server's alert, unlike that of a client that got no reply",
+    trigger: [closedAfter(clientHello, alert('server'))],
+    says: /^problem: TLS with 10.0.0.1:9092 failed on 1 connection: the server/,
+    nearMiss: [closedAfter(clientHello, alert('client'))],
+  },
+  {
+    code: 'proxy-header',
+    about: 'unless the server accepts it',
+    trigger: [closedAfter(proxied, unanswered(hello))],
+    says: /^problem: 10.0.0.9 sends a PROXY protocol header/,
+    nearMiss: [closedAfter(proxied, hello)],
+  },
+  {
+    code: 'not-a-broker',
+    about: 'a web server',
+    trigger: [{ says: [unanswered(hello), text(1.1, 'server', 'HTTP/1.1 400 Bad Request\r\n\r\n')] }],
+    says: /is not a Kafka broker: it replied to 10.0.0.9 in HTTP/,
+    nearMiss: [{ says: [browser, text(1.1, 'server', 'HTTP/1.1 200 OK\r\n\r\n')] }],
+  },
+  {
+    code: 'not-a-broker',
+    about: 'a controller, unless the client has a request for it',
+    trigger: [{ says: [offer(18, 32)] }],
+    says: /is a KRaft controller/,
+    nearMiss: [{ says: [offer(18, 32), read(2)] }],
+  },
+  {
+    code: 'login-wanted',
+    about: 'unless the listener serves others without one',
+    trigger: [closedAfter(hello, unanswered(orders(2)))],
+    says: /^problem: .* at Metadata: the listener requires a login/,
+    nearMiss: [served, closedAfter(hello, unanswered(orders(2)))],
+  },
+  {
+    code: 'login-ran-out',
+    about: 'after its lifetime',
+    trigger: [closedAfter(...loginFor60s, unanswered(read(63)))],
+    says: /its login had expired/,
+    nearMiss: [closedAfter(...loginFor60s, unanswered(read(61)))],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'by the broker, unlike by the client',
+    trigger: [{ ...closedAfter(read(1), unanswered(read(2))), handshake: false }],
+    says: /^problem: 10.0.0.1:9092 closed 1 connection of "tool" at DescribeConfigs without a response$/,
+    nearMiss: [{ says: [read(1), unanswered(read(2))] }],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'at the first request',
+    trigger: [closedAfter(unanswered(hello))],
+    says: /it speaks TLS, or is not a Kafka broker/,
+    nearMiss: [closedAfter(hello)],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'a first request that is too large is no missing login',
+    trigger: [closedAfter(hello, largeStart)],
+    says: /the request of 2 MiB is too large/,
+    nearMiss: [{ says: [hello, largeStart] }],
+  },
+  {
+    code: 'version-refused',
+    about: 'one that Kafka 4 removed',
+    trigger: [served, closedAfter(unanswered(read(1, 0)))],
+    says: /version 0 .* brokers of Kafka 4 refuse that version/,
+    nearMiss: [served, closedAfter(read(0, 0), unanswered(read(1, 0)))],
+  },
+  {
+    code: 'version-refused',
+    about: 'one that the broker does not offer',
+    trigger: [closedAfter(apiVersions(1, 'kgo', 'v1', 3), unanswered(read(2)))],
+    says: /it does not support that version$/,
+    nearMiss: [closedAfter(hello, unanswered(read(2)))],
+  },
+  {
+    code: 'version-refused',
+    about: 'after a refused ApiVersions',
+    trigger: [closedAfter({ ...hello, response: { ...hello.response, errorCode: 35 } }, unanswered(orders(2)))],
+    says: /its ApiVersions had been refused/,
+    nearMiss: [closedAfter(hello, unanswered(orders(2)))],
+  },
+  {
+    code: 'response-too-large',
+    about: 'twice at the same response',
+    trigger: [largeFetch(1), largeFetch(2)],
+    says: /^problem: "reader" closed the connection twice at a Fetch response of 39.2 KiB/,
+    nearMiss: [largeFetch(1), { ...largeFetch(2), closedAt: 9 }],
+  },
+  {
+    code: 'responses-out-of-order',
+    about: 'swapped',
+    trigger: [pipelined(2, 1)],
+    says: /^problem: .* out of order .*correlation id 1/,
+    nearMiss: [pipelined(1, 2)],
+  },
+  {
+    code: 'responses-out-of-order',
+    about: 'left out',
+    trigger: [pipelined(2)],
+    says: /never responded to DescribeConfigs/,
+    nearMiss: [pipelined(1)],
+  },
+  {
+    code: 'secrets-readable',
+    about: 'PLAIN, unlike SCRAM',
+    trigger: [{ says: loginFor60s }],
+    says: /^problem: Passwords were readable on the wire: 1 login, of "tool"$/,
+    nearMiss: [{ says: [saslHandshake(1, 'SCRAM-SHA-256'), saslAuthenticate(2, 'n,,n=ann,r=x')] }],
+  },
+  {
+    code: 'address-shared',
+    about: 'brokers in turn, unlike one that was replaced',
+    trigger: [brokers(1, 2, 1)],
+    says: /^notice: 10.0.0.1:9092 leads to several brokers, 1 and 2/,
+    nearMiss: [brokers(1, 2, 2)],
+  },
+  {
+    code: 'address-shared',
+    about: 'clusters in turn',
+    trigger: [clusters('red', 'blue', 'red')],
+    says: /several clusters, "red" and "blue"/,
+    nearMiss: [clusters('red', 'blue')],
+  },
+  {
+    code: 'address-shared',
+    about: 'advertised for all brokers',
+    trigger: [from('app', [orders(1, { host: 'kafka' }), misdirected])],
+    says: /^problem: Brokers 1, 2 and 3 advertise the same address, kafka:9092.* 1 request reached the wrong one/,
+    nearMiss: [from('app', [orders(1), misdirected])],
+  },
+  {
+    code: 'clusters-mixed',
+    about: 'two cluster ids',
+    trigger: [clusters('red'), { ...clusters('blue'), server: '10.0.0.2:9092' }],
+    says: /^notice: "ui" at 10.0.0.9 got metadata from 2 clusters/,
+    nearMiss: [clusters('red'), { ...clusters('red'), server: '10.0.0.2:9092' }],
+  },
+  {
+    code: 'api-not-offered',
+    about: 'a broker, unlike a controller',
+    trigger: [{ says: [offer(3, 18)] }],
+    says: /does not offer DescribeConfigs, AlterConfigs and IncrementalAlterConfigs: its ApiVersions lists 2 other APIs$/,
+    nearMiss: [{ says: [offer(18, 44)] }],
+  },
+  {
+    code: 'kafka4-refuses',
+    about: "unless it is the broker's highest version",
+    trigger: [{ says: [read(2, 0)] }],
+    says: /^notice: "tool" uses DescribeConfigs version 0/,
+    nearMiss: [{ says: [apiVersions(1, 'kgo', 'v1', 0), read(2, 0)] }],
+  },
+  {
+    code: 'not-a-kafka-client',
+    about: 'HTTP to a listener',
+    trigger: [served, closedAfter(browser)],
+    says: /^notice: 10.0.0.9 speaks HTTP to the Kafka listener 10.0.0.1:9092, on 1 connection$/,
+    nearMiss: [closedAfter(browser)],
+  },
+  {
+    code: 'health-checks',
+    about: 'three empty connections',
+    trigger: probes(3),
+    says: /^notice: 10.0.0.9 opened 3 connections/,
+    nearMiss: probes(2),
+  },
+  {
+    code: 'capture-incomplete',
+    about: 'a gap',
+    trigger: 'captures/kafka2.8-gap-in-response-v4.pcap',
+    says: /^problem: .* never captured/,
+    nearMiss: 'captures/kafka2.8-franz-v4.pcap',
+  },
+  {
+    code: 'capture-incomplete',
+    about: 'only TLS',
+    trigger: 'captures/kafka4.1-tls1.3.pcap',
+    says: /No Kafka request could be read: .* TLS/,
+    nearMiss: 'captures/kafka4.1-python-tls1.3-secrets-inside.pcapng',
+  },
+  {
+    code: 'capture-incomplete',
+    about: 'no packets',
+    trigger: [],
+    says: /the capture has no packets$/,
+    nearMiss: [served],
+  },
+];

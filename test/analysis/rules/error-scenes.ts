@@ -1,0 +1,324 @@
+import { aclChange, createTopic, deleteTopic, exchange, from, OK, orders, quota } from '../cluster-lab.ts';
+import { alter, describe, envelope, type Said, saslAuthenticate, saslHandshake, type Talk } from '../lab.ts';
+import { batch, fetch, produce } from '../traffic-lab.ts';
+import type { Scene } from './scene.ts';
+
+const ops = (...says: Said[]) => from('ops', says);
+const shop = (...says: Said[]) => from('shop', says);
+const [TOO_LARGE, NOT_LEADER, TOO_FEW_REPLICAS, DENIED] = [10, 6, 19, 29];
+/** Two records, 3 kB in all. */
+const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(2, { valueBytes: 1500 })], errorCode } });
+const throttledAt = (at: number): Said => ({ ...write(at), response: { ...write(at).response, throttleTimeMs: 4000 } });
+const set = (at: number, key: string, value: string | null, resource = 'topic:orders') =>
+  alter(at, resource, [[key, value === null ? 1 : 0, value]]);
+const has = (key: string, value: string, source = 1) => describe(0, 'topic:orders', [{ key, value, source }]);
+const each = (count: number, make: (at: number) => Said) => Array.from({ length: count }, (_, index) => make(index + 3));
+const tooLarge = shop(write(1), write(3, TOO_LARGE), write(5, TOO_LARGE), write(9));
+const denied = shop(write(1), write(3, DENIED));
+const login = (errorCode: number) => shop(saslHandshake(3, 'SCRAM-SHA-256'), saslAuthenticate(4, 'n,,n=eve,r=x', '', errorCode));
+const password = (mechanism: number) =>
+  exchange(
+    2,
+    'AlterUserScramCredentials',
+    0,
+    { deletions: [{ name: 'eve', mechanism }], upsertions: [] },
+    { results: [{ user: 'eve', ...OK }] },
+  );
+const coordinator = (at: number, keyType: number, errorCode: number) =>
+  exchange(at, 'FindCoordinator', 3, { key: 'billing', keyType }, { errorCode, nodeId: -1, host: '', port: -1 });
+const followerFetch = (errorCode: number) => fetch(1, {}, { 'orders-0': { errorCode } }, { fields: { replicaId: 2 } });
+const fireAndForget = produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 });
+
+/** An admin request about partition 0 of `orders`, with the fields of all such APIs. */
+function about(api: string, version: number, errorCode = 0, fields = {}): Talk {
+  const partitions = [{ partitionIndex: 0, partitionId: 0, offset: 5, lowWatermark: 5, replicas: null, ...OK, errorCode }];
+  const topics = [
+    {
+      name: 'orders',
+      topic: 'orders',
+      groupId: 'billing',
+      count: 12,
+      assignments: null,
+      partitions,
+      partitionResult: partitions,
+      ...OK,
+      errorCode,
+    },
+  ];
+  const request = { topics, topicPartitions: null, groupId: 'billing', groupsNames: ['billing'], ...fields };
+  return ops(exchange(2, api, version, request, { topics, results: topics, responses: topics, replicaElectionResults: topics }));
+}
+
+/** The response has the entries in reverse order. */
+function twoQuotas(errorCode: number): Talk {
+  const entry = (entityName: string, code: number) => ({
+    entity: [{ entityType: 'user', entityName }],
+    ops: [{ key: 'request_percentage', value: 5, remove: false }],
+    ...OK,
+    errorCode: code,
+  });
+  const entries = [entry('ann', 42), entry('bob', errorCode)];
+  return ops(exchange(2, 'AlterClientQuotas', 1, { entries }, { entries: entries.toReversed() }));
+}
+
+export const errorScenes: readonly Scene[] = [
+  {
+    code: 'change-broke-requests',
+    about: 'max.message.bytes, unlike segment.bytes',
+    trigger: [ops(set(2, 'max.message.bytes', '2048')), from('oncall', [set(7, 'max.message.bytes', null)]), tooLarge],
+    says: /^problem: "ops" set max.message.bytes of topic "orders" to 2 KiB; 4 records of "shop" were refused \(MESSAGE_TOO_LARGE\) for 2 seconds, until "oncall" removed it$/,
+    nearMiss: [ops(set(2, 'segment.bytes', '2048')), tooLarge],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'a limit that the batch had met, unlike one that it exceeded anyway',
+    trigger: [ops(has('max.message.bytes', '4096'), set(2, 'max.message.bytes', '1024')), tooLarge],
+    says: /from 4 KiB to 1 KiB; .* later requests succeeded$/,
+    nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
+  },
+  {
+    code: 'change-broke-requests',
+    about: "the brokers' default, unless the topic overrides it",
+    trigger: [ops(set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
+    says: /"ops" set message.max.bytes of all brokers to 1 KiB;/,
+    nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'min.insync.replicas, unless the error came before',
+    trigger: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1), write(3, TOO_FEW_REPLICAS))],
+    says: /to 2; Produce of "shop" failed once \(NOT_ENOUGH_REPLICAS\)$/,
+    nearMiss: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1, TOO_FEW_REPLICAS), write(3, TOO_FEW_REPLICAS))],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'compaction, unless it was undone long before',
+    trigger: [ops(set(2, 'cleanup.policy', 'compact')), shop(write(30, 87))],
+    says: /cleanup.policy .*INVALID_RECORD/,
+    nearMiss: [ops(set(2, 'cleanup.policy', 'compact'), set(4, 'cleanup.policy', 'delete')), shop(write(30, 87))],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'a deleted ACL, unlike one for another operation',
+    trigger: [ops(aclChange(2, 'DeleteAcls'), aclChange(5, 'CreateAcls')), denied],
+    says: /^problem: "ops" deleted the ACL that allows "User:ANONYMOUS" WRITE on topic "orders"; 2 records .* until "ops" created it again$/,
+    nearMiss: [ops(aclChange(2, 'DeleteAcls', { operation: 11 })), denied],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'a DENY on a prefix, unlike one on another',
+    trigger: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'ord' })), denied],
+    says: /created an ACL that denies .*\(a prefix\)/,
+    nearMiss: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'pay' })), denied],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'the first ACL of a topic, unlike a further one',
+    trigger: [ops(aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
+    says: /created an ACL that allows "User:bob"/,
+    nearMiss: [ops(aclChange(1, 'DescribeAcls', { principal: 'User:ann' }), aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'a producer quota, unlike a consumer quota',
+    trigger: [ops(quota(2, 'producer_byte_rate', 1024), quota(6, 'producer_byte_rate', null)), shop(throttledAt(3))],
+    says: /^problem: "ops" set the quota producer_byte_rate of client-id "shop" to 1024; brokers throttled "shop" once, for up to 4 seconds, until "ops" removed it$/,
+    nearMiss: [ops(quota(2, 'consumer_byte_rate', 1024)), shop(throttledAt(3))],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'a password, unlike that of another mechanism',
+    trigger: [ops(password(1)), login(58)],
+    says: /"ops" deleted the SCRAM-SHA-256 password of user "eve"; the login of "shop" failed/,
+    nearMiss: [ops(password(2)), login(58)],
+  },
+  {
+    code: 'change-broke-requests',
+    about: 'a deleted topic that others still use',
+    trigger: [ops(deleteTopic(2)), shop(...each(3, (at) => orders(at, { errorCode: 3 })))],
+    says: /^problem: "ops" deleted topic "orders"; Metadata of "shop" failed 3 times/,
+    nearMiss: [ops(deleteTopic(2)), shop(orders(3, { errorCode: 3 }))],
+  },
+  {
+    code: 'topic-replaced',
+    about: "unlike a client's own trial",
+    trigger: [ops(has('retention.ms', '604800000'), deleteTopic(2), createTopic(5, { 'retention.ms': '3600000' }))],
+    says: /^problem: .* created it again 3 seconds later: its records are gone, and retention.ms went from 7 days to 1 hour$/,
+    nearMiss: [ops(createTopic(1), deleteTopic(2), createTopic(3))],
+  },
+  {
+    code: 'cluster-changed',
+    about: 'a trial that ends with other configs',
+    trigger: [ops(createTopic(1, { 'retention.ms': '1000' }), deleteTopic(2), createTopic(3, { 'retention.ms': '2000' }))],
+    says: /^notice: "ops" deleted topic "orders", and created it again/,
+    nearMiss: [ops(createTopic(1), deleteTopic(2), createTopic(3))],
+  },
+  {
+    code: 'records-deleted',
+    about: 'a topic, seen only in an Envelope',
+    trigger: [{ says: [envelope(2, deleteTopic(2), 'User:ann', [10, 0, 0, 8])] }],
+    says: /^problem: "tool" deleted topic "orders"$/,
+    nearMiss: [ops(createTopic(1), deleteTopic(2))],
+  },
+  {
+    code: 'records-deleted',
+    about: 'records, unless refused',
+    trigger: [about('DeleteRecords', 2)],
+    says: /^problem: "ops" deleted records of topic "orders"$/,
+    nearMiss: [about('DeleteRecords', 2, DENIED)],
+  },
+  {
+    code: 'records-deleted',
+    about: 'an unclean election, unlike a preferred one',
+    trigger: [about('ElectLeaders', 2, 0, { electionType: 1 })],
+    says: /forced an unclean leader election/,
+    nearMiss: [about('ElectLeaders', 2, 0, { electionType: 0 })],
+  },
+  {
+    code: 'cluster-changed',
+    about: 'more partitions, unless only validated',
+    trigger: [about('CreatePartitions', 3)],
+    says: /^notice: "ops" increased topic "orders" to 12 partitions/,
+    nearMiss: [about('CreatePartitions', 3, 0, { validateOnly: true })],
+  },
+  {
+    code: 'cluster-changed',
+    about: 'null replicas cancel a reassignment',
+    trigger: [about('AlterPartitionReassignments', 0)],
+    says: /cancelled the reassignment of topic "orders"$/,
+    nearMiss: [about('AlterPartitionReassignments', 0, 85)],
+  },
+  {
+    code: 'cluster-changed',
+    about: 'deleted offsets',
+    trigger: [about('OffsetDelete', 0)],
+    says: /deleted the offsets of group "billing" in topic "orders"$/,
+    nearMiss: [about('OffsetDelete', 0, 86)],
+  },
+  {
+    code: 'cluster-changed',
+    about: 'a deleted group',
+    trigger: [about('DeleteGroups', 2)],
+    says: /deleted group "billing"$/,
+    nearMiss: [about('DeleteGroups', 2, 68)],
+  },
+  {
+    code: 'cluster-changed',
+    about: 'quotas are matched by entity, not by position',
+    trigger: [twoQuotas(0)],
+    says: /^notice: "ops" set the quota request_percentage of user "bob" to 5$/,
+    nearMiss: [twoQuotas(42)],
+  },
+  {
+    code: 'records-refused',
+    about: 'too few replicas, unlike a leader that moved',
+    trigger: [shop(write(1, TOO_FEW_REPLICAS))],
+    says: /^problem: Produce of "shop" failed once \(NOT_ENOUGH_REPLICAS\) in topic "orders": the ISR/,
+    nearMiss: [shop(write(1, NOT_LEADER))],
+  },
+  {
+    code: 'records-refused',
+    about: 'a retry that succeeds is no problem',
+    trigger: [shop(write(1, TOO_FEW_REPLICAS), write(2))],
+    says: /^notice: .* later requests succeeded$/,
+    nearMiss: [shop(write(2))],
+  },
+  {
+    code: 'records-refused',
+    about: 'retries that go on failing, unlike many that each succeed',
+    trigger: [shop(...each(20, (at) => write(at, NOT_LEADER)))],
+    says: /^problem: .* 20 times in 19 seconds/,
+    nearMiss: [shop(...each(40, (at) => write(at, at % 2 === 0 ? 0 : NOT_LEADER)))],
+  },
+  {
+    code: 'records-refused',
+    about: 'acks=0, by closing',
+    trigger: [from('shop', [orders(1), fireAndForget], { closedBy: 'server' })],
+    says: /^problem: .* right after a Produce with acks=0 to topic "orders", once/,
+    nearMiss: [from('shop', [orders(1), fireAndForget], { closedBy: 'server', closedAt: 600 })],
+  },
+  {
+    code: 'right-missing',
+    about: 'many clients that lack one ACL are one finding',
+    trigger: Array.from({ length: 30 }, (_, index) => from(`app-${index}`, [write(1, DENIED)])),
+    says: /and 27 more lack an ACL for WRITE on topic "orders": Produce failed 30 times$/,
+    nearMiss: [shop(write(1))],
+  },
+  {
+    code: 'right-missing',
+    about: 'a group that only the request names',
+    trigger: [shop(coordinator(1, 0, 30))],
+    says: /lacks an ACL for DESCRIBE on group "billing"/,
+    nearMiss: [shop(coordinator(1, 0, 15))],
+  },
+  {
+    code: 'right-missing',
+    about: 'a follower',
+    trigger: [shop(followerFetch(DENIED))],
+    says: /CLUSTER_ACTION on the cluster/,
+    nearMiss: [shop(followerFetch(0))],
+  },
+  {
+    code: 'right-missing',
+    about: 'CREATE, for a topic known to be missing',
+    trigger: [shop(orders(1, { errorCode: 3 }), orders(2, { errorCode: DENIED, allowAutoTopicCreation: true }))],
+    says: /lacks an ACL for CREATE on topic "orders"/,
+    nearMiss: [shop(orders(1, { errorCode: 3 }))],
+  },
+  {
+    code: 'login-refused',
+    about: 'with user and mechanism',
+    trigger: [login(58)],
+    says: /^problem: 10.0.0.1:9092 refused the login of "shop" as "eve" with SCRAM-SHA-256 once: SASL_AUTHENTICATION_FAILED/,
+    nearMiss: [login(0)],
+  },
+  {
+    code: 'request-refused',
+    about: 'no coordinator for long, unlike for a moment',
+    trigger: [shop(...each(10, (at) => coordinator(at, 1, 15)))],
+    says: /^problem: FindCoordinator .* __transaction_state has no leader/,
+    nearMiss: [shop(...each(3, (at) => coordinator(at, 1, 15)))],
+  },
+  {
+    code: 'request-refused',
+    about: 'with the field that explains it, unlike a topic that exists',
+    trigger: [ops(createTopic(1, {}, 38))],
+    says: /^problem: .*INVALID_REPLICATION_FACTOR.* replicationFactor 5$/,
+    nearMiss: [ops(createTopic(1, {}, 36))],
+  },
+  {
+    code: 'request-refused',
+    about: 'a mistyped name is a notice',
+    trigger: [ops(describe(1, 'topic:order', [], { errorCode: 3 }))],
+    says: /^notice: .* misspelt/,
+    nearMiss: [ops(describe(1, 'topic:orders', []))],
+  },
+  {
+    code: 'request-refused',
+    about: 'a topic that was just created',
+    trigger: [ops(createTopic(1)), shop(describe(1.1, 'topic:orders', [], { errorCode: 3 }))],
+    says: /^notice: .* had just been created/,
+    nearMiss: [ops(createTopic(1))],
+  },
+  {
+    code: 'throttled',
+    about: 'by a quota from before the capture',
+    trigger: [shop(throttledAt(1))],
+    says: /^notice: "shop" was throttled by its quota once, for up to 4 seconds after Produce$/,
+    nearMiss: [shop(write(1))],
+  },
+  {
+    code: 'topic-by-asking',
+    about: 'unless the request forbids it',
+    trigger: [shop(orders(1, { errorCode: 3, allowAutoTopicCreation: true }), orders(2))],
+    says: /^notice: "shop" auto-created topic "orders"/,
+    nearMiss: [shop(orders(1, { errorCode: 3 }), orders(2))],
+  },
+  {
+    code: 'config-storm',
+    about: '100 requests in a minute',
+    trigger: [ops(...each(100, (at) => describe(at / 10, 'topic:orders', [])))],
+    says: /^notice: "ops" asks for all configs 100 times within a minute$/,
+    nearMiss: [ops(...each(99, (at) => describe(at / 10, 'topic:orders', [])))],
+  },
+];

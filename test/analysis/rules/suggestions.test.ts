@@ -1,0 +1,49 @@
+import test from 'ava';
+import fc from 'fast-check';
+import { parseTexts } from '../../../src/filters/pattern.ts';
+import { parseResources } from '../../../src/filters/resource-pattern.ts';
+import { exactPattern } from '../../../src/printed/exact-pattern.ts';
+import { runCli } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
+import { exchange, from, OK, orders } from '../cluster-lab.ts';
+import { captureOf, describe } from '../lab.ts';
+import { findingsIn } from './scene.ts';
+
+test('the pattern for a name matches that name and no other', (t) => {
+  const name = fc.string({ unit: fc.constantFrom(...'ab-,*?/\\.:$ \r\n\u202e💩'), maxLength: 4 });
+  const property = fc.property(name, name, (one, other) => {
+    const [isText, isTopic] = [parseTexts('', exactPattern(one)), parseResources('', `topic:${exactPattern(one)}`)];
+    return [one, other].every((each) => isText(each) === (each === one) && isTopic({ type: 2, name: each }) === (each === one));
+  });
+  t.notThrows(() => fc.assert(property, { seed: 1, numRuns: 2000 }));
+});
+
+for (const id of ['-x', 'CN=a,OU=b', 'app-*', '/srv/x', 'app ']) {
+  test(`the suggested command finds client ${JSON.stringify(id)} and no other`, async (t) => {
+    const refused = (topic: string) => [describe(1, `topic:${topic}`, [], { errorCode: 29 })];
+    const capture = captureOf(from(id, refused('evidence')), from('app-2', refused('bystander')));
+    const [finding] = await findingsIn(capture);
+    const { stdout } = await runCli([...(finding?.see ?? []), scratchFile(t, 'a.pcap', capture)]);
+    t.regex(stdout, /evidence/);
+    t.notRegex(stdout, /bystander/);
+  });
+}
+
+test('--redact leaves no IPv6 address, advertised host or SCRAM user, and gives a name one pseudonym', async (t) => {
+  const upsertions = [{ name: 'mallory', mechanism: 1, iterations: 4096, salt: 'c2FsdA==', saltedPassword: 'c2FsdA==' }];
+  const capture = captureOf(
+    from(
+      'rdkafka',
+      [1, 2, 3, 4, 5, 6].map((at) => orders(at, { host: 'kafka-N.payments.example' })),
+      { client: '[2001:db8::9]:40000', server: '[2001:db8::1]:9092' },
+    ),
+    from('ops', [
+      exchange(1, 'AlterUserScramCredentials', 0, { deletions: [], upsertions }, { results: [{ user: 'mallory', ...OK }] }),
+      describe(2, 'topic:orders', [], { errorCode: 29 }),
+    ]),
+  );
+  const { stdout, stderr } = await runCli(['summary', '--verbose', '--redact', scratchFile(t, 'a.pcap', capture)]);
+  t.regex(stdout, /advertised-unreachable/);
+  t.notRegex(stdout + stderr, /2001:db8|payments|mallory|orders/);
+  t.is(new Set(stdout.match(/topic-[\da-f]{12}/g)).size, 1);
+});
