@@ -46,14 +46,14 @@ for (const [file, words] of goldens) {
 
 test('without a terminal the answers are lines of JSON, the type first', async (t) => {
   const { stdout } = await runCli(['timeline', '-q', incident], { environment: WIDE });
-  for (const line of stdout.trimEnd().split('\n')) t.regex(line, /^\{"type":"(value|change)",/);
+  for (const line of stdout.trimEnd().split('\n')) t.regex(line, /^\{"type":"(value|change|history|unseen)",/);
 });
 
 const zoned: readonly (readonly [title: string, words: readonly string[], shown: RegExp])[] = [
   ['summary in local time', ['summary', '--local'], /^2026-11-29 23:43:47 to 23:47:48 UTC\+05:30 [\s\S]+\n {2}23:44:18 +1187 /],
   ['summary in relative time', ['summary', '--relative'], /^2026-11-29 18:13:47 to 18:17:48 UTC [\s\S]+\n {2}\+30\.789s +1187 /],
   ['timeline in local time', ['timeline', '--local', '--since', '2026-11-29T23:44:00'], /UTC\+05:30\n[\s\S]+\n {2}23:44:/],
-  ['timeline in relative time', ['timeline', '--relative'], /\n {2}\+0\.105s +\+30\.117s /],
+  ['timeline in relative time', ['timeline', '--relative'], /\n {2}\+30\.789s +broker 1 /],
   [
     'diff at local times',
     ['diff', '--local', '--left', '@2026-11-29T23:44:07', '--right', '@2026-11-29T23:46:17'],

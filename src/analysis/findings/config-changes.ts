@@ -13,6 +13,16 @@ import * as see from './see.ts';
 
 export type Changes = readonly [ConfigChange, ...ConfigChange[]];
 
+/** Whether the question was about this resource, and about this key if there is one. */
+export function isAskedFor(
+  { capture: { choice } }: Cluster,
+  { resource, key }: { readonly resource: Resource; readonly key?: string },
+): boolean {
+  return !choice || (choice.resource(resource.type, resource.name) && (key === undefined || choice.key(key)));
+}
+
+export const askedChanges = derived((cluster) => cluster.configs.changes().filter((change) => isAskedFor(cluster, change)));
+
 /** Values that read well without quotes. */
 const WORD =
   /^(-?\d{1,19}(\.\d+)?|true|false|((compact|delete),?)+|none|gzip|snappy|lz4|zstd|producer|uncompressed|CreateTime|LogAppendTime)$/;
@@ -59,7 +69,8 @@ export function resourcesMessage(items: readonly { readonly resource: Resource }
 }
 
 export function authorMessage({ by }: ConfigChange): Message {
-  return by === null ? plain('Somebody whose request was not seen') : say.sender(by);
+  if (by === null) return plain('Somebody whose request was not seen');
+  return message`${say.sender(by)}${isAccepted(by) ? '' : ' (likely: no response confirms it)'}`;
 }
 
 /** `"ops" changed retention.ms of topic "orders" from 7 days to 1 hour`, for changes that differ only in their resources. */

@@ -4,11 +4,11 @@ import { type Cluster, derived } from '../model/cluster.ts';
 import { type ConfigChange, MAX_LAG_MILLIS } from '../model/configs/facts.ts';
 import { topicKeyOf } from '../model/configs/synonyms.ts';
 import { canonical, isSameValue, listItems } from '../model/configs/values.ts';
-import type { Changes } from './config-changes.ts';
+import { askedChanges, type Changes } from './config-changes.ts';
 
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
-export const alterations = derived(({ configs, capture }) =>
-  configs.changes().filter((change) => {
+export const alterations = derived((cluster) =>
+  askedChanges(cluster).filter((change) => {
     const { by, op, effect, inherited, from, to, at, previous, next } = change;
     if (op === 'CREATE' || effect === 'none' || effect === 'not-applied' || inherited.length > 0) return false;
     if (by !== null) return true;
@@ -18,7 +18,7 @@ export const alterations = derived(({ configs, capture }) =>
       [previous?.previous, next?.next, previous && next].some((other) => other?.by === null) &&
       (change.isUndo || next?.isUndo || previous?.isUndo);
     // A broker that starts fetches the metadata log from long ago.
-    return effect === 'changed' && isDynamic && !alternates && !(elapsed(at, capture.start) > MAX_LAG_MILLIS);
+    return effect === 'changed' && isDynamic && !alternates && !(elapsed(at, cluster.capture.start) > MAX_LAG_MILLIS);
   }),
 );
 

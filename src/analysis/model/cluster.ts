@@ -1,3 +1,4 @@
+import type { Filter } from '../../filters/filter.ts';
 import type { SummaryRecord } from '../../printed/records.ts';
 import type { Instant } from '../../printed/time.ts';
 import { Bootstraps } from './bootstraps.ts';
@@ -27,6 +28,8 @@ export interface CaptureState {
   readonly end: Instant | null;
   /** A filter chose the exchanges, so that nothing follows from the absence of one. */
   readonly isFiltered: boolean;
+  /** The resources and config keys that were asked for: a chosen exchange may hold others too. */
+  readonly choice?: Pick<Filter, 'resource' | 'key'> | null;
 }
 
 /** All that captures show of a cluster and its clients. Readers write it; rules and queries only read it. */

@@ -49,7 +49,7 @@ export class ClusterReader implements TrafficObserver {
   /** The model as it is now, for queries. Reading may go on afterwards. */
   snapshot(record: SummaryRecord): Cluster {
     const [start = null, end = null] = [record.firstTime, record.lastTime].map((time) => (time === null ? null : parseIsoTime(time)));
-    this.#cluster.capture = { record, start, end, isFiltered: this.#filter !== null };
+    this.#cluster.capture = { record, start, end, isFiltered: this.#filter !== null, choice: this.#filter };
     return this.#cluster;
   }
 

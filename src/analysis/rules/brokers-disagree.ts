@@ -2,7 +2,7 @@ import { isSecretConfig } from '../../decode/secret-keys.ts';
 import { grouped } from '../../printed/grouped.ts';
 import { message, plain } from '../../printed/message.ts';
 import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../schema/enums.ts';
-import { resourcesMessage, valueMessage } from '../findings/config-changes.ts';
+import { isAskedFor, resourcesMessage, valueMessage } from '../findings/config-changes.ts';
 import type { Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import * as see from '../findings/see.ts';
@@ -19,9 +19,12 @@ export const brokersDisagree: Rule = {
     routineWhen: 'A new default is being rolled out, broker by broker.',
     action: 'Compare the brokers with `diff --left broker:1 --right broker:2`, then align their defaults or set the config on the topic.',
   },
-  *find({ configs }) {
+  *find(cluster) {
+    const { configs } = cluster;
     const { servers } = configs.history;
-    const all = [...configs.resources(TOPIC)].flatMap((resource) => [...disagreements(resource, servers)]);
+    const all = [...configs.resources(TOPIC)]
+      .flatMap((resource) => [...disagreements(resource, servers)])
+      .filter((each) => isAskedFor(cluster, each));
     for (const group of grouped(all, ({ key, sides }) => [key, sides.map(({ value }) => value).sort()])) {
       const [{ resource, key, sides }] = group;
       const reports = sides.map(({ server, value }) => {

@@ -1,6 +1,6 @@
 import { grouped } from '../../printed/grouped.ts';
 import { message, plain } from '../../printed/message.ts';
-import { aboutChanges, authorMessage, resourcesMessage, valueMessage } from '../findings/config-changes.ts';
+import { aboutChanges, askedChanges, authorMessage, resourcesMessage, valueMessage } from '../findings/config-changes.ts';
 import type { Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { elapsed } from '../instants.ts';
@@ -12,8 +12,8 @@ export const changeWithoutEffect: Rule = {
     routineWhen: 'Somebody restored the value by a request that the capture does not hold.',
     action: "Check the broker's log and its metadata lag, and whether a reconciler or a managed service overrides this config.",
   },
-  *find({ configs }) {
-    const futile = configs.changes().filter(({ effect }) => effect === 'not-applied');
+  *find(cluster) {
+    const futile = askedChanges(cluster).filter(({ effect }) => effect === 'not-applied');
     for (const changes of grouped(futile, ({ by, resource, key, from, to }) => [
       by?.client.serial,
       resource.type,

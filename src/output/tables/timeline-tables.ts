@@ -126,8 +126,8 @@ function timeOf({ by, inherited, notBefore, notAfter }: HistoryRow): string | nu
   return by.length + inherited.length > 0 ? notBefore : notAfter;
 }
 
-function valueText({ isSensitive }: HistoryRow, { value, valueRedacted, source, sourceName, isSet }: HistoryValue): string {
-  if (valueRedacted || (value === null && isSensitive && source !== null && sourceName !== 'DEFAULT_CONFIG')) return 'hidden';
+function valueText({ isSensitive }: HistoryRow, { value, source, sourceName, isSet }: HistoryValue): string {
+  if (value === null && isSensitive && source !== null && sourceName !== 'DEFAULT_CONFIG') return 'hidden';
   return value === '' ? '""' : (value ?? (isSet === false ? 'default' : '?'));
 }
 

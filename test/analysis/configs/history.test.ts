@@ -183,3 +183,48 @@ test('values are compared as Kafka parses them', (t) => {
   const spellings = [' 010', '+5', '.50', '1.0E-4', 'TRUE', 'a , b', '9223372036854775807', 'Gzip'];
   t.deepEqual(spellings.map(canonical), ['10', '5', '0.5', '0.0001', 'true', 'a,b', '9223372036854775807', 'Gzip']);
 });
+
+test('summary reports only the chosen resource of a request that alters several', async (t) => {
+  const named = ['orders', 'other'].map((resourceName) => ({ resourceType: 2, resourceName }));
+  const both = write(2, SET, 'b', {
+    request: {
+      resources: named.map((each) => ({ ...each, configs: [{ name: KEY, configOperation: SET, value: 'b' }] })),
+      validateOnly: false,
+    },
+    response: { throttleTimeMs: 0, responses: named.map((each) => ({ ...each, errorCode: 0, errorMessage: null })) },
+  });
+  const rows = await summary(captureOf(broker(1, both)), { filter: { resource: 'topic:other' } });
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'finding' ? [row.text] : [])),
+    ['"tool" set cleanup.policy of topic "other" to "b"'],
+  );
+});
+
+test("a broker's values are its responses in order of time, with equal neighbours joined and counted by client", async (t) => {
+  const response = fc.record({
+    value: fc.constantFrom('a', 'b'),
+    source: fc.constantFrom(OWN, DEFAULT),
+    clientId: fc.constantFrom('x', 'y'),
+    hasMore: fc.boolean(),
+  });
+  const property = fc.asyncProperty(fc.array(response, { maxLength: 12 }), async (responses) => {
+    const says = responses.map(({ value, source, clientId, hasMore }, at) =>
+      describe(at, 'topic:orders', [{ key: KEY, value, source }, ...(hasMore ? [{ key: 'more', value }] : [])], {
+        clientId,
+        keys: hasMore ? null : [KEY],
+      }),
+    );
+    const expected: [string, Record<string, number>][] = [];
+    for (const { value, source, clientId } of responses) {
+      if (expected.at(-1)?.[0] !== value + source) expected.push([value + source, {}]);
+      const counts = expected.at(-1)?.[1] ?? {};
+      counts[clientId] = (counts[clientId] ?? 0) + 1;
+    }
+    const rows = await timeline(captureOf(broker(1, ...says)), { filter: { key: KEY } });
+    deepStrictEqual(
+      rows.flatMap((row) => (row.type === 'value' ? [[`${row.value}${row.source}`, row.clients]] : [])),
+      expected,
+    );
+  });
+  await t.notThrowsAsync(fc.assert(property, { seed: 29, numRuns: 60 }));
+});

@@ -158,6 +158,32 @@ export const configScenes: readonly Scene[] = [
     nearMiss: [ops(retention(1, week, OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
   },
   {
+    code: 'configs-reset',
+    about: 'an override that was just set, on many topics',
+    trigger: [
+      oncall(...topics(5).map((name) => set(1, 'segment.ms', hour, name))),
+      ops(...topics(5).map((name) => replaceAll(2, name, {}))),
+    ],
+    says: 'problem: "ops" reset segment.ms (was 1 hour) of topic "t1", topic "t2", topic "t3" and 2 more to the default: its AlterConfigs named no configs',
+    nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
+  },
+  {
+    code: 'safety-lowered',
+    about: 'a DELETE that falls back on fewer replicas, not on more',
+    trigger: [ops(read(1, { 'min.insync.replicas': '2' }, OWN), remove(2, 'min.insync.replicas'), read(3, { 'min.insync.replicas': '1' }))],
+    says: /^problem: .* from 2 back to the default of 1: acks=all/,
+    nearMiss: [
+      ops(read(1, { 'min.insync.replicas': '1' }, OWN), remove(2, 'min.insync.replicas'), read(3, { 'min.insync.replicas': '2' })),
+    ],
+  },
+  {
+    code: 'retention-cut',
+    about: 'by a request without a response, if a broker shows its value',
+    trigger: [oncall(retention(1, week), retention(20, hour, OWN)), ops({ ...set(2, 'retention.ms', hour), response: null })],
+    says: `problem: "ops" (likely: no response confirms it) ${CUT}`,
+    nearMiss: [oncall(retention(1, week)), ops({ ...set(2, 'retention.ms', hour), response: null })],
+  },
+  {
     code: 'configs-replaced',
     about: 'an AlterConfigs of a resource that was never read',
     trigger: [ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
