@@ -46,7 +46,7 @@ for (const [file, words] of goldens) {
 
 test('without a terminal the answers are lines of JSON, the type first', async (t) => {
   const { stdout } = await runCli(['timeline', '-q', incident], { environment: WIDE });
-  for (const line of stdout.trimEnd().split('\n')) t.regex(line, /^\{"type":"(value|change|history|unseen)",/);
+  for (const line of stdout.trimEnd().split('\n')) t.regex(line, /^\{"type":"(value|change|history)",/);
 });
 
 const zoned: readonly (readonly [title: string, words: readonly string[], shown: RegExp])[] = [

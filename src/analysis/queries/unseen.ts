@@ -38,3 +38,13 @@ export function noConfigRows({ capture, configs }: Cluster, choice: Filter | nul
   const explanation = `The capture shows no ${choice === null ? '' : 'matching '}config being read or written`;
   return capture.record?.connections.kafka ? [unseen('no-configs', 0, explanation)] : [];
 }
+
+/** An answer with its caveats. Programs get them where it is empty or a limit cut it; otherwise the diagnostics have them, and a CSV stays one table. */
+export function* withUnseen<Row>(rows: Iterable<Row>, caveats: readonly UnseenRow[], isForTables: boolean): Generator<Row | UnseenRow> {
+  let isEmpty = true;
+  for (const row of rows) {
+    isEmpty = false;
+    yield row;
+  }
+  yield* caveats.filter(({ reason }) => isForTables || isEmpty || reason === 'limit');
+}
