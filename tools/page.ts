@@ -2,11 +2,21 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { type OutputOptions, type Plugin, rolldown } from 'rolldown';
+import { build, type OutputOptions, type Plugin, rolldown } from 'rolldown';
 
 // Makes the page that `kafka-dissect report` fills: one file, without data, in dist/page.html. Its policy names its one script and its one style by
 // their hashes, so that nothing else can run in it.
 
+/** Their licenses go with every copy. */
+const BUNDLED = [
+  'preact/LICENSE',
+  'preact-render-to-string/LICENSE',
+  'uplot/LICENSE',
+  'pako/LICENSE',
+  'fzstd/LICENSE',
+  'ipaddr.js/LICENSE',
+  'xxhash-wasm/LICENSE.md',
+];
 const platform = resolve('src/platform');
 
 /** What only Node can give stands in src/platform; a file of the same name in src/platform/browser takes its place here. */
@@ -34,13 +44,17 @@ async function bundled(input: string, format: NonNullable<OutputOptions['format'
   return output[0].code.trim();
 }
 
+function textOf(path: string): string {
+  return readFileSync(path, 'utf8').trim();
+}
+
 function hash(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string };
-const style = readFileSync('src/page/page.css', 'utf8').trim();
-const script = await bundled('src/page/main.ts', 'esm');
+const style = ['node_modules/uplot/dist/uPlot.min.css', 'src/page/page.css'].map(textOf).join('\n');
+const script = await bundled('src/page/main.tsx', 'esm');
 const worker = await bundled('src/page/worker.ts', 'iife');
 if (/<\/script|<!--/i.test(script)) throw new Error('the script would end its own element');
 const policy = [
@@ -56,12 +70,21 @@ const policy = [
 const parts: Readonly<Record<string, string>> = {
   '/* style */': style,
   '/* script */': script,
+  LICENSES: BUNDLED.map((license) => `${dirname(license)}\n${textOf(join('node_modules', license))}`).join('\n\n'),
   POLICY: policy,
   VERSION: version,
   WORKER: gzipSync(worker, { level: 9 }).toString('base64'),
 };
-const places = /\/\* (?:style|script) \*\/|\b(?:POLICY|VERSION|WORKER)\b/g;
+const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|WORKER)\b/g;
 writeFileSync(
   'dist/page.html',
   readFileSync('src/page/page.html', 'utf8').replaceAll(places, (place) => parts[place] as string),
 );
+// The same views for the command. A bundle of its own keeps Preact, and with it the types of the DOM, out of the command's code.
+await build({
+  input: 'src/page/fill-page.tsx',
+  platform: 'node',
+  plugins: [browser],
+  output: { file: 'dist/bundle/fill-page.cjs', format: 'cjs' },
+  logLevel: 'warn',
+});

@@ -1,6 +1,11 @@
 import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import type { FillPage } from '../output/page/report.ts';
 
-/** The page without data, as the build made it in dist. */
+// What tools/page.ts builds from src/page.
+
 export function emptyPage(): string {
   return readFileSync(new URL('../../page.html', import.meta.url), 'utf8');
 }
+
+export const { fillPage } = createRequire(import.meta.url)('../../bundle/fill-page.cjs') as { readonly fillPage: FillPage };

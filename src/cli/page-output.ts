@@ -1,67 +1,70 @@
+import { setFlagsFromString } from 'node:v8';
 import { gzipSync } from 'node:zlib';
-import { reportAnswer } from '../library/report.ts';
-import { filledPage } from '../output/page/fill-page.ts';
-import { ReportCollector } from '../output/page/report-collector.ts';
+import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
+import { idleObserver, type ReportAnswer } from '../library/report.ts';
+import { MAX_PAGE_BYTES } from '../limits.ts';
+import { ExchangeSample } from '../output/page/exchange-sample.ts';
+import { pageData } from '../output/page/page-data.ts';
+import type { PageData } from '../output/page/report.ts';
+import { counted } from '../output/words.ts';
+import { isFile } from '../platform/open-source.ts';
+import { type Message, messageText, withMessages } from '../printed/message.ts';
 import type { SummaryRecord } from '../printed/records.ts';
-import type { Redactor } from '../redact/redactor.ts';
-import { emptyPage } from './empty-page.ts';
+import { emptyPage, fillPage } from './empty-page.ts';
+import { ExitCode } from './exit-code.ts';
 import type { OutputFile } from './output-file.ts';
-import type { RunOutput } from './run.ts';
+import { type RunOutput, type RunSettings, runDissection } from './run.ts';
 import { StdoutWriter } from './stdout-writer.ts';
-import { UsageError } from './usage-error.ts';
 
-/** Collects what a page shows, and writes it when nothing more comes. */
-export class PageOutput implements RunOutput {
-  readonly writer = new StdoutWriter();
-  readonly diagnostics = null;
-  readonly #captures: readonly string[];
-  readonly #file: OutputFile;
-  readonly #redactor: Redactor | null;
-  readonly #collector = new ReportCollector();
-  readonly #answer: ReturnType<typeof reportAnswer>;
+/**
+ * Reads captures and writes their page. Which exchanges prove the findings is known only at the end, so files are read a second time for their
+ * exchanges. Of a pipe, the proofs are looked for among those that were kept on the way.
+ */
+export async function writeReport(settings: RunSettings, answer: ReportAnswer, file: OutputFile): Promise<ExitCode> {
+  // Exchanges are kept for a while and then thinned out. By default V8 lets such garbage grow to three times what is alive.
+  setFlagsFromString('--heap-growing-percent=20');
+  const { captures, live, keyLogs, filter, redactor = null } = settings;
+  const canReadAgain = live === null && (await Promise.all([...captures, ...keyLogs].map(isFile))).every(Boolean);
+  const sample = new ExchangeSample((exchange) => redactor?.exchange(exchange) ?? exchange);
+  const sampling = { observer: idleObserver, exchange: (exchange: DecodedExchange) => sample.exchange(exchange) };
+  const analysing = { observer: answer.observer, report: answer.report };
 
-  constructor(captures: readonly string[], filter: Parameters<typeof reportAnswer>[1], file: OutputFile, redactor: Redactor | null) {
-    this.#captures = captures;
-    this.#file = file;
-    this.#redactor = redactor;
-    this.#answer = reportAnswer(captures, filter, {
-      exchange: (exchange) => this.#collector.exchange(redactor?.exchange(exchange) ?? exchange),
-    });
-  }
+  const first = await (canReadAgain ? read(settings, analysing) : read({ ...settings, apis: 'all' }, { ...sampling, ...analysing }));
+  const { record } = first;
+  if (record === null || !file.accepts(record)) return first.code;
+  const show = (text: Message) => redactor?.row(withMessages({ text: '' }, { text })).text ?? messageText(text);
+  const overview = answer.overview(record, show);
+  sample.prove([...overview.findings, ...overview.marks]);
+  const second = canReadAgain && !first.isInterrupted ? await read({ ...settings, apis: 'all', stderr() {} }, sampling) : null;
+  if (second?.record === null) return second.code;
 
-  get filter(): ReturnType<typeof reportAnswer>['filter'] {
-    return this.#answer.filter;
-  }
-
-  get observer(): ReturnType<typeof reportAnswer>['observer'] {
-    return this.#answer.observer;
-  }
-
-  /** Reading on would be in vain. */
-  get isDone(): boolean {
-    return this.#collector.isFull;
-  }
-
-  exchange(exchange: Parameters<RunOutput['exchange']>[0]): void {
-    this.#answer.exchanges.exchange(exchange);
-  }
-
-  report(diagnostics: Parameters<NonNullable<RunOutput['report']>>[0]): void {
-    this.#answer.report(diagnostics);
-  }
-
-  end(record: SummaryRecord): void {
-    if (this.#collector.isFull) {
-      throw new UsageError('this is too much for one page: choose fewer exchanges by --since and --until, --resource or --client-id');
-    }
-    if (!this.#file.accepts(record)) return;
-    const { summary, timeline } = this.#answer.rows(record);
-    const redacted = <Row extends object>(rows: readonly Row[]) => rows.map((row) => this.#redactor?.row(row) ?? row);
-    const report = this.#collector.report(this.#captures, record, { summary: redacted(summary), timeline: redacted(timeline) });
-    this.#file.write(filledPage(emptyPage(), report, this.#collector.bytes(), packed));
-  }
+  const caveats = [
+    // A capture from an interface has no other end.
+    first.isInterrupted &&
+      live === null &&
+      `Reading was interrupted: this page covers only the first ${counted(record.packets, 'packet')}.`,
+    second?.isInterrupted && 'Reading was interrupted: findings and charts are complete, but later exchanges are missing.',
+    filter && 'This page covers only what the filters of the command chose.',
+  ].filter((caveat) => typeof caveat === 'string');
+  const inputArguments = canReadAgain && redactor === null ? [...keyLogs.flatMap((path) => ['--keylog', path]), ...captures] : null;
+  const run = { captures, record, caveats, inputArguments, isRedacted: redactor !== null };
+  file.write(fittedPage(() => pageData(run, overview, sample), sample));
+  return second?.isInterrupted ? second.code : first.code;
 }
 
-function packed(content: Uint8Array | string): string {
-  return gzipSync(content).toString('base64');
+/** The record is null where the run failed. */
+async function read(settings: RunSettings, output: Partial<RunOutput>) {
+  const records: SummaryRecord[] = [];
+  const base = { writer: new StdoutWriter(), diagnostics: null, exchange() {}, end: (record: SummaryRecord) => records.push(record) };
+  const code = await runDissection(settings, { ...base, ...output });
+  return { code, record: records[0] ?? null, isInterrupted: code === ExitCode.interrupted || code === ExitCode.terminated };
+}
+
+/** Only compressing shows how many exchanges fit. */
+function fittedPage(data: () => PageData, sample: ExchangeSample): string {
+  for (;;) {
+    const page = fillPage(emptyPage(), data(), (content) => gzipSync(content).toString('base64'));
+    const share = MAX_PAGE_BYTES / Buffer.byteLength(page);
+    if (share >= 1 || !sample.shrink(0.8 * share)) return page;
+  }
 }

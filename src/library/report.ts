@@ -1,42 +1,54 @@
-import type { DecodedExchangeSink } from '../dissection/contract.ts';
+import { Activity } from '../analysis/model/activity.ts';
+import { overviewOf } from '../analysis/queries/overview/overview.ts';
+import { activityReader } from '../analysis/read/activity.ts';
+import { ClusterReader } from '../analysis/read/cluster-reader.ts';
+import { allReaders } from '../analysis/read/index.ts';
+import type { CaptureInput, DecodedExchangeSink, TrafficObserver } from '../dissection/contract.ts';
+import { Filter } from '../filters/filter.ts';
+import { type Message, messageText } from '../printed/message.ts';
+import type { Overview } from '../printed/overview.ts';
 import type { SummaryRecord } from '../printed/records.ts';
-import type { SummaryRow, TimelineRow } from '../printed/rows.ts';
-import { ALTER_CONFIGS, CREATE_TOPICS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS } from '../schema/api-keys.ts';
 import type { Observation } from './answer.ts';
-import { both } from './both.ts';
+import { Reading } from './reading.ts';
 import type { ReadSettings } from './settings.ts';
-import { summaryAnswer } from './summary.ts';
-import { timelineAnswer } from './timeline.ts';
 
-/** The exchanges that a report lists: who reads configs, and who writes them. */
-export const reportedApis: ReadonlySet<number> = new Set([CREATE_TOPICS, DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS]);
-
-/** What a report says beside its exchanges. */
-export interface ReportRows {
-  readonly summary: readonly SummaryRow[];
-  readonly timeline: readonly TimelineRow[];
+export interface ReportAnswer extends Observation {
+  /** Every name and value from the capture passes through `show`, which may redact it. */
+  overview(record: SummaryRecord, show?: (message: Message) => string): Overview;
 }
 
-/** Answers `summary` and `timeline` by one dissection, whose exchanges go to `sink` too. */
-export function reportAnswer(
-  captures: readonly string[],
-  settings: Pick<ReadSettings, 'filter'>,
-  sink: DecodedExchangeSink,
-): Observation & { rows(record: SummaryRecord): ReportRows } {
-  const [summary, timeline] = [summaryAnswer(captures, settings), timelineAnswer(captures, settings)];
+/** Builds the model that `summary` builds, and the series that only charts need. */
+export function reportAnswer(captures: readonly string[], settings: Pick<ReadSettings, 'filter'>): ReportAnswer {
+  const filter = Filter.of(settings.filter);
+  const activity = new Activity();
+  const reader = new ClusterReader([...allReaders, activityReader(activity)], filter);
   return {
-    filter: summary.filter,
-    exchanges: {
-      exchange(exchange) {
-        if (exchange.exchange.apiKey === DESCRIBE_CONFIGS) timeline.exchanges.exchange(exchange);
-        sink.exchange(exchange);
-      },
-    },
-    observer: both(summary.observer, timeline.observer),
-    report(diagnostics) {
-      summary.report(diagnostics);
-      timeline.report(diagnostics);
-    },
-    rows: (record) => ({ summary: [...summary.rows(record)], timeline: [...timeline.rows(record)].filter((row) => row.type !== 'unseen') }),
+    filter,
+    exchanges: { exchange() {} },
+    observer: reader,
+    report: (diagnostics) => reader.report(diagnostics),
+    overview: (record, show = (message) => messageText(message)) =>
+      overviewOf(reader.snapshot(record), activity, { captures, filter, show }),
   };
+}
+
+/** Takes nothing, but has exchanges read as for an answer: a connection that was captured twice counts once, and huge responses are folded. */
+export const idleObserver: TrafficObserver = {
+  apis: new Set(),
+  foldsConfigs: true,
+  exchange() {},
+  request() {},
+  call() {},
+  gap() {},
+  token() {},
+  notKafka() {},
+};
+
+/** Hands the exchanges of all APIs to `sink`. */
+export function observeExchanges(
+  captures: readonly CaptureInput[],
+  settings: Omit<ReadSettings, 'filter'>,
+  sink: DecodedExchangeSink,
+): Promise<void> {
+  return new Reading(captures, settings, sink, { apis: 'all', observer: idleObserver }).run();
 }

@@ -1,4 +1,3 @@
-import { byId } from './dom.ts';
 import type { Answers, Question, Reply } from './questions.ts';
 
 /** Asks the worker, which dissects captures and takes messages apart while the page stays responsive. It is started by the first question. */
@@ -52,7 +51,7 @@ export class Dissector {
 
 /** What an element holds as base64 of gzip, in which no character could end the element. */
 export async function unpacked(id: string): Promise<ArrayBuffer> {
-  const binary = atob((byId(id).textContent ?? '').trim());
+  const binary = atob((document.getElementById(id)?.textContent ?? '').trim());
   const bytes = Uint8Array.from(binary, (sign) => sign.charCodeAt(0));
   return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'))).arrayBuffer();
 }

@@ -1,17 +1,12 @@
-import type { MessageView } from '../output/page/message-view.ts';
-import type { FrameEntry, Report } from '../output/page/report.ts';
+import type { MessageChoice, MessageView } from '../output/page/message-view.ts';
+import type { PageData } from '../output/page/report.ts';
 
 /** What the page asks its worker. */
-export type Question =
-  | { readonly kind: 'read'; readonly files: readonly File[] }
-  /** The frames of a report that came with the page. */
-  | { readonly kind: 'frames'; readonly bytes: ArrayBuffer }
-  | { readonly kind: 'message'; readonly frame: FrameEntry; readonly correlationId: number };
+export type Question = { readonly kind: 'read'; readonly files: readonly File[] } | ({ readonly kind: 'message' } & MessageChoice);
 
 /** What the worker answers, by the kind of question. */
 export interface Answers {
-  readonly read: Report;
-  readonly frames: null;
+  readonly read: PageData;
   readonly message: MessageView;
 }
 

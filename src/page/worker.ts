@@ -1,14 +1,15 @@
 import { observe } from '../library/reading.ts';
-import { reportAnswer, reportedApis } from '../library/report.ts';
-import { correlationOffset } from '../output/page/frame-pool.ts';
+import { observeExchanges, reportAnswer } from '../library/report.ts';
+import type { ReadSettings } from '../library/settings.ts';
+import { ExchangeSample } from '../output/page/exchange-sample.ts';
 import { messageView } from '../output/page/message-view.ts';
-import type { Report } from '../output/page/report.ts';
-import { ReportCollector } from '../output/page/report-collector.ts';
+import { pageData } from '../output/page/page-data.ts';
+import type { PageData } from '../output/page/report.ts';
 import type { CaptureInput } from '../platform/browser/open-source.ts';
 import type { CaptureInput as NodeInput } from '../platform/open-source.ts';
 import { messages } from '../schema/messages/messages.ts';
 import { Schemas } from '../schema/schemas.ts';
-import type { Answers, Question, Reply } from './questions.ts';
+import type { Question, Reply } from './questions.ts';
 
 /** As much of a worker's global object as is used: TypeScript's types of it contradict those of a page. */
 interface WorkerScope {
@@ -22,53 +23,38 @@ const PROGRESS_STEP = 0.005;
 const scope = globalThis as unknown as WorkerScope;
 const schemas = new Schemas();
 schemas.add(messages);
-let frames = new Uint8Array();
 
 scope.onmessage = async ({ data }) => {
   const { id } = data;
   try {
-    scope.postMessage({ id, answer: await answer(data) });
+    scope.postMessage({ id, answer: data.kind === 'read' ? await read(data.files) : messageView(schemas, data) });
   } catch (error) {
     scope.postMessage({ id, failure: (error as Error).message });
   }
 };
 
-async function answer(question: Question): Promise<Answers[Question['kind']]> {
-  switch (question.kind) {
-    case 'read':
-      return read(question.files);
-    case 'frames':
-      frames = new Uint8Array(question.bytes);
-      return null;
-    case 'message': {
-      const { frame, correlationId } = question;
-      const bytes = frames.slice(frame.start, frame.start + frame.length);
-      const at = correlationOffset[frame.side];
-      if (bytes.length >= at + 4) new DataView(bytes.buffer).setInt32(at, correlationId);
-      return messageView(schemas, frame, bytes);
-    }
-  }
+/** Reads captures as the command does: once for the findings, and once for the exchanges that prove them. */
+async function read(files: readonly File[]): Promise<PageData> {
+  const captures = files.map(({ name }) => name);
+  const inputs = files.map((file): CaptureInput => ({ name: file.name, blob: file })) as unknown as readonly NodeInput[];
+  const size = files.reduce((sum, file) => sum + file.size, 0);
+  const answer = reportAnswer(captures, {});
+  const record = await observe(inputs, withProgress(size, 0), answer);
+  const overview = answer.overview(record);
+  const sample = new ExchangeSample();
+  sample.prove([...overview.findings, ...overview.marks]);
+  await observeExchanges(inputs, withProgress(size, 1), sample);
+  return pageData({ captures, record, inputArguments: captures, isRedacted: false, caveats: [] }, overview, sample);
 }
 
-/** Dissects captures by the same code as the command. */
-async function read(files: readonly File[]): Promise<Report> {
-  const names = files.map(({ name }) => name);
-  const inputs = files.map((file): CaptureInput => ({ name: file.name, blob: file }));
-  const size = files.reduce((sum, file) => sum + file.size, 0);
-  const collector = new ReportCollector();
-  const found = reportAnswer(names, {}, collector);
-  let told = 0;
-  const onProgress = ({ inputBytes }: { readonly inputBytes: number }) => {
-    const share = inputBytes / size;
-    if (share - told < PROGRESS_STEP) return;
-    told = share;
-    scope.postMessage({ share });
+function withProgress(size: number, pass: 0 | 1): ReadSettings {
+  let reported = 0;
+  return {
+    onProgress({ inputBytes }) {
+      const share = (pass + inputBytes / size) / 2;
+      if (!(share - reported >= PROGRESS_STEP)) return;
+      reported = share;
+      scope.postMessage({ share });
+    },
   };
-  const record = await observe(inputs as unknown as readonly NodeInput[], { onProgress }, found, reportedApis);
-  if (collector.isFull)
-    throw new Error(
-      'These captures hold too much for one page. Make one of a part: kafka-dissect report --since 18:00 --until 18:15 CAPTURE',
-    );
-  frames = Uint8Array.from(collector.bytes());
-  return collector.report(names, record, found.rows(record));
 }

@@ -1,35 +1,104 @@
+import { createHash } from 'node:crypto';
 import test from 'ava';
-import { MAX_PAGE_EXCHANGES, MAX_PAGE_FRAME_BYTES } from '../../src/limits.ts';
-import type { ExchangeLine } from '../../src/output/page/report.ts';
-import { ReportCollector } from '../../src/output/page/report-collector.ts';
-import { exchangeOf } from './exchanges.ts';
+import { Activity, OTHERS } from '../../src/analysis/model/activity.ts';
+import {
+  MAX_CHART_SERIES,
+  MAX_PAGE_BYTES,
+  MAX_PAGE_EXCHANGES,
+  MAX_PAGE_FRAME_BYTES,
+  MAX_PAGE_POOL_BYTES,
+  MAX_PAGE_ROWS,
+} from '../../src/limits.ts';
+import { ExchangeSample } from '../../src/output/page/exchange-sample.ts';
+import { by, range } from '../analysis/group-lab.ts';
+import { alter, captureOf, describe } from '../analysis/lab.ts';
+import { batch, produce } from '../analysis/traffic-lab.ts';
+import { captureFile, pageOf, proofOf, removeCaptures, viewOf } from '../page/incident.ts';
+import { exchangeOf, requestFrame } from './exchanges.ts';
 
-test('a page is full with more than MAX_PAGE_EXCHANGES', (t) => {
-  const collector = new ReportCollector();
-  const exchange = exchangeOf();
-  collector.exchange(exchange);
-  // The same line over and over: to make each of its exchange would take seconds.
-  const [line] = collector.exchanges as [ExchangeLine];
-  while (collector.exchanges.length < MAX_PAGE_EXCHANGES) collector.exchanges.push(line);
-  t.false(collector.isFull);
-  collector.exchange(exchange);
-  t.true(collector.isFull);
+test.after.always(removeCaptures);
+
+const TEXT_BYTES = 30_000;
+/** Text that doesn't compress. */
+const noise = (seed: number) =>
+  createHash('shake128', { outputLength: TEXT_BYTES * 0.75 })
+    .update(String(seed))
+    .digest('base64');
+
+test('beyond MAX_PAGE_EXCHANGES the common exchanges are thinned out evenly, and the rare one and the proof stay', (t) => {
+  const sample = new ExchangeSample();
+  const common = exchangeOf();
+  const { request } = common.exchange;
+  const at = (number: number) => ({ ...request.first, number: 100 + number });
+  const add = (id: number) =>
+    sample.exchange({ ...common, exchange: { ...common.exchange, correlationId: id, request: { ...request, first: at(id) } } });
+  const proofs = [1, 2, 3, 4, 5, 6];
+  sample.prove(proofs.map((id) => ({ text: '', at: at(id) })));
+  range(MAX_PAGE_EXCHANGES).forEach(add);
+  t.is(sample.all().length, MAX_PAGE_EXCHANGES);
+  sample.exchange(exchangeOf({ response: null, reason: 'connection-reset' }));
+  const ids = sample.all().map(({ line }) => line.correlationId);
+  t.is(sample.all().filter(({ frames }) => frames.length === 1).length, 1);
+  t.true(proofs.every((id) => ids.includes(id)));
+  for (const isIn of [(id: number) => id < MAX_PAGE_EXCHANGES / 2, (id: number) => id % 2 === 0]) {
+    t.true(Math.abs(ids.filter(isIn).length - MAX_PAGE_EXCHANGES / 4) < 20);
+  }
 });
 
-/** A request without a schema, whose frame has so many bytes. */
-function requestOf(bytes: number) {
-  const request = Buffer.alloc(bytes);
-  request.writeInt32BE(bytes - 4);
-  return exchangeOf({ version: 99, request, response: null, reason: 'capture-ended' });
-}
+test('beyond MAX_PAGE_POOL_BYTES exchanges are thinned out, but equal frames count once', (t) => {
+  const count = Math.ceil(MAX_PAGE_POOL_BYTES / TEXT_BYTES);
+  const kept = (nameOf: (index: number) => string) => {
+    const sample = new ExchangeSample();
+    for (const index of range(count)) {
+      const resources = [{ resourceType: 2, resourceName: nameOf(index).padEnd(TEXT_BYTES), configurationKeys: null }];
+      sample.exchange(exchangeOf({ request: requestFrame(4, { resources, includeSynonyms: false, includeDocumentation: false }) }));
+    }
+    return sample.all().length;
+  };
+  t.is(
+    kept(() => 'same'),
+    count,
+  );
+  t.true(Math.abs(kept(String) - count / 2) < 5);
+});
 
-test('a page is full with more than MAX_PAGE_FRAME_BYTES of frames that differ', (t) => {
-  const collector = new ReportCollector();
-  const small = 100;
-  collector.exchange(requestOf(MAX_PAGE_FRAME_BYTES - small));
-  collector.exchange(requestOf(small));
-  collector.exchange(requestOf(small));
-  t.false(collector.isFull);
-  collector.exchange(requestOf(small + 1));
-  t.true(collector.isFull);
+test('a frame is cut at MAX_PAGE_FRAME_BYTES, and its tree says so', async (t) => {
+  const configs = range(Math.ceil(MAX_PAGE_FRAME_BYTES / TEXT_BYTES)).map((index) => ({ key: `k${index}`, value: 'x'.repeat(TEXT_BYTES) }));
+  const page = await pageOf(captureFile(captureOf(by('ui', 1, describe(0, 'topic:a', configs)))));
+  const { bytes, rows } = viewOf(page, page.report.exchanges[0], 'response');
+  t.is(bytes.length, MAX_PAGE_FRAME_BYTES);
+  t.regex(rows.at(-1)?.error ?? '', /too large for this page/);
+});
+
+test('a response that is too large to decode whole is redacted all the same', async (t) => {
+  const configs = range(300).map((index) => ({ key: `k${index}`, value: 'customer'.padEnd(TEXT_BYTES) }));
+  const { everything, report } = await pageOf('--redact', captureFile(captureOf(by('ui', 1, describe(0, 'topic:a', configs)))));
+  t.false(everything.includes('customer'));
+  t.is(report.exchanges[0]?.result, '9.0 MB');
+});
+
+test('a page stays below MAX_PAGE_BYTES, says what it left out, and keeps its proofs', async (t) => {
+  const reads = range(Math.ceil(MAX_PAGE_BYTES / TEXT_BYTES)).map((at) => describe(at, `topic:t${at}`, [{ key: 'k', value: noise(at) }]));
+  const { html, report } = await pageOf(
+    captureFile(captureOf(by('ui', 1, reads), by('ops', 2, alter(9, 'topic:a', [['retention.ms', 0, '1']])))),
+  );
+  t.true(Buffer.byteLength(html) <= MAX_PAGE_BYTES);
+  t.true(html.includes(`left out to keep this page small: ${reads.length + 1 - report.exchanges.length} exchanges`));
+  t.is(proofOf(report, report.marks[0])?.clientId, 'ops');
+});
+
+test('topics and changes beyond MAX_PAGE_ROWS are counted', async (t) => {
+  const says = range(MAX_PAGE_ROWS + 1).flatMap((at) => [
+    produce(at, { [`t${at}-0`]: { records: [batch(at === 7 ? 1 : 2)] } }),
+    alter(at + 0.5, 'topic:a', [['segment.jitter.ms', 0, String(at)]]),
+  ]);
+  const { report } = await pageOf(captureFile(captureOf(by('app', 1, says))));
+  t.like(report.omitted, { topic: 1, change: 1 });
+  t.false(report.topics.some(({ name }) => name === 't7'));
+});
+
+test('series beyond MAX_CHART_SERIES are counted together', (t) => {
+  const { errorsByCode } = new Activity();
+  for (const code of [...range(MAX_CHART_SERIES + 3), 0]) errorsByCode.of(code).add(0, 1, 0);
+  t.is(errorsByCode.get(OTHERS)?.buckets()[0]?.records, 3);
 });

@@ -32,6 +32,8 @@ export async function openPage(browser: Browser, path: string, options: BrowserC
   const page = await (await browser.newContext(options)).newPage();
   const [errors, requests]: [string[], string[]] = [[], []];
   page.on('pageerror', ({ message }) => errors.push(message));
+  // Violations of the content security policy are among these.
+  page.on('console', (line) => line.type() === 'error' && errors.push(line.text()));
   page.on('request', (request) => requests.push(request.url()));
   await page.goto(`file://${path}`);
   return { page, errors, requests };

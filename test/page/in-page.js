@@ -11,5 +11,5 @@ globalThis.dissectInPage = async (name, base64) => {
   });
   worker.terminate();
   if (reply.failure !== undefined) throw new Error(`${name}: ${reply.failure}`);
-  return reply.answer;
+  return reply.answer.report;
 };

@@ -1,17 +1,15 @@
-import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import test from 'ava';
-import type { Browser, Locator } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 import type { Report } from '../../src/output/page/report.ts';
 import { tarArchive, zipArchive } from '../helpers/archives.ts';
-import { describe, described } from '../helpers/kafka-script.ts';
-import { pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
+import { incident, pageOf } from './incident.ts';
 
 const INCIDENT = 'captures/incident-orders-retention.pcap.gz';
 /** Holds the secrets of its connections, which the command uses. */
@@ -24,23 +22,29 @@ const HOSTILE = [
   '{{x}}$&$1',
 ];
 
-const inBrowser = chromiumPath === null ? test.skip : test;
+const inBrowser = chromiumPath === null ? test.skip : test.serial;
 const why = chromiumPath === null ? " (skipped: Chromium isn't installed)" : '';
 const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-page-'));
 const [emptyPath, incidentPath] = [join(folder, 'empty.html'), join(folder, 'incident.html')];
+const [labCapture, labPath] = [join(folder, 'lab.pcap'), join(folder, 'lab.html')];
 let browser: Browser;
 
 test.before(async (t) => {
   t.timeout(120_000);
   if (chromiumPath === null) return;
   browser = await launchBrowser();
+  writeFileSync(labCapture, incident());
   for (const words of [
+    ['-q', labCapture, '-o', labPath],
     ['--empty', '-o', emptyPath],
     ['-q', INCIDENT, '-o', incidentPath],
   ]) {
     const { code, stderr } = await runCli(['report', ...words]);
     t.is(code, 0, stderr);
   }
+});
+test.afterEach.always(async () => {
+  for (const context of browser?.contexts() ?? []) await context.close();
 });
 test.after.always(async () => {
   await browser?.close();
@@ -59,7 +63,7 @@ async function rowsOf(words: readonly string[]): Promise<unknown[]> {
     .map((line) => JSON.parse(line));
 }
 
-inBrowser(`a dropped capture gives the records that the command gives, of every capture${why}`, async (t) => {
+inBrowser(`a dropped capture gives the report that the command gives, of every capture${why}`, async (t) => {
   t.timeout(300_000);
   const { page } = await openPage(browser, emptyPath);
   await page.addScriptTag({ path: 'test/page/in-page.js' }).catch(() => page.evaluate(readFileSync('test/page/in-page.js', 'utf8')));
@@ -67,14 +71,7 @@ inBrowser(`a dropped capture gives the records that the command gives, of every 
     const path = join('captures', name);
     const call = `dissectInPage(${JSON.stringify(path)}, ${JSON.stringify(readFileSync(path).toString('base64'))})`;
     const report = (await page.evaluate(call)) as Report;
-    const printed = (await rowsOf([path])) as { id: string; latencyMs: number | null }[];
-    t.deepEqual(
-      report.exchanges.filter(({ api }) => api === 'DescribeConfigs').map(({ id, latencyMs }) => ({ id, latencyMs })),
-      printed.map(({ id, latencyMs }) => ({ id, latencyMs })),
-      name,
-    );
-    t.deepEqual(report.timeline, await rowsOf(['timeline', path]), name);
-    t.deepEqual(withoutCounts(report.summary), withoutCounts(await rowsOf(['summary', path])), name);
+    t.deepEqual(report, (await pageOf(path)).report, name);
   }
 });
 
@@ -103,61 +100,146 @@ inBrowser(`a dropped capture's encrypted connections are named, and not read${wh
   t.true(report.record.connections.tls > 0);
 });
 
-/** The page lists the exchanges of more APIs than DescribeConfigs, which its first row counts. */
-function withoutCounts(rows: readonly unknown[]): unknown[] {
-  return rows.map((row) => ({ ...(row as object), exchanges: null }));
+async function opened(path: string) {
+  const open = await openPage(browser, path, { viewport: { width: 1440, height: 900 } });
+  await shown(open.page);
+  return open;
 }
 
-inBrowser(`a report shows what happened, and the proof${why}`, async (t) => {
-  const { page, errors } = await openPage(browser, incidentPath);
+const textsOf = (page: Page, selector: string) => page.locator(selector).allTextContents();
+
+/** Waits until an element has a text, which may be the worker's to make. */
+const awaitText = (page: Page, selector: string, hasText: RegExp | string) => page.locator(selector, { hasText }).first().waitFor();
+
+/** Drags across a chart of the lab's minute. */
+async function drag(page: Page, from: number, to: number): Promise<void> {
+  const { x, y, width } = (await page.locator('.produced .plot').boundingBox()) ?? { x: 0, y: 0, width: 0 };
+  await page.mouse.move(x + (width * from) / 60, y + 20);
+  await page.mouse.down();
+  await page.mouse.move(x + (width * to) / 60, y + 20, { steps: 2 });
+  await page.mouse.up();
+}
+
+inBrowser(`the first screen has the cause, and under it all tracks on one time axis${why}`, async (t) => {
+  const { page, errors } = await opened(labPath);
+  t.regex(await textOf(page.locator('#findings .problem')), /terraform.*max\.message\.bytes.*documents/);
+  t.deepEqual(await textsOf(page, '.chart strong'), ['Produced', 'Errors', 'p95 latency', 'Consumer lag']);
+  t.deepEqual(await textsOf(page, '.lane .label'), ['max.message.bytes topic "documents"', 'broker 1 ']);
+  t.is(await page.locator('.chart .mark').count(), 4 * 2);
+  const boxes = await Promise.all((await page.locator('.plot, .u-over').all()).map((plot) => plot.boundingBox()));
+  t.is(new Set(boxes.map((box) => `${box?.x} ${box?.width}`)).size, 1);
+  t.true(boxes.every((box) => box !== null && box.y + box.height <= 900));
+  // The errors' area is filled in the middle third alone.
+  const filled = `[0.2, 0.5, 0.9].map((share) => {
+    const canvas = document.querySelector('.errors canvas');
+    return canvas.getContext('2d').getImageData(canvas.width * share, canvas.height * 0.75, 1, 1).data[3] > 0;
+  })`;
+  t.deepEqual(await page.evaluate(filled), [false, true, false]);
+  t.deepEqual(errors, []);
+});
+
+inBrowser(`a finding highlights its span and subjects, opens its symptoms, and leads to the bytes that prove it${why}`, async (t) => {
+  const { page, errors } = await opened(labPath);
+  t.is(await page.locator('.findings .findings, mark, .highlight').count(), 0);
+  await page.locator('.problem > .text').click();
+  t.deepEqual(await textsOf(page, '#timeline mark'), ['max.message.bytes', 'documents', 'MESSAGE_TOO_LARGE']);
+  t.deepEqual(await textsOf(page, '#topics mark'), ['uploader', 'documents']);
+  for (const name of ['x', 'width']) t.regex((await page.locator('.lag .highlight').getAttribute(name)) ?? '', /^3[23]\.\d+%/);
+  await page.locator('.findings .findings li').getByRole('link').click();
+  await awaitText(page, '#tree [aria-selected=true]', 'MESSAGE_TOO_LARGE');
+  t.is(await textOf(page.locator('#exchange:focus h3')), 'Produce v9 from uploader');
+  t.deepEqual(await textsOf(page, '.byte.lit'), ['00', '0a']);
+  await page.getByRole('button', { name: /^request/i }).click();
+  await awaitText(page, '#tree', 'RecordBatch');
+  t.regex(await textOf(page.locator('#bytes')), /\*{32}/);
+  await page.locator('.byte').nth(8).click();
+  t.regex(await textOf(page.locator('#field')), /correlation_id.*bytes 8 to 11/);
+  t.deepEqual(errors, []);
+});
+
+inBrowser(`dragging selects a time, tables and exchanges follow, and the URL keeps the view${why}`, async (t) => {
+  const { page } = await opened(labPath);
+  const figures = () => textsOf(page, '#topics td.records, .errors .number, #changes tbody td:nth-child(2), #found');
+  const whole = await figures();
+  t.deepEqual(whole, ['20', '"terraform"', '"oncall"', '10', '1.3', '245 of 245']);
+  await drag(page, 29.5, 20.5);
+  const selected = await figures();
+  t.deepEqual(selected, ['10', '"terraform"', '10', '0', '41 of 245']);
+  await page.locator('.problem > .text').click();
+  await page.waitForURL(/finding=.*time=/);
+  await page.reload();
   await shown(page);
-  t.regex(
-    await textOf(page.locator('#findings li').first()),
-    /Problem.*terraform-provider.* cut retention\.ms of topic .*orders.* from 7 days to 1 hour/,
-  );
-  t.regex(await textOf(page.locator('.tracks')), /retention\.ms of topic orders/);
-  await page.locator('#filter').fill('terraform-provider describeconfigs orders');
-  await page.locator('#list .row').first().click();
-  t.regex(await textOf(page.locator('#title')), /terraform-provider asked for topic orders/);
-  await page.locator('#bytes .byte').nth(4).click();
-  t.regex(await textOf(page.locator('#field')), /correlation_id.*bytes 4 to 7/);
-  t.regex(await textOf(page.locator('#tree [aria-selected=true]')), /correlation_id/);
+  t.deepEqual(await figures(), selected);
+  t.is(await page.locator('.problem > .text').getAttribute('aria-expanded'), 'true');
+  await page.locator('#topics .chip').click();
+  t.deepEqual(await figures(), whole);
+});
+
+inBrowser(`producers, topics and groups are sorted and searched${why}`, async (t) => {
+  const { page } = await opened(labPath);
+  const topics = () => textsOf(page, '#topics tbody th');
+  t.deepEqual(await textsOf(page, '#topics tbody tr:first-child > :not(.bytes)'), ['tracker10/s', 'clicks', '10', 'billing10/s', '30']);
+  await page.getByRole('button', { name: 'Bytes/s' }).click();
+  t.deepEqual(await topics(), ['documents', 'clicks']);
+  await page.getByRole('button', { name: 'Bytes/s' }).click();
+  t.deepEqual(await topics(), ['clicks', 'documents']);
+  await page.locator('#topics input').fill('BILL');
+  t.deepEqual(await topics(), ['clicks']);
+});
+
+inBrowser(`the keyboard alone chooses a finding, a time, an exchange and a field${why}`, async (t) => {
+  const { page } = await opened(labPath);
+  for (const key of ['Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
+  t.is(await page.locator('.problem > .text').getAttribute('aria-expanded'), 'true');
+  await page.getByLabel('Selected time, end').press('ArrowLeft');
+  t.is(await textOf(page.locator('#found')), '240 of 245');
+  await page.locator('#list').press('End');
+  await awaitText(page, '#tree', 'ProduceRequest');
+  for (const key of ['Home', 'ArrowLeft']) await page.locator('#tree').press(key);
+  t.is(await page.getByRole('treeitem').count(), 1);
+});
+
+inBrowser(`a chosen file replaces the page, and one that is no capture leaves it${why}`, async (t) => {
+  const { page, errors } = await openPage(browser, emptyPath);
+  await page.locator('input[type=file]').setInputFiles(labCapture);
+  await awaitText(page, '#tree', 'MetadataResponse');
+  await page.locator('input[type=file]').setInputFiles('LICENSE');
+  await awaitText(page, '[role=status]', /^LICENSE/);
+  t.is(await textOf(page.locator('h1')), 'lab.pcap');
   t.deepEqual(errors, []);
 });
 
 inBrowser(`a report is readable without scripts${why}`, async (t) => {
   const { page } = await openPage(browser, incidentPath, { javaScriptEnabled: false });
   t.regex(await textOf(page.locator('#findings')), /cut retention\.ms/);
-  t.true(await page.locator('.tracks').isVisible());
-  t.true(await page.locator('#report .still').isVisible());
+  t.true(await page.locator('.band', { hasText: '1 hour' }).isVisible());
+  t.true(await page.locator('.still').isVisible());
 });
 
-inBrowser(`an address leads to its exchange${why}`, async (t) => {
-  const [, , third] = (await rowsOf([INCIDENT])) as { id: string; clientId: string }[];
-  const { page } = await openPage(browser, `${incidentPath}#${third?.id}`);
-  await shown(page);
-  t.regex(await textOf(page.locator('#facts')), new RegExp(`show ${third?.id}`));
+inBrowser(`the id of an exchange in the URL, or a search, leads to it${why}`, async (t) => {
+  const [, , third] = (await rowsOf([INCIDENT])) as { id: string }[];
+  const { page } = await opened(`${incidentPath}#${third?.id}`);
+  t.regex(await textOf(page.locator('#exchange dl')), new RegExp(`show ${third?.id}`));
+  await page.locator('#exchanges [type=search]').fill('terraform-provider describeconfigs orders');
+  await page.locator('#list .row').first().click();
+  t.regex(await textOf(page.locator('#exchange')), /DescribeConfigs v\d from terraform-provider.*topic orders/);
 });
 
 inBrowser(`names stay text, whatever they hold${why}`, async (t) => {
-  const packets = HOSTILE.flatMap((text, index) =>
-    tcpConversation({
-      client: { address: '192.0.2.1', port: 50_000 + index },
-      messages: [
-        { from: 'client', bytes: describe(1, text, text) },
-        { from: 'server', bytes: described(1, text) },
-      ],
-    }),
-  );
-  const capture = join(folder, `${'<b>bold</b>'.replace('/', '∕')}.pcap`);
-  writeFileSync(capture, pcapFile(packets));
-  const path = join(folder, 'hostile.html');
+  const name = `${HOSTILE.join('')}\u202e`;
+  const [capture, path] = [join(folder, "<b>it's $HOME.pcap"), join(folder, 'hostile.html')];
+  writeFileSync(capture, incident({ topic: name, uploader: name, group: name }));
   await runCli(['report', '-q', capture, '-o', path]);
-  const { page, errors } = await openPage(browser, path);
-  await shown(page);
-  t.is(await page.locator('img, b, #report script, #report svg[onload]').count(), 0);
-  for (const text of HOSTILE) t.true((await textOf(page.locator('#list'))).includes(text), text);
-  t.deepEqual(errors, []);
+  for (const javaScriptEnabled of [true, false]) {
+    const { page, errors } = await openPage(browser, `${path}#finding=f1`, { javaScriptEnabled });
+    if (javaScriptEnabled) await shown(page);
+    t.is(await page.locator('img, b, #app script, svg[onload]').count(), 0);
+    for (const part of ['.produced .legend', '.lag .legend', '#topics', ...(javaScriptEnabled ? ['#list'] : [])]) {
+      t.true((await textOf(page.locator(part))).includes(`${HOSTILE.join('')}\\u202e`), part);
+    }
+    t.true((await textOf(page.locator('.advice code').first())).endsWith(`'${capture.replace("'", "'\\''")}'`));
+    t.deepEqual(errors, []);
+  }
 });
 
 inBrowser(`nothing leaves the page${why}`, async (t) => {
@@ -187,9 +269,9 @@ for (const [colorScheme, width] of [
 ] as const) {
   inBrowser(`axe finds nothing in the way of anybody, ${colorScheme}, ${width} pixels wide${why}`, async (t) => {
     t.timeout(120_000);
-    for (const path of [incidentPath, emptyPath]) {
+    for (const path of [incidentPath, `${labPath}#finding=f1&time=10-50&failed=1`, emptyPath]) {
       const { page } = await openPage(browser, path, { colorScheme, viewport: { width, height: 900 } });
-      if (path === incidentPath) await shown(page);
+      if (path !== emptyPath) await page.locator('#tree').waitFor();
       await page.evaluate(readFileSync('node_modules/axe-core/axe.min.js', 'utf8'));
       const found = (await page.evaluate('axe.run()')) as { violations: { id: string; nodes: { html: string }[] }[] };
       t.deepEqual(
@@ -200,34 +282,3 @@ for (const [colorScheme, width] of [
     }
   });
 }
-
-test('a page without data is smaller than 500 KB', async (t) => {
-  const { stdout } = await runCli(['report', '--empty']);
-  t.true(stdout.length < 500_000, String(stdout.length));
-});
-
-test('a report of several captures proves each finding by its own capture, and names all in its commands', async (t) => {
-  const other = join(folder, "it's $HOME.pcap.zst");
-  copyFileSync('captures/kafka4.1-franz-v4.pcap.zst', other);
-  const { stdout } = await runCli(['report', '-q', INCIDENT, other]);
-  const proof = /"?franz-v4[^<]* refused for topic [^<]*<\/bdi><\/p><p class="proof">([^<]*)<a href="#(\w+)"/.exec(stdout);
-  t.true(proof?.[1]?.endsWith('HOME.pcap.zst. '), proof?.[1]);
-  const ids = ((await rowsOf([other])) as { id: string }[]).map(({ id }) => id);
-  t.true(ids.includes(proof?.[2] ?? ''));
-  const command = /<code>(kafka-dissect summary --rows exposure [^<]*)</.exec(stdout)?.[1]?.replaceAll('&#39;', "'");
-  t.is(command, `kafka-dissect summary --rows exposure ${INCIDENT} '${other.replace("'", "'\\''")}'`);
-});
-
-test('a redacted report holds none of the names', async (t) => {
-  const { stdout } = await runCli(['report', '-q', '--redact', INCIDENT]);
-  const data = [...stdout.matchAll(/<script type="text\/plain" id="(?:report-data|frames)">([^<]+)</g)].map(([, packed = '']) =>
-    gunzipSync(Buffer.from(packed, 'base64')).toString('latin1'),
-  );
-  t.is(data.length, 2);
-  t.notRegex(stdout, /<code>kafka-dissect/);
-  for (const name of ['kafka-ui-admin', 'terraform-provider', 'orders-projector', '127.0.0.21'])
-    t.false(
-      [stdout, ...data].some((text) => text.includes(name)),
-      name,
-    );
-});

@@ -177,6 +177,11 @@ export class TrafficQuery {
     }
   }
 
+  /** What the filter chose, as the model has it. */
+  get chosen(): { readonly flows: readonly Flow[]; readonly lags: readonly Lag[] } {
+    return { flows: this.#flows, lags: this.#lags };
+  }
+
   #isChosen(topic: string, group: string | null): boolean {
     const filter = this.#filter;
     if (!filter?.topics || (group !== null && filter.resource(GROUP, group))) return true;

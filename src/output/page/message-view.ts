@@ -1,88 +1,110 @@
+import { uuidAt } from '../../decode/content.ts';
 import { decodeFrame } from '../../decode/decode-frame.ts';
-import { secretEntries } from '../../decode/secrets.ts';
-import type { Schemas } from '../../schema/schemas.ts';
-import { utf8Text } from '../../wire/text.ts';
-import { ByteBuffer } from '../byte-buffer.ts';
+import { type Decoded, ENTRY_WORDS } from '../../decode/decoded.ts';
+import { ForwardedDecoder } from '../../decode/forwarded.ts';
+import { MessageContext } from '../../decode/message-context.ts';
+import { auxAt, nodeAt } from '../../decode/walk.ts';
+import { ENVELOPE } from '../../schema/api-keys.ts';
+import { Kind } from '../../schema/plan.ts';
+import type { MessageSide, Schemas } from '../../schema/schemas.ts';
 import { schemaJson } from '../explain/schema-json.ts';
-import type { Region, Style, Theme } from '../theme.ts';
-import { MessageTree } from '../tree/message-tree.ts';
-import { decodedRegions, undecodedRegions } from '../tree/regions.ts';
-import type { FrameEntry } from './report.ts';
+import { quoteUtf8Within } from '../text.ts';
+import { messageRows } from '../tree/message-rows.ts';
+import { decodedRegions, type RegionRun, undecodedRegions } from '../tree/regions.ts';
+import type { TreeRow } from '../tree/tree-row.ts';
+import { counted } from '../words.ts';
+import type { ByteRange, FrameFacts, Report } from './report.ts';
+import { restoredBytes, type VisibleFrame } from './visible-frame.ts';
 
-/** The parts of a line that a page shows each in its own way. */
-export const lineStyles = ['guide', 'name', 'type', 'value', 'code', 'span', 'about', 'heading', 'bad'] as const;
-export type LineStyle = (typeof lineStyles)[number];
-
-/** A line of a message's tree. */
-export interface TreeRow {
-  readonly depth: number;
-  /** The field's bytes, counted from the size prefix. */
-  readonly start: number;
-  readonly end: number;
-  readonly parts: readonly { readonly style: LineStyle | null; readonly text: string }[];
+/** One side of an exchange of a report. */
+export interface MessageChoice extends Pick<Report, 'topicNames' | 'isRedacted'> {
+  readonly request: VisibleFrame;
+  /** Null to choose the request. */
+  readonly response: VisibleFrame | null;
+  readonly correlationId: number;
 }
 
-/** A message's bytes by region, and its tree. */
+export type FieldRow = Omit<TreeRow, 'value'> & { readonly value: string };
+
+/** A message as bytes and as a tree. */
 export interface MessageView {
   readonly bytes: Uint8Array;
-  /** Each reaches from the end of the one before. */
-  readonly regions: readonly { readonly end: number; readonly region: Region }[];
-  readonly tree: readonly TreeRow[];
+  readonly hidden: readonly ByteRange[];
+  readonly regions: readonly RegionRun[];
+  readonly rows: readonly FieldRow[];
   /** Kafka's definition of the message, as JSON with comments; null where none is known. */
   readonly schema: string | null;
 }
 
 const SIZE_BYTES = 4;
-/** Styles are written as control characters, which the printers let through from nowhere else: they escape those of the wire. */
-const FIRST_MARK = 0x10;
-const CLOSE = '\u000f';
-const GUIDE_COLUMNS = 4;
-const SPAN = /^ ?\[0x([0-9a-f]+), (\d+)(?: of \d+)?B\]/;
+/** A longer value is cut; the bytes beside the tree have all of it. */
+const TEXT_COLUMNS = 4000;
 
-const marks = Object.fromEntries(
-  lineStyles.map((style, index) => [style, { open: String.fromCharCode(FIRST_MARK + index), close: CLOSE }]),
-) as Record<LineStyle, Style>;
-const none: Style = { open: '', close: '' };
-const theme: Theme = {
-  coloured: true,
-  ...marks,
-  regions: { frame: none, header: none, request: none, response: none, tags: none, recordBatch: none, record: none, undecoded: none },
-};
-
-/** Takes a frame apart for the page. */
-export function messageView(schemas: Schemas, { apiKey, version, side, size }: FrameEntry, bytes: Uint8Array): MessageView {
-  const plan = schemas.plan(apiKey, version, side);
+export function messageView(schemas: Schemas, { request, response, correlationId, topicNames, isRedacted }: MessageChoice): MessageView {
+  const side = response === null ? 'request' : 'response';
+  const { facts } = response ?? request;
+  const { apiKey, version, hidden, missing } = facts;
+  const bytes = restoredBytes(response ?? request, side, correlationId);
   const definition = schemas.definition(apiKey, side);
   const schema = definition && schemaJson(definition, version).join('\n');
-  if (plan === null) return { bytes, regions: [...undecodedRegions(bytes.length)], tree: [], schema };
-  const decoded = decodeFrame(plan, bytes, 0, bytes.length);
-  const out = new ByteBuffer();
-  new MessageTree(out, { width: null, about: true, depth: null, sample: false, theme }).print(decoded, {
-    endOffset: size + SIZE_BYTES,
-    redacted: secretEntries(decoded, false),
-    leftOut: null,
-    // No message about configs holds records.
-    context: null,
-    missing: bytes.length < size + SIZE_BYTES ? 'not in the capture' : null,
-  });
-  const lines = utf8Text(out.view()).trimEnd().split('\n');
-  return { bytes, regions: [...decodedRegions(decoded)], tree: lines.map(treeRow), schema };
+  const decoded = decode(schemas, facts, side, bytes);
+  if (decoded === null) return { bytes, hidden, regions: [...undecodedRegions(bytes.length)], rows: [], schema };
+
+  const rows: FieldRow[] = [];
+  // Redaction leaves zeros in fields of bytes, which mean nothing.
+  const context = isRedacted ? null : new NamedTopics(topicNames);
+  const addRows = (message: Decoded, endOffset: number) =>
+    messageRows(
+      message,
+      { endOffset, redacted: hiddenEntries(message, hidden), leftOut: null, missing, context },
+      { depth: null, sample: false, headersOnly: true },
+      { row: (row) => rows.push({ ...row, value: valueText(row) }) },
+    );
+  addRows(decoded, facts.size + SIZE_BYTES);
+  if (apiKey === ENVELOPE && hiddenEntries(decoded, hidden).size === 0) {
+    const envelope = decode(schemas, request.facts, 'request', restoredBytes(request, 'request', correlationId));
+    const isOpen = envelope !== null && hiddenEntries(envelope, request.facts.hidden).size === 0;
+    const forwarded = isOpen && new ForwardedDecoder(schemas).decode(envelope, response && decoded)?.[side];
+    if (forwarded) addRows(forwarded, forwarded.length);
+  }
+  return { bytes, hidden, regions: [...decodedRegions(decoded)], rows, schema };
 }
 
-function treeRow(line: string): TreeRow {
-  const parts: { style: LineStyle | null; text: string }[] = [];
-  let [depth, start, end] = [0, 0, 0];
-  for (const piece of line.split(/(?=[\u0010-\u0018])|\u000f/)) {
-    const style = lineStyles[piece.charCodeAt(0) - FIRST_MARK] ?? null;
-    const text = style === null ? piece : piece.slice(1);
-    if (text === '') continue;
-    const span = style === 'span' ? SPAN.exec(text) : null;
-    if (span !== null) {
-      start = Number.parseInt(span[1] as string, 16);
-      end = start + Number(span[2]);
-    }
-    if (style === 'guide') depth = text.length / GUIDE_COLUMNS;
-    else parts.push({ style, text });
+function decode(schemas: Schemas, { apiKey, version, error, length }: FrameFacts, side: MessageSide, bytes: Uint8Array): Decoded | null {
+  const plan = schemas.plan(apiKey, version, side);
+  const decoded = plan && decodeFrame(plan, bytes, 0, error?.offset ?? length);
+  return decoded && error ? { ...decoded, error, length } : decoded;
+}
+
+/** The strings and bytes whose contents are hidden. */
+function hiddenEntries(decoded: Decoded, hidden: readonly ByteRange[]): Set<number> {
+  const starts = new Set(hidden.map(([start]) => start));
+  const entries = new Set<number>();
+  for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {
+    const { kind } = nodeAt(decoded, index);
+    if ((kind === Kind.string || kind === Kind.bytes) && starts.has(auxAt(decoded, index))) entries.add(index);
   }
-  return { depth, start, end, parts };
+  return entries;
+}
+
+function valueText({ value }: TreeRow): string {
+  if (typeof value !== 'object') return String(value);
+  const { form, bytes, start, end } = value;
+  // Hexadecimal digits would repeat the bytes beside the tree, and show the hidden ones as zeros.
+  if (form === 'hex') return counted(end - start, 'byte');
+  const { text, cutBytes } = quoteUtf8Within(bytes, start, end, TEXT_COLUMNS);
+  return cutBytes === 0 ? text : `${text}…+${cutBytes}B`;
+}
+
+class NamedTopics extends MessageContext {
+  readonly #names: Report['topicNames'];
+
+  constructor(names: Report['topicNames']) {
+    super();
+    this.#names = names;
+  }
+
+  override topicName(decoded: Decoded, index: number): string | null {
+    return this.#names[uuidAt(decoded, index)] ?? super.topicName(decoded, index);
+  }
 }

@@ -1,0 +1,71 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_CHART_SERIES } from '../../limits.ts';
+import { CoarseLatency } from './coarse-latency.ts';
+import { Counter, Resolution } from './series.ts';
+
+/** Most intervals of the page's time axis. */
+export const AXIS_INTERVALS = 128;
+/** The key of all that came beyond {@link MAX_CHART_SERIES}. */
+export const OTHERS = Symbol('others');
+
+/** A histogram for each time bucket in which a request was sent that got a response. Buckets are never wider than the intervals of the axis. */
+class LatencySeries {
+  /** By their start, in seconds. */
+  buckets = new Map<number, CoarseLatency>();
+  #seconds = 1 / 256;
+
+  add(time: number, nanos: number): void {
+    const start = this.#startOf(time);
+    if (!this.buckets.has(start)) this.buckets.set(start, new CoarseLatency());
+    this.buckets.get(start)?.add(nanos);
+    while (this.buckets.size > AXIS_INTERVALS + 1) this.#widen();
+  }
+
+  #startOf(time: number): number {
+    return Math.floor(time / this.#seconds) * this.#seconds;
+  }
+
+  #widen(): void {
+    const narrow = this.buckets;
+    this.#seconds *= 2;
+    this.buckets = new Map();
+    for (const [time, latency] of narrow)
+      this.buckets.set(this.#startOf(time), this.buckets.get(this.#startOf(time))?.joined(latency) ?? latency);
+  }
+}
+
+interface ServerActivity {
+  readonly latency: LatencySeries;
+  readonly responses: Counter;
+  isController: boolean;
+}
+
+class SeriesMap<Key, Series> extends Map<Key | typeof OTHERS, Series> {
+  readonly #create: () => Series;
+
+  constructor(create: () => Series) {
+    super();
+    this.#create = create;
+  }
+
+  of(wanted: Key): Series {
+    const key = this.size < MAX_CHART_SERIES || this.has(wanted) ? wanted : OTHERS;
+    if (!this.has(key)) this.set(key, this.#create());
+    return this.get(key) as Series;
+  }
+}
+
+/** The series over time that no rule needs, and that only `report` pays for. */
+export class Activity {
+  /** The earliest request and the latest response. */
+  start: PacketPosition | null = null;
+  end: PacketPosition | null = null;
+  readonly #resolution = new Resolution();
+  readonly servers = new SeriesMap<string, ServerActivity>(() => ({
+    latency: new LatencySeries(),
+    responses: new Counter(this.#resolution),
+    isController: false,
+  }));
+  readonly errorsByCode = new SeriesMap<number, Counter>(() => new Counter(this.#resolution));
+  readonly describesByClientId = new SeriesMap<string | null, Counter>(() => new Counter(this.#resolution));
+}

@@ -1,0 +1,82 @@
+import { grouped, maxOf } from '../../../printed/grouped.ts';
+import type { Band, Chart, Lane } from '../../../printed/overview.ts';
+import { type Outage, outages } from '../../findings/outages.ts';
+import { type Activity, OTHERS } from '../../model/activity.ts';
+import type { CoarseLatency } from '../../model/coarse-latency.ts';
+import { millisOf } from './axis.ts';
+import { type Canvas, OTHERS_LABEL } from './canvas.ts';
+
+const BROKER_LANES = 6;
+/** A broker counts as up for so long around a response: idle clients send a heartbeat every 3 to 5 seconds. */
+const UP_MILLIS = 5000;
+const outageTexts: Readonly<Record<Outage['kind'], string>> = { shutdown: 'shut down', stopped: 'down', unresponsive: 'not responding' };
+
+/** Each broker with all its listeners. Beside brokers, a controller's listener is drawn only where a problem names it. */
+function brokersOf(canvas: Canvas, { servers }: Activity) {
+  const all = Array.from(servers, ([address, server]) => ({
+    ...server,
+    label: address === OTHERS ? OTHERS_LABEL : canvas.broker(address),
+  }));
+  const drawn = all.filter(({ isController, label }) => !isController || canvas.isFeatured(label.subject));
+  return grouped(drawn.length > 0 ? drawn : all, ({ label }) => label.subject).map((listeners) => ({ ...listeners[0].label, listeners }));
+}
+
+export function latencyChart(canvas: Canvas, activity: Activity): Chart[] {
+  const { axis } = canvas;
+  const candidates = brokersOf(canvas, activity).flatMap(({ listeners, ...label }) => {
+    const latencies = axis.map((): CoarseLatency | null => null);
+    for (const [time, latency] of listeners.flatMap((listener) => [...listener.latency.buckets])) {
+      latencies[axis.indexOf(time)] = latencies[axis.indexOf(time)]?.joined(latency) ?? latency;
+    }
+    const values = latencies.map((latency) => latency?.percentiles()?.p95 ?? null);
+    return values.some((value) => value !== null) ? { ...label, weight: maxOf(values, (value) => value ?? 0), values: () => values } : [];
+  });
+  return canvas.chart('latency', candidates);
+}
+
+/** Down during an outage, up around its responses, and else unknown. Brokers that fared alike share a lane. */
+export function brokerLanes(canvas: Canvas, activity: Activity): Lane[] {
+  const edges = canvas.axis.millis;
+  if (edges.length === 0) return [];
+  const [first, last] = [edges[0] as number, edges.at(-1) as number];
+  const downs = outages(canvas.cluster).map((outage) => ({
+    ...canvas.broker(outage.seenAt, outage.nodeId),
+    bands: [band('down', outageTexts[outage.kind], millisOf(outage.first) ?? first, millisOf(outage.back) ?? last)],
+  }));
+  const ups = brokersOf(canvas, activity).map(({ listeners, ...label }) => ({
+    ...label,
+    bands: canvas.axis
+      .sums(listeners.map(({ responses }) => responses))
+      .flatMap((responses, index) =>
+        responses === 0 ? [] : band('up', 'up', (edges[index] as number) - UP_MILLIS, (edges[index + 1] as number) + UP_MILLIS),
+      ),
+  }));
+  const brokers = grouped([...downs, ...ups], ({ subject }) => subject).filter(([{ subject }]) => subject !== OTHERS_LABEL.subject);
+  const lanes = brokers.map((own) => {
+    const layers = own.flatMap(({ bands }) => bands);
+    return { ...own[0], detail: '', bands: flattened(layers, band('unknown', 'not seen', first, last)) };
+  });
+  const alike = grouped(lanes, ({ subject, bands }) => (canvas.isFeatured(subject) ? subject : bands));
+  return canvas.take(alike, BROKER_LANES, 'broker lane').map(sharedLane);
+}
+
+function sharedLane(lanes: readonly [Lane, ...Lane[]]): Lane {
+  if (lanes.length === 1) return lanes[0];
+  const ids = lanes
+    .map(({ subject }) => subject.slice('broker '.length))
+    .sort((one, other) => one.length - other.length || (one < other ? -1 : 1));
+  return { ...lanes[0], subject: 'others', name: 'brokers', detail: ids.join(', ') };
+}
+
+function band(tone: Band['tone'], text: string, start: number, end: number): Band {
+  return { tone, text, start, end };
+}
+
+/** What shows of layers on a ground, of which the first is on top. */
+function flattened(layers: readonly Band[], ground: Band): Band[] {
+  const cuts = layers.flatMap(({ start, end }) => [start, end]).filter((cut) => cut > ground.start && cut < ground.end);
+  const changes = [ground.start, ...cuts.sort((one, other) => one - other)]
+    .map((cut) => ({ ...(layers.find(({ start, end }) => start <= cut && cut < end) ?? ground), start: cut }))
+    .filter(({ text }, index, all) => text !== all[index - 1]?.text);
+  return changes.map((change, index) => ({ ...change, end: changes[index + 1]?.start ?? ground.end }));
+}

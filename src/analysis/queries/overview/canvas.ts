@@ -1,0 +1,98 @@
+import type { Filter } from '../../../filters/filter.ts';
+import { type Message, typed } from '../../../printed/message.ts';
+import type { Chart, Series, SubjectKey, Values } from '../../../printed/overview.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { TrafficQuery } from '../traffic.ts';
+import type { Axis } from './axis.ts';
+
+export interface OverviewOptions {
+  readonly captures: readonly string[];
+  readonly filter: Filter | null;
+  /** Every name and value from the capture passes through this. */
+  readonly show: (message: Message) => string;
+}
+
+export type Label = Pick<Series, 'name' | 'subject'>;
+
+export const OTHERS_LABEL: Label = { name: '(others)', subject: 'others' };
+
+/** Something that competes for a place on the page. */
+export interface Candidate extends Label {
+  readonly weight: number;
+}
+
+/** The page has so many colours. */
+const CHART_LINES = 5;
+/** A topic's name has at most 249 characters (`Topic.MAX_NAME_LENGTH`). */
+const LONGEST_VALUE = 256;
+
+/** What the parts of an overview share: the axis, how names are shown, and who gets a place where there isn't room for all. */
+export class Canvas {
+  readonly cluster: Cluster;
+  readonly traffic: TrafficQuery['chosen'];
+  readonly axis: Axis;
+  readonly omitted: Record<string, number> = {};
+  /** What the problems are about, by the place of the first that is. */
+  readonly #featured = new Map<SubjectKey, number>();
+  readonly #show: (message: Message) => string;
+
+  constructor(cluster: Cluster, axis: Axis, { filter, show }: OverviewOptions) {
+    this.traffic = new TrafficQuery(cluster, filter).chosen;
+    this.cluster = cluster;
+    this.axis = axis;
+    this.#show = show;
+  }
+
+  text(message: Message): string {
+    return this.#show(
+      message.map((part) => (typeof part === 'string' ? cut(part, 4 * LONGEST_VALUE) : { ...part, shown: cut(part.shown, LONGEST_VALUE) })),
+    );
+  }
+
+  label(kind: 'topic' | 'group' | 'client', value: string | null): Label {
+    const name = value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`;
+    return { name, subject: `${kind} ${name}` };
+  }
+
+  /** The node at an address, or another node of its cluster. */
+  broker(address: string, nodeId = this.cluster.brokers.nodeAt(address)): Label {
+    const { clusterId } = this.cluster.brokers.of(address);
+    const ofCluster = clusterId !== null && this.cluster.brokers.clusterIds.size > 1 ? ` of ${this.text(typed('cluster', clusterId))}` : '';
+    const id = nodeId === null ? this.text(typed('endpoint', address, address)) : `${nodeId}${ofCluster}`;
+    return { name: nodeId === null ? id : `broker ${id}`, subject: `broker ${id}` };
+  }
+
+  feature(subjects: readonly SubjectKey[]): void {
+    const place = this.#featured.size;
+    for (const subject of subjects) if (!this.#featured.has(subject)) this.#featured.set(subject, place);
+  }
+
+  isFeatured(subject: SubjectKey): boolean {
+    return this.#featured.has(subject);
+  }
+
+  /** The subjects of problems first, so that a small topic in trouble isn't lost among large ones; then by weight. */
+  ranked<Item extends Omit<Candidate, 'name'>>(items: readonly Item[]): Item[] {
+    const place = ({ subject }: Item) => this.#featured.get(subject) ?? this.#featured.size;
+    return items.toSorted((one, other) => place(one) - place(other) || other.weight - one.weight);
+  }
+
+  /** The first of the items; the others are counted under a singular noun. */
+  take<Item>(items: readonly Item[], count: number, noun: string): Item[] {
+    if (items.length > count) this.omitted[noun] = (this.omitted[noun] ?? 0) + items.length - count;
+    return items.slice(0, count);
+  }
+
+  /** None where it would have no values. */
+  chart(kind: Chart['kind'], candidates: readonly (Candidate & { values(): Values })[]): Chart[] {
+    // That a client is part of a problem doesn't make its DescribeConfigs matter.
+    const ranked = kind === 'describes' ? candidates.toSorted((one, other) => other.weight - one.weight) : this.ranked(candidates);
+    const drawn = ranked.slice(0, CHART_LINES);
+    const series = drawn.map(({ name, subject, values }) => ({ name, subject, values: values() }));
+    return series.some(({ values }) => values.length > 0) ? [{ kind, series, omitted: candidates.length - series.length }] : [];
+  }
+}
+
+function cut(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length)}…` : text;
+}

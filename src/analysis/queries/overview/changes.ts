@@ -1,0 +1,132 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
+import { MAX_PAGE_ROWS } from '../../../limits.ts';
+import { grouped } from '../../../printed/grouped.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
+import type { Band, Claim, Lane, Mark } from '../../../printed/overview.ts';
+import { TOPIC } from '../../../schema/enums.ts';
+import { type Changes, resourcesMessage, valueMessage, valuesMessage } from '../../findings/config-changes.ts';
+import { adminOperations, operationMessage } from '../../findings/operations.ts';
+import * as say from '../../findings/say.ts';
+import { compareTimes, isAfter } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import { isAccepted, isCreation } from '../../model/configs/causes.ts';
+import type { ConfigChange } from '../../model/configs/facts.ts';
+import { type ConfigValue, isSameValue } from '../../model/configs/values.ts';
+import { millisOf } from './axis.ts';
+import type { Canvas } from './canvas.ts';
+
+const CONFIG_LANES = 8;
+/** More would be narrower than a pixel. */
+const LANE_BANDS = 400;
+
+interface Event {
+  readonly at: PacketPosition;
+  readonly by: Origin | null;
+  message(): Message;
+}
+
+/** A creation is an operation, and a change of a default is one change however many resources follow it. */
+function isOwn({ isChosen, op, by, inherited }: ConfigChange): boolean {
+  return isChosen && op !== 'CREATE' && (by !== null || inherited.length === 0);
+}
+
+/** Config changes and other admin operations in order of time. Where there are too many, those that findings point to stay. */
+export function marksOf(canvas: Canvas, findings: readonly Claim[]): Mark[] {
+  const { configs, groups } = canvas.cluster;
+  // A consumer that assigns its own partitions commits as an admin client does.
+  const operations = adminOperations(canvas.cluster).filter(
+    (each) => each.kind !== 'offsets-set' || (groups.hasMembers(each.group) && !groups.isMember(each.origin.client, each.group)),
+  );
+  const own = configs.changes().filter((change) => isOwn(change) && change.effect !== 'none');
+  const events: Event[] = [
+    ...grouped(own, ({ at, resource, key, from, to }) => [at.capture, at.number, resource.type, key, from.value, to.value]).map(
+      (alike) => ({
+        at: alike[0].at,
+        by: alike[0].by,
+        message: () => changeMessage(alike),
+      }),
+    ),
+    ...grouped(operations, ({ origin, kind }) => [origin.first.capture, origin.first.number, kind]).map((alike) => ({
+      at: alike[0].origin.first,
+      by: alike[0].origin,
+      message: () => message`${operationMessage(alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
+    })),
+  ];
+  const cited = findings.map(({ at }) => at?.number);
+  const places = new Map(cited.map((packet) => [packet, cited.indexOf(packet)]));
+  const place = ({ at }: Event) => places.get(at.number) ?? cited.length;
+  return canvas
+    .take(
+      events.sort((one, other) => place(one) - place(other)),
+      MAX_PAGE_ROWS,
+      'change',
+    )
+    .sort((one, other) => compareTimes(one.at, other.at))
+    .map(({ at, by, message }) => ({ at, time: millisOf(at), by: by && canvas.text(say.sender(by)), text: canvas.text(message()) }));
+}
+
+function changeMessage(alike: Changes): Message {
+  const [change] = alike;
+  const note = change.effect === 'not-applied' ? ', but brokers kept the old value' : '';
+  return message`changed ${plain(change.key)} of ${resourcesMessage(alike)}${valuesMessage(change)}${note}`;
+}
+
+/** One lane for each changed config; resources whose config changed alike share one. */
+export function configLanes(canvas: Canvas): Lane[] {
+  const { cluster, axis } = canvas;
+  if (axis.edges.length === 0) return [];
+  const hasEffect = ({ effect, op }: ConfigChange) => op !== 'CREATE' && (effect === 'changed' || effect === 'unknown');
+  const histories = grouped(cluster.configs.changes().filter(hasEffect), ({ resource, key, broker }) => [
+    resource.type,
+    resource.name,
+    key,
+    broker,
+  ]);
+  const stepKey = (step: ConfigChange) => [step.from.value, step.to.value, step.to.isSet, axis.indexOf((startOf(step) ?? 0) / 1000)];
+  const lanes = grouped(
+    histories.filter((steps) => steps.some(isOwn)),
+    (steps) => [steps[0].resource.type, steps[0].key, steps[0].broker, steps.map(stepKey)],
+  ).map((alike) => {
+    const [{ key, resource, by }] = alike[0];
+    const isInTrouble = resource.type === TOPIC && canvas.isFeatured(canvas.label('topic', resource.name).subject);
+    return { alike, subject: `config ${canvas.text(plain(key))}` as const, weight: isInTrouble ? 2 : by === null ? 0 : 1 };
+  });
+  return canvas.take(canvas.ranked(lanes), CONFIG_LANES, 'config lane').map(({ alike, subject }) => {
+    const [steps] = alike;
+    const [{ key, broker, server }] = steps;
+    const where = broker === null ? '' : `, on ${canvas.broker(server).name}`;
+    const detail = `${canvas.text(resourcesMessage([steps[0]]))}${alike.length > 1 ? ` and ${alike.length - 1} more` : ''}${where}`;
+    return { name: canvas.text(plain(key)), detail, subject, bands: bandsOf(canvas, steps) };
+  });
+}
+
+/** The request, also one that changed a default; else the first sight of the new value. */
+function startOf({ at, by, inherited }: ConfigChange): number | null {
+  return millisOf(by === null ? (inherited.at(-1)?.write.first ?? at) : at);
+}
+
+function bandsOf(canvas: Canvas, steps: Changes): Band[] {
+  const edges = canvas.axis.millis;
+  const [{ key, from: original, resource, at }] = steps;
+  const { writes = [] } = canvas.cluster.configs.get(resource.type, resource.name) ?? {};
+  const creation = writes.findLast((write) => isCreation(write) && isAccepted(write) && isAfter(at, write.first));
+  const isSecret = steps.some((step) => step.isSecret);
+  const state = ({ value, isSet }: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {
+    const shown = value === null || isSecret ? null : canvas.text(valueMessage(key, value));
+    if (shown === null && isSet === null && !isChanged) return { text: 'not seen', tone: 'unknown' };
+    const text = isSet === false ? `default${shown === null ? '' : `: ${shown}`}` : (shown ?? (isSecret ? 'secret' : 'value not seen'));
+    return { text, tone: isChanged ? 'changed' : 'original' };
+  };
+  const isRestored = (to: ConfigValue) =>
+    to.value === null ? to.isSet === false && !original.isSet : isSameValue(to.value, original.value);
+  const states = [
+    { ...state(original, false), start: millisOf(creation?.first ?? null) ?? (edges[0] as number) },
+    ...steps.slice(0, LANE_BANDS + 1).map((step, index) => ({
+      ...(index < LANE_BANDS
+        ? state(step.to, !isRestored(step.to))
+        : { text: `${steps.length - index} more changes`, tone: 'unknown' as const }),
+      start: startOf(step) ?? (edges[0] as number),
+    })),
+  ];
+  return states.map((each, index) => ({ ...each, end: states[index + 1]?.start ?? (edges.at(-1) as number) }));
+}

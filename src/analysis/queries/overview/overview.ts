@@ -1,0 +1,64 @@
+import { sumOf } from '../../../printed/grouped.ts';
+import type { Chart, Overview } from '../../../printed/overview.ts';
+import { codeName } from '../../../schema/enums.ts';
+import { errorNames } from '../../../schema/error-codes.ts';
+import { type Activity, OTHERS } from '../../model/activity.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Counter } from '../../model/series.ts';
+import { Axis } from './axis.ts';
+import { brokerLanes, latencyChart } from './brokers.ts';
+import { Canvas, type Label, OTHERS_LABEL, type OverviewOptions } from './canvas.ts';
+import { configLanes, marksOf } from './changes.ts';
+import { findingsOf } from './findings.ts';
+import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.ts';
+
+/** What the page of `report` shows. */
+export function overviewOf(cluster: Cluster, activity: Activity, options: OverviewOptions): Overview {
+  // Outside a chosen time, charts would show a silence that wasn't there.
+  const canvas = new Canvas(cluster, new Axis(options.filter?.window ? activity : cluster.capture), options);
+  const findings = findingsOf(canvas, options.captures);
+  for (const { severity, causedBy, subjects } of findings) if (severity === 'problem' || causedBy !== null) canvas.feature(subjects);
+  const throughput = throughputChart(canvas);
+  const describes = countChart(canvas, 'describes', activity.describesByClientId, (id) => canvas.label('client', id));
+  return {
+    edges: canvas.axis.millis,
+    findings,
+    marks: marksOf(canvas, findings),
+    configs: configLanes(canvas),
+    brokers: brokerLanes(canvas, activity),
+    charts: [
+      ...throughput,
+      ...countChart(canvas, 'errors', activity.errorsByCode, errorLabel),
+      ...latencyChart(canvas, activity),
+      ...lagChart(canvas),
+      // Beside real traffic, an occasional DescribeConfigs would only distract.
+      ...describes.filter((chart) => throughput.length === 0 || isBusy(chart)),
+    ],
+    topics: topicTraffic(canvas),
+    topicNames: topicNames(canvas),
+    omitted: canvas.omitted,
+  };
+}
+
+function isBusy({ series }: Chart): boolean {
+  return series.some(({ values }) => sumOf(values, (value) => value ?? 0) >= values.length);
+}
+
+function errorLabel(code: number): Label {
+  const name = codeName(errorNames, code);
+  return { name, subject: `error ${name}` };
+}
+
+function countChart<Key>(
+  canvas: Canvas,
+  kind: Chart['kind'],
+  counters: Map<Key | typeof OTHERS, Counter>,
+  labelOf: (key: Key) => Label,
+): Chart[] {
+  const candidates = Array.from(counters, ([key, counter]) => ({
+    ...(key === OTHERS ? OTHERS_LABEL : labelOf(key)),
+    weight: sumOf(counter.buckets(), ({ records }) => records),
+    values: () => canvas.axis.sums([counter]),
+  }));
+  return canvas.chart(kind, candidates);
+}

@@ -1,0 +1,42 @@
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import { latencyMillis } from '../../printed/envelope.ts';
+import { exchangeId } from '../../printed/exchange-id.ts';
+import { isoTime } from '../../printed/time.ts';
+import { apiNames } from '../../schema/api-keys.ts';
+import { codeName } from '../../schema/enums.ts';
+import { utf8Text } from '../../wire/text.ts';
+import { answerOf, askedText } from '../line/gist.ts';
+import type { ExchangeLine } from './report.ts';
+
+/** More than a row of the list can show; the tree has the rest. */
+const LONGEST_TEXT = 300;
+
+export function exchangeLine(decoded: DecodedExchange): ExchangeLine {
+  const { exchange } = decoded;
+  const { connection, clientId, request, response } = exchange;
+  const api = codeName(apiNames, exchange.apiKey);
+  const asked = askedText(decoded);
+  const { text, isBad } = answerOf(decoded, false);
+  return {
+    id: exchangeId(exchange),
+    api,
+    version: exchange.apiVersion,
+    time: isoTime(request.first),
+    latencyMs: latencyMillis(exchange),
+    client: connection.client,
+    clientId: clientId && shortened(utf8Text(clientId)),
+    server: connection.server,
+    correlationId: exchange.correlationId,
+    subject: shortened(asked.startsWith(api) ? asked.slice(api.length).replace(/^:? /, '') : asked),
+    result: shortened(text),
+    // Every capture ends with requests in flight.
+    isBad: isBad && decoded.reason !== 'capture-ended' && decoded.reason !== 'no-answer-asked',
+    first: [request.first.capture, request.first.number],
+    last: response?.last ? [response.last.capture, response.last.number] : null,
+  };
+}
+
+/** Joined anew, because a slice would keep the whole string alive. */
+function shortened(text: string): string {
+  return text.length > LONGEST_TEXT ? [...text.slice(0, LONGEST_TEXT), '…'].join('') : text;
+}

@@ -1,0 +1,157 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { firstError } from '../../decode/first-error.ts';
+import { auxAt, NO_ENTRY } from '../../decode/walk.ts';
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { Exchange } from '../../kafka/exchange.ts';
+import { MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES } from '../../limits.ts';
+import { latencyMillis } from '../../printed/envelope.ts';
+import type { Claim } from '../../printed/overview.ts';
+import { apiNames, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
+import { errorNames } from '../../schema/error-codes.ts';
+import { bytesText } from '../quantities.ts';
+import { exchangeLine } from './exchange-line.ts';
+import { FramePool, type PooledFrame } from './frame-pool.ts';
+import { type ExchangeLine, packetKey } from './report.ts';
+import { visibleFrame, withoutHugeResponse } from './visible-frame.ts';
+
+export interface KeptExchange {
+  readonly line: ExchangeLine;
+  readonly frames: readonly [request: PooledFrame] | readonly [request: PooledFrame, response: PooledFrame];
+  readonly packets: readonly PacketPosition[];
+  /** From 0 to 1: it stays while this is below the share of its stratum. */
+  readonly rank: number;
+}
+
+/** Exchanges of one API, with one outcome, and a latency of one order of magnitude. */
+interface Stratum {
+  readonly priority: number;
+  seen: number;
+  share: number;
+  kept: KeptExchange[];
+}
+
+/** The fractions of its multiples spread evenly and have no period, which could fall in step with that of a client. */
+const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
+const DESCRIBE_CONFIGS_PRIORITY = 8;
+
+/**
+ * Chooses the exchanges of a page: all of them while they fit. Beyond that the most common kinds are thinned out evenly over time, so that rare
+ * APIs, errors and slow responses stay. Proofs always stay.
+ */
+export class ExchangeSample {
+  seen = 0;
+  /** By {@link packetKey}; null where none was found so far. */
+  readonly proofs = new Map<string, KeptExchange | null>();
+  readonly #proofPackets = new Set<number>();
+  readonly #strata = new Map<number, Stratum>();
+  readonly #pool = new FramePool();
+  readonly #redact: (exchange: DecodedExchange) => DecodedExchange;
+  #count = 0;
+
+  constructor(redact = (exchange: DecodedExchange) => exchange) {
+    this.#redact = redact;
+  }
+
+  exchange(decoded: DecodedExchange): void {
+    this.seen++;
+    const isProof = packetsOf(decoded.exchange).some((packet) => this.#isWanted(packet));
+    if (isProof && this.#pool.bytes <= MAX_PAGE_POOL_BYTES) this.#pin(this.#keep(decoded, 0));
+    const stratum = this.#stratumOf(decoded);
+    const rank = (stratum.seen++ * GOLDEN_RATIO) % 1;
+    if (rank < stratum.share) {
+      stratum.kept.push(this.#keep(decoded, rank));
+      this.#count++;
+    }
+    this.#fit(MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES);
+  }
+
+  /** Makes proofs of the exchanges with a frame that begins or ends in the packet of a claim: those that were kept, and those to come. */
+  prove(claims: readonly Claim[]): void {
+    for (const packet of claims.flatMap(({ at }) => at ?? [])) {
+      this.proofs.set(packetKey(packet), null);
+      this.#proofPackets.add(packet.number);
+    }
+    for (const kept of this.all()) this.#pin(kept);
+  }
+
+  /** Keeps only a share of what it has; false where nothing is left but proofs. */
+  shrink(share: number): boolean {
+    if (this.#count === 0) return false;
+    this.#fit(this.#count * share, this.#pool.bytes * share);
+    return true;
+  }
+
+  all(): KeptExchange[] {
+    const sampled = [...this.#strata.values()].flatMap(({ kept }) => kept);
+    const proofs = new Map([...this.proofs.values()].flatMap((proof) => (proof === null ? [] : [[proof.line.id, proof] as const])));
+    for (const { line } of sampled) proofs.delete(line.id);
+    return [...sampled, ...proofs.values()];
+  }
+
+  #isWanted(packet: PacketPosition): boolean {
+    return this.#proofPackets.has(packet.number) && this.proofs.has(packetKey(packet));
+  }
+
+  /** Of the exchanges that share a packet, the one that failed is the proof. */
+  #pin(kept: KeptExchange): void {
+    for (const key of kept.packets.map(packetKey)) {
+      const proof = this.proofs.get(key);
+      if (proof === null || (proof?.line.isBad === false && kept.line.isBad)) this.proofs.set(key, kept);
+    }
+  }
+
+  #stratumOf({ exchange, response, reason }: DecodedExchange): Stratum {
+    const entry = response === null ? NO_ENTRY : firstError(response);
+    const code = response === null || entry === NO_ENTRY ? 0 : auxAt(response, entry);
+    // Unknown APIs and error codes share a stratum, which bounds the number of strata. Error codes begin at -1.
+    const api = apiNames.has(exchange.apiKey) ? exchange.apiKey + 1 : 0;
+    const outcome = reason === null && errorNames.has(code) ? code + 2 : 0;
+    const magnitude = Math.min(9, Math.floor(Math.log10(Math.max(1, latencyMillis(exchange) ?? 0))));
+    const key = (api * 1000 + outcome) * 10 + magnitude;
+    let stratum = this.#strata.get(key);
+    if (stratum === undefined) {
+      stratum = { priority: exchange.apiKey === DESCRIBE_CONFIGS ? DESCRIBE_CONFIGS_PRIORITY : 1, seen: 0, share: 1, kept: [] };
+      this.#strata.set(key, stratum);
+    }
+    return stratum;
+  }
+
+  #keep(original: DecodedExchange, rank: number): KeptExchange {
+    const cut = withoutHugeResponse(original);
+    const decoded = this.#redact(cut);
+    const { request, response } = decoded.exchange;
+    const first = this.#pool.add(visibleFrame(decoded, 'request', request));
+    return {
+      line:
+        cut === original ? exchangeLine(decoded) : { ...exchangeLine(decoded), result: bytesText(original.exchange.response?.size ?? 0) },
+      frames: response === null ? [first] : [first, this.#pool.add(visibleFrame(decoded, 'response', response))],
+      packets: packetsOf(decoded.exchange),
+      rank,
+    };
+  }
+
+  #fit(maxCount: number, maxBytes: number): void {
+    while (this.#count > maxCount) this.#thinLargest(({ kept, priority }) => kept.length / priority);
+    while (this.#count > 0 && this.#pool.bytes > maxBytes) this.#thinLargest(bytesOf);
+  }
+
+  #thinLargest(sizeOf: (stratum: Stratum) => number): void {
+    const sizes = Array.from(this.#strata.values(), (stratum) => ({ stratum, size: sizeOf(stratum) }));
+    const { stratum } = sizes.reduce((one, other) => (other.size > one.size ? other : one));
+    stratum.share = stratum.kept.length > 1 ? stratum.share / 2 : 0;
+    for (const { frames, rank } of stratum.kept) {
+      if (rank < stratum.share) continue;
+      this.#count--;
+      for (const frame of frames) this.#pool.release(frame);
+    }
+    stratum.kept = stratum.kept.filter(({ rank }) => rank < stratum.share);
+  }
+}
+
+function bytesOf({ kept }: Stratum): number {
+  return kept.flatMap(({ frames }) => frames).reduce((sum, { text, users }) => sum + text.length / users, 0);
+}
+
+function packetsOf({ request, response }: Exchange): PacketPosition[] {
+  return [request.first, request.last, response?.first ?? null, response?.last ?? null].filter((packet) => packet !== null);
+}

@@ -1,0 +1,65 @@
+import type { Overview } from '../../printed/overview.ts';
+import { safeText } from '../safe-text.ts';
+import type { ExchangeSample } from './exchange-sample.ts';
+import { type PooledFrame, unpooled } from './frame-pool.ts';
+import type { ExchangeLine, PageData, Report, StoredFrame } from './report.ts';
+
+export interface RunFacts extends Pick<Report, 'record' | 'inputArguments' | 'isRedacted' | 'caveats'> {
+  /** As they were given. */
+  readonly captures: readonly string[];
+}
+
+const TOPIC_ID = /[\w-]{22,}/g;
+
+export function pageData({ captures, ...run }: RunFacts, overview: Overview, sample: ExchangeSample): PageData {
+  const frames: StoredFrame[] = [];
+  const parts: Uint8Array[] = [];
+  const indexes = new Map<PooledFrame, number>();
+  const indexOf = (frame: PooledFrame) => {
+    if (!indexes.has(frame)) {
+      const { facts, bytes } = unpooled(frame);
+      const start = frames.at(-1)?.stored[1] ?? 0;
+      indexes.set(frame, frames.push({ ...facts, stored: [start, start + bytes.length] }) - 1);
+      parts.push(bytes);
+    }
+    return indexes.get(frame) as number;
+  };
+  // The name of a topic may come later in the capture than an exchange with its id.
+  const named = (text: string) => safeText(text.replace(TOPIC_ID, (id) => overview.topicNames[id] ?? id));
+  const exchanges = sample.all().map(({ line, frames: [request, response] }) => ({
+    ...line,
+    clientId: line.clientId && safeText(line.clientId),
+    subject: named(line.subject),
+    result: named(line.result),
+    request: indexOf(request),
+    response: response === undefined ? null : indexOf(response),
+  }));
+  const report = {
+    ...withSafeStrings({ ...run, ...(run.isRedacted ? withoutOriginals(overview) : overview), files: fileNames(captures) }),
+    exchanges: exchanges.sort(compareLines),
+    exchangeCount: sample.seen,
+    proofs: Object.fromEntries([...sample.proofs].flatMap(([packet, proof]) => (proof === null ? [] : [[packet, proof.line.id]]))),
+    frames,
+  };
+  return { report, bytes: Buffer.concat(parts) };
+}
+
+/** Arguments of commands and ids of topics are as in the capture. */
+function withoutOriginals(overview: Overview): Overview {
+  return { ...overview, topicNames: {}, findings: overview.findings.map((finding) => ({ ...finding, see: [] })) };
+}
+
+function compareLines(one: ExchangeLine, other: ExchangeLine): number {
+  if (one.time !== other.time) return (one.time ?? '') < (other.time ?? '') ? -1 : 1;
+  return one.first[0] - other.first[0] || one.first[1] - other.first[1] || one.correlationId - other.correlationId;
+}
+
+/** Files of the same name are numbered by their place among the captures. */
+function fileNames(captures: readonly string[]): string[] {
+  const names = captures.map((path) => (path === '-' ? 'standard input' : path.replace(/^.*[/\\]/s, '')));
+  return names.map((name, index) => (names.indexOf(name) === names.lastIndexOf(name) ? name : `${name} (${index + 1})`));
+}
+
+function withSafeStrings<Data>(data: Data): Data {
+  return JSON.parse(JSON.stringify(data, (_, value: unknown) => (typeof value === 'string' ? safeText(value) : value))) as Data;
+}

@@ -1,0 +1,106 @@
+import { decodeFrame } from '../../decode/decode-frame.ts';
+import { type Decoded, Word } from '../../decode/decoded.ts';
+import { isHugeDescription } from '../../decode/folded.ts';
+import { mayHoldSecrets, secretEntries } from '../../decode/secrets.ts';
+import { auxAt } from '../../decode/walk.ts';
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { Frame } from '../../kafka/exchange.ts';
+import { MAX_PAGE_FRAME_BYTES } from '../../limits.ts';
+import { recordApis } from '../../schema/api-keys.ts';
+import type { MessageSide } from '../../schema/schemas.ts';
+import { decodedRegions } from '../tree/regions.ts';
+import { reasonText } from '../words.ts';
+import type { ByteRange, FrameFacts } from './report.ts';
+
+/** A frame without its secrets and records, and with a correlation id of 0 so that repeated frames are equal. */
+export interface VisibleFrame {
+  readonly facts: FrameFacts;
+  readonly bytes: Uint8Array;
+}
+
+/** Offset behind the correlation id; no text comes before it. */
+const FIXED_HEADER_END = { request: 12, response: 8 } as const;
+
+export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame: Frame): VisibleFrame {
+  const decoded = exchange[side];
+  const all = frame.bytes.length;
+  const ranges: ByteRange[] = decoded === null ? [[FIXED_HEADER_END[side], all]] : hiddenRanges(decoded, exchange.forwarded?.[side]);
+  const parts: Uint8Array[] = [];
+  const hidden: ByteRange[] = [];
+  let room = MAX_PAGE_FRAME_BYTES;
+  let length = 0;
+  for (const [start, end] of [...ranges.sort(([one], [other]) => one - other), [all, all] as const]) {
+    const part = frame.bytes.subarray(length, Math.min(start, length + room));
+    parts.push(part);
+    room -= part.length;
+    length += part.length;
+    if (length < start) break;
+    if (end > length) hidden.push([length, end]);
+    length = Math.max(length, end);
+  }
+  const { apiKey, apiVersion } = exchange.exchange;
+  const error = decoded?.error && decoded.error.offset <= length ? decoded.error : null;
+  const missing =
+    length === all && frame.damage !== null
+      ? reasonText(frame.damage)
+      : length < frame.size + 4
+        ? 'the rest is too large for this page'
+        : null;
+  return {
+    facts: { apiKey, version: decoded?.plan.version ?? apiVersion, size: frame.size, length, hidden, error, missing },
+    bytes: withCorrelationId(Buffer.concat(parts), side, 0),
+  };
+}
+
+/**
+ * The exchange with only the beginning of its response, if that is one whose configs may be folded away: redaction would miss what isn't on
+ * the tape.
+ */
+export function withoutHugeResponse(decoded: DecodedExchange): DecodedExchange {
+  const { exchange, response } = decoded;
+  if (response === null || exchange.response === null || !isHugeDescription(response.plan, response.bytes)) return decoded;
+  const bytes = response.bytes.subarray(0, MAX_PAGE_FRAME_BYTES);
+  return {
+    ...decoded,
+    exchange: { ...exchange, response: { ...exchange.response, bytes, damage: null } },
+    response: decodeFrame(response.plan, bytes, 0, bytes.length),
+    leftOut: null,
+  };
+}
+
+/** The frame at its own offsets again, with zeros for what is hidden. */
+export function restoredBytes({ facts, bytes }: VisibleFrame, side: MessageSide, correlationId: number): Uint8Array {
+  const restored = new Uint8Array(facts.length);
+  let [from, to] = [0, 0];
+  for (const [start, end] of facts.hidden) {
+    restored.set(bytes.subarray(from, from + start - to), to);
+    from += start - to;
+    to = end;
+  }
+  restored.set(bytes.subarray(from), to);
+  return withCorrelationId(restored, side, correlationId);
+}
+
+function withCorrelationId(bytes: Uint8Array, side: MessageSide, id: number): Uint8Array {
+  const end = FIXED_HEADER_END[side];
+  if (bytes.length >= end) new DataView(bytes.buffer, bytes.byteOffset).setInt32(end - 4, id);
+  return bytes;
+}
+
+/** Secrets, records, and undecoded bytes that may be either. Of an Envelope whose message decodes, only what that message hides. */
+function hiddenRanges(decoded: Decoded, forwarded?: Decoded | null): ByteRange[] {
+  const isOpen = forwarded?.bytes === decoded.bytes && forwarded.error === null;
+  const ranges = isOpen ? hiddenRanges(forwarded) : secretRanges(decoded);
+  const { apiKey } = decoded.plan;
+  if (!recordApis.has(apiKey) && !mayHoldSecrets(apiKey, false)) return ranges;
+  let start = 0;
+  for (const { end, region } of decodedRegions(decoded)) {
+    if (region === 'record' || region === 'undecoded') ranges.push([start, end]);
+    start = end;
+  }
+  return ranges;
+}
+
+function secretRanges(decoded: Decoded): ByteRange[] {
+  return Array.from(secretEntries(decoded, false) ?? [], (entry) => [auxAt(decoded, entry), decoded.tape[entry + Word.end] as number]);
+}

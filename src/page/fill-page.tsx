@@ -1,0 +1,17 @@
+import { renderToString } from 'preact-render-to-string';
+import type { FillPage } from '../output/page/report.ts';
+import { titleOf } from './format.ts';
+import { parseView } from './view.ts';
+import { ReportPage } from './views/report-page.tsx';
+
+/** Runs in the command, so that findings, lanes and tables can be read where scripts don't run, as in the preview of an attachment. */
+export const fillPage: FillPage = (empty, { report, bytes }, pack) => {
+  const contents = {
+    app: renderToString(<ReportPage report={report} view={parseView('')} browser={null} />),
+    'report-data': pack(JSON.stringify(report)),
+    frames: pack(bytes),
+  };
+  return empty
+    .replace('<title>kafka-dissect</title>', () => renderToString(<title>{titleOf(report)} – kafka-dissect</title>))
+    .replace(/ id="(app|report-data|frames)">/g, (tag, id: keyof typeof contents) => tag + contents[id]);
+};

@@ -1,0 +1,58 @@
+import { commandText } from '../output/command-text.ts';
+import type { Report } from '../output/page/report.ts';
+import { countText } from '../output/quantities.ts';
+import { unwrapped } from '../output/wrap.ts';
+import type { TimeSpan } from '../printed/overview.ts';
+
+const NAMED_FILES = 3;
+const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
+const fraction = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 });
+
+export function titleOf({ files }: Report): string {
+  return files.length > NAMED_FILES ? `${files[0]} and ${files.length - 1} more files` : files.join(', ');
+}
+
+/** `1 exchange`, `7,221 packets` */
+export function many(count: number, noun: string): string {
+  return `${countText(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** `0.25`, `12.5`, `1.2M` */
+export function amount(value: number): string {
+  return (value < 10 ? fraction : compact).format(value);
+}
+
+/** `2026-11-29`, in UTC. */
+export function day(time: number): string {
+  return new Date(time).toISOString().slice(0, -'T00:00:00.000Z'.length);
+}
+
+/** `18:14:47`, in UTC, with so many decimals. */
+export function clock(time: number | string | null, decimals = 0): string {
+  if (time === null) return 'unknown';
+  const [, text = ''] = (typeof time === 'string' ? time : new Date(time).toISOString()).split('T');
+  return text.slice(0, decimals === 0 ? 8 : 9 + decimals);
+}
+
+export function duration(millis: number): string {
+  if (millis < 1000) return `${amount(millis)} ms`;
+  if (millis < 120_000) return `${amount(millis / 1000)} s`;
+  return millis < 7_200_000 ? `${amount(millis / 60_000)} min` : `${amount(millis / 3_600_000)} h`;
+}
+
+/** `18:14:47 to 18:14:59` */
+export function spanText({ start, end }: TimeSpan): string {
+  const until = day(start) === day(end) ? clock(end) : `${day(end)} ${clock(end)}`;
+  return until === clock(start) ? until : `${clock(start)} to ${until}`;
+}
+
+/** A command line that reads the report's input; null where there can be none. */
+export function commandOf({ inputArguments }: Report, words: readonly string[]): string | null {
+  return inputArguments === null || words.length === 0 ? null : unwrapped(commandText(['kafka-dissect', ...words, ...inputArguments]));
+}
+
+/** Tests whether a text has all the words of a search. */
+export function matcher(search: string): (text: string) => boolean {
+  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
+  return (text) => words.every((word) => text.toLowerCase().includes(word));
+}

@@ -1,0 +1,44 @@
+import { isSelected, usePage } from '../context.ts';
+import { clock } from '../format.ts';
+import { Proof, SelectedTime } from './controls.tsx';
+
+/** Config changes and other admin operations in the selected time. */
+export function Changes() {
+  const { report, selection } = usePage();
+  const marks = report.marks.filter(({ time }) => isSelected(time, selection));
+  return (
+    <section id="changes">
+      <div class="bar">
+        <h2>Who changed what</h2>
+        <SelectedTime />
+      </div>
+      <section class="scrolled" tabIndex={0} aria-label="Changes">
+        <table>
+          <thead>
+            <tr>
+              <th>Time</th>
+              <th>Client</th>
+              <th>Change</th>
+              <th>Evidence</th>
+            </tr>
+          </thead>
+          <tbody>
+            {marks.map((mark) => (
+              <tr key={mark}>
+                <td>{clock(mark.time, 3)}</td>
+                <td>{mark.by === null ? <span class="soft">not in the capture</span> : <bdi>{mark.by}</bdi>}</td>
+                <td>
+                  <bdi>{mark.text}</bdi>
+                </td>
+                <td>
+                  <Proof at={mark.at} />
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+        {marks.length === 0 && <p class="empty">None in the selected time.</p>}
+      </section>
+    </section>
+  );
+}

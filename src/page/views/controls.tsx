@@ -1,0 +1,79 @@
+import { packetKey } from '../../output/page/report.ts';
+import type { Claim, Series } from '../../printed/overview.ts';
+import { usePage } from '../context.ts';
+import { spanText } from '../format.ts';
+import { fragmentOf, type View } from '../view.ts';
+
+export function FileButton({ label, onChoose }: { readonly label: string; readonly onChoose: (files: readonly File[]) => void }) {
+  return (
+    <label class="open">
+      {label}
+      <input type="file" multiple onChange={({ currentTarget }) => onChoose([...(currentTarget.files ?? [])])} />
+    </label>
+  );
+}
+
+interface ViewInput {
+  readonly name: keyof View;
+  readonly label: string;
+}
+
+export function Search({ name, label }: ViewInput) {
+  const { view, browser } = usePage();
+  if (browser === null) return null;
+  return (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      value={view[name]}
+      onInput={({ currentTarget }) => browser.setView({ [name]: currentTarget.value })}
+    />
+  );
+}
+
+export function Checkbox({ name, label }: ViewInput) {
+  const { view, browser } = usePage();
+  const isChecked = view[name] !== '';
+  return (
+    <label>
+      <input type="checkbox" checked={isChecked} onChange={() => browser?.setView({ [name]: isChecked ? '' : '1' })} /> {label}
+    </label>
+  );
+}
+
+/** A name from the capture, marked while the chosen finding is about it. */
+export function Name({ name, subject }: Pick<Series, 'name' | 'subject'>) {
+  return <bdi title={name}>{usePage().highlight.subjects.has(subject) ? <mark>{name}</mark> : name}</bdi>;
+}
+
+/** The selected time, on a section that follows it, with a button that clears it. */
+export function SelectedTime() {
+  const { selection, browser } = usePage();
+  if (selection === null) return null;
+  return (
+    <button type="button" class="chip" title="Show the whole capture" onClick={() => browser?.setView({ time: '' })}>
+      {spanText(selection)} <span aria-hidden="true">×</span>
+    </button>
+  );
+}
+
+/** The packet of a claim, and a link to its exchange where the page has that. */
+export function Proof({ at }: Pick<Claim, 'at'>) {
+  const { report, view, browser } = usePage();
+  if (at === null) return null;
+  const exchange = report.proofs[packetKey(at)];
+  const packet = `packet ${at.number}${report.files.length > 1 ? ` of ${report.files[at.capture]}` : ''}`;
+  if (exchange === undefined || browser === null) return <span>{packet}</span>;
+  return (
+    <a href={fragmentOf({ ...view, exchange, side: '' })} onClick={() => setTimeout(revealExchange)}>
+      Show the exchange ({packet})
+    </a>
+  );
+}
+
+function revealExchange(): void {
+  const section = document.getElementById('exchange');
+  section?.focus({ preventScroll: true });
+  section?.scrollIntoView();
+}

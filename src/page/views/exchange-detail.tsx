@@ -1,0 +1,79 @@
+import { useEffect, useState } from 'preact/hooks';
+import type { MessageView } from '../../output/page/message-view.ts';
+import type { ListedExchange, Report } from '../../output/page/report.ts';
+import { wiresharkFilter } from '../../output/page/wireshark-filter.ts';
+import { usePage } from '../context.ts';
+import { clock, commandOf, many } from '../format.ts';
+import { Message } from './message.tsx';
+
+const SIZE_BYTES = 4;
+/** What these did is in their request; their response only says that it was done. */
+const WRITES = /^(Produce|Envelope|OffsetCommit|Create|Delete|Alter|IncrementalAlter)/;
+
+export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange }) {
+  const { report, view, browser } = usePage();
+  const { api, version, clientId, isBad } = exchange;
+  const wantsRequest = view.side === '' ? WRITES.test(api) && !isBad : view.side === 'request';
+  const side = wantsRequest || exchange.response === null ? 'request' : 'response';
+  const [message, setMessage] = useState<MessageView | Error | null>(null);
+  const read = browser?.message;
+  useEffect(() => {
+    // The worker replies in order, so the last reply is that of the last choice.
+    read?.(exchange, side).then(setMessage, setMessage);
+  }, [read, exchange, side]);
+  return (
+    <>
+      <h3>
+        {api} v{version} from <bdi>{clientId ?? 'a client without an id'}</bdi>
+      </h3>
+      <dl>
+        {Object.entries(factsOf(exchange, report)).map(
+          ([name, value]) =>
+            value && (
+              <div key={name}>
+                <dt>{name}</dt>
+                <dd>
+                  <bdi>{value}</bdi>
+                </dd>
+              </div>
+            ),
+        )}
+      </dl>
+      <div class="tabs">
+        {(['request', 'response'] as const).map((each) => {
+          const frame = report.frames[exchange[each] ?? -1];
+          return (
+            <button
+              key={each}
+              type="button"
+              disabled={!frame}
+              aria-pressed={each === side}
+              onClick={() => browser?.setView({ side: each })}
+            >
+              {frame ? `${each}, ${many(frame.size + SIZE_BYTES, 'byte')}` : `no ${each}`}
+            </button>
+          );
+        })}
+      </div>
+      {message instanceof Error ? <p class="bad">{message.message}</p> : message && <Message key={message} message={message} />}
+    </>
+  );
+}
+
+function factsOf(exchange: ListedExchange, report: Report): Record<string, string | null> {
+  const { id, time, subject, result, latencyMs, client, server, first, last } = exchange;
+  const { files, isRedacted } = report;
+  const packets = [first, ...(last === null ? [] : [last])].map(([file, packet]) =>
+    files.length > 1 ? `${packet} of ${files[file]}` : packet,
+  );
+  return {
+    Sent: time && `${clock(time, 6)} UTC`,
+    Request: subject,
+    Result: result,
+    Latency: latencyMs === null ? null : `${latencyMs.toFixed(3)} ms`,
+    Connection: `${client} → ${server}`,
+    Packets: packets.join(' to '),
+    [files.length > 1 ? `Wireshark filter for ${files[first[0]]}` : 'Wireshark filter']: wiresharkFilter(exchange, isRedacted),
+    Command: commandOf(report, ['show', id]),
+  };
+}

@@ -1,0 +1,87 @@
+import { useMemo } from 'preact/hooks';
+import type { ListedExchange } from '../../output/page/report.ts';
+import { countText, millisText } from '../../output/quantities.ts';
+import { isSelected, usePage } from '../context.ts';
+import { clock, many, matcher } from '../format.ts';
+import { Checkbox, Search, SelectedTime } from './controls.tsx';
+import { ExchangeDetail } from './exchange-detail.tsx';
+import { Rows } from './rows.tsx';
+import { useMedia } from './use-media.ts';
+
+/** The exchanges of the selected time, and the chosen one below them. */
+export function Exchanges() {
+  const { report, view, selection, browser } = usePage();
+  const { exchanges, exchangeCount } = report;
+  const { search, failed, slowest } = view;
+  const isNarrow = useMedia('(max-width: 800px)');
+  const listed = useMemo(() => {
+    const matches = matcher(search);
+    const found = exchanges.filter(
+      (each) => (!failed || each.isBad) && isSelected(Date.parse(each.time ?? ''), selection) && matches(searchedText(each)),
+    );
+    return slowest ? found.sort((one, other) => (other.latencyMs ?? -1) - (one.latencyMs ?? -1)) : found;
+  }, [exchanges, search, failed, slowest, selection]);
+  const chosen = view.exchange === '' ? listed[0] : exchanges.find(({ id }) => id === view.exchange);
+  const choose = (index: number) => browser?.setView({ exchange: listed[index]?.id ?? '' });
+
+  function row(index: number, id: string) {
+    const { time, clientId, api, subject, result, isBad, latencyMs } = listed[index] as ListedExchange;
+    return (
+      <div key={id} id={id} role="option" class="row" aria-selected={listed[index] === chosen} onClick={() => choose(index)}>
+        <span class="soft">{clock(time, 3)}</span>
+        <bdi>{clientId ?? '(null)'}</bdi>
+        <span>
+          <strong>{api}</strong> <bdi>{subject}</bdi>
+        </span>
+        <bdi class={isBad ? 'bad' : ''}>{result}</bdi>
+        <span class="number soft">{latencyMs !== null && millisText(latencyMs)}</span>
+      </div>
+    );
+  }
+
+  return (
+    <section id="exchanges">
+      <div class="bar">
+        <h2>Exchanges</h2>
+        <SelectedTime />
+        <span id="found" class="soft" aria-live="polite">
+          {countText(listed.length)} of {countText(exchanges.length)}
+        </span>
+        <Search name="search" label="Search API, client, topic, error, packet:2010" />
+        <Checkbox name="failed" label="failed only" />
+        <Checkbox name="slowest" label="slowest first" />
+      </div>
+      {exchanges.length < exchangeCount && (
+        <p class="soft">
+          A sample of the {many(exchangeCount, 'exchange')}: the most common kinds are thinned out, so that rare APIs, errors and slow
+          responses stay. For all of a shorter time, make a report with <code>--since</code> and <code>--until</code>.
+        </p>
+      )}
+      {listed.length === 0 ? (
+        <p class="empty">No exchange on this page matches.</p>
+      ) : (
+        <Rows
+          id="list"
+          role="listbox"
+          label="Exchanges"
+          count={listed.length}
+          rowPixels={isNarrow ? 62 : 26}
+          active={chosen ? listed.indexOf(chosen) : -1}
+          row={row}
+          onMove={choose}
+        />
+      )}
+      <section id="exchange" tabIndex={-1} aria-label="The chosen exchange">
+        {chosen ? (
+          <ExchangeDetail exchange={chosen} />
+        ) : (
+          view.exchange && <p class="empty">The exchange of this link is not on this page.</p>
+        )}
+      </section>
+    </section>
+  );
+}
+
+function searchedText({ id, api, clientId, client, server, version, subject, result, first, last }: ListedExchange): string {
+  return `${id} ${api} ${clientId ?? '(null)'} ${client} ${server} v${version} ${subject} ${result} packet:${first[1]} packet:${last?.[1] ?? ''}`;
+}

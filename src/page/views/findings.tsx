@@ -1,0 +1,90 @@
+import type { OverviewFinding } from '../../printed/overview.ts';
+import { usePage, withSymptoms } from '../context.ts';
+import { commandOf, many, spanText } from '../format.ts';
+import { fragmentOf } from '../view.ts';
+import { Proof } from './controls.tsx';
+
+/** With more, the time axis would leave the first screen. */
+const SHOWN_CAUSES = 3;
+
+const isProblem = ({ severity }: OverviewFinding) => severity === 'problem';
+const isBlindSpot = ({ code }: OverviewFinding) => code === 'capture-incomplete';
+
+/** The root causes, worst first. What the capture could not show is never folded away. */
+export function Findings() {
+  const { report, view } = usePage();
+  const causes = report.findings.filter(({ causedBy }) => causedBy === null);
+  const problems = causes.filter(isProblem).length;
+  const room = Math.min(SHOWN_CAUSES, problems || SHOWN_CAUSES);
+  const shown = causes.filter((cause, index) => index < room || isBlindSpot(cause));
+  const folded = causes.filter((cause) => !shown.includes(cause));
+  const isChosenFolded = folded.flatMap((cause) => withSymptoms(cause, report.findings)).some(({ id }) => id === view.finding);
+  const isComplete = report.caveats.length === 0 && !report.findings.some(isBlindSpot);
+  return (
+    <section id="findings" aria-label="Findings">
+      {problems === 0 && (
+        <p class={isComplete ? 'verdict clear' : 'verdict'}>
+          {isComplete ? 'No problems found in this capture.' : 'This picture is incomplete: a problem may lie in what it does not cover.'}
+        </p>
+      )}
+      <FindingList findings={shown} />
+      {folded.length > 0 && (
+        <details open={isChosenFolded}>
+          <summary>{foldedText(folded)}</summary>
+          <FindingList findings={folded} />
+        </details>
+      )}
+    </section>
+  );
+}
+
+function foldedText(findings: readonly OverviewFinding[]): string {
+  const problems = findings.filter(isProblem).length;
+  const notices = findings.length - problems;
+  return `Also ${[problems > 0 && many(problems, 'more problem'), notices > 0 && many(notices, 'notice')].filter(Boolean).join(' and ')}`;
+}
+
+function FindingList({ findings }: { readonly findings: readonly OverviewFinding[] }) {
+  if (findings.length === 0) return null;
+  return (
+    <ul class="findings">
+      {findings.map((finding) => (
+        <Finding key={finding.id} finding={finding} />
+      ))}
+    </ul>
+  );
+}
+
+function Finding({ finding }: { readonly finding: OverviewFinding }) {
+  const { report, view, browser, axis, highlight } = usePage();
+  const { id, causedBy, severity, text, span, at, see, action } = finding;
+  const chain = withSymptoms(finding, report.findings);
+  const isChosen = view.finding === id;
+  const isOpen = browser === null || chain.some((each) => each.id === view.finding);
+  const command = commandOf(report, see);
+  const time = isChosen && highlight.span ? axis.format(axis.covering(highlight.span)) : '';
+  return (
+    <li class={severity} aria-current={isChosen}>
+      <button
+        type="button"
+        class="text"
+        aria-expanded={isOpen}
+        onClick={() => browser?.setView({ finding: isChosen ? (causedBy ?? '') : id })}
+      >
+        <span class="severity">{causedBy === null ? severity : 'symptom'}</span> <bdi>{text}</bdi>
+      </button>
+      <p class="facts">
+        {span && <span>{spanText(span)}</span>}
+        {chain.length > 1 && <span>{many(chain.length - 1, 'symptom')}</span>}
+        <Proof at={at} />
+        {time !== '' && <a href={fragmentOf({ ...view, time })}>Select this time</a>}
+      </p>
+      {(isChosen || browser === null) && (
+        <p class="advice">
+          {action} {command && <code>{command}</code>}
+        </p>
+      )}
+      {isOpen && <FindingList findings={chain.filter((each) => each.causedBy === id)} />}
+    </li>
+  );
+}

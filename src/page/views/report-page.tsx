@@ -1,0 +1,75 @@
+import { useMemo } from 'preact/hooks';
+import type { Report } from '../../output/page/report.ts';
+import { bytesText } from '../../output/quantities.ts';
+import { PageContext, type PageState, usePage, withSymptoms } from '../context.ts';
+import { day, duration, many, spanText, titleOf } from '../format.ts';
+import { TimeAxis } from '../time-axis.ts';
+import { Changes } from './changes.tsx';
+import { FileButton } from './controls.tsx';
+import { Exchanges } from './exchanges.tsx';
+import { Findings } from './findings.tsx';
+import { Timeline } from './timeline.tsx';
+import { Topics } from './topics.tsx';
+
+export function ReportPage({ report, view, browser }: Pick<PageState, 'report' | 'view' | 'browser'>) {
+  const axis = useMemo(() => new TimeAxis(report.edges), [report]);
+  const selection = useMemo(() => axis.parse(view.time), [axis, view.time]);
+  const highlight = useMemo(() => highlightOf(report, view.finding), [report, view.finding]);
+  const emphasised = view.finding || report.findings.find(({ severity }) => severity === 'problem')?.id;
+  const emphasis = useMemo(() => highlightOf(report, emphasised).subjects, [report, emphasised]);
+  const hasTracks = [report.marks, report.configs, report.charts, report.brokers].some(({ length }) => length > 0);
+  return (
+    <PageContext.Provider value={{ report, view, browser, axis, selection, highlight, emphasis }}>
+      {report.caveats.map((caveat) => (
+        <p key={caveat} class="banner">
+          {caveat}
+        </p>
+      ))}
+      <Header />
+      <Findings />
+      {report.edges.length > 0 && hasTracks && <Timeline />}
+      {report.marks.length > 0 && <Changes />}
+      {report.topics.length > 0 && <Topics />}
+      {browser && report.exchanges.length > 0 && <Exchanges />}
+    </PageContext.Provider>
+  );
+}
+
+function highlightOf({ findings }: Report, id: string | undefined): PageState['highlight'] {
+  const chosen = findings.filter((finding) => finding.id === id).flatMap((finding) => withSymptoms(finding, findings));
+  const times = chosen.flatMap(({ span }) => (span === null ? [] : [span.start, span.end]));
+  return {
+    span: times.length === 0 ? null : { start: Math.min(...times), end: Math.max(...times) },
+    subjects: new Set(chosen[0]?.subjects),
+  };
+}
+
+function Header() {
+  const { report, axis, browser } = usePage();
+  const { packets, bytes, connections } = report.record;
+  const omitted = Object.entries({ exchange: report.exchangeCount - report.exchanges.length, ...report.omitted })
+    .filter(([, count]) => count > 0)
+    .map(([noun, count]) => many(count, noun));
+  return (
+    <header>
+      <div>
+        <h1>
+          <bdi>{titleOf(report)}</bdi>
+        </h1>
+        <p class="facts">
+          <span>
+            {report.edges.length === 0 ? 'no times' : `${day(axis.start)}, ${spanText(axis)} UTC (${duration(axis.end - axis.start)})`}
+          </span>
+          <span>
+            {many(packets, 'packet')}, {bytesText(bytes)}
+          </span>
+          <span>{many(report.exchangeCount, 'exchange')}</span>
+          {connections.tls > 0 && <span>{many(connections.tls, 'TLS connection')}</span>}
+          {report.isRedacted && <span>names are pseudonyms</span>}
+        </p>
+        {omitted.length > 0 && <p class="soft">Analysed, but left out to keep this page small: {omitted.join(', ')}.</p>}
+      </div>
+      {browser && <FileButton label="Open other captures" onChoose={browser.read} />}
+    </header>
+  );
+}

@@ -1,0 +1,62 @@
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+
+/** More than any list is high, with some to spare on both sides. */
+const RENDERED_ROWS = 64;
+const SPARE_ROWS = 16;
+const PAGE_ROWS = 10;
+
+interface RowsProps {
+  readonly id: string;
+  readonly role: 'listbox' | 'tree' | 'group';
+  readonly label: string;
+  readonly count: number;
+  readonly rowPixels: number;
+  /** Is kept in sight, and keys move from it; -1 for none. */
+  readonly active: number;
+  readonly row: (index: number, id: string) => ComponentChildren;
+  /** Without it, keys scroll. */
+  readonly onMove?: (index: number) => void;
+  readonly onKey?: (key: string) => void;
+}
+
+/** A list of any length in a box that scrolls: only the rows in sight exist. All are of one height. */
+export function Rows({ id, role, label, count, rowPixels, active, row, onMove, onKey }: RowsProps) {
+  const box = useRef<HTMLDivElement>(null);
+  const [topRow, setTopRow] = useState(0);
+  const from = Math.max(0, Math.min(topRow - SPARE_ROWS, count - RENDERED_ROWS));
+  const indexes = Array.from({ length: Math.min(RENDERED_ROWS, count) }, (_, index) => from + index);
+
+  useLayoutEffect(() => {
+    const element = box.current as HTMLDivElement;
+    const top = Math.min(active, count) * rowPixels;
+    const { scrollTop, clientHeight } = element;
+    if (top < scrollTop || top + rowPixels > scrollTop + clientHeight) element.scrollTop = top - clientHeight / 2;
+    setTopRow(Math.floor(element.scrollTop / rowPixels));
+  }, [active, count, rowPixels]);
+
+  function onKeyDown(event: KeyboardEvent): void {
+    onKey?.(event.key);
+    const step = { ArrowDown: 1, ArrowUp: -1, PageDown: PAGE_ROWS, PageUp: -PAGE_ROWS, Home: -count, End: count }[event.key];
+    if (step === undefined || onMove === undefined || count === 0) return;
+    event.preventDefault();
+    onMove(Math.min(count - 1, Math.max(0, active + step)));
+  }
+
+  const aria = { role, 'aria-label': label, 'aria-activedescendant': onMove && indexes.includes(active) ? `${id}-${active}` : undefined };
+  return (
+    <div
+      {...aria}
+      id={id}
+      ref={box}
+      class="rows"
+      tabIndex={0}
+      onKeyDown={onKeyDown}
+      onScroll={({ currentTarget }) => setTopRow(Math.floor(currentTarget.scrollTop / rowPixels))}
+    >
+      <div style={{ height: `${count * rowPixels}px`, paddingTop: `${from * rowPixels}px`, '--row': `${rowPixels}px` }}>
+        {indexes.map((index) => row(index, `${id}-${index}`))}
+      </div>
+    </div>
+  );
+}

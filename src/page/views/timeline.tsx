@@ -1,0 +1,122 @@
+import type { TargetedPointerEvent } from 'preact';
+import { useState } from 'preact/hooks';
+import type { TimeSpan } from '../../printed/overview.ts';
+import { usePage } from '../context.ts';
+import { clock, day, spanText } from '../format.ts';
+import { ChartTrack } from './chart-track.tsx';
+import { SelectedTime } from './controls.tsx';
+import { LaneTrack, MarkTrack } from './tracks.tsx';
+
+/** A shorter drag is a click, which clears the selection. */
+const DRAG_PIXELS = 4;
+const DAY_MILLIS = 86_400_000;
+
+interface Pointer {
+  readonly x: number;
+  readonly time: number;
+}
+
+/** Marks, lanes and charts over one time axis. */
+export function Timeline() {
+  const { report, axis, selection, browser } = usePage();
+  const [pointer, setPointer] = useState<Pointer | null>(null);
+  const [anchor, setAnchor] = useState<Pointer | null>(null);
+  const between = (one: Pointer, other: Pointer) =>
+    axis.covering({ start: Math.min(one.time, other.time), end: Math.max(one.time, other.time) });
+  const pointed = pointer && between(anchor ?? pointer, pointer);
+
+  function locate({ currentTarget, target, clientX }: TargetedPointerEvent<HTMLElement>): Pointer | null {
+    const plot = anchor === null ? (target as Element).closest('.plot') : currentTarget.querySelector('.plot');
+    const box = plot?.getBoundingClientRect();
+    return box ? { x: clientX, time: axis.start + ((clientX - box.left) / box.width) * (axis.end - axis.start) } : null;
+  }
+
+  function press(event: TargetedPointerEvent<HTMLElement>): void {
+    const at = event.button === 0 ? locate(event) : null;
+    if (at !== null) event.currentTarget.setPointerCapture(event.pointerId);
+    setAnchor(at);
+  }
+
+  function release(event: TargetedPointerEvent<HTMLElement>): void {
+    const at = locate(event);
+    if (anchor && at) browser?.setView({ time: Math.abs(at.x - anchor.x) < DRAG_PIXELS ? '' : axis.format(between(anchor, at)) });
+    leave();
+  }
+
+  function leave(): void {
+    setAnchor(null);
+    setPointer(null);
+  }
+
+  return (
+    <section id="timeline" aria-label="Timeline">
+      <Ruler pointed={pointed} />
+      <div
+        class="tracks"
+        onPointerDown={press}
+        onPointerMove={(event) => setPointer(locate(event))}
+        onPointerUp={release}
+        onPointerLeave={leave}
+      >
+        {report.marks.length > 0 && <MarkTrack pointed={pointed} />}
+        {[...report.configs, ...report.brokers].map((lane) => (
+          <LaneTrack key={lane} lane={lane} pointed={pointed} />
+        ))}
+        {report.charts.map((chart) => (
+          <ChartTrack key={chart.kind} chart={chart} pointed={pointed} span={pointed ?? selection ?? axis} />
+        ))}
+      </div>
+    </section>
+  );
+}
+
+function Ruler({ pointed }: { readonly pointed: TimeSpan | null }) {
+  const { axis, selection, browser } = usePage();
+  const { step, times } = axis.ticks();
+  const label = (time: number) => (time % DAY_MILLIS === 0 ? day(time) : clock(time, step < 1000 ? 3 : 0));
+  return (
+    <div class="track ruler">
+      <div class="soft">
+        {pointed ? spanText(pointed) : selection ? <SelectedTime /> : `UTC${browser ? ' · drag to select a time' : ''}`}
+      </div>
+      <div class="plot">
+        <svg aria-hidden="true">
+          {times.map((time) => (
+            <svg key={time} x={axis.x(time)} class="tick" aria-hidden="true">
+              <line y1="17" y2="100%" />
+              <text y="12" text-anchor={axis.share(time) > 0.95 ? 'end' : 'middle'}>
+                {label(time)}
+              </text>
+            </svg>
+          ))}
+        </svg>
+        {browser && (
+          <>
+            <Handle edge="start" />
+            <Handle edge="end" />
+          </>
+        )}
+      </div>
+    </div>
+  );
+}
+
+/** Moves one end of the selection with the keyboard. */
+function Handle({ edge }: { readonly edge: keyof TimeSpan }) {
+  const { axis, selection, browser } = usePage();
+  const span = selection ?? { start: axis.start, end: axis.end };
+  const move = (index: number) => {
+    const moved = { ...span, [edge]: axis.edges[index] };
+    browser?.setView({ time: axis.format(moved.start < moved.end ? moved : span) });
+  };
+  return (
+    <input
+      type="range"
+      aria-label={`Selected time, ${edge}`}
+      aria-valuetext={clock(span[edge])}
+      max={axis.intervals.length}
+      value={axis.edges.indexOf(span[edge])}
+      onInput={({ currentTarget }) => move(currentTarget.valueAsNumber)}
+    />
+  );
+}

@@ -1,0 +1,116 @@
+import { bytesText, countText } from '../../output/quantities.ts';
+import type { Series, TimeSpan, TopicTraffic } from '../../printed/overview.ts';
+import { usePage } from '../context.ts';
+import { amount, many, matcher } from '../format.ts';
+import type { TimeAxis } from '../time-axis.ts';
+import { Name, Search, SelectedTime } from './controls.tsx';
+
+type Row = ReturnType<typeof rowOf>;
+
+const byName = (name: (row: Row) => string | undefined) => (one: Row, other: Row) => (name(one) ?? '').localeCompare(name(other) ?? '');
+const largestFirst = (size: (row: Row) => number | null) => (one: Row, other: Row) => (size(other) ?? -1) - (size(one) ?? -1);
+
+const columns = [
+  { id: 'producers', title: 'Producers', isNumber: false, compare: byName(({ producers }) => producers[0]?.name) },
+  { id: 'topic', title: 'Topic', isNumber: false, compare: byName(({ name }) => name) },
+  { id: 'records', title: 'Records/s', isNumber: true, compare: largestFirst(({ rate }) => rate) },
+  { id: 'bytes', title: 'Bytes/s', isNumber: true, compare: largestFirst(({ byteRate }) => byteRate) },
+  { id: 'groups', title: 'Groups', isNumber: false, compare: byName(({ consumers }) => consumers[0]?.name) },
+  {
+    id: 'lag',
+    title: 'Lag',
+    isNumber: true,
+    compare: largestFirst(({ consumers }) => Math.max(-1, ...consumers.map(({ lag }) => lag ?? -1))),
+  },
+] as const;
+
+/** Producers → topics → groups, with their rates in the selected time and the lag at its end. */
+export function Topics() {
+  const { report, view, axis, selection, browser } = usePage();
+  const isReversed = view.sort.startsWith('-');
+  const sorted = columns.find(({ id }) => id === view.sort.replace('-', '')) ?? columns[2];
+  const matches = matcher(view.topics);
+  const rows = report.topics
+    .filter((topic) => matches([topic, ...topic.producers, ...topic.consumers].map(({ name }) => name).join(' ')))
+    .map((topic) => rowOf(topic, axis, selection ?? axis))
+    .sort((one, other) => (isReversed ? -1 : 1) * sorted.compare(one, other));
+  const order = sorted.isNumber === isReversed ? 'ascending' : 'descending';
+  return (
+    <section id="topics">
+      <div class="bar">
+        <h2>Who writes and reads what</h2>
+        <SelectedTime />
+        <span class="soft" aria-live="polite">
+          {many(rows.length, 'topic')}
+        </span>
+        <Search name="topics" label="Search topics, producers and groups" />
+      </div>
+      <section class="scrolled" tabIndex={0} aria-label="Topics">
+        <table>
+          <thead>
+            <tr>
+              {columns.map(({ id, title, isNumber }) => (
+                <th key={id} class={isNumber ? 'number' : id} aria-sort={id === sorted.id ? order : undefined}>
+                  <button type="button" onClick={() => browser?.setView({ sort: id === sorted.id && !isReversed ? `-${id}` : id })}>
+                    {title}
+                  </button>
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {rows.map((row) => (
+              <TopicRow key={row.subject} row={row} />
+            ))}
+          </tbody>
+        </table>
+        {rows.length === 0 && <p class="empty">No topic on this page matches.</p>}
+      </section>
+      <p class="soft">Rates are averages, and lag is in records at the end of the time. A dash means that the capture doesn't show it.</p>
+    </section>
+  );
+}
+
+function rowOf(topic: TopicTraffic, axis: TimeAxis, span: TimeSpan) {
+  const rated = ({ name, subject, values }: Series) => ({ name, subject, rate: axis.perSecond(values, span) });
+  return {
+    ...rated(topic),
+    byteRate: axis.perSecond(topic.bytes, span),
+    producers: topic.producers.map(rated),
+    consumers: topic.consumers.map((consumer) => ({ ...rated(consumer), lag: axis.last(consumer.lag, span) })),
+  };
+}
+
+function TopicRow({ row }: { readonly row: Row }) {
+  return (
+    <tr>
+      <td class="producers">
+        <Clients clients={row.producers} />
+      </td>
+      <th scope="row" class="topic">
+        <Name {...row} />
+      </th>
+      <td class="number records">{row.rate === null ? '–' : amount(row.rate)}</td>
+      <td class="number bytes">{row.byteRate === null ? '–' : bytesText(Math.round(row.byteRate))}</td>
+      <td class="groups">
+        <Clients clients={row.consumers} isConsumer />
+      </td>
+      <td class="number lag">
+        {row.consumers.map(({ subject, lag }) => (
+          <div key={subject}>{lag === null ? '–' : countText(lag)}</div>
+        ))}
+      </td>
+    </tr>
+  );
+}
+
+function Clients({ clients, isConsumer = false }: { readonly clients: Row['producers']; readonly isConsumer?: boolean }) {
+  if (clients.length === 0) return <span class="soft">none seen</span>;
+  return clients.map((client) => (
+    <div key={client.subject} class="client">
+      <Name {...client} />
+      {isConsumer && client.subject.startsWith('client ') && <span class="soft">(no group seen)</span>}
+      {client.rate !== null && <span class="soft">{amount(client.rate)}/s</span>}
+    </div>
+  ));
+}

@@ -1,0 +1,111 @@
+import type { ComponentChildren } from 'preact';
+import { useMemo } from 'preact/hooks';
+import type { Lane, Mark, TimeSpan } from '../../printed/overview.ts';
+import { usePage } from '../context.ts';
+import { clock, spanText } from '../format.ts';
+import type { TimeAxis } from '../time-axis.ts';
+import { Name } from './controls.tsx';
+
+/** Marks closer than this share of the axis have one flag. */
+const FLAG_DISTANCE = 0.02;
+const FLAG_ROWS = 3;
+const FLAG_PIXELS = 20;
+
+export interface Pointed {
+  /** The time under the pointer, or that of a drag. */
+  readonly pointed: TimeSpan | null;
+}
+
+interface TrackProps extends Pointed {
+  readonly kind: string;
+  readonly label: ComponentChildren;
+  readonly children: ComponentChildren;
+}
+
+/** A row of the timeline, with what goes across all of them: marks, the chosen finding, the selection. */
+export function Track({ kind, label, children, pointed }: TrackProps) {
+  const { report, axis, selection, highlight } = usePage();
+  const lines = useMemo(() => [...new Set(report.marks.flatMap(({ time }) => (time === null ? [] : axis.x(time))))], [report, axis]);
+  return (
+    <div class={`track ${kind}`}>
+      <div class="label">{label}</div>
+      <div class="plot">
+        {children}
+        <svg class="overlay" aria-hidden="true">
+          {highlight.span && <rect class="highlight" {...axis.box(highlight.span)} height="100%" />}
+          {highlight.span && <rect class="onset" x={axis.x(highlight.span.start)} width="2" height="100%" />}
+          {kind !== 'marks' && lines.map((x) => <line key={x} class="mark" x1={x} x2={x} y2="100%" />)}
+          {selection && <rect class="veil" {...axis.box({ start: axis.start, end: selection.start })} height="100%" />}
+          {selection && <rect class="veil" {...axis.box({ start: selection.end, end: axis.end })} height="100%" />}
+          {pointed && <rect class="pointed" {...axis.box(pointed)} height="100%" />}
+        </svg>
+      </div>
+    </div>
+  );
+}
+
+export function LaneTrack({ lane, pointed }: Pointed & { readonly lane: Lane }) {
+  const { axis } = usePage();
+  const label = (
+    <>
+      <Name {...lane} />{' '}
+      <bdi class="soft" title={lane.detail}>
+        {lane.detail}
+      </bdi>
+    </>
+  );
+  return (
+    <Track kind="lane" label={label} pointed={pointed}>
+      <svg role="img" aria-label={lane.bands.map(({ text, start }) => `${text} from ${clock(start)}`).join(', ')}>
+        {lane.bands.map((band) => (
+          <foreignObject key={band} {...axis.box(band)} height="100%">
+            <div class={`band ${band.tone}`} title={`${band.text}, ${spanText(band)}`}>
+              {band.text}
+            </div>
+          </foreignObject>
+        ))}
+      </svg>
+    </Track>
+  );
+}
+
+/** Flags take turns in a few rows, and each may reach to the next one of its row. */
+export function MarkTrack({ pointed }: Pointed) {
+  const { report, axis } = usePage();
+  const flags = useMemo(() => flagsOf(report.marks, axis), [report, axis]);
+  const rows = Math.min(FLAG_ROWS, flags.length);
+  return (
+    <Track kind="marks" label="Changes" pointed={pointed}>
+      <svg height={rows * FLAG_PIXELS + 2} role="img" aria-label="When the changes in the table below were made">
+        {flags.map(({ time }, index) => (
+          <line key={time} class="mark" x1={axis.x(time)} x2={axis.x(time)} y1={(index % rows) * FLAG_PIXELS + 2} y2="100%" />
+        ))}
+        {flags.map(({ time, texts }, index) => {
+          const pointsLeft = flags.length <= rows && axis.share(time) > 0.55;
+          const room = pointsLeft ? { start: axis.start, end: time } : { start: time, end: flags[index + rows]?.time ?? axis.end };
+          return (
+            <foreignObject key={texts} {...axis.box(room)} y={(index % rows) * FLAG_PIXELS + 2} height={FLAG_PIXELS}>
+              <div class={pointsLeft ? 'flag left' : 'flag'} title={texts.join('\n')}>
+                {texts.length > 1 && <strong>{texts.length} changes: </strong>}
+                {texts[0]}
+                {texts.length > 1 && ', …'}
+              </div>
+            </foreignObject>
+          );
+        })}
+      </svg>
+    </Track>
+  );
+}
+
+function flagsOf(marks: readonly Mark[], axis: TimeAxis) {
+  const flags: { readonly time: number; readonly texts: string[] }[] = [];
+  for (const { time, by, text } of marks) {
+    if (time === null) continue;
+    const last = flags.at(-1);
+    const said = by === null ? text : `${by} ${text}`;
+    if (last !== undefined && axis.share(time) - axis.share(last.time) < FLAG_DISTANCE) last.texts.push(said);
+    else flags.push({ time, texts: [said] });
+  }
+  return flags;
+}

@@ -1,0 +1,107 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { type MessageView, messageView } from '../../src/output/page/message-view.ts';
+import { type ListedExchange, type PageData, packetKey, type Report, type StoredFrame } from '../../src/output/page/report.ts';
+import type { Claim } from '../../src/printed/overview.ts';
+import { messages } from '../../src/schema/messages/messages.ts';
+import { type MessageSide, Schemas } from '../../src/schema/schemas.ts';
+import { by, range } from '../analysis/group-lab.ts';
+import { alter, captureOf, describe } from '../analysis/lab.ts';
+import { batch, commit, fetch, produce, topicNames } from '../analysis/traffic-lab.ts';
+import { runCli } from '../helpers/run-cli.ts';
+
+const MESSAGE_TOO_LARGE = 10;
+const [SET, DELETE] = [0, 1];
+const DEFAULT_CONFIG = 5;
+
+/**
+ * A minute on broker 1. "uploader" writes 2 records a second to `topic`; from second 20 to 40 they are refused, because "terraform" has lowered
+ * max.message.bytes. "tracker" writes 10 a second to "clicks", which `group` reads and commits 30 records behind.
+ */
+export function incident({ topic = 'documents', uploader = 'uploader', group = 'billing' } = {}): Uint8Array {
+  const seconds = range(60);
+  const key = 'max.message.bytes';
+  const upload = (second: number) => {
+    const errorCode = second >= 20 && second < 40 ? MESSAGE_TOO_LARGE : 0;
+    return produce(second + 0.5, { [`${topic}-0`]: { records: [batch(2, { valueBytes: 2000 })], errorCode } });
+  };
+  const click = (second: number) => produce(second + 0.2, { 'clicks-0': { records: [batch(10)], baseOffset: 100 + 10 * second } });
+  const read = (second: number) => {
+    const offset = 70 + 10 * second;
+    const fetched = { highWatermark: offset + 40, records: [batch(10, { offset })] };
+    return [
+      fetch(second + 0.3, { 'clicks-0': { fetchOffset: offset } }, { 'clicks-0': fetched }),
+      commit(second + 0.4, group, { 'clicks-0': { committedOffset: offset + 10 } }),
+    ];
+  };
+  return captureOf(
+    by(
+      'kafka-ui',
+      1,
+      topicNames(0, topic, 'clicks'),
+      describe(1, `topic:${topic}`, [{ key, value: '1048576', source: DEFAULT_CONFIG }]),
+      topicNames(59.998),
+    ),
+    by('terraform', 2, alter(20.1, `topic:${topic}`, [[key, SET, '2048']])),
+    by('oncall', 3, alter(40.1, `topic:${topic}`, [[key, DELETE, null]])),
+    by(uploader, 4, seconds.map(upload)),
+    by('tracker', 5, seconds.map(click)),
+    by('reader', 6, seconds.flatMap(read)),
+  );
+}
+
+export interface WrittenPage extends PageData {
+  readonly html: string;
+  /** All that a reader could get out of it. */
+  readonly everything: string;
+}
+
+export function unpackPage(html: string): WrittenPage {
+  const unpacked = (id: string) => gunzipSync(Buffer.from(new RegExp(` id="${id}">([^<]+)<`).exec(html)?.[1] ?? '', 'base64'));
+  const [json, bytes] = [unpacked('report-data').toString(), unpacked('frames')];
+  return { html, report: JSON.parse(json) as Report, bytes, everything: html + json + bytes.toString('latin1') };
+}
+
+export async function pageOf(...args: readonly string[]): Promise<WrittenPage> {
+  const { code, stdout, stderr } = await runCli(['report', '-q', ...args]);
+  if (code !== 0) throw new Error(stderr);
+  return unpackPage(stdout);
+}
+
+export function proofOf({ exchanges, proofs }: Report, claim: Claim | undefined): ListedExchange | undefined {
+  return exchanges.find(({ id }) => claim?.at && id === proofs[packetKey(claim.at)]);
+}
+
+const schemas = new Schemas();
+schemas.add(messages);
+
+/** One side of an exchange, as the page's worker takes it apart. */
+export function viewOf({ report, bytes }: PageData, exchange: ListedExchange | undefined, side: MessageSide): MessageView {
+  const { request, response, correlationId } = exchange as ListedExchange;
+  const frameAt = (index: number | null) => {
+    const facts = report.frames[index as number] as StoredFrame;
+    return { facts, bytes: bytes.subarray(...facts.stored) };
+  };
+  return messageView(schemas, {
+    ...report,
+    request: frameAt(request),
+    response: side === 'request' ? null : frameAt(response),
+    correlationId,
+  });
+}
+
+const folders: string[] = [];
+
+/** A capture that the tests of a file may share, until {@link removeCaptures}. */
+export function captureFile(bytes: Uint8Array): string {
+  const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-page-'));
+  folders.push(folder);
+  writeFileSync(join(folder, 'lab.pcap'), bytes);
+  return join(folder, 'lab.pcap');
+}
+
+export function removeCaptures(): void {
+  for (const folder of folders) rmSync(folder, { recursive: true });
+}

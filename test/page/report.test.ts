@@ -1,0 +1,273 @@
+import { spawnSync } from 'node:child_process';
+import { basename, dirname } from 'node:path';
+import test from 'ava';
+import { summary } from '../../src/index.ts';
+import type { MessageView } from '../../src/output/page/message-view.ts';
+import type { Report } from '../../src/output/page/report.ts';
+import { wiresharkFilter } from '../../src/output/page/wireshark-filter.ts';
+import type { Chart } from '../../src/printed/overview.ts';
+import { by, join, range } from '../analysis/group-lab.ts';
+import { alter, captureOf, describe, envelope, frame, metadata, saslAuthenticate, saslHandshake, type Talk } from '../analysis/lab.ts';
+import { batch, fetch, legacyMessage, produce } from '../analysis/traffic-lab.ts';
+import { ended, runCli, startCli } from '../helpers/run-cli.ts';
+import { captureFile, incident, pageOf, proofOf, removeCaptures, unpackPage, viewOf } from './incident.ts';
+
+test.after.always(removeCaptures);
+
+const RECORDED = 'captures/incident-orders-retention.pcap.gz';
+const TLS = 'captures/kafka4.1-java-tls1.3-client-certificate';
+const path = captureFile(incident());
+const written = pageOf(path);
+
+const pageOfTalks = (...talks: readonly Talk[]) => pageOf(captureFile(captureOf(...talks)));
+const fieldsOf = ({ rows }: MessageView) => rows.map(({ field, value, code }) => `${field.name} = ${code || value}`);
+const visibleText = (html: string) => /<main id="app">(.*)<\/main>/s.exec(html)?.[1]?.replace(/<[^>]*>/g, '') ?? '';
+
+function chartOf({ charts }: Report, wanted: Chart['kind']) {
+  return Object.fromEntries(charts.find(({ kind }) => kind === wanted)?.series.map(({ name, values }) => [name, values]) ?? []);
+}
+
+test('charts count records, errors and lag in each second', async (t) => {
+  const { report } = await written;
+  const during = (inside: number, outside: number) => range(60).map((second) => (second >= 20 && second < 40 ? inside : outside));
+  t.deepEqual(chartOf(report, 'produced'), { documents: during(0, 2), clicks: during(10, 10) });
+  t.deepEqual(chartOf(report, 'errors'), { MESSAGE_TOO_LARGE: during(1, 0) });
+  t.deepEqual(chartOf(report, 'lag'), { billing: during(30, 30) });
+});
+
+test('a chosen time is the whole axis', async (t) => {
+  const { report } = await pageOf('--since', '22:13:30', '--until', '22:13:50', path);
+  t.deepEqual(chartOf(report, 'produced')['clicks'], Array(20).fill(10));
+});
+
+test('a frozen broker is down in its lane, and slow in its chart', async (t) => {
+  const { report } = await pageOf('test/data/cluster/broker-frozen.pcap.gz');
+  const [lane, ...others] = report.brokers.filter(({ bands }) => bands.some(({ tone }) => tone === 'down'));
+  t.deepEqual(others, []);
+  t.deepEqual(
+    lane?.bands.slice(0, 3).map(({ text }) => text),
+    ['up', 'not responding', 'up'],
+  );
+  t.true(chartOf(report, 'latency')[lane?.name ?? '']?.some((millis) => (millis ?? 0) > 5000));
+});
+
+test('charts without data are left out, and consumers stand in for missing producers', async (t) => {
+  const read = fetch(0, { 'a-0': {} }, { 'a-0': { highWatermark: 3, records: [batch(3)] } });
+  t.deepEqual(
+    (await pageOfTalks(by('reader', 1, read))).report.charts.map(({ kind }) => kind),
+    ['consumed'],
+  );
+});
+
+test('latency leaves out the wait that a Fetch or a JoinGroup asks for', async (t) => {
+  const poll = (at: number, takes: number) => fetch(at, { 'a-0': {} }, {}, { takes });
+  const { report } = await pageOfTalks(by('reader', 1, poll(0, 0.502), poll(10, 0.3), { ...join(20, 1), takes: 3 }, poll(30, 2.5)));
+  t.deepEqual(
+    chartOf(report, 'latency')
+      ['10.0.0.1:9092']?.flatMap((value) => value ?? [])
+      .map(Math.round),
+    [2, 2000],
+  );
+});
+
+test('the latency of a long capture stays in the interval of its request', async (t) => {
+  const { report } = await pageOfTalks(
+    by(
+      'ui',
+      1,
+      range(1000).map((at) => ({ ...metadata(at, []), takes: at === 500 ? 0.5 : 0.001 })),
+    ),
+  );
+  const slow = chartOf(report, 'latency')['10.0.0.1:9092']?.flatMap((value, index) => (value !== null && value < 2 ? [] : index));
+  t.deepEqual(slow, [Math.floor(500 / 8)]);
+});
+
+test('a config has one lane, however many brokers describe it', async (t) => {
+  const values = (at: number) =>
+    ['604800000', '3600000'].map((value, index) => describe(at + 10 * index, 'topic:a', [{ key: 'retention.ms', value, source: 1 }]));
+  const { report } = await pageOfTalks(
+    by(
+      'ui',
+      1,
+      metadata(0, [
+        [1, '10.0.0.1', 9092],
+        [2, '10.0.0.2', 9092],
+      ]),
+      values(1),
+    ),
+    { ...by('ui', 2, values(2)), server: '10.0.0.2:9092' },
+    by('ops', 3, alter(5, 'topic:a', [['retention.ms', 0, '3600000']])),
+  );
+  t.deepEqual(
+    report.configs.map(({ name, bands }) => [name, ...bands.map(({ text }) => text)]),
+    [['retention.ms', '7 days', '1 hour']],
+  );
+  t.deepEqual(
+    report.marks.map(({ by: client, time }) => [client, time]),
+    [['"ops"', report.configs[0]?.bands[1]?.start]],
+  );
+});
+
+test('a broker that nobody asks is not called up or down', async (t) => {
+  const { report } = await pageOfTalks(
+    by(
+      'ui',
+      1,
+      [0, 100].map((at) => metadata(at, [[1, '10.0.0.1', 9092]])),
+    ),
+  );
+  t.deepEqual(
+    report.brokers.map(({ name, bands }) => [name, ...bands.map(({ tone }) => tone)]),
+    [['broker 1', 'up', 'unknown', 'up']],
+  );
+});
+
+test('a small topic in trouble is drawn before large ones', async (t) => {
+  const write = (topic: number, at: number) =>
+    produce(at, { [`t${topic}-0`]: { records: [batch(1 + 10 * topic)], errorCode: topic === 0 ? 10 : 0 } });
+  const { report } = await pageOfTalks(
+    ...range(8).map((topic) =>
+      by(
+        `p${topic}`,
+        topic,
+        range(5).map((at) => write(topic, at)),
+      ),
+    ),
+  );
+  t.deepEqual(Object.keys(chartOf(report, 'produced')), ['t0', 't7', 't6', 't5', 't4']);
+  t.is(report.charts[0]?.omitted, 3);
+});
+
+test('the findings are those of summary, each with its exchange', async (t) => {
+  const { report } = await pageOf(RECORDED);
+  const rows = (await summary(RECORDED)).filter((row) => row.type === 'finding');
+  t.deepEqual(
+    report.findings.map(({ id, text }) => [id, text]),
+    rows.map(({ id, text }) => [id, text]),
+  );
+  const apis = report.findings.map((finding) => proofOf(report, finding)?.api);
+  for (const api of ['IncrementalAlterConfigs', 'SaslAuthenticate', 'DescribeConfigs']) t.true(apis.includes(api), api);
+});
+
+test('a Produce shows the headers of its batches, and none of its records', async (t) => {
+  const page = await pageOfTalks(by('p', 1, produce(0, { 'a-0': { records: [batch(7)] }, 'b-0': { records: [legacyMessage(1, 0)] } })));
+  const view = viewOf(page, page.report.exchanges[0], 'request');
+  t.true(fieldsOf(view).includes('RecordsCount = 7'));
+  t.false(view.rows.some(({ remark, field }) => remark?.includes('CHECKSUM') || field.name === 'Value'));
+  t.false(page.everything.includes('v'.repeat(10)));
+});
+
+test('secrets are not in the page: of a login, in an Envelope, in a malformed or an unknown message', async (t) => {
+  const secret = alter(2, 'broker:1', [['ssl.key.password', 0, 'hunter2-hunter2']]);
+  const raw = () => Buffer.from(frame(44, 1, 'request', { correlationId: 9, clientId: 'ops' }, secret.request));
+  const [malformed, unknown] = [raw(), raw()];
+  malformed[malformed.indexOf('hunter2') - 1] = 0x7f;
+  unknown.writeInt16BE(9, 6);
+  const page = await pageOfTalks(
+    by('ops', 1, saslHandshake(0, 'PLAIN'), saslAuthenticate(1, '\0bob\0hunter2'), secret),
+    by('1', 2, envelope(3, secret, 'bob', [10, 0, 0, 9])),
+    ...[malformed, unknown].map((bytes, index) => ({
+      client: `10.0.0.8:${5000 + index}`,
+      says: [metadata(0, []), { from: 'client' as const, bytes, at: 4 + index }],
+    })),
+  );
+  t.false(page.everything.includes('hunter2'));
+  const [direct, forwarded, broken, undecoded] = page.report.exchanges
+    .slice(-4)
+    .map((exchange) => fieldsOf(viewOf(page, exchange, 'request')));
+  for (const fields of [direct, forwarded]) t.true(fields?.includes('Value = <redacted, 15 bytes>'));
+  t.deepEqual(broken?.slice(-3), ['Name = "ssl.key.password"', 'ConfigOperation = 0', 'not decoded = ']);
+  t.deepEqual(undecoded, []);
+});
+
+test("the page's trees have the fields and spans of the terminal's", async (t) => {
+  const capture = 'captures/kafka2.8-gap-in-response-v4.pcap';
+  const page = await pageOf(capture);
+  const { stdout } = await runCli(['-q', '-f', 'tree', '--api', 'all', capture]);
+  const printed = [...stdout.matchAll(/^[ |+-]*(\w+).* \[0x(\w+), (\d+)/gm)].map(
+    ([, name, at, size]) => `${name} ${Number(`0x${at}`)} ${size}`,
+  );
+  const drawn = page.report.exchanges
+    .flatMap((exchange) =>
+      (['request', 'response'] as const).flatMap((side) => (exchange[side] === null ? [] : viewOf(page, exchange, side).rows)),
+    )
+    .map(({ field, start, end }) => `${field.name.split(' ')[0]} ${start} ${end - start}`);
+  t.true(drawn.length > 100);
+  t.deepEqual(drawn.sort(), printed.sort());
+});
+
+test('the title is the name of the file, and commands keep its path and the key log', async (t) => {
+  const { html, report } = await pageOf('--keylog', `${TLS}.keys`, `${TLS}.pcap`);
+  t.true(html.includes(`<title>${basename(TLS)}.pcap – kafka-dissect</title>`));
+  const id = report.exchanges[0]?.id ?? '';
+  t.true((await runCli(['show', id, ...(report.inputArguments ?? [])])).stdout.includes(id));
+});
+
+test('with several captures, each finding is proved in its own file', async (t) => {
+  const { report } = await pageOf(RECORDED, path);
+  const proof = proofOf(
+    report,
+    report.findings.find(({ text }) => text.includes('max.message.bytes')),
+  );
+  t.like(proof, { clientId: 'terraform', first: [1] });
+});
+
+const hasTshark = spawnSync('tshark', ['--version']).status === 0;
+(hasTshark ? test : test.skip)('with several captures, a Wireshark filter finds its exchange in its own file (needs tshark)', async (t) => {
+  const files = ['captures/kafka2.8-franz-v4.pcap', 'captures/kafka2.8-ipv6-v0-v4.pcap'];
+  const { report } = await pageOf(...files);
+  for (const [index, file] of files.entries()) {
+    const exchange = report.exchanges.findLast(({ first, last }) => first[0] === index && last !== null);
+    if (exchange === undefined) return t.fail(file);
+    const args = ['-n', '-r', file, '-d', `tcp.port==${exchange.server.split(':').at(-1)},kafka`, '-Y', wiresharkFilter(exchange, false)];
+    const { stdout } = spawnSync('tshark', [...args, '-T', 'fields', '-e', 'frame.number'], { encoding: 'utf8' });
+    t.is(stdout, `${exchange.first[1]}\n${exchange.last?.[1]}\n`);
+  }
+});
+
+test('a redacted page has no name, address, folder or command, and still connects findings to charts', async (t) => {
+  const { everything, html, report } = await pageOf('--redact', RECORDED, path);
+  const names = ['kafka-ui', 'terraform', 'orders-projector', '127.0.0.21', '10.0.0.', 'documents', 'uploader', 'billing', dirname(path)];
+  t.deepEqual(
+    names.filter((name) => everything.includes(name)),
+    [],
+  );
+  t.notRegex(html, /<code>kafka-dissect/);
+  const cause = report.findings.find(({ text }) => text.includes('max.message.bytes'));
+  t.true(report.charts[0]?.series.some(({ subject }) => cause?.subjects.includes(subject)));
+});
+
+for (const [what, args, isClear] of [
+  ['a healthy capture', [captureFile(captureOf(by('ui', 1, describe(0, 'topic:a', []))))], true],
+  ['a capture without packets', [captureFile(captureOf())], false],
+  ['a capture of TLS alone', [`${TLS}.pcap`], false],
+  ['a filtered incident', ['--client-id', 'tracker', path], false],
+] as const) {
+  test(`${what} gets ${isClear ? 'an' : 'no'} all-clear`, async (t) => {
+    t.is(visibleText((await pageOf(...args)).html).includes('No problems found'), isClear);
+  });
+}
+
+test('a page of a pipe has its proofs, and says at its top that it was interrupted', async (t) => {
+  const child = startCli(['report', '-q', '-']);
+  // More than a pipe holds: once it is written, the command is reading.
+  const filler = captureOf(
+    by(
+      'p',
+      9,
+      range(40).map((at) => produce(61 + at, { 'a-0': { records: [batch(1, { valueBytes: 60_000 })] } })),
+    ),
+  );
+  child.stdin?.write(Buffer.concat([incident(), filler.subarray(24)]), () => child.kill('SIGINT'));
+  const { code, stdout } = await ended(child);
+  const { report } = unpackPage(stdout);
+  t.is(code, 130);
+  t.regex(visibleText(stdout), /^Reading was interrupted/);
+  t.is(proofOf(report, report.findings[0])?.clientId, 'terraform');
+  t.is(report.inputArguments, null);
+});
+
+test('a page without data is smaller than 500 KB', async (t) => {
+  const { stdout } = await runCli(['report', '--empty']);
+  t.true(stdout.length < 500_000, String(stdout.length));
+});
