@@ -19,6 +19,9 @@ test('a refusal: who and what is hidden, why isn’t', (t) => {
     missingAcl: 'DESCRIBE_CONFIGS on TOPIC orders',
     hint: 'asked of broker 10.0.0.2:9092: a broker tells of its own configs alone, so that orders must be asked itself',
   };
+  const [name, server] = [typed('topic', 'orders', 'orders'), typed('endpoint', '10.0.0.2:9092', '10.0.0.2:9092')];
+  t.regex(redactRow(row, pseudonyms).hint, /^text-\w+$/, 'a sentence without its message is hidden whole');
+  withMessages(row, { missingAcl: message`DESCRIBE_CONFIGS on TOPIC ${name}`, hint: message`asked of broker ${server}: a broker tells of its own configs alone, so that ${name} must be asked itself` });
   t.deepEqual(redactRow(row, pseudonyms), {
     ...row,
     clientId: pseudonyms.of('client', 'adm'),
