@@ -1,3 +1,4 @@
+import { PRODUCE } from '../schema/api-keys.ts';
 import type { Direction } from '../tcp/stream-sink.ts';
 import { int16, int32 } from '../wire/bytes.ts';
 import { type FrameOracle, RequestFinder } from './frame-finder.ts';
@@ -10,6 +11,8 @@ const NAMED = 2;
 const DECODES = 2;
 const PAIRED = 3;
 const ENOUGH = 2;
+/** Less than any usual timeout in milliseconds. */
+const FEW_PARTITIONS = 1000;
 
 /**
  * Which direction holds the requests, by what parses as such and what pairs; null while nothing tells, or both do alike (an answer of
@@ -46,13 +49,25 @@ function score(requests: SeekBuffer, responses: SeekBuffer, oracle: FrameOracle)
       if (mark === marks[requests.marksRuledOut]) requests.marksRuledOut++;
       continue;
     }
-    const name = hasTextClientId(bytes, offset, available) ? nameScore(int16(bytes, offset + 12)) : 0;
+    const name =
+      hasTextClientId(bytes, offset, available) && !isTopicList(bytes, offset, available) ? nameScore(int16(bytes, offset + 12)) : 0;
     const end = offset + 4 + int32(bytes, offset);
     const decodes = end <= requests.end && oracle.isRequest(bytes, offset, end) === true ? DECODES : 0;
     const paired = hasResponse(responses, int32(bytes, offset + 8)) ? PAIRED : 0;
     best = Math.max(best, name + decodes + paired);
   }
   return best;
+}
+
+/**
+ * A response that begins with its topics, as those to Produce before version 9 do, has the head of a Produce request while its correlation id is small: the
+ * topic stands for the client id. But a partition count and a partition follow, where a request has acks and a timeout.
+ */
+function isTopicList(bytes: Uint8Array, offset: number, available: number): boolean {
+  const body = FIXED_HEAD_BYTES + Math.max(0, int16(bytes, offset + 12));
+  if (int16(bytes, offset + 4) !== PRODUCE || available < body + 8) return false;
+  const [count, partition] = [int32(bytes, offset + body), int32(bytes, offset + body + 4)];
+  return count > 0 && count < FEW_PARTITIONS && partition >= 0 && partition < FEW_PARTITIONS;
 }
 
 /** An empty client id says nothing: an answer has zeros there, and the look of a Produce request. */

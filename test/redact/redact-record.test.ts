@@ -1,4 +1,5 @@
 import test from 'ava';
+import { message, typed, withMessages } from '../../src/printed/message.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactMessage, redactRow } from '../../src/redact/redact-record.ts';
 
@@ -21,7 +22,10 @@ test('a refusal: who and what is hidden, why isn’t', (t) => {
   };
   const [name, server] = [typed('topic', 'orders', 'orders'), typed('endpoint', '10.0.0.2:9092', '10.0.0.2:9092')];
   t.regex(redactRow(row, pseudonyms).hint, /^text-\w+$/, 'a sentence without its message is hidden whole');
-  withMessages(row, { missingAcl: message`DESCRIBE_CONFIGS on TOPIC ${name}`, hint: message`asked of broker ${server}: a broker tells of its own configs alone, so that ${name} must be asked itself` });
+  withMessages(row, {
+    missingAcl: message`DESCRIBE_CONFIGS on TOPIC ${name}`,
+    hint: message`asked of broker ${server}: a broker tells of its own configs alone, so that ${name} must be asked itself`,
+  });
   t.deepEqual(redactRow(row, pseudonyms), {
     ...row,
     clientId: pseudonyms.of('client', 'adm'),

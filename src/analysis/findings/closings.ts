@@ -31,6 +31,7 @@ export interface Closing extends Unanswered {
     | 'too-large'
     | 'not-kafka'
     | 'idle'
+    | 'stale'
     | 'unknown';
   readonly afterMillis: number;
 }
@@ -56,7 +57,7 @@ export const closings = derived((cluster): Closing[] => {
   });
 });
 
-function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes }: ConnectionFacts): Closing['why'] {
+function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempts }: ConnectionFacts): Closing['why'] {
   const { origin, bytes, isSentWhole } = request;
   const server = cluster.servers.of(origin.server);
   if (cluster.requests.belowKafka4.get(versionKey(origin, request.apiVersion))?.answered === 0) return 'old-version';
@@ -65,6 +66,7 @@ function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes }: Conne
   if (request.isUnnegotiated && server.offer === null && origin.apiKey !== API_VERSIONS) return 'unnegotiated';
   if (request.login === 'missing' && !server.servesWithoutLogin) return 'login-missing';
   if (bytes > LARGE_REQUEST_BYTES && request.answeredAt !== null && request.behind === null) return 'too-large';
+  if (attempts === 0 && request.answeredAt === null) return 'stale';
   if (serverBytes === 0 && server.apis.size === 0) return 'not-kafka';
   return elapsed(request.answeredAt, origin.first) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
@@ -84,7 +86,7 @@ export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first
       ...spanOf(origins),
       ...sentBy(origin),
       see: see.lines('all', ['--status', 'unanswered,partial'], see.byClient(origins.map(({ client }) => client.id))),
-      harm: { kind: 'blocked', amount: count },
+      harm: why === 'stale' ? null : { kind: 'blocked', amount: count },
     };
   });
 }

@@ -22,6 +22,8 @@ export interface Stop {
   readonly at: PacketPosition;
   /** When it sent clients to other leaders just before, if it served no records at the end. */
   readonly handover: PacketPosition | null;
+  /** It cut off a Produce or a Fetch. */
+  readonly wasBusy: boolean;
   readonly closed: readonly ConnectionFacts[];
   /** Attempts to connect until it was back. */
   readonly failed: readonly ConnectionFacts[];
@@ -31,24 +33,27 @@ export interface Stop {
 /** Every stop of every listener. A server that dislikes a client, or closes idle connections, goes on serving others. */
 export function stops(cluster: Cluster): Stop[] {
   const cutOff = cluster.connections.unanswered.all().filter(({ reason }) => isClosed(reason));
-  const busy = new Set(cutOff.filter(({ origin }) => recordApis.has(origin.apiKey)).map(({ origin }) => connectionOf(cluster, origin)));
+  const transfers = indexed(
+    cutOff.map(({ origin }) => origin).filter(({ apiKey }) => recordApis.has(apiKey)),
+    (origin) => connectionOf(cluster, origin),
+  );
   const redirects = indexed(cluster.servers.redirects.values(), ({ server }) => server);
   return grouped(tcpConnections(cluster), ({ server }) => server).flatMap((all) => {
     const [{ server }] = all;
     if (!isForKafka(cluster, server)) return [];
     return [...closuresOf(all)].flatMap((closure) => {
       const { at, closed, failed, back } = closure;
-      const wasBusy = closed.some((connection) => busy.has(connection));
+      const wasBusy = closed.some((connection) => transfers.get(connection)?.some(({ first }) => isAfter(at, first)));
       const redirect = redirects.get(server)?.findLast((each) => !isAfter(each.at, at))?.at ?? null;
       const handover = !wasBusy && elapsed(redirect, at) < SHUTDOWN_MILLIS ? redirect : null;
       const staysAway = !(elapsed(at, back) < RESTART_MILLIS) && (handover !== null || (wasBusy && closed.length >= MIN_CONNECTIONS));
-      return failed.length > 0 || staysAway ? [{ ...closure, server, handover }] : [];
+      return failed.length > 0 || staysAway ? [{ ...closure, server, handover, wasBusy }] : [];
     });
   });
 }
 
 /** The moments at which a server closed connections, and none that was open lived on. `all` are in the order in which they began. */
-function* closuresOf(all: readonly ConnectionFacts[]): Generator<Omit<Stop, 'server' | 'handover'>> {
+function* closuresOf(all: readonly ConnectionFacts[]): Generator<Omit<Stop, 'server' | 'handover' | 'wasBusy'>> {
   const isServed = ({ answer, serverBytes, attempts, endedBy }: ConnectionFacts) =>
     answer === 'accepted' && (serverBytes > 0 || attempts === 0 || endedBy !== 'server');
   const endOf = ({ ended, last }: ConnectionFacts) => ended ?? last;

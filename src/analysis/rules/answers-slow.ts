@@ -4,7 +4,10 @@ import { waitsByCause } from '../findings/outages.ts';
 import type { Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import * as see from '../findings/see.ts';
-import { describeWaits, type Wait } from '../findings/waits.ts';
+import { describeWaits, TIMEOUT_MILLIS, type Wait } from '../findings/waits.ts';
+import { elapsed, isAfter } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { PartitionChange, PartitionState } from '../model/topics.ts';
 
 /** One late response may be of a broker that was busy for a moment. */
 const MIN_RESPONSES = 5;
@@ -28,7 +31,7 @@ export const answersSlow: Rule = {
     routineWhen: 'It happens a few times, as while a broker starts.',
     action: "If only acks=all and commits are late, check the followers. Otherwise check this broker's disks, CPU and request queue.",
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive'],
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'isr-shrunk'],
   *find(cluster) {
     for (const [cause, all] of waitsByCause(cluster)) {
       const isExplained = typeof cause !== 'string';
@@ -40,15 +43,29 @@ export const answersSlow: Rule = {
       const isOften = members.count >= MIN_RESPONSES;
       if (!isExplained && !isOften && members.harm === null) continue;
       const needIsr = wait.needsIsr && others.every(({ needsIsr }) => needsIsr);
+      const shrunk = needIsr && !isExplained ? shrunkAfter(cluster, wait) : [];
       yield {
         ...members,
         message: isExplained
           ? message`${servers} waited for that follower: ${say.counted(members.count, 'response')} to ${apis} took up to ${longest}`
           : message`${say.counted(members.count, 'response')} of ${say.broker(cluster.brokers.nodeAt(cause), cause)} to ${apis} came late, by up to ${longest}${needIsr ? '; they wait for the whole ISR, so a follower may be the slow one' : ''}`,
         see: see.lines('all', ['--slower-than', '1s', '--server', wait.origin.server]),
-        harm: isOften ? members.harm : null,
-        explainedBy: [cause],
+        harm: isOften || shrunk.length > 0 ? members.harm : null,
+        explainedBy: [cause, ...shrunk],
       };
     }
   },
 };
+
+/** A leader responds as soon as the follower that it waits for is out of the ISR, and clients see that at their next metadata refresh. */
+function shrunkAfter({ topics, brokers }: Cluster, { origin }: Wait): PartitionState[] {
+  const explains = ({ from, to }: PartitionChange) =>
+    to.isr.length < from.isr.length &&
+    to.leader === brokers.nodeAt(origin.server) &&
+    isAfter(to.since, origin.first) &&
+    elapsed(origin.last, to.since) < TIMEOUT_MILLIS;
+  return topics.changes
+    .all()
+    .filter(explains)
+    .map(({ to }) => to);
+}

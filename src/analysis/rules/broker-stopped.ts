@@ -5,8 +5,12 @@ import { describeOutage, type Outage, outages } from '../findings/outages.ts';
 import type { Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import * as see from '../findings/see.ts';
+import type { Stop } from '../findings/stops.ts';
+import { elapsed } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 
+/** A broker closes its listeners a heartbeat or two after its partitions have moved (`broker.heartbeat.interval.ms`). */
+const HANDOVER_MILLIS = 5000;
 const quorumApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerHeartbeat');
 
 export const brokerStopped: Rule = {
@@ -22,8 +26,9 @@ export const brokerStopped: Rule = {
       const closed = outage.stops.flatMap((stop) => stop.closed);
       const failed = sumOf(outage.stops, (stop) => stop.failed.length);
       const isPlanned = outage.kind === 'shutdown';
+      const isUnknown = mayHaveHandedOver(cluster, outage);
       // No other broker can take over from the only one; the other voters do from a controller.
-      const isCovered = isPlanned ? failed === 0 || cluster.brokers.count !== 1 : isController(cluster, outage);
+      const isCovered = isPlanned || isUnknown ? failed === 0 || cluster.brokers.count !== 1 : isController(cluster, outage);
       const how =
         closed.length > 0 ? message`closed all its connections at once` : message`stopped fetching as a follower and closed its connection`;
       yield {
@@ -32,7 +37,7 @@ export const brokerStopped: Rule = {
           '; ',
           isPlanned
             ? message`${broker} handed over its partitions in a controlled shutdown`
-            : message`${broker} ${how}: it stopped, with no sign of a controlled shutdown`,
+            : message`${broker} ${how}: it stopped, ${isUnknown ? 'and the capture began too late to show how' : 'with no sign of a controlled shutdown'}`,
           delay?.effect ?? (!isCovered && failed > 0 && message`${say.counted(failed, 'connection attempt')} failed`),
           outage.back === null ? message`it was not seen again` : message`it was back after ${say.duration(millis)}`,
         ),
@@ -50,4 +55,9 @@ function isController(cluster: Cluster, { servers }: Outage): boolean {
     servers.length > 0 &&
     servers.every((server) => [...quorumApis].some((apiKey) => cluster.servers.byAddress.get(server)?.apis.has(apiKey)))
   );
+}
+
+function mayHaveHandedOver({ capture }: Cluster, { stops, first }: Outage): boolean {
+  const wasIdle = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ attempts }) => attempts === 0);
+  return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdle);
 }

@@ -22,6 +22,7 @@ export const closedUnanswered: Rule = {
       () => message` without a response: it speaks TLS, or is not a Kafka broker but ZooKeeper or the like, most likely`,
     );
     yield* closedFor(cluster, 'idle', () => message` without a response: the connection had been idle for too long, most likely`);
+    yield* closedFor(cluster, 'stale', () => message` without a response: it may have dropped them before the capture began`);
     yield* closedFor(cluster, 'unknown', () => message` without a response`);
   },
 };

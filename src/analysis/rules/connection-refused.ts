@@ -4,6 +4,7 @@ import { outageConnections } from '../findings/outages.ts';
 import type { Rule } from '../findings/rule.ts';
 import { isForKafka, perServer, tcpConnections } from '../findings/tcp.ts';
 import { elapsed, spanOf } from '../instants.ts';
+import { flowsOf } from '../model/traffic-view.ts';
 
 export const connectionRefused: Rule = {
   code: 'connection-refused',
@@ -22,12 +23,15 @@ export const connectionRefused: Rule = {
         !lastAccepted.has(otherLocalhost(each.server)) &&
         !outageConnections(cluster).has(each),
     );
+    const served = new Set(flowsOf(cluster).map(({ origin }) => origin.client.host));
     return perServer(refused, ({ server, clients, some }, group) => {
       const address = group[0].server;
       const { nodeId } = cluster.brokers.of(address);
       const what = message`${server} refused ${some} of ${clients}`;
       if (elapsed(spanOf(group).last, lastAccepted.get(address) ?? null) > 0)
         return { message: message`${what}, and accepted later ones: it was starting, most likely`, harm: null };
+      if (nodeId === null && group.every(({ client }) => served.has(hostOf(client))))
+        return { message: message`${what}: nothing listens there, most likely; other brokers serve these hosts`, harm: null };
       const though = nodeId === null ? '' : message`, though broker ${nodeId} advertises that address (advertised.listeners)`;
       return { message: message`${what}: nothing listens there, most likely${though}` };
     });

@@ -40,6 +40,7 @@ export const isrShrunk: Rule = {
         ...span,
         ...aboutResource({ typeName: 'TOPIC', name: topic }),
         see: see.lines('AlterPartition,Metadata,DescribeTopicPartitions'),
+        subjects: group.map(({ state }) => state),
         explainedBy: typeof cause === 'number' ? [] : [cause],
       };
     }

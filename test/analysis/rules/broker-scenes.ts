@@ -122,6 +122,13 @@ export const brokerScenes: readonly Scene[] = [
     nearMiss: [from('ui', [orders(0), orders(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
   },
   {
+    code: 'isr-shrunk',
+    about: 'is a problem where acks=all waited for it',
+    trigger: [monitor, heldBack, from('ui', [orders(17, { isrNodes: [1, 2] })])],
+    says: /^problem: Broker 3 left the ISR .*; Produce of "shop" waited up to 10 seconds$/,
+    nearMiss: [monitor, heldBack],
+  },
+  {
     code: 'leader-changed',
     about: "a higher epoch, unlike a stale broker's lower one",
     trigger: [from('ui', [orders(0), orders(9, { leaderId: 2, leaderEpoch: 1 })])],
