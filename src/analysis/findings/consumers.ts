@@ -1,4 +1,4 @@
-import { grouped } from '../../printed/grouped.ts';
+import { indexed } from '../../printed/grouped.ts';
 import { type Message, message } from '../../printed/message.ts';
 import type { Instant } from '../../printed/time.ts';
 import type { Origin } from '../model/clients.ts';
@@ -16,12 +16,6 @@ export const positionsOf = derived(({ fetchers }): FetchPosition[] =>
   fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap((partitions) => [...partitions.values()])),
 );
 
-/** Looks items up by a key. */
-export function indexed<Item>(items: Iterable<Item>, keyOf: (item: Item) => string): (key: string) => readonly Item[] {
-  const index = new Map(grouped(items, keyOf).map((same) => [keyOf(same[0]), same]));
-  return (key) => index.get(key) ?? [];
-}
-
 /** The same for a partition, whether its topic is given by name or by id. */
 export function partitionKey({ topics }: Cluster, { topic, partition }: Pick<PartitionEvent, 'topic' | 'partition'>): string {
   return `${partition} ${topics.name(topic)}`;
@@ -32,8 +26,12 @@ export function readerKey(cluster: Cluster, event: PartitionEvent): string {
   return `${event.origin.client.serial} ${partitionKey(cluster, event)}`;
 }
 
+const positionsByReader = derived((cluster) => indexed(positionsOf(cluster), (position) => readerKey(cluster, position)));
+
 /** The positions of a client in a partition, one for each connection. */
-export const positionsByReader = derived((cluster) => indexed(positionsOf(cluster), (position) => readerKey(cluster, position)));
+export function positionsOfReader(cluster: Cluster, event: PartitionEvent): readonly FetchPosition[] {
+  return positionsByReader(cluster).get(readerKey(cluster, event)) ?? [];
+}
 
 const lagsByPartition = derived((cluster) => indexed(lagsOf(cluster), (lag) => partitionKey(cluster, lag)));
 
@@ -41,7 +39,7 @@ const lagsByPartition = derived((cluster) => indexed(lagsOf(cluster), (lag) => p
 export function lagOfReader(cluster: Cluster, event: PartitionEvent): Lag | undefined {
   const { client } = event.origin;
   const group = cluster.groups.groupOf(client, event.topic);
-  const lags = lagsByPartition(cluster)(partitionKey(cluster, event));
+  const lags = lagsByPartition(cluster).get(partitionKey(cluster, event)) ?? [];
   const own = lags.filter((lag) => (group === null ? lag.committer?.client === client : lag.group === group));
   return own.length === 1 ? own[0] : undefined;
 }

@@ -1,6 +1,6 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import { grouped } from '../../printed/grouped.ts';
+import { indexed } from '../../printed/grouped.ts';
 import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import type { Topics } from './topics.ts';
@@ -151,7 +151,7 @@ export class Groups {
 
   /** Past and present ones. Ask in queries, not while reading. */
   membersOf(groupId: string): readonly Member[] {
-    this.#byGroup ??= new Map(grouped(this.#members.values(), ({ group }) => group.id).map((members) => [members[0].group.id, members]));
+    this.#byGroup ??= indexed(this.#members.values(), ({ group }) => group.id);
     return this.#byGroup.get(groupId) ?? [];
   }
 

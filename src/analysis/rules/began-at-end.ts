@@ -1,6 +1,6 @@
 import { grouped } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
-import { aboutTopic, consumer, partitionsIn, positionsByReader, readerKey } from '../findings/consumers.ts';
+import { aboutTopic, consumer, partitionsIn, positionsOfReader } from '../findings/consumers.ts';
 import { type Rule, sentBy } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -40,6 +40,6 @@ export const beganAtEnd: Rule = {
 function skipsRecords(cluster: Cluster, start: GroupStart): boolean {
   const { origin, topic, partition, end } = start;
   if (end === null || end <= (partitionOf(cluster, topic, partition, origin.server)?.logStartOffset ?? 0)) return false;
-  const position = positionsByReader(cluster)(readerKey(cluster, start)).find((each) => isAfter(each.origin.first, origin.first));
+  const position = positionsOfReader(cluster, start).find((each) => isAfter(each.origin.first, origin.first));
   return position !== undefined && position.firstOffset >= end;
 }

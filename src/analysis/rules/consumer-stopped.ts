@@ -2,7 +2,7 @@ import { hostOf } from '../../printed/address.ts';
 import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
 import type { Instant } from '../../printed/time.ts';
-import { instantAt, partitionsIn, positionsByReader, readerKey } from '../findings/consumers.ts';
+import { instantAt, partitionsIn, positionsOfReader } from '../findings/consumers.ts';
 import { type Finding, type Rule, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -106,7 +106,7 @@ function stallOf(cluster: Cluster, lags: readonly Lag[], hasLeft: boolean, heard
 function ceasedFetching(cluster: Cluster, stall: Stall): boolean {
   const [from, to] = [stall.from + length(stall) / 3, stall.to - length(stall) / 3];
   const grew = ({ committer: origin, topic, partition }: Lag) => {
-    const positions = origin ? positionsByReader(cluster)(readerKey(cluster, { origin, topic, partition })) : [];
+    const positions = origin ? positionsOfReader(cluster, { origin, topic, partition }) : [];
     const hosts = positions.map((position) => hostOf(position.origin.server));
     const logs = [topic, cluster.topics.id(topic) ?? topic].flatMap((key) => cluster.traffic.logsOf(key, partition));
     return logs.some(({ server, highWatermark }) => hosts.includes(hostOf(server)) && highWatermark.at(to) !== highWatermark.at(from));

@@ -1,6 +1,6 @@
 import { grouped, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
-import { aboutTopic, consumer, lagOfReader, partitionsIn, positionsByReader, positionsOf, readerKey } from '../findings/consumers.ts';
+import { aboutTopic, consumer, lagOfReader, partitionsIn, positionsOf, positionsOfReader, readerKey } from '../findings/consumers.ts';
 import { type Finding, type Rule, sentBy, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -50,9 +50,7 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
     const { first, last } = spanOf(same);
     // Generous, since retries may back off exponentially.
     const pause = Math.max(MIN_MILLIS, (10 * elapsed(first, last)) / count);
-    const hasReadOn = positionsByReader(cluster)(readerKey(cluster, position)).some(
-      ({ behind }) => elapsed(last, behind?.seen ?? null) > pause,
-    );
+    const hasReadOn = positionsOfReader(cluster, position).some(({ behind }) => elapsed(last, behind?.seen ?? null) > pause);
     const commit = lagOfReader(cluster, position)?.committed.last;
     const hasCommitted = commit && commit.value > offset && commit.time > secondsOf(last);
     yield { offset, count, first, last, position, isOver: hasCommitted || hasReadOn || offset !== position.reread?.offset };

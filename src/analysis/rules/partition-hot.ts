@@ -1,6 +1,6 @@
-import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
+import { grouped, indexed, maxOf, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
-import { aboutTopic, indexed, partitionsIn } from '../findings/consumers.ts';
+import { aboutTopic, partitionsIn } from '../findings/consumers.ts';
 import { type Rule, sentBy, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -33,7 +33,7 @@ export const partitionHot: Rule = {
     for (const logs of grouped(partitionsOf(cluster), ({ topic, server }) => [topic, clusterIdOf(cluster, server)])) {
       const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
       const { topic, partition, producer } = hot;
-      const flows = producersOf(topic);
+      const flows = producersOf.get(topic) ?? [];
       if (producer === null || flows.length === 0 || !isHot(hot, others)) continue;
       const count = cluster.topics.partitionCount(topic);
       const seen = Math.max(

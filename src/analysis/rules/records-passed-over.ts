@@ -1,6 +1,6 @@
 import { grouped, sumOf } from '../../printed/grouped.ts';
 import { type Message, message } from '../../printed/message.ts';
-import { aboutTopic, consumer, partitionsIn, positionsByReader, positionsOf, readerKey } from '../findings/consumers.ts';
+import { aboutTopic, consumer, partitionsIn, positionsOf, positionsOfReader, readerKey } from '../findings/consumers.ts';
 import { type Rule, sentBy, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -59,7 +59,7 @@ function jumpOf(cluster: Cluster, position: FetchPosition): Jump | null {
   const { origin, from } = reset;
   const topic = cluster.topics.name(position.topic);
   const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.origin.first, origin.last);
-  const to = reset.to >= 0 ? reset.to : (positionsByReader(cluster)(readerKey(cluster, position)).find(isNext)?.firstOffset ?? -1);
+  const to = reset.to >= 0 ? reset.to : (positionsOfReader(cluster, position).find(isNext)?.firstOffset ?? -1);
   const log = partitionOf(cluster, topic, partition, origin.server);
   const logStart = reset.logStart >= 0 ? reset.logStart : (log?.logStartOffset ?? -1);
   const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(origin.last)) ?? -1);

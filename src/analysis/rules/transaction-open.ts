@@ -1,6 +1,6 @@
-import { grouped, sumOf } from '../../printed/grouped.ts';
+import { grouped, indexed, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
-import { aboutTopic, consumer, indexed, partitionKey, partitionsIn, positionsOf } from '../findings/consumers.ts';
+import { aboutTopic, consumer, partitionKey, partitionsIn, positionsOf } from '../findings/consumers.ts';
 import { type Finding, type Rule, sentBy, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -52,17 +52,17 @@ function* blockedIn(cluster: Cluster): Generator<Blocked> {
   for (const position of positionsOf(cluster)) {
     const wait = [position.wait, position.longestWait].find((each) => waitMillis(each) >= MIN_MILLIS);
     if (!wait) continue;
-    const writers = writersIn(partitionKey(cluster, position));
+    const writers = writersIn.get(partitionKey(cluster, position)) ?? [];
     const beganIt = ({ starts }: TransactionalWriter) => starts.includes(wait.offset);
     // Where one side has the topic's name and the other only an id, broker, partition and offset must single out the producer.
     const guess = () => {
-      const alike = writersAt(`${position.partition} ${position.origin.server}`).filter(
+      const alike = (writersAt.get(`${position.partition} ${position.origin.server}`) ?? []).filter(
         (each) => isUnnamed(each) !== isUnnamed(position) && beganIt(each),
       );
       return alike.length === 1 ? alike[0] : undefined;
     };
     const owner = writers.find(beganIt) ?? guess();
-    const suspects = owner ? writersWith(owner.transactionalId) : writers;
+    const suspects = owner ? (writersWith.get(owner.transactionalId) ?? []) : writers;
     const isAbandoned = suspects.every(({ origin }) => elapsed(origin.last, wait.until.last) >= MIN_MILLIS);
     // The end may show on another connection only.
     const stable = partitionOf(cluster, position.topic, position.partition, position.origin.server)?.lastStableOffset.value ?? 0;
