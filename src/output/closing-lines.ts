@@ -4,7 +4,7 @@ import { counted } from './words.ts';
 import { unwrapped, wrapText } from './wrap.ts';
 
 /** The closing summary: a headline, and one indented line for each kind of count. */
-export function summaryLines(summary: SummaryRecord): string[] {
+export function summaryLines(summary: SummaryRecord, countedApi?: string): string[] {
   const { connections, frames, firstTime, lastTime } = summary;
   const span = firstTime === null || lastTime === null ? 'no timestamps' : `${firstTime} to ${lastTime}`;
   const lost = lossTexts(summary.lost);
@@ -14,7 +14,7 @@ export function summaryLines(summary: SummaryRecord): string[] {
     `read ${counted(summary.packets, 'packet')}, ${counted(summary.bytes, 'byte')}, ${span}`,
     `  connections  ${connections.kafka} Kafka, ${connections.tls} TLS, ${connections.other} other`,
     `  frames       ${counted(frames.requests, 'request')}, ${counted(frames.responses, 'response')}`,
-    `  exchanges    ${exchangesText(summary)}`,
+    `  exchanges    ${exchangesText(summary)}${countedApi === undefined ? '' : ` (${countedApi})`}`,
     ...(edges === 0 ? [] : [`  skipped      ${counted(edges, 'byte')} in flight when the capture began or ended (normal)`]),
     `  lost         ${lost.join(', ') || (edges === 0 ? 'nothing' : 'nothing else')}`,
   ];

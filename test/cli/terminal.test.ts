@@ -80,5 +80,5 @@ test('no bar for a capture of unknown size', async (t) => {
 });
 
 test("summary doesn't say that all is well where nothing could be read", async (t) => {
-  t.regex(await onTerminal('kafka_dissect summary -q captures/kafka4.1-tls1.3.pcap'), /Nothing stands out in what could be read\./);
+  t.regex(await onTerminal('kafka_dissect summary -q captures/kafka4.1-tls1.3.pcap'), /No Kafka request could be read/);
 });

@@ -17,7 +17,7 @@ export const codePages: Readonly<Record<string, string>> = {
   ),
   'docs/errors.md': page(
     'Kafka errors',
-    "The error codes in responses. `explain` and `--error` also accept the names of Java's exceptions; `explain error:29` takes the number.",
+    "The error codes in responses. `explain` and `--error` also accept the names of Java's exceptions; `kafka-dissect explain error:29` takes the number.",
     [...errorNames].filter(([code]) => code !== 0).map(([code, name]) => [`${code} \`${name}\``, errorDocs(code)]),
   ),
 };

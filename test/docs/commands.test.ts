@@ -42,6 +42,7 @@ const placeholders: Readonly<Record<string, string>> = {
   AFTER: 'exchanges.pcap',
   ID: 'x839d0b3f4bf3f4c',
   NAME: 'DescribeConfigs',
+  CODE: 'tcp-gap',
   SHELL: 'bash',
 };
 
@@ -61,7 +62,7 @@ const notRun: Readonly<Record<string, readonly string[]>> = {
   'builds the page of the library, as .ci/run does': ['npm run docs:api'],
   "is of Windows alone: options and defaults are those of Microsoft's reference": ['pktmon'],
   'needs the right to capture, or gives it': ['dumpcap', 'sudo setcap'],
-  'needs a broker that runs': ['java -jar extract-tls-secrets'],
+  'needs a broker that runs': ['java -jar extract-tls-secrets', 'kafka-topics', 'kafka-consumer-groups'],
   'test/docs/integrations.test.ts installs the same package': ['pip install duckdb-cli'],
 };
 

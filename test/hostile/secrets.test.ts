@@ -139,7 +139,7 @@ test('that a secret crossed the wire is a finding: values a broker sent, values 
   const { stderr } = await runCli(['-f', 'ndjson', '--api', 'all', '--verbose', path]);
   const found = [...stderr.matchAll(/sensitive-value-exposed: (.*)/g)].map(([, what = '']) => what);
   t.is(found.length, 4, stderr);
-  t.regex(found[0] ?? '', /a password was sent as it is: the mechanism is PLAIN.*authBytes$/);
+  t.regex(found[0] ?? '', /a password was sent in plain text: SASL PLAIN.*authBytes$/);
   t.regex(found[1] ?? '', /2 sensitive values were sent, this is the first: ssl.keystore.password,.*results\[0\]\.configs\[0\]\.value$/);
   t.regex(found[2] ?? '', /a sensitive value was sent: sasl.jaas.config,.*resources\[0\]\.configs\[0\]\.value$/);
   t.regex(found[3] ?? '', /a sensitive value was sent: x.password,.*topics\[0\]\.configs\[0\]\.value$/);

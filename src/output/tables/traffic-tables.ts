@@ -10,7 +10,7 @@ import type { Cell, Table } from './table.ts';
 export function captureTexts(row: CaptureRow, cells: Cells): Cell[] {
   const { packets, bytes, connections, clusters, withoutBeginning, lost } = row;
   const kafka = `${countText(connections.kafka)} Kafka connection${connections.kafka === 1 ? '' : 's'}`;
-  const others = connections.other === 0 ? '' : `, ${countText(connections.other)} other`;
+  const others = connections.other === 0 ? '' : `, ${countText(connections.other)} without Kafka data`;
   const cluster = clusters.length === 0 ? '' : `; cluster ${clusters.map(safeText).join(', ')}`;
   const edges = [
     ...(withoutBeginning === 0 ? [] : [`${counted(withoutBeginning, 'connection')} began earlier`]),
