@@ -29,6 +29,8 @@ export interface ConnectionFacts {
   readonly endedBy: 'client' | 'server' | null;
   /** That FIN or RST. */
   readonly ended: PacketPosition | null;
+  /** It was an RST, as a socket sends that is closed with unread data (RFC 2525, section 2.17). */
+  readonly isReset: boolean;
   readonly unacknowledged: Unacknowledged | null;
 }
 

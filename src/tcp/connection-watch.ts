@@ -80,6 +80,7 @@ class Watched {
   readonly #bytes = [0, 0];
   readonly #begins = [NOTHING, NOTHING];
   #endedBy: ConnectionFacts['endedBy'] = null;
+  #isReset = false;
   #ended: PacketPosition | null = null;
   /** The client's oldest bytes that weren't acknowledged; `#sent` is 0 while there are none. */
   #waitingSeq = 0;
@@ -133,7 +134,7 @@ class Watched {
     }
     if (direction === 1 && (this.#attempts === 0 || payloadLength > 0)) this.#answer = 'accepted';
     if (direction === 1 && this.#sent > 0 && ((segment.ack - this.#waitingSeq) | 0) > 0) this.#sent = 0;
-    if (this.#endedBy !== null) this.#ended ??= copyPosition(packet);
+    if (this.#endedBy !== null && this.#ended === null) [this.#ended, this.#isReset] = [copyPosition(packet), (flags & TcpFlag.rst) !== 0];
     assignPosition(this.#lastSeen, packet);
   }
 
@@ -173,6 +174,7 @@ class Watched {
       serverBegins: this.#begins[1] as Uint8Array,
       endedBy: this.#endedBy,
       ended: this.#ended,
+      isReset: this.#isReset,
       unacknowledged: this.#sent > 1 ? { times: this.#sent, first, last, silentMillis: this.#silentNanos / NANOS_PER_MILLI } : null,
     };
   }

@@ -107,7 +107,8 @@ for (const { name, segments, original, clientIds, servers } of cases) {
 
   // Right behind a response of the same server, so that the requests don't bring a dead broker back to life.
   const responses = segments.filter((segment) => segment.payloadLength > 1 && servers.includes(endpointsOf(segment)[0] ?? ''));
-  if (responses.length > 0) {
+  // That a listener serves anybody else is evidence against these two.
+  if (responses.length > 0 && !original.some(({ code }) => code === 'login-wanted' || code === 'advertised-unreachable')) {
     test.serial(`unrelated admin requests change no blame: ${name}`, async (t) => {
       const troubleAt = Date.parse(original[0]?.firstTime ?? '') / 1000;
       const justBefore = responses.filter((segment) => timeOf(segment) <= troubleAt).slice(-1);

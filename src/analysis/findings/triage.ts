@@ -11,8 +11,9 @@ import {
   SASL_HANDSHAKE,
 } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
-import { errorCodesOf, errorNames, isAuthorizationError } from '../../schema/error-codes.ts';
+import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, errorNames, isAuthorizationError } from '../../schema/error-codes.ts';
 import { errorFacts } from '../../schema/error-table.ts';
+import { requiredAcl } from '../../schema/required-acls.ts';
 import { elapsed, inOrder, spanOf } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { type Failure, THROTTLED } from '../model/errors.ts';
@@ -113,13 +114,17 @@ function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Fai
   const isAboutConfigs = apiKey === DESCRIBE_CONFIGS || writeApis.has(apiKey);
   // A mistyped name, or a check whether something exists.
   if (notFoundErrors.has(code) && !dataPathApis.has(apiKey)) return isAboutConfigs || longestCount >= LASTING.count ? 'notable' : 'routine';
-  if (errorFacts(apiKey, code).kind === 'failure') return 'harmful';
   const isRepeated = longestCount >= LASTING.count;
-  // Brokers retry among themselves until a session or an election has timed out.
-  const isPatient = recovered !== null || !dataPathApis.has(apiKey) || origin.client.nodeId !== null;
+  // Brokers retry everything among themselves, until a session or an election has timed out.
+  const isInternal =
+    origin.client.nodeId !== null ||
+    (!dataPathApis.has(apiKey) && requiredAcl(apiKey, CLUSTER_AUTHORIZATION_FAILED)?.operation === 'CLUSTER_ACTION');
+  const failed = isInternal && !isRepeated && !isAuthorizationError(code) ? 'notable' : 'harmful';
+  if (errorFacts(apiKey, code).kind === 'failure') return failed;
+  const isPatient = recovered !== null || !dataPathApis.has(apiKey) || isInternal;
   const millis = !isPatient ? LASTING.unendedMillis : apiKey === PRODUCE ? LASTING.recordsMillis : LASTING.endedMillis;
   if (isRepeated && longestMillis >= millis) return 'harmful';
-  if (distressErrors.has(code) || isAboutConfigs) return recovered === null ? 'harmful' : 'notable';
+  if (distressErrors.has(code) || isAboutConfigs) return recovered === null ? failed : 'notable';
   return isRepeated && recovered === null && notFoundErrors.has(code) ? 'notable' : 'routine';
 }
 

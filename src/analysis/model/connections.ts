@@ -46,7 +46,13 @@ export interface LateResponse {
 /** An exchange after which one side may close the connection in protest. */
 export type Provocation = { readonly origin: Origin } & (
   | { readonly kind: 'acks-0'; readonly topics: readonly string[] }
-  | { readonly kind: 'large-response'; readonly at: PacketPosition; readonly bytes: number; readonly maxBytes: number | null }
+  | {
+      readonly kind: 'large-response';
+      readonly at: PacketPosition;
+      readonly bytes: number;
+      readonly maxBytes: number | null;
+      readonly isCut: boolean;
+    }
 );
 
 /** A secret that crossed in plaintext. */

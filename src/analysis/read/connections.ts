@@ -9,6 +9,8 @@ import type { ReadExchange, Reader } from './reader.ts';
 import { preLoginApis, type Session } from './session.ts';
 
 const LATE_MILLIS = 1000;
+/** Nobody limits responses to less. */
+const LARGE_BYTES = 2048;
 const LISTED_TOPICS = 4;
 
 /** Their responses wait for records, other members or the controller, as long as the request allows. */
@@ -50,14 +52,17 @@ export const connections: Reader = {
     }
     if (request.streamOffset < session.answeredOffset && !session.hasGap) cluster.connections.overtaken.push({ origin, correlationId });
     session.answeredOffset = request.streamOffset;
-    if (isClosed(reason))
+    if (response.size >= LARGE_BYTES) {
+      const { maxBytes = null } = (exchange.request ?? {}) as { maxBytes?: number };
       cluster.connections.provocations.set(connection.stream, {
         kind: 'large-response',
         origin,
         at: response.first,
         bytes: response.size,
-        maxBytes: null,
+        maxBytes,
+        isCut: isClosed(reason),
       });
+    }
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;
     const { allowedMillis, needsIsr } = patienceOf(origin.apiKey, exchange.request);
@@ -68,20 +73,6 @@ export const connections: Reader = {
     if (request?.acks !== 0) return;
     const topics = request.topicData.slice(0, LISTED_TOPICS).map(({ name, topicId }) => name ?? topicId ?? '');
     cluster.connections.provocations.set(session.connection.stream, { kind: 'acks-0', origin, topics });
-  },
-
-  // A broker sends the first batch whole, however little was asked for (KIP-74).
-  Fetch({ origin, request, decoded, session }, cluster) {
-    const bytes = decoded.exchange.response?.size ?? 0;
-    const maxBytes = request?.maxBytes ?? bytes;
-    if (bytes > maxBytes)
-      cluster.connections.provocations.set(session.connection.stream, {
-        kind: 'large-response',
-        origin,
-        at: decoded.exchange.response?.first ?? origin.last,
-        bytes,
-        maxBytes,
-      });
   },
 
   watch(watched, cluster) {

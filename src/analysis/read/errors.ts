@@ -18,6 +18,7 @@ import { batchesOf } from './partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 const redirects = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'NOT_COORDINATOR');
+const LISTED_VALUES = 4;
 const NO_DETAILS: ErrorDetails = { message: null, group: null, transactionalId: null, fields: [], login: null, mayCreate: false };
 /** `FindCoordinatorRequest.CoordinatorType` */
 const [GROUP_KEY, TRANSACTION_KEY] = [0, 1];
@@ -72,7 +73,7 @@ function readErrors(exchange: ReadExchange, response: Decoded, results: readonly
     if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))
       cluster.requests.unsupported.push({ origin, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
     if (errorFacts(apiKey, code).kind === 'success' && apiKey !== DESCRIBE_CONFIGS) continue;
-    const asked = detailsOf(exchange, code);
+    const asked = detailsOf(exchange, code, struct !== bodyEntry(response));
     for (const same of grouped(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
       const [{ resource, struct: holder }] = same;
       if (resource !== null && !isChosen(exchange, resource, cluster)) continue;
@@ -92,7 +93,7 @@ function isChosen({ filter, origin }: ReadExchange, { typeName, name }: NamedRes
   return [name, topics.name(name)].some((each) => filter.resource(codeNamed(resourceTypes, typeName), each));
 }
 
-function detailsOf({ origin: { apiKey }, request, decoded }: ReadExchange, code: number): ErrorDetails {
+function detailsOf({ origin: { apiKey }, request, decoded }: ReadExchange, code: number, isOfOnePart: boolean): ErrorDetails {
   const {
     groupId,
     transactionalId,
@@ -107,23 +108,26 @@ function detailsOf({ origin: { apiKey }, request, decoded }: ReadExchange, code:
     message: null,
     group: (keyType === GROUP_KEY ? (groupId ?? coordinated) : null) ?? null,
     transactionalId: (keyType === TRANSACTION_KEY ? coordinated : transactionalId) ?? null,
-    fields: decoded.request === null || mechanism !== undefined ? [] : unambiguousFields(decoded.request, errorFacts(apiKey, code).fields),
+    fields:
+      decoded.request === null || mechanism !== undefined
+        ? []
+        : fieldValues(decoded.request, errorFacts(apiKey, code).fields, isOfOnePart ? 1 : LISTED_VALUES),
     login: mechanism === undefined ? decoded.sasl : { mechanism, user: null },
     // Before version 4 every request allows it.
     mayCreate: apiKey === METADATA && request !== null && allowAutoTopicCreation !== false,
   };
 }
 
-/** The numbers and texts among these fields that have one value throughout the request. */
-function unambiguousFields(request: Decoded, names: readonly string[]): ErrorDetails['fields'] {
+/** The numbers and texts among these fields that have at most so many values: one of several may belong to a part that didn't fail. */
+function fieldValues(request: Decoded, names: readonly string[], most: number): ErrorDetails['fields'] {
   return names.flatMap((name) => {
     const values = Array.from(fieldsNamed(request, bodyEntry(request), [name]), (field) => {
       const { kind } = nodeAt(request, field);
       if (kind === Kind.string) return mayBeSecret(request.plan.apiKey, name) ? null : textAt(request, field);
       return kind === Kind.int16 || kind === Kind.int32 ? auxAt(request, field) : null;
     });
-    const [value = null, ...others] = new Set(values);
-    return value === null || others.length > 0 ? [] : [[name, value] as const];
+    const distinct = [...new Set(values)].filter((value) => value !== null);
+    return distinct.length > most ? [] : distinct.map((value) => [name, value] as const);
   });
 }
 

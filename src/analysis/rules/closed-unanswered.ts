@@ -3,6 +3,9 @@ import { closedFor } from '../findings/closings.ts';
 import type { Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 
+/** More than a default batch (`batch.size`). */
+const NOTABLE_BYTES = 32 << 10;
+
 export const closedUnanswered: Rule = {
   code: 'closed-unanswered',
   docs: {
@@ -23,6 +26,11 @@ export const closedUnanswered: Rule = {
     );
     yield* closedFor(cluster, 'idle', () => message` without a response: the connection had been idle for too long, most likely`);
     yield* closedFor(cluster, 'stale', () => message` without a response: it may have dropped them before the capture began`);
-    yield* closedFor(cluster, 'unknown', () => message` without a response`);
+    yield* closedFor(
+      cluster,
+      'unknown',
+      ({ bytes }) =>
+        message` without a response${bytes < NOTABLE_BYTES ? '' : message`: the request of ${say.bytes(bytes)} may be too large (socket.request.max.bytes)`}`,
+    );
   },
 };

@@ -8,6 +8,8 @@ import { elapsed, spanOf } from '../instants.ts';
 
 /** A client closes as soon as it has read the size. */
 const CLOSE_MILLIS = 250;
+/** librdkafka's `reconnect.backoff.max.ms`. */
+const RETRY_MILLIS = 10_000;
 
 export const responseTooLarge: Rule = {
   code: 'response-too-large',
@@ -27,11 +29,16 @@ export const responseTooLarge: Rule = {
         return connection?.endedBy === 'client' && millis >= 0 && millis < CLOSE_MILLIS;
       });
     for (const group of grouped(closed, ({ origin, bytes }) => [origin.client.serial, origin.apiKey, bytes])) {
-      // Once may be a client that was shutting down.
-      if (group.length < 2) continue;
       const [{ origin, bytes, maxBytes }] = group;
       const span = spanOf(group.map((each) => each.origin));
-      const asked = maxBytes === null ? '' : message`, larger than the ${say.bytes(maxBytes)} that it asked for`;
+      // A broker sends the first batch whole, however little was asked for (KIP-74).
+      const isOversized = maxBytes !== null && bytes > maxBytes;
+      const wasUnread =
+        group.some(({ isCut }) => isCut) || (group.length > 2 && group.every((each) => connectionOf(cluster, each.origin)?.isReset));
+      // A tool that runs now and then also closes after the same response, and once may be a shutdown.
+      const isRetried = group.length > 1 && elapsed(span.first, span.last) < group.length * RETRY_MILLIS;
+      if (!isRetried || !(isOversized || wasUnread)) continue;
+      const asked = !isOversized ? '' : message`, larger than the ${say.bytes(maxBytes)} that it asked for`;
       yield {
         message: message`${say.sender(origin)} closed the connection ${say.times(group.length)} at a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)}${asked}: too large for the client, most likely`,
         count: group.length,
