@@ -14,7 +14,7 @@ export interface AnswerCommandArguments extends CaptureArguments, FilterArgument
 }
 
 /** Makes an answer for captures with these names. */
-type MakeAnswer<Row> = (
+export type MakeAnswer<Row> = (
   captures: readonly string[],
   settings: { readonly filter: FilterOptions; readonly showSecrets: boolean },
   redactor: Redactor | null,
@@ -40,6 +40,8 @@ export async function runAnswer<Row extends object>(
   );
   const printer = await RowPrinter.create(parsed, show, redactor, captures);
   const settings = await runSettings(parsed, words);
+  // V8 lets its heap grow to four times what is live before it collects, and the model of 100,000 partitions is over 100 MB.
+  process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=25');
   return runDissection(
     { ...settings, filter: answer.filter, redactor, showsSummary: isWholeSummary && printer.isForEyes },
     { ...answerOutput(answer, printer), display: answer.display },

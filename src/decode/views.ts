@@ -82,9 +82,13 @@ function int64Number({ bytes, origin, tape }: Decoded, entry: number): number {
 function arrayReader(readElement: Read): Read {
   return (message, entry) => {
     if (auxAt(message, entry) < 0) return null;
-    const elements: unknown[] = [];
     const end = nextAt(message, entry);
-    for (let child = entry + ENTRY_WORDS; child < end; child = nextAt(message, child)) elements.push(readElement(message, child));
+    // Of its exact length, since the model keeps some: an array that grows has room for 16 more.
+    let count = 0;
+    for (let child = entry + ENTRY_WORDS; child < end; child = nextAt(message, child)) count++;
+    const elements: unknown[] = new Array(count);
+    for (let index = 0, child = entry + ENTRY_WORDS; child < end; child = nextAt(message, child))
+      elements[index++] = readElement(message, child);
     return elements;
   };
 }

@@ -2,7 +2,7 @@ import type { Cluster } from '../analysis/model/cluster.ts';
 import { TrafficQuery } from '../analysis/queries/traffic.ts';
 import { ClusterReader } from '../analysis/read/cluster-reader.ts';
 import { commits } from '../analysis/read/commits.ts';
-import { fetches } from '../analysis/read/fetch.ts';
+import { fetchedVolumes } from '../analysis/read/fetch.ts';
 import { groupMembers } from '../analysis/read/groups.ts';
 import { partitionStates } from '../analysis/read/metadata.ts';
 import { produces } from '../analysis/read/produce.ts';
@@ -38,7 +38,7 @@ export interface TrafficAnswer extends Answer<TrafficRow> {
 /** Finds the rows of `traffic` in one dissection. Throws a `FilterError` for a filter that can't be understood. */
 export function trafficAnswer(
   { filter: options = {} }: Pick<ReadSettings, 'filter'>,
-  readers: readonly Reader[] = [partitionStates, produces, fetches, commits, groupMembers],
+  readers: readonly Reader[] = [partitionStates, produces, fetchedVolumes, commits, groupMembers],
 ): TrafficAnswer {
   // Resources choose rows, not exchanges: one request has many topics, and the name of an id may come later.
   const { resource: _, ...others } = options;

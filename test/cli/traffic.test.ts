@@ -1,8 +1,10 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
+// Tables require() it, which Node 20 can't do while a concurrent test is importing it through yargs.
+import 'string-width';
 import { type FlowRow, type SummaryRecord, summary, traffic } from '../../src/index.ts';
 import { Cells } from '../../src/output/tables/cells.ts';
-import { showTraffic } from '../../src/output/tables/flow-tables.ts';
+import { candidateRows, showTraffic } from '../../src/output/tables/flow-tables.ts';
 import { LiveView } from '../../src/output/tables/live-view.ts';
 import { RowTimes } from '../../src/output/tables/row-times.ts';
 import { TablePrinter } from '../../src/output/tables/table.ts';
@@ -88,6 +90,19 @@ test('a filter takes an id, which is explained once', async (t) => {
   const { stdout, stderr } = await runCli([...choose(`topic:${idOf('audit')}`), scratchFile(t, 'a.pcap', lateName)]);
   t.is(stdout.match(/Produce/g)?.length, 1);
   t.is(stderr.match(/shown by its id/g)?.length, 1);
+});
+
+test('a terminal shows the largest of 6,000 flows and the one that fails, and counts the others', async (t) => {
+  const rows = await traffic(lateName);
+  const flow = rows.find((row) => row.type === 'flow') as FlowRow;
+  const flows = Array.from({ length: 6000 }, (_, index) => ({
+    ...flow,
+    clientId: `app-${index}`,
+    errors: index === 5999 ? { INVALID_RECORD: 1 } : {},
+  }));
+  const leftOut = {};
+  const kept = [...candidateRows([...rows.slice(0, 1), ...flows], leftOut)];
+  t.regex(showTraffic(kept, printer, cells, leftOut), /app-4 .*\n.*app-5999 .*\s+INVALID_RECORD ×1\n +and 5,994 more/);
 });
 
 test('the live view shows recent rates, also across the naming of an id, and fits its screen', async (t) => {

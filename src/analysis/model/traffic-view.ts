@@ -26,11 +26,13 @@ export const flowsOf = derived((cluster): readonly Flow[] => {
 });
 
 /** One for each partition of each cluster. */
-export const partitionsOf = derived((cluster): readonly PartitionLog[] => [...partitionIndex(cluster).values()]);
+export const partitionsOf = derived((cluster): readonly PartitionLog[] =>
+  [...partitionIndex(cluster).values()].flatMap((partitions) => [...partitions.values()].flat()),
+);
 
 /** A partition by the name or id of its topic. Where a capture has several clusters, `server` says of which. */
 export function partitionOf(cluster: Cluster, topic: string, partition: number, server = ''): PartitionLog | undefined {
-  return partitionIndex(cluster).get(placeOf(cluster, { topic, partition, server }));
+  return inClusterOf(cluster, server, partitionIndex(cluster).get(cluster.topics.name(topic))?.get(partition));
 }
 
 /** One for each group and partition. */
@@ -38,9 +40,13 @@ export const lagsOf = derived((cluster): readonly Lag[] => {
   const lags = new Map<string, Lag>();
   for (const offset of cluster.offsets.all()) {
     const { group, partition, server, committed, committer, commits } = offset;
-    const place = placeOf(cluster, offset);
-    const [topic, log] = [cluster.topics.name(offset.topic), partitionIndex(cluster).get(place)];
-    join(lags, `${place} ${group}`, { group, topic, partition, server, committed, committer, commits, log }, joinLags);
+    const [topic, log] = [cluster.topics.name(offset.topic), partitionOf(cluster, offset.topic, partition, server)];
+    join(
+      lags,
+      [clusterIdOf(cluster, server), partition, topic, group].join(' '),
+      { group, topic, partition, server, committed, committer, commits, log },
+      joinLags,
+    );
   }
   return [...lags.values()];
 });
@@ -91,18 +97,32 @@ export function plus(one: number | null, other: number | null): number | null {
   return one === null ? other : one + (other ?? 0);
 }
 
+type Partitions = ReadonlyMap<number, readonly PartitionLog[]>;
+
+/** By topic and partition, one log for each cluster. A topic that needs no joining isn't copied. */
 const partitionIndex = derived((cluster) => {
-  const partitions = new Map<string, PartitionLog>();
+  const topics = new Map<string, Partitions>();
   for (const traffic of cluster.traffic.topics()) {
     const topic = cluster.topics.name(traffic.topic);
-    for (const logs of traffic.logs.values())
-      for (const log of logs) join(partitions, placeOf(cluster, log), topic === log.topic ? log : { ...log, topic }, joinLogs);
+    const all = [...traffic.logs.values()].flat();
+    if (topic === traffic.topic && !topics.has(topic) && all.length === traffic.logs.size) {
+      topics.set(topic, traffic.logs);
+      continue;
+    }
+    const partitions = new Map(topics.get(topic));
+    for (const log of all) {
+      const logs = partitions.get(log.partition) ?? [];
+      const same = inClusterOf(cluster, log.server, logs);
+      const named = topic === log.topic ? log : { ...log, topic };
+      partitions.set(log.partition, logs.filter((each) => each !== same).concat(same ? joinLogs(same, named) : named));
+    }
+    topics.set(topic, partitions);
   }
-  return partitions;
+  return topics;
 });
 
-function placeOf(cluster: Cluster, { topic, partition, server }: Pick<PartitionLog, 'topic' | 'partition' | 'server'>): string {
-  return [clusterIdOf(cluster, server), partition, cluster.topics.name(topic)].join(' ');
+function inClusterOf(cluster: Cluster, server: string, logs: readonly PartitionLog[] = []): PartitionLog | undefined {
+  return logs.find((log) => clusterIdOf(cluster, log.server) === clusterIdOf(cluster, server));
 }
 
 function join<Value>(values: Map<string, Value>, key: string, value: Value, both: (one: Value, other: Value) => Value): void {
@@ -147,7 +167,7 @@ function joinLogs(one: PartitionLog, other: PartitionLog): PartitionLog {
     bytesReplicated: plus(one.bytesReplicated, other.bytesReplicated),
     logStartOffset: latest.logStartOffset ?? one.logStartOffset ?? other.logStartOffset,
     highWatermark,
-    lastStableOffset: one.lastStableOffset.joined(other.lastStableOffset),
+    lastStableOffset: latest.lastStableOffset ?? one.lastStableOffset ?? other.lastStableOffset,
   };
 }
 

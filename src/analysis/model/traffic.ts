@@ -60,7 +60,7 @@ export interface PartitionLog {
   bytesReplicated: number | null;
   logStartOffset: number | null;
   readonly highWatermark: Gauge;
-  readonly lastStableOffset: Gauge;
+  lastStableOffset: number | null;
 }
 
 /** The traffic under one name or id of a topic. */
@@ -105,7 +105,7 @@ export class Traffic {
 
   /** A partition at each server, under one name or id of its topic. */
   logsOf(topic: string, partition: number): readonly PartitionLog[] {
-    return this.#topics.get(topic)?.logs.get(partition) ?? [];
+    return this.#find(topic)?.logs.get(partition) ?? [];
   }
 
   isId(topic: string): boolean {
@@ -115,13 +115,13 @@ export class Traffic {
   /** A request or its response names a topic. Returns the flow for the events of its partitions; null at the limit. */
   requested(origin: Origin, role: Role, topic: string, isId: boolean, latencyNanos: number): Flow | null {
     const key = origin.client.serial * 3 + (role === 'producer' ? 0 : role === 'consumer' ? 1 : 2);
-    let flow = this.#topics.get(topic)?.flows.get(key);
+    let flow = this.#find(topic)?.flows.get(key);
     if (flow?.origin === origin) return flow;
     if (flow === undefined) {
       if (!this.#take('flows', topic.length + originText(origin))) return null;
       const known = this.#topic(topic);
       flow = newFlow(origin, role, known.topic, this.resolution);
-      known.isId = isId;
+      known.isId = isId && known.topic === topic;
       known.flows.set(key, flow);
     }
     // A request without a response is reported late.
@@ -181,7 +181,8 @@ export class Traffic {
     const log = this.#log(event);
     if (log === null) return null;
     observe(log.highWatermark, event.origin, event.highWatermark);
-    observe(log.lastStableOffset, event.origin, event.lastStableOffset);
+    const isCurrent = event.highWatermark === log.highWatermark.value;
+    if (event.lastStableOffset >= (isCurrent ? 0 : (log.lastStableOffset ?? 0))) log.lastStableOffset = event.lastStableOffset;
     if (event.logStartOffset >= 0) log.logStartOffset = event.logStartOffset;
     return log;
   }
@@ -205,9 +206,15 @@ export class Traffic {
     return log;
   }
 
-  #topic(topic: string): TopicTraffic {
-    let known = this.#topics.get(topic);
+  /** An id whose name came first shares the name's entry. */
+  #find(nameOrId: string): TopicTraffic | undefined {
+    return this.#topics.get(nameOrId) ?? this.#topics.get(this.#states.name(nameOrId));
+  }
+
+  #topic(nameOrId: string): TopicTraffic {
+    let known = this.#find(nameOrId);
     if (known === undefined) {
+      const topic = this.#states.name(nameOrId);
       known = { serial: this.#topics.size, topic, isId: false, flows: new Map(), logs: new Map() };
       this.#topics.set(topic, known);
     }
@@ -292,6 +299,6 @@ function newLog(topic: string, partition: number, server: string, resolution: Re
     bytesReplicated: null,
     logStartOffset: null,
     highWatermark: new Gauge(resolution),
-    lastStableOffset: new Gauge(resolution),
+    lastStableOffset: null,
   };
 }

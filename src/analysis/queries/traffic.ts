@@ -138,7 +138,7 @@ export class TrafficQuery {
           bytesConsumed,
           bytesReplicated,
           highWatermark: log.highWatermark.value,
-          lastStableOffset: log.lastStableOffset.value,
+          lastStableOffset: log.lastStableOffset,
         };
       }
     }

@@ -1,8 +1,9 @@
 import { fetchesMetadataLog } from '../../decode/topic-names.ts';
 import { partialViewOf } from '../../decode/views.ts';
+import type { Cluster } from '../model/cluster.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
 import { ByPartition, batchesOf, latencyNanos, reportProblem } from './partitions.ts';
-import type { Reader } from './reader.ts';
+import type { ReadExchange, Reader } from './reader.ts';
 
 /** `ListOffsetsRequest.LATEST_TIMESTAMP` and `CONSUMER_REPLICA_ID`. */
 const LATEST = -1;
@@ -11,39 +12,7 @@ const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset:
 
 /** Who reads what, and where the logs end. In a fetch session either message names only the partitions that changed (KIP-227). */
 export const fetches: Reader = {
-  Fetch(exchange, cluster) {
-    const { origin, decoded } = exchange;
-    const { traffic, fetchers } = cluster;
-    if (decoded.request === null || fetchesMetadataLog(decoded.request)) return;
-    const request = partialViewOf<'FetchRequest'>(decoded.request);
-    const replicaId = request.replicaId ?? request.replicaState?.replicaId;
-    // From version 15 a follower names itself at the very end of its request (KIP-903).
-    if (replicaId === undefined && decoded.request.error !== null) return;
-    const role = (replicaId ?? CONSUMER) >= 0 ? 'follower' : 'consumer';
-    const response = decoded.response && partialViewOf<'FetchResponse'>(decoded.response);
-    const fetcher = readFetcher(exchange, cluster, role === 'consumer');
-    const latency = latencyNanos(decoded);
-    for (const { topic: name, topicId } of request.topics ?? []) {
-      const topic = name ?? topicId;
-      const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
-      if (flow && response?.errorCode && response.responses?.length === 0) traffic.failed(flow, response.errorCode);
-    }
-    for (const { topic: name, topicId, partitions = [] } of response?.responses ?? []) {
-      const topic = name ?? topicId;
-      const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
-      if (!flow) continue;
-      for (const data of partitions) {
-        const { partitionIndex: partition, errorCode, highWatermark = -1, lastStableOffset = -1, logStartOffset = -1 } = data;
-        if (partition === undefined || errorCode === undefined) continue;
-        const batches = batchesOf(decoded, 'response', data);
-        reportProblem(decoded, 'response', partition, batches);
-        const event = { origin, topic, partition, errorCode, highWatermark, lastStableOffset, logStartOffset, batches };
-        traffic.fetched(flow, event);
-        if (fetcher !== null) fetchers.fetched(fetcher, event);
-      }
-    }
-    fetcher?.ended();
-  },
+  Fetch: (exchange, cluster) => readFetch(exchange, cluster, true),
 
   ShareFetch({ origin, request, decoded }, { traffic }) {
     const response = decoded.response && partialViewOf<'ShareFetchResponse'>(decoded.response);
@@ -90,3 +59,40 @@ export const fetches: Reader = {
     }
   },
 };
+
+/** The same without the positions of consumers, which only rules need. */
+export const fetchedVolumes: Reader = { ...fetches, Fetch: (exchange, cluster) => readFetch(exchange, cluster, false) };
+
+function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositions: boolean): void {
+  const { origin, decoded } = exchange;
+  const { traffic, fetchers } = cluster;
+  if (decoded.request === null || fetchesMetadataLog(decoded.request)) return;
+  const request = partialViewOf<'FetchRequest'>(decoded.request);
+  const replicaId = request.replicaId ?? request.replicaState?.replicaId;
+  // From version 15 a follower names itself at the very end of its request (KIP-903).
+  if (replicaId === undefined && decoded.request.error !== null) return;
+  const role = (replicaId ?? CONSUMER) >= 0 ? 'follower' : 'consumer';
+  const response = decoded.response && partialViewOf<'FetchResponse'>(decoded.response);
+  const fetcher = withPositions ? readFetcher(exchange, cluster, role === 'consumer') : null;
+  const latency = latencyNanos(decoded);
+  for (const { topic: name, topicId } of request.topics ?? []) {
+    const topic = name ?? topicId;
+    const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
+    if (flow && response?.errorCode && response.responses?.length === 0) traffic.failed(flow, response.errorCode);
+  }
+  for (const { topic: name, topicId, partitions = [] } of response?.responses ?? []) {
+    const topic = name ?? topicId;
+    const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
+    if (!flow) continue;
+    for (const data of partitions) {
+      const { partitionIndex: partition, errorCode, highWatermark = -1, lastStableOffset = -1, logStartOffset = -1 } = data;
+      if (partition === undefined || errorCode === undefined) continue;
+      const batches = batchesOf(decoded, 'response', data);
+      reportProblem(decoded, 'response', partition, batches);
+      const event = { origin, topic, partition, errorCode, highWatermark, lastStableOffset, logStartOffset, batches };
+      traffic.fetched(flow, event);
+      if (fetcher !== null) fetchers.fetched(fetcher, event);
+    }
+  }
+  fetcher?.ended();
+}

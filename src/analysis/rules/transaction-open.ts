@@ -65,7 +65,7 @@ function* blockedIn(cluster: Cluster): Generator<Blocked> {
     const suspects = owner ? (writersWith.get(owner.transactionalId) ?? []) : writers;
     const isAbandoned = suspects.every(({ origin }) => elapsed(origin.last, wait.until.last) >= MIN_MILLIS);
     // The end may show on another connection only.
-    const stable = partitionOf(cluster, position.topic, position.partition, position.origin.server)?.lastStableOffset.value ?? 0;
+    const stable = partitionOf(cluster, position.topic, position.partition, position.origin.server)?.lastStableOffset ?? 0;
     yield { position, wait: { ...wait, isOver: wait.isOver || stable > wait.offset }, owner, isAbandoned };
   }
 }

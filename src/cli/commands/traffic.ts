@@ -4,9 +4,9 @@ import { filterOptions } from '../filter-options.ts';
 import { answerOptions, captureOptions } from '../options.ts';
 import { isFile } from '../pager.ts';
 import { redactOptions } from '../redact-option.ts';
-import { runAnswer } from '../run-answer.ts';
+import { type AnswerCommandArguments, type MakeAnswer, runAnswer } from '../run-answer.ts';
 import { captureNames } from '../run-settings.ts';
-import { createTerminalTheme } from '../terminal.ts';
+import { createTerminalTheme, terminalWidth } from '../terminal.ts';
 
 const ABOUT =
   "Shows who produces to and consumes from which topic, each partition's share, and each group's lag. With --interface or a pipe, a " +
@@ -30,13 +30,27 @@ export const trafficCommand = defineCommand({
       .option('rows', { choices: ROWS, requiresArg: true, describe: 'Print only the rows of this type, and all of them' })
       .options(redactOptions),
   async run(parsed) {
-    const { showTraffic } = await import('../../output/tables/flow-tables.ts');
-    const canRedraw = process.stdout.isTTY && process.env['TERM'] !== 'dumb' && (parsed.format ?? 'table') === 'table';
-    if (canRedraw && (parsed.interface !== undefined || !captureNames(parsed, parsed._).every(isFile))) {
-      const [{ liveTraffic }, theme] = await Promise.all([import('../live-traffic.ts'), createTerminalTheme(parsed)]);
-      return runAnswer(parsed, (_, settings, redactor) => liveTraffic(settings, redactor, theme, parsed), showTraffic);
-    }
-    const { trafficAnswer } = await import('../../library/traffic.ts');
-    return runAnswer(parsed, (_, settings) => trafficAnswer(settings), showTraffic);
+    const { candidateRows, showTraffic } = await import('../../output/tables/flow-tables.ts');
+    const isScreen = terminalWidth() !== null && (parsed.format ?? 'table') === 'table' && parsed.rows === undefined;
+    const makeAnswer = await answerMaker(parsed);
+    const leftOut = {};
+    return runAnswer(
+      parsed,
+      (...given) => {
+        const answer = makeAnswer(...given);
+        return isScreen ? { ...answer, rows: (record) => candidateRows(answer.rows(record), leftOut) } : answer;
+      },
+      (rows: readonly TrafficRow[], printer, cells) => showTraffic(rows, printer, cells, leftOut),
+    );
   },
 });
+
+async function answerMaker(parsed: AnswerCommandArguments): Promise<MakeAnswer<TrafficRow>> {
+  const canRedraw = process.stdout.isTTY && process.env['TERM'] !== 'dumb' && (parsed.format ?? 'table') === 'table';
+  if (canRedraw && (parsed.interface !== undefined || !captureNames(parsed, parsed._).every(isFile))) {
+    const [{ liveTraffic }, theme] = await Promise.all([import('../live-traffic.ts'), createTerminalTheme(parsed)]);
+    return (_, settings, redactor) => liveTraffic(settings, redactor, theme, parsed);
+  }
+  const { trafficAnswer } = await import('../../library/traffic.ts');
+  return (_, settings) => trafficAnswer(settings);
+}

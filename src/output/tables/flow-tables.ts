@@ -9,6 +9,7 @@ import type { Cell, Column, Table, TablePrinter } from './table.ts';
 const MOST_TOPICS = 15;
 const MOST_CLIENTS = 5;
 const MOST_ROWS = 20;
+const CANDIDATES = 5000;
 const SHARE_COLUMNS = 8;
 
 /** A column with its cells; one whose cells are all null is left out. */
@@ -20,18 +21,32 @@ export function tableOf<Row>(title: string, rows: readonly Row[], all: readonly 
   return { title, columns, prose: columns.at(-1)?.heading === '', rows: rows.map((row) => columns.map(({ cell }) => cell(row) ?? empty)) };
 }
 
+/** The rows that a terminal may show: the first of each type, and flows with errors. Counts the others in `leftOut`. */
+export function* candidateRows(rows: Iterable<TrafficRow>, leftOut: LeftOut): Generator<TrafficRow> {
+  const kept = { topic: 0, flow: 0, partition: 0, group: 0, lag: 0, failing: 0 };
+  for (const row of rows) {
+    if (kept[row.type === 'flow' && hasErrors(row) ? 'failing' : row.type]++ < CANDIDATES) yield row;
+    else leftOut[row.type] = (leftOut[row.type] ?? 0) + 1;
+  }
+}
+
+export type LeftOut = Partial<Record<TrafficRow['type'], number>>;
+
+const hasErrors = ({ errors }: FlowRow) => Object.keys(errors).length > 0;
+
 /** The tables of `traffic`. Into a pipe, and where one type of rows is asked for, nothing is left out. */
-export function showTraffic(rows: readonly TrafficRow[], printer: TablePrinter, cells: Cells): string {
+export function showTraffic(rows: readonly TrafficRow[], printer: TablePrinter, cells: Cells, leftOut: LeftOut = {}): string {
   if (rows.length === 0) return printer.text(cells.plain('No Produce, Fetch or committed offset to show.'));
   const of = <Type extends TrafficRow['type']>(type: Type) =>
     rows.filter((row): row is Extract<TrafficRow, { type: Type }> => row.type === type);
   const isWhole = printer.width === null || rows[0]?.type === rows.at(-1)?.type;
   const table = <Row extends TrafficRow>(all: Row[], make: (rows: Row[], cells: Cells) => Table, choose: (rows: Row[]) => Row[]): Table => {
     const shown = isWhole ? all : choose(all);
-    const more = all.length - shown.length;
+    const type = all[0]?.type ?? 'flow';
+    const more = all.length - shown.length + (leftOut[type] ?? 0);
     return {
       ...make(shown, cells),
-      footers: more === 0 ? [] : [cells.command(['traffic', '--rows', all[0]?.type ?? ''], `and ${countText(more)} more: `)],
+      footers: more === 0 ? [] : [cells.command(['traffic', '--rows', type], `and ${countText(more)} more: `)],
     };
   };
   const first = <Row>(all: Row[]) => all.slice(0, MOST_ROWS);
@@ -68,7 +83,7 @@ function largestFlows(flows: readonly FlowRow[], topics: readonly TopicRow[]): F
   const largest = new Set(topics.slice(0, MOST_TOPICS).map(({ topic }) => topic));
   const chosen = (clients.length > 0 ? clients : flows).filter(({ topic }) => largest.has(topic));
   const shown = new Set([
-    ...clients.filter(({ errors }) => Object.keys(errors).length > 0).slice(0, MOST_CLIENTS),
+    ...clients.filter(hasErrors).slice(0, MOST_CLIENTS),
     ...grouped(chosen, ({ topic, role }) => [topic, role]).flatMap((each) => each.slice(0, MOST_CLIENTS)),
   ]);
   return flows.filter((flow) => shown.has(flow));
