@@ -100,11 +100,15 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     last: PacketPosition | null,
     damage: Reason | null,
   ): Frame {
+    return this.frameAround(facts.ownsBytes ? bytes : new Uint8Array(bytes.subarray(start, end)), facts, last, damage);
+  }
+
+  /** A frame that refers to `bytes` without copying them. */
+  protected frameAround(bytes: Uint8Array, facts: FrameFacts, last: PacketPosition | null, damage: Reason | null): Frame {
     const { size, first, offset, omittedBytes } = facts;
-    const own = facts.ownsBytes ? bytes : new Uint8Array(bytes.subarray(start, end));
     const { conversation } = this;
     const seq = conversation.seqAt(this.#side, offset);
-    const frame: Frame = { bytes: own, omittedBytes, size, first: copyPosition(first), last, streamOffset: offset, seq, damage };
+    const frame: Frame = { bytes, omittedBytes, size, first: copyPosition(first), last, streamOffset: offset, seq, damage };
     if (conversation.connection.tls === undefined || seq === null) return frame;
     const lastSeq = conversation.seqAt(this.#side, offset + 4 + size - 1);
     return lastSeq === null ? frame : { ...frame, encryptedBytes: (lastSeq + 1 - seq) | 0 };

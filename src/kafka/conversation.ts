@@ -208,7 +208,6 @@ export class Conversation implements Keeper {
     const { redirected } = this.#tcp;
     this.options.exchanges.exchange({
       connection: this.connection,
-      ...(redirected ? { redirected } : {}),
       apiKey,
       apiVersion,
       correlationId,
@@ -217,6 +216,7 @@ export class Conversation implements Keeper {
       response,
       waited,
       reason: reason ?? response?.damage ?? frame.damage,
+      ...(redirected ? { redirected } : null),
     });
   }
 

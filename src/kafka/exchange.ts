@@ -47,7 +47,10 @@ export type Reason =
 
 /** One Kafka frame of an asked-for API, with the bytes that the capture holds of it. */
 export interface Frame {
-  /** The frame's own copy, size prefix first; shorter than `size + 4` where bytes are missing: it ends at the first that is. */
+  /**
+   * Size prefix first; shorter than `size + 4` where bytes are missing: it ends at the first that is. The frame's own copy, except in a
+   * response of the `recordApis`, where they are borrowed.
+   */
   readonly bytes: Uint8Array;
   /**
    * Bytes of records that are left out of `bytes`. Above 0, `bytes` are not those of the wire: records fields hold batch headers only, and

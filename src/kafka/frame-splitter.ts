@@ -43,6 +43,8 @@ export interface FrameConsumer {
 const NOTHING = new Uint8Array(0);
 const FIRST_HEAD_BYTES = 64;
 const FIRST_COLLECTED_BYTES = 512;
+/** Frames up to this size are collected in reused memory; larger ones in their own, which saves a copy. */
+const REUSED_BYTES = 1 << 20;
 
 /**
  * Splits one direction into frames by their int32 size, over any segmentation. A frame nobody asked for is counted down and never
@@ -199,7 +201,7 @@ export class FrameSplitter implements FrameFacts {
       return frameEnd;
     }
     this.#remaining = frameEnd - end;
-    if (use === FrameUse.collect) this.#startCollecting(bytes, at, until, size);
+    if (use === FrameUse.collect) this.#startCollecting(bytes, at, until);
     return until;
   }
 
@@ -234,7 +236,7 @@ export class FrameSplitter implements FrameFacts {
     this.#headLength = 0;
     const use = this.#consumer.head(this.#head, 0, length, this);
     this.#remaining = 4 + size - length;
-    if (use === FrameUse.collect) this.#startCollecting(this.#head, 0, length, size);
+    if (use === FrameUse.collect) this.#startCollecting(this.#head, 0, length);
     else if (use !== FrameUse.skip) {
       this.#scan = new RecordScan(use, 4 + size, this.#spare);
       this.#scan.data(this.#head, 0, length);
@@ -244,8 +246,8 @@ export class FrameSplitter implements FrameFacts {
     return at;
   }
 
-  #startCollecting(bytes: Uint8Array, start: number, end: number, size: number): void {
-    this.#collected = new Uint8Array(Math.min(4 + size, Math.max(FIRST_COLLECTED_BYTES, end - start)));
+  #startCollecting(bytes: Uint8Array, start: number, end: number): void {
+    this.#collected = this.#spare.take(Math.max(FIRST_COLLECTED_BYTES, end - start));
     this.#collectedLength = 0;
     this.#collect(bytes, start, end);
   }
@@ -258,7 +260,7 @@ export class FrameSplitter implements FrameFacts {
       const all = 4 + this.size;
       const length = Math.max(needed, 2 * collected.length);
       // What holds all of the frame, and no more, becomes the frame's own.
-      const grown = length < all ? this.#spare.take(length) : new Uint8Array(all);
+      const grown = length < all || all <= REUSED_BYTES ? this.#spare.take(length) : new Uint8Array(all);
       grown.set(collected.subarray(0, this.#collectedLength));
       this.#spare.give(collected);
       collected = grown;

@@ -31,6 +31,7 @@ export class KeptBytes {
     else if (this.#large === keeper) this.#large = null;
     this.#count(keeper);
     const room = this.#limit + (this.#large === null ? 0 : (this.#taken.get(this.#large) ?? 0));
+    if (this.#bytes <= room) return;
     for (const oldest of this.#taken.keys()) {
       if (this.#bytes <= room || oldest === keeper) return;
       if (oldest === this.#large) continue;

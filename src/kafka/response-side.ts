@@ -1,11 +1,11 @@
 import { copyPosition, nanosBetween, type PacketPosition } from '../capture/packet.ts';
-import { API_VERSIONS, isFlexible } from '../schema/api-keys.ts';
+import { API_VERSIONS, isFlexible, recordApis } from '../schema/api-keys.ts';
 import { UNSUPPORTED_VERSION } from '../schema/error-codes.ts';
 import { beginsWithThrottleTime } from '../schema/throttle-time.ts';
 import { int16, int32 } from '../wire/bytes.ts';
 import type { Conversation } from './conversation.ts';
 import { ConversationSide } from './conversation-side.ts';
-import type { Reason } from './exchange.ts';
+import type { Frame, Reason } from './exchange.ts';
 import { Fit } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { NO_REQUESTS, type PendingRequest } from './pending.ts';
@@ -115,8 +115,14 @@ export class ResponseSide extends ConversationSide {
     if (request.last !== null && nanosBetween(request.last, position) < 0) {
       conversation.report('server', position, { code: 'response-before-request', message: 'a response was recorded before its request' });
     }
-    const kept = request.isAsked ? this.frameOf(bytes, start, end, frame, copyPosition(position), null) : null;
+    const kept = request.isAsked ? this.#wholeFrame(request, bytes, start, end, frame, copyPosition(position)) : null;
     conversation.answered(request, frame, position, kept, null);
+  }
+
+  /** Produce and Fetch are most of all traffic: their responses are copied only if they must wait for the end of their request. */
+  #wholeFrame(request: PendingRequest, bytes: Uint8Array, start: number, end: number, facts: FrameFacts, last: PacketPosition): Frame {
+    if (request.frame === null || !recordApis.has(request.apiKey)) return this.frameOf(bytes, start, end, facts, last, null);
+    return this.frameAround(bytes.subarray(start, end), facts, last, null);
   }
 
   damaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {

@@ -1,5 +1,5 @@
 /** Smaller ones are soon made, and soon collected. */
-const LEAST_BYTES = 4096;
+const LEAST_BYTES = 512;
 const MOST_BYTES = 4 << 20;
 const MOST_PIECES = 64;
 
@@ -13,9 +13,9 @@ export class SpareBuffers {
 
   /** Memory of `length` bytes, or up to twice as many, of any content. */
   take(length: number): Uint8Array {
-    const at = length < LEAST_BYTES ? -1 : this.#spare.findIndex((spare) => spare.length >= length && spare.length <= 2 * length);
-    const [found] = at < 0 ? [] : this.#spare.splice(at, 1);
-    if (found === undefined) return new Uint8Array(length);
+    const at = length < LEAST_BYTES ? -1 : this.#spare.findLastIndex((spare) => spare.length >= length && spare.length <= 2 * length);
+    if (at < 0) return new Uint8Array(length);
+    const found = (at === this.#spare.length - 1 ? this.#spare.pop() : this.#spare.splice(at, 1)[0]) as Uint8Array;
     this.#bytes -= found.length;
     return found;
   }

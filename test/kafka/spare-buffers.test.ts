@@ -20,8 +20,8 @@ test('memory that was given is taken again where it fits, and is at most twice w
 
 test('small pieces and huge ones are left to the garbage collection', (t) => {
   for (const [length, isKept] of [
-    [4_095, false],
-    [4_096, true],
+    [511, false],
+    [512, true],
     [4 << 20, true],
     [(4 << 20) + 1, false],
   ] as const) {

@@ -43,7 +43,11 @@ export class CoarseLatency {
   #count(step: number, count: number): void {
     const data = this.#data;
     let at = 0;
-    while (at < data.length && (data[at] as number) < step) at += 2;
+    for (let end = data.length; at < end; ) {
+      const middle = 2 * ((at + end) >> 2);
+      if ((data[middle] as number) < step) at = middle + 2;
+      else end = middle;
+    }
     if (at < data.length && data[at] === step) (data[at + 1] as number) += count;
     else this.#data = data.slice(0, at).concat([step, count], data.slice(at));
   }

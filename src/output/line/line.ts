@@ -80,10 +80,11 @@ export class LinePrinter {
     const asked = safeText(askedText(decoded));
     const { text, isBad } = answerOf(decoded, this.#showSecrets);
     // Requests of other APIs often fill their column, and would run into the response.
-    const answer = { text: exchange.apiKey === DESCRIBE_CONFIGS ? text : `-> ${text}`, isBad };
+    const answer = { text: safeText(exchange.apiKey === DESCRIBE_CONFIGS ? text : `-> ${text}`), isBad };
     // A long client id takes what the texts behind it leave.
-    const spare = columns.asked + columns.answer - columnsOf(asked) - columnsOf(safeText(answer.text));
-    const taken = Math.max(0, Math.min(columnsOf(id) - columns.clientId, spare));
+    const excess = columnsOf(id) - columns.clientId;
+    const taken =
+      excess <= 0 ? 0 : Math.max(0, Math.min(excess, columns.asked + columns.answer - columnsOf(asked) - columnsOf(answer.text)));
     const cells = [
       paint(theme.span, String(number).padStart(columns.number)),
       this.#cell(timeCell(decoded, this.#times, columns.time), columns.time, theme.span),
@@ -103,7 +104,7 @@ export class LinePrinter {
     const theme = this.#theme;
     const columns = this.#columns;
     const style = answer.isBad ? theme.bad : theme.value;
-    const text = safeText(answer.text);
+    const { text } = answer;
     if (!this.#isLimited) {
       return `${paint(theme.type, padded(asked, columns.asked))} ${paint(style, padded(text, columns.answer))} ${latency.padStart(columns.latency)}`;
     }

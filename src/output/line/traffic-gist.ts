@@ -69,7 +69,8 @@ export function responseGist(response: Decoded, decoded: DecodedExchange): { tex
 }
 
 function mentions(message: Decoded, { exchange, context }: DecodedExchange): Mentions {
-  return mentionsOf(message, context?.topics, Boolean(exchange[message.plan.side]?.omittedBytes));
+  const frame = message.plan.side === 'request' ? exchange.request : exchange.response;
+  return mentionsOf(message, context?.topics, Boolean(frame?.omittedBytes));
 }
 
 function isOnlyPlace({ topic, partition }: Place, decoded: DecodedExchange): boolean {
