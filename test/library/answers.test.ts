@@ -20,7 +20,8 @@ test('summary, timeline and diff give the rows that the commands print', async (
   ];
   for (const [rows, words] of cases) {
     const { stdout } = await runCli([...words, '-q', INCIDENT]);
-    t.is(lines(rows), stdout, words.join(' '));
+    // Only the commands say why an empty answer may be incomplete.
+    t.is(lines(rows), rows.length === 0 ? stdout.replace(/^\{"type":"unseen".*\n/gm, '') : stdout, words.join(' '));
   }
   t.true((cases[1]?.[0].length ?? 0) > 0);
 });

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { Cluster } from '../../../src/analysis/model/cluster.ts';
 import { summary, timeline } from '../../../src/index.ts';
-import { MAX_CONFIG_BYTES } from '../../../src/limits.ts';
+import { MAX_CONFIG_BYTES, MAX_CONFIG_TEXT } from '../../../src/limits.ts';
 import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
@@ -9,18 +9,27 @@ import { alter, captureOf, describe, frame } from '../lab.ts';
 
 const LONG = 30_000;
 
-test('equal configs are stored once, and others up to MAX_CONFIG_BYTES', (t) => {
+test('equal configs are stored once, and others up to MAX_CONFIG_TEXT', (t) => {
   const { configs, limits } = new Cluster();
   const setOf = (value: string) => configs.sets.of([{ key: 'k', value, source: 5, isSensitive: false, fallback: null }]);
   t.is(setOf('a'), setOf('a'));
-  const count = Math.floor(MAX_CONFIG_BYTES / (3 * LONG));
+  const count = Math.floor(MAX_CONFIG_TEXT / (2 * LONG));
   const kept = Array.from({ length: count }, (_, at) => setOf(String(at).padEnd(LONG))).filter(Boolean).length;
   t.true(kept > 0.98 * count && kept < count);
   t.deepEqual([...limits.dropped], [['described resources', count - kept]]);
 });
 
+test('distinct keys are stored up to MAX_CONFIG_BYTES', (t) => {
+  const setOf = (length: number) =>
+    new Cluster().configs.sets.of(
+      Array.from({ length }, (_, at) => ({ key: `${at}`, value: '', source: 5, isSensitive: false, fallback: null })),
+    );
+  t.not(setOf(MAX_CONFIG_BYTES / 1250), null);
+  t.true(setOf(MAX_CONFIG_BYTES / 1200) === null);
+});
+
 test('past the limit, timeline and diff say so, --strict fails, and alterations are still found', async (t) => {
-  const length = Math.ceil(MAX_CONFIG_BYTES / (3 * 6 * LONG));
+  const length = Math.ceil(MAX_CONFIG_TEXT / (2 * 6 * LONG));
   const says = Array.from({ length }, (_, at) => describe(at, `topic:t${at}`, [{ key: 'k', value: String(at).padEnd(LONG, '\x01') }]));
   const path = scratchFile(t, 'full.pcap', captureOf({ says: [...says, alter(length, 'topic:orders', [['retention.ms', 0, '1']])] }));
   const table = await runCli(['timeline', '--strict', '-f', 'table', path]);

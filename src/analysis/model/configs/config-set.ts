@@ -62,6 +62,9 @@ function isIdentical(one: ConfigEntry, other: ConfigEntry): boolean {
   return one.isSensitive === other.isSensitive && isSame(one, other) && isSame(one.fallback, other.fallback);
 }
 
+/** What a query takes for each key of the resource that it is working on. */
+const KEY_BYTES = 1024;
+
 type StoredEntry = ConfigEntry & { readonly id: number };
 
 /** Stores each distinct entry, list of keys and set once: most topics have the same defaults. */
@@ -69,11 +72,11 @@ export class ConfigSets {
   readonly #entries = new Map<string, StoredEntry>();
   readonly #layouts = new Map<string, ReadonlyMap<string, number>>();
   readonly #sets = new Map<string, ConfigSet>();
-  readonly #reserve: (bytes: number) => boolean;
+  readonly #reserve: (bytes: number, text: number) => boolean;
   /** The next resource mostly has the same entries in the same places, which saves looking them up. */
   #previous: { readonly entries: readonly StoredEntry[]; readonly positions: ReadonlyMap<string, number> } | null = null;
 
-  constructor(reserve: (bytes: number) => boolean) {
+  constructor(reserve: (bytes: number, text: number) => boolean) {
     this.#reserve = reserve;
   }
 
@@ -89,12 +92,12 @@ export class ConfigSets {
     const positions = hasSameKeys ? previous.positions : this.#layoutOf(entries.map(({ key }) => key));
     if (positions === null) return null;
     this.#previous = { entries, positions };
-    return this.#intern(this.#sets, entries.map(({ id }) => id).join(), 8 * entries.length, () => new ConfigSet(entries, positions));
+    return this.#intern(this.#sets, entries.map(({ id }) => id).join(), [12 * entries.length, 0], () => new ConfigSet(entries, positions));
   }
 
   #entryOf({ key, value, source, isSensitive, fallback }: ConfigEntry): StoredEntry | null {
     const text = JSON.stringify([key, value, source, isSensitive, fallback]);
-    return this.#intern(this.#entries, text, 2 * text.length, () => ({
+    return this.#intern(this.#entries, text, [64, 2 * text.length], () => ({
       key,
       value,
       source,
@@ -105,12 +108,13 @@ export class ConfigSets {
   }
 
   #layoutOf(keys: readonly string[]): ReadonlyMap<string, number> | null {
-    return this.#intern(this.#layouts, JSON.stringify(keys), 48 * keys.length, () => new Map(keys.map((key, at) => [key, at])));
+    const text = JSON.stringify(keys);
+    return this.#intern(this.#layouts, text, [KEY_BYTES * keys.length, text.length], () => new Map(keys.map((key, at) => [key, at])));
   }
 
-  #intern<Value>(known: Map<string, Value>, id: string, bytes: number, make: () => Value): Value | null {
+  #intern<Value>(known: Map<string, Value>, id: string, [bytes, text]: readonly [number, number], make: () => Value): Value | null {
     let value = known.get(id);
-    if (value === undefined && this.#reserve(128 + id.length + bytes)) {
+    if (value === undefined && this.#reserve(128 + bytes, text)) {
       value = make();
       known.set(id, value);
     }

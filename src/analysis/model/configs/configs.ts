@@ -1,6 +1,6 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import type { Resource } from '../../../decode/resources.ts';
-import { MAX_CONFIG_BYTES } from '../../../limits.ts';
+import { MAX_CONFIG_BYTES, MAX_CONFIG_TEXT } from '../../../limits.ts';
 import { elapsed, inOrder, isAfter } from '../../instants.ts';
 import { type Limits, textLength } from '../bounded.ts';
 import type { Brokers } from '../brokers.ts';
@@ -9,23 +9,26 @@ import { type ConfigSet, ConfigSets } from './config-set.ts';
 import { type ConfigChange, type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, type MetadataLog } from './facts.ts';
 import { ConfigHistory, type DatedValue } from './history.ts';
 
-/** Each has {@link MAX_CONFIG_BYTES} of its own, so that a UI which reads all topics can't crowd out an alteration. */
+/** Each has limits of its own, so that a UI which reads all topics can't crowd out an alteration. */
 type Store = 'described resources' | 'alterations and metadata records';
 
 /** Heap bytes besides texts, measured on Node 20. */
-const BYTES = { resource: 176, description: 112, client: 64, write: 448, edit: 96, record: 256 } as const;
+const BYTES = { resource: 176, description: 112, client: 64, write: 448, edit: 96, change: 280, record: 256 } as const;
 /** Shared by all lists that are still empty; see {@link appended}. */
 const NONE: never[] = [];
 
 /** What responses, requests and the metadata log say about configs. */
 export class Configs {
-  readonly sets = new ConfigSets((bytes) => this.#reserve('described resources', bytes));
+  readonly sets = new ConfigSets((bytes, text) => this.#reserve('described resources', bytes, text));
   readonly #limits: Limits;
   readonly #brokers: Brokers;
   readonly #resources = new Map<number, Map<string, ConfigResource>>();
   readonly #writes = new Set<ConfigWrite>();
   readonly #logs = new Map<string | null, MetadataLog & { readonly known: Set<number | string> }>();
-  readonly #used: Record<Store, number> = { 'described resources': 0, 'alterations and metadata records': 0 };
+  readonly #used: Record<Store, { bytes: number; text: number }> = {
+    'described resources': { bytes: 0, text: 0 },
+    'alterations and metadata records': { bytes: 0, text: 0 },
+  };
   #history: ConfigHistory | null = null;
 
   constructor(limits: Limits, brokers: Brokers) {
@@ -35,7 +38,7 @@ export class Configs {
 
   /** Whether there is room for resources that a filter leaves out: they show the defaults of the chosen ones. */
   get hasSpareRoom(): boolean {
-    return Object.values(this.#used).every((bytes) => bytes < MAX_CONFIG_BYTES / 8);
+    return Object.values(this.#used).every(({ bytes, text }) => bytes < MAX_CONFIG_BYTES / 8 && text < MAX_CONFIG_TEXT / 8);
   }
 
   /** A successful DescribeConfigs result. It extends an equal one, if `mayExtend` accepts the time of that. */
@@ -51,7 +54,7 @@ export class Configs {
         configs.conflicts(other) || (areComplete && other.entries.length !== configs.entries.length);
       if (open.some((other) => differs(other.configs, isComplete && other.isComplete))) resource.openFrom = descriptions.length;
       const description = { server, configs, isComplete, first: at, last: at, clientId: client.id, count: 1, otherClients: null };
-      if (this.#reserve('described resources', BYTES.description + textLength(client.id)))
+      if (this.#reserve('described resources', BYTES.description, textLength(client.id)))
         resource.descriptions = appended(descriptions, description);
       return;
     }
@@ -59,7 +62,7 @@ export class Configs {
     else if (isAfter(same.first, at)) same.first = at;
     const count = same.otherClients?.get(client.id) ?? 0;
     if (same.clientId === client.id) same.count++;
-    else if (count > 0 || this.#reserve('described resources', BYTES.client * (same.otherClients ? 1 : 3) + textLength(client.id)))
+    else if (count > 0 || this.#reserve('described resources', BYTES.client * (same.otherClients ? 1 : 3), textLength(client.id)))
       same.otherClients = (same.otherClients ?? new Map()).set(client.id, count + 1);
   }
 
@@ -73,9 +76,9 @@ export class Configs {
       if (!absorbs(write, other)) continue;
       resource.writes.splice(resource.writes.lastIndexOf(other), 1);
       this.#writes.delete(other);
-      this.#used['alterations and metadata records'] -= bytesOf(other);
+      this.#reserve('alterations and metadata records', -bytesOf(other), -textOf(other));
     }
-    if (!this.#reserve('alterations and metadata records', bytesOf(write))) return;
+    if (!this.#reserve('alterations and metadata records', bytesOf(write), textOf(write))) return;
     this.#writes.add(write);
     resource.writes = appended(resource.writes, write);
   }
@@ -85,8 +88,8 @@ export class Configs {
     const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, known: new Set() };
     const id = record.offset ?? JSON.stringify([named.type, named.name, record.key]);
     const resource = log.known.has(id) ? null : this.#ensure(named, 'alterations and metadata records');
-    const bytes = BYTES.record + textLength(record.key, record.value, clusterId);
-    if (resource === null || !this.#reserve('alterations and metadata records', bytes)) return;
+    const text = textLength(record.key, record.value, clusterId);
+    if (resource === null || !this.#reserve('alterations and metadata records', BYTES.record + BYTES.change, text)) return;
     this.#logs.set(clusterId, log);
     log.known.add(id);
     log.skewMillis = Math.min(log.skewMillis, elapsed(record.at, last));
@@ -128,15 +131,16 @@ export class Configs {
   #ensure({ type, name }: Resource, store: Store): ConfigResource | null {
     this.#history = null;
     const known = this.get(type, name);
-    if (known !== undefined || !this.#reserve(store, BYTES.resource + name.length)) return known ?? null;
+    if (known !== undefined || !this.#reserve(store, BYTES.resource, name.length)) return known ?? null;
     const resource = { type, name, descriptions: NONE, openFrom: 0, writes: NONE, records: NONE };
     this.#resources.set(type, (this.#resources.get(type) ?? new Map()).set(name, resource));
     return resource;
   }
 
-  #reserve(store: Store, bytes: number): boolean {
-    const fits = this.#used[store] + bytes <= MAX_CONFIG_BYTES;
-    if (fits) this.#used[store] += bytes;
+  #reserve(store: Store, bytes: number, text: number): boolean {
+    const used = { bytes: this.#used[store].bytes + bytes, text: this.#used[store].text + text };
+    const fits = used.bytes <= MAX_CONFIG_BYTES && used.text <= MAX_CONFIG_TEXT;
+    if (fits) this.#used[store] = used;
     else this.#limits.drop(store);
     return fits;
   }
@@ -149,9 +153,14 @@ function appended<Item>(list: Item[], item: Item): Item[] {
   return list;
 }
 
-function bytesOf(write: ConfigWrite): number {
-  const own = BYTES.write + originText(write) + textLength(write.resource.name, write.errorMessage);
-  return write.edits.reduce((sum, { key, value }) => sum + BYTES.edit + textLength(key, value), own);
+/** A write of many keys is limited by the changes that queries make of it. */
+function bytesOf({ edits: { length } }: ConfigWrite): number {
+  return Math.max(BYTES.write + length * BYTES.edit, length * BYTES.change);
+}
+
+function textOf(write: ConfigWrite): number {
+  const own = originText(write) + textLength(write.resource.name, write.errorMessage);
+  return write.edits.reduce((sum, { key, value }) => sum + textLength(key, value), own);
 }
 
 /** Merges `copy` into `write` if it is that request in an Envelope: sent after the request, and before its response. */
