@@ -47,10 +47,11 @@ export interface Span {
 
 /** From the earliest to the latest of some spans or packets; there must be at least one. */
 export function spanOf(items: readonly (Span | PacketPosition)[]): Span {
-  const packets = items.flatMap((item) => ('first' in item ? [item.first, item.last] : [item]));
+  const firsts = items.map((item) => ('first' in item ? item.first : item));
+  const lasts = items.map((item) => ('last' in item ? item.last : item));
   return {
-    first: packets.reduce((one, other) => (isAfter(one, other) ? other : one)),
-    last: packets.reduce((one, other) => (isAfter(other, one) ? other : one)),
+    first: firsts.reduce((one, other) => (isAfter(one, other) ? other : one)),
+    last: lasts.reduce((one, other) => (isAfter(other, one) ? other : one)),
   };
 }
 

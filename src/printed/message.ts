@@ -31,10 +31,12 @@ export function message<const Parts extends readonly (Message | number | string)
   words: TemplateStringsArray,
   ...parts: { [Index in keyof Parts]: Part<Parts[Index]> }
 ): Message {
-  return words.flatMap((word, index) => {
-    const part: Message | number | string = parts[index] ?? [];
-    return typeof part === 'object' ? [word, ...part] : [`${word}${part}`];
-  });
+  const pieces: (Message | string)[] = [];
+  for (const [index, word] of words.entries()) {
+    const part: Message | number | string = parts[index] ?? '';
+    pieces.push(word, typeof part === 'number' ? String(part) : part);
+  }
+  return ([] as Message).concat(...pieces);
 }
 
 /** Text that `--redact` keeps: our own words, names of codes, config keys. */

@@ -118,6 +118,7 @@ export function cureOf({ next }: Culprit, failures: readonly Failure[]): Culprit
 
 function topicOfChange(change: Culprit['change']): string | null {
   if ('resource' in change) return change.resource.type === TOPIC ? change.resource.name : null;
+  if ('acl' in change) return change.acl.typeName === 'TOPIC' && !change.acl.isPrefixed && change.acl.name !== '*' ? change.acl.name : null;
   return 'topic' in change ? change.topic : null;
 }
 

@@ -26,6 +26,8 @@ import * as see from './see.ts';
 /** A retriable error is trouble once retries have failed so often, and for so long. */
 const LASTING = { count: 5, unendedMillis: 5000, endedMillis: 30_000, recordsMillis: 10_000 };
 
+const SCREENFUL = 20;
+
 /** Retriable errors that no healthy cluster gives, unlike those that send a client to another leader or coordinator. */
 const distressErrors = errorCodesOf(
   ...['NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'REQUEST_TIMED_OUT', 'KAFKA_STORAGE_ERROR', 'CORRUPT_MESSAGE'],
@@ -143,13 +145,21 @@ function outageBehindFailure(cluster: Cluster, { code, origin, resource, first }
   );
 }
 
-/** The troubles of one family, grouped by their cause and by `identity`. */
-export function troublesOf(cluster: Cluster, family: Trouble['family'], identity: (failure: Failure) => unknown): Group<Trouble>[] {
+/** The troubles of one family, grouped by their cause and by `identity`; only by API and error where that would make too many findings. */
+export function troublesOf(
+  cluster: Cluster,
+  family: Trouble['family'],
+  identity: (failure: Failure) => unknown,
+  maxGroups = SCREENFUL,
+): Group<Trouble>[] {
   const byCause = indexed(
     troubles(cluster).filter((each) => each.family === family),
     ({ cause }) => cause,
   );
-  return [...byCause.values()].flatMap((all) => grouped(all, ({ failure }) => identity(failure)));
+  return [...byCause.values()].flatMap((all) => {
+    const groups = grouped(all, ({ failure }) => identity(failure));
+    return groups.length <= maxGroups ? groups : grouped(all, ({ failure }) => [failure.origin.apiKey, failure.code]);
+  });
 }
 
 /** Troubles in a sentence, and the members of its finding. */

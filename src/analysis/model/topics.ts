@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../../capture/packet.ts';
-import { MAX_PARTITION_STATES, MAX_SUMMARY_ROWS, MAX_TOPIC_NAMES } from '../../limits.ts';
+import { MAX_PARTITION_STATES, MAX_TOPIC_NAMES } from '../../limits.ts';
 import { type Group, indexed } from '../../printed/grouped.ts';
 import { millisBetween } from '../../printed/time.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
@@ -8,6 +8,7 @@ import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** Brokers learn of a change one after the other: for so long, one that contradicts it is taken to be stale. */
 const STALE_MILLIS = 2000;
+const SHARED_STATES = 10_000;
 
 export interface PartitionState {
   /** -1 for none. */
@@ -20,6 +21,11 @@ export interface PartitionState {
   /** When it was first seen, and from which server. */
   readonly since: PacketPosition;
   readonly server: string;
+}
+
+interface KeptState extends PartitionState {
+  /** It replaced another one. */
+  readonly isChange: boolean;
 }
 
 export interface PartitionChange {
@@ -37,12 +43,14 @@ export class Topics {
   logOffset = -1;
   readonly #names: BoundedMap<string, string>;
   readonly #ids: BoundedMap<string, string>;
-  readonly #states: BoundedMap<string, PartitionState>;
+  readonly #states: BoundedMap<string, KeptState>;
   readonly #partitionCounts: BoundedMap<string, number>;
-  readonly #changed = new WeakSet<PartitionState>();
+  /** Most partitions of one response are in one of a few states, which they share. */
+  readonly #shared = new Map<string, KeptState>();
+  #sharedSince: PacketPosition | null = null;
 
   constructor(limits: Limits) {
-    this.changes = new BoundedList(limits, 'changes of partitions', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
+    this.changes = new BoundedList(limits, 'changes of partitions', MAX_PARTITION_STATES, ({ topic }) => topic.length);
     this.#names = new BoundedMap<string, string>(limits, 'topic names', MAX_TOPIC_NAMES, textLength);
     this.#ids = new BoundedMap(limits, 'topic ids', MAX_TOPIC_NAMES);
     this.#states = new BoundedMap(limits, 'states of partitions', MAX_PARTITION_STATES);
@@ -75,19 +83,17 @@ export class Topics {
   }
 
   /** The latest state of a partition. */
-  partition(topic: string, partition: number): PartitionState | undefined {
+  partition(topic: string, partition: number): KeptState | undefined {
     const name = this.name(topic);
     return this.#states.get(`${partition} ${name}`) ?? this.#states.get(`${partition} ${this.id(name)}`);
   }
 
   /** The state of a partition, as the controller decided it or as a broker has it in its cache. */
-  stated(topic: string, partition: number, to: PartitionState, source: 'controller' | 'broker'): void {
+  stated(topic: string, partition: number, state: PartitionState, source: 'controller' | 'broker'): void {
     const from = this.partition(topic, partition);
-    if (from !== undefined) {
-      if (isSameState(from, to) || (source === 'broker' && this.#isStale(to, from))) return;
-      this.changes.push({ topic, partition, from, to });
-      this.#changed.add(to);
-    }
+    if (from !== undefined && (isSameState(from, state) || (source === 'broker' && this.#isStale(state, from)))) return;
+    const to = this.#share(state, from !== undefined);
+    if (from !== undefined) this.changes.push({ topic, partition, from, to });
     this.#states.set(`${partition} ${this.name(topic)}`, to);
   }
 
@@ -110,10 +116,19 @@ export class Topics {
     }
   }
 
-  #isStale(state: PartitionState, known: PartitionState): boolean {
+  #share({ leader, leaderEpoch, isr, replicas, since, server }: PartitionState, isChange: boolean): KeptState {
+    if (since !== this.#sharedSince || this.#shared.size > SHARED_STATES) this.#shared.clear();
+    this.#sharedSince = since;
+    const key = `${leader} ${leaderEpoch} ${isr} ${replicas} ${isChange}`;
+    const state = this.#shared.get(key) ?? { leader, leaderEpoch, isr: isr.slice(), replicas: replicas.slice(), since, server, isChange };
+    this.#shared.set(key, state);
+    return state;
+  }
+
+  #isStale(state: PartitionState, known: KeptState): boolean {
     if (state.leaderEpoch >= 0 && known.leaderEpoch >= 0 && state.leaderEpoch !== known.leaderEpoch)
       return state.leaderEpoch < known.leaderEpoch;
-    return this.#changed.has(known) && (millisBetween(known.since, state.since) ?? STALE_MILLIS) < STALE_MILLIS;
+    return known.isChange && (millisBetween(known.since, state.since) ?? STALE_MILLIS) < STALE_MILLIS;
   }
 }
 

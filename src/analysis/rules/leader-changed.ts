@@ -21,7 +21,7 @@ export const leaderChanged: Rule = {
     const moves = topics.changes
       .all()
       .filter(({ from, to }) => from.leader !== to.leader && from.leader >= 0)
-      .map((each) => ({ ...each, topic: topics.name(each.topic) }));
+      .map(({ topic, partition, from, to }) => ({ topic: topics.name(topic), partition, from, to }));
     const planned = indexed(adminOperations(cluster), (each) =>
       each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
     );
@@ -32,7 +32,8 @@ export const leaderChanged: Rule = {
     for (const [cause, all] of indexed(moves, causeOf)) {
       const away = cause !== undefined && 'nodeId' in cause ? cause.nodeId : null;
       for (const group of grouped(all, ({ to }) => [to.leader < 0, to.leader === away])) {
-        const brokers = (side: 'from' | 'to') => say.listed(group.map((each) => say.broker(each[side].leader)));
+        const brokers = (side: 'from' | 'to') =>
+          say.listed([...new Set(group.map((each) => each[side].leader))].map((nodeId) => say.broker(nodeId)));
         const isOffline = group[0].to.leader < 0;
         const sentence = isOffline
           ? message`${say.partitions(group)} had no leader after ${brokers('from')}`

@@ -18,7 +18,8 @@ export const loginRefused: Rule = {
         details: { login },
       } = group[0].failure;
       const { clients, errors, often, members } = describeTroubles(cluster, group);
-      const user = login?.user ? message` as ${typed('user', login.user)}` : '';
+      const users = group.flatMap(({ failure }) => failure.details.login?.user ?? []).map((name) => typed('user', name));
+      const user = users.length > 0 ? message` as ${say.listed(users)}` : '';
       const mechanism = login?.mechanism ? message` with ${plain(login.mechanism)}` : '';
       yield {
         ...members,

@@ -18,7 +18,7 @@ export const rightMissing: Rule = {
   causedBy: ['change-broke-requests'],
   *find(cluster) {
     const aclsOf = (group: readonly Trouble[]) => group.map(({ failure }) => missingAcl(cluster, failure));
-    const byClient = troublesOf(cluster, 'acl', ({ origin }) => [origin.client.serial, origin.principal]);
+    const byClient = troublesOf(cluster, 'acl', ({ origin }) => [origin.client.serial, origin.principal], Number.POSITIVE_INFINITY);
     for (const ofCause of indexed(byClient, ([{ cause }]) => cause).values()) {
       const merged = (identity: (acl: MissingAcl | null) => unknown) =>
         grouped(ofCause, (group) => unique(aclsOf(group), (acl) => JSON.stringify(identity(acl))).sort());

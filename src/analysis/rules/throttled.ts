@@ -16,7 +16,7 @@ export const throttled: Rule = {
     for (const group of troublesOf(cluster, 'throttle', ({ origin }) => [origin.client.id, origin.principal])) {
       const { clients, apis, often, members } = describeTroubles(cluster, group);
       const longest = say.duration(maxOf(group, ({ failure }) => failure.longestThrottleMillis));
-      yield { ...members, message: message`${clients} was throttled by its quota ${often}, for up to ${longest} after ${apis}` };
+      yield { ...members, message: message`A quota throttled ${clients} ${often}, for up to ${longest} after ${apis}` };
     }
   },
 };

@@ -304,7 +304,14 @@ export const errorScenes: readonly Scene[] = [
     code: 'throttled',
     about: 'by a quota from before the capture',
     trigger: [shop(throttledAt(1))],
-    says: /^notice: "shop" was throttled by its quota once, for up to 4 seconds after Produce$/,
+    says: /^notice: A quota throttled "shop" once, for up to 4 seconds after Produce$/,
+    nearMiss: [shop(write(1))],
+  },
+  {
+    code: 'throttled',
+    about: 'many clients are one finding',
+    trigger: Array.from({ length: 30 }, (_, index) => from(`app-${index}`, [throttledAt(1)])),
+    says: /and 27 more 30 times/,
     nearMiss: [shop(write(1))],
   },
   {
