@@ -1,4 +1,12 @@
-import { batchProblem, countedBytes, LENGTH_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MESSAGE_HEADER_BYTES } from '../schema/batch-layout.ts';
+import {
+  batchProblem,
+  countedBytes,
+  LENGTH_OFFSET,
+  LOG_OVERHEAD,
+  MAGIC_OFFSET,
+  MESSAGE_HEADER_BYTES,
+  MISSING_LENGTH,
+} from '../schema/batch-layout.ts';
 import { Follows, type ScanStep, VARINT } from '../schema/scan-steps.ts';
 import { int16, int32 } from '../wire/bytes.ts';
 import type { SpareBuffers } from './spare-buffers.ts';
@@ -7,6 +15,7 @@ import type { SpareBuffers } from './spare-buffers.ts';
 const Part = { step: 0, batchStart: 1, batchHeader: 2, rest: 3 } as const;
 type Part = (typeof Part)[keyof typeof Part];
 
+const BATCH_START = new Uint8Array(MAGIC_OFFSET + 1);
 const FIRST_BYTES = 4096;
 const MAX_VARINT_BYTES = 5;
 /** Fewer bytes are copied faster by a loop than by `set` of a subarray. */
@@ -79,7 +88,7 @@ export class RecordScan {
   gap(length: number): boolean {
     if (length > this.unwanted) {
       if (!this.#isInField || length > this.unwanted + this.#fieldLeft) return false;
-      this.#endField();
+      this.#loseField();
     }
     this.unwanted -= length;
     return true;
@@ -87,7 +96,7 @@ export class RecordScan {
 
   /** The frame ended, or was cut: writes the lengths of the copy. */
   finish(): void {
-    if (this.#isInField) this.#endField();
+    if (this.#isInField) this.#loseField();
     this.#writeInt32(0, this.#frameBytes - 4 - this.omittedBytes);
   }
 
@@ -170,6 +179,17 @@ export class RecordScan {
     const isPartial = left === 0 || LOG_OVERHEAD + size - copied > left;
     if (isPartial || batchProblem(bytes[this.#batchAt + MAGIC_OFFSET] as number, size) !== null) this.#endField();
     else this.#want(Part.batchHeader, countedBytes(bytes, this.#batchAt, LOG_OVERHEAD + size) - copied);
+  }
+
+  /** Marks the batch whose header is missing, so that it isn't taken for the partial one that may end a Fetch. */
+  #loseField(): void {
+    const lacking = Math.max(0, this.#batchAt + BATCH_START.length - this.length);
+    if (lacking <= this.#fieldLeft) {
+      this.#copy(BATCH_START, 0, lacking);
+      this.unwanted += lacking;
+      this.#writeInt32(this.#batchAt + LENGTH_OFFSET, MISSING_LENGTH);
+    }
+    this.#endField();
   }
 
   /** Omits the rest of the records field. Its new length takes the old one's place: a varint may be longer than it needs to be. */

@@ -12,8 +12,12 @@ export const MESSAGE_ATTRIBUTES_OFFSET = 17;
 
 export const Attribute = { codec: 0x07, logAppendTime: 0x08, transactional: 0x10, control: 0x20, deleteHorizon: 0x40 } as const;
 
+/** The length field that a scan writes where the capture lacks a batch's header. */
+export const MISSING_LENGTH = -0x4d495353;
+
 /** Why no batch has this magic and length field; null if one may. */
 export function batchProblem(magic: number, length: number): string | null {
+  if (length === MISSING_LENGTH) return 'a batch header is missing from the capture';
   if (magic > MAGIC) return `a batch of format ${magic}, which isn't known`;
   const least = magic === MAGIC ? BATCH_HEADER_BYTES : MESSAGE_HEADER_BYTES;
   return LOG_OVERHEAD + length < least ? `a batch of ${length} bytes, fewer than its header has` : null;

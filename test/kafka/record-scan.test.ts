@@ -90,7 +90,8 @@ const plan = planOf(1, 12, 'response', schemas);
 const [first, second] = [batch(2, { valueBytes: 500 }), batch(3, { valueBytes: 500, offset: 2 })];
 const { response } = fetch(0, {}, { 'a-0': { records: [first, second] }, 'b-0': { records: [batch(4)] } });
 const frame = Buffer.from(encodeFrame(plan, header, response as EncodableStruct));
-const counts = (scan: RecordScan) => result(plan, scan).fields.map(({ batches }) => batches.map(([records]) => records));
+const counts = (scan: RecordScan) =>
+  result(plan, scan).fields.map(({ batches, problem }) => [...batches.map(([records]) => records), ...(problem ? [problem] : [])]);
 
 test('a scan keeps no byte of a record', (t) => {
   const scan = scanOf(plan, frame);
@@ -100,7 +101,11 @@ test('a scan keeps no byte of a record', (t) => {
 
 for (const [title, at, expected] of [
   ['inside records costs nothing', frame.indexOf(first) + 100, [[2, 3], [4]]],
-  ['over a batch header costs the rest of that partition', frame.indexOf(second) - 50, [[2], [4]]],
+  [
+    'over a batch header costs the rest of that partition',
+    frame.indexOf(second) - 50,
+    [[2, 'a batch header is missing from the capture'], [4]],
+  ],
   ['over a partition header ends the scan', frame.indexOf(second) + second.length - 50, [[2, 3]]],
 ] as const) {
   test(`a gap ${title}`, (t) => {

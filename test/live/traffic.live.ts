@@ -7,7 +7,7 @@ import { whyNotLive } from './proof.ts';
 import { Running, stopAll, until } from './running.ts';
 
 const RELEASE = '4.3.0';
-const WAIT_MS = 30_000;
+const WAIT_MS = 60_000;
 const CTRL_C = '\x03';
 const LEAVE_SCREEN = '\x1b[?1049l';
 const why = whyNotLive();

@@ -10,9 +10,9 @@ export function batchesOf(decoded: DecodedExchange, side: MessageSide, partition
   return batchesAt(message, entryOf(partition, 'records'), Boolean(frame?.omittedBytes));
 }
 
-/** Reports batches that couldn't be counted. */
+/** Reports batches that couldn't be counted. A frame that is cut was reported as such. */
 export function reportProblem(decoded: DecodedExchange, side: MessageSide, partition: number, { problem }: Batches): void {
-  const message = problem === null ? null : decoded[side];
+  const message = problem === null || decoded.exchange[side]?.damage ? null : decoded[side];
   if (message !== null) decoded.context?.report?.(message, `partition ${partition} not fully counted: ${problem}`, null);
 }
 

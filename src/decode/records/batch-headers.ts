@@ -50,7 +50,7 @@ export function batchesAt(message: Decoded | null, entry: number, isScanned: boo
   if (message === null || entry === NO_ENTRY) return { ...NO_BATCHES, problem: CUT };
   const isProduced = message.plan.side === 'request';
   const length = contentBytes(message, entry);
-  if (length === 0) return isProduced && isScanned ? { ...NO_BATCHES, problem: CUT } : NO_BATCHES;
+  if (length === 0) return NO_BATCHES;
   const start = message.origin + auxAt(message, entry);
   const batch = new BatchHeaders(message.bytes, start, start + length, isScanned);
   const sum = new Batches();

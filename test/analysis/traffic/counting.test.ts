@@ -1,5 +1,7 @@
 import test from 'ava';
-import { type FilterOptions, type TrafficRow, traffic } from '../../../src/index.ts';
+import { dissect, type FilterOptions, type TrafficRow, traffic } from '../../../src/index.ts';
+import { sumOf } from '../../../src/printed/grouped.ts';
+import { recordBatch } from '../../helpers/record-batch.ts';
 import { captureOf, frame, metadata, type Said, type Talk, timeAt } from '../lab.ts';
 import { batch, commit, fetch, idOf, legacyMessage, type Places, produce, topicNames, topicsOf } from '../traffic-lab.ts';
 
@@ -311,4 +313,28 @@ for (const [resource, topics, said] of [
 test('--until ends the time that a record has waited', async (t) => {
   const { lags } = await read([watermark(0, 0), watermark(1, 5), committed(4, 0), watermark(60, 9)], { until: timeAt(5) });
   t.like(lags, [{ lag: 5, lagSeconds: 3 }]);
+});
+
+test('a topic id gets its name from the metadata log', async (t) => {
+  // Frame version 1, TopicRecord version 0.
+  const value = Buffer.from([1, 2, 0, 7, ...Buffer.from('orders'), ...Buffer.from(idOf('orders'), 'base64url'), 0]);
+  const log = { '__cluster_metadata-0': { records: [Buffer.from(recordBatch(0, 0, Array(50).fill({ key: null, value })), 'base64')] } };
+  const { flows } = await read([write(1, plain, {}, { version: 13 }), { ...OTHER, says: [fetch(2, log, log)] }]);
+  t.deepEqual(
+    flows.map(({ topic }) => topic),
+    ['orders'],
+  );
+});
+
+test('on real traffic the scan counts what decoding every record finds', async (t) => {
+  const capture = 'captures/incident-max-message-bytes.pcap.gz';
+  let decoded = 0;
+  for await (const exchange of dissect(capture, { apis: ['Produce', 'Fetch'] }))
+    decoded += JSON.stringify(exchange).split('"headers":').length - 1;
+  const flows = (await traffic(capture)).filter((row) => row.type === 'flow');
+  t.true(decoded > 100);
+  t.is(
+    sumOf(flows, ({ records, recordsRefused }) => (records ?? 0) + (recordsRefused ?? 0)),
+    decoded,
+  );
 });
