@@ -2,7 +2,7 @@ import { fetchesMetadataLog } from '../../decode/topic-names.ts';
 import { partialViewOf } from '../../decode/views.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
-import { ByPartition, batchesOf, latencyNanos, reportProblem } from './partitions.ts';
+import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** `ListOffsetsRequest.LATEST_TIMESTAMP` and `CONSUMER_REPLICA_ID`. */
@@ -28,6 +28,7 @@ export const fetches: Reader = {
     for (const { topicId: topic, partitions = [] } of response?.responses ?? []) {
       const flow = topic && flowOf(topic);
       if (!flow) continue;
+      if (lacksPartitions(decoded.response, partitions)) flow.uncounted++;
       for (const data of partitions) {
         const { partitionIndex: partition, errorCode, acquiredRecords = [] } = data;
         if (partition === undefined || errorCode === undefined) continue;
@@ -84,6 +85,7 @@ function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositi
     const topic = name ?? topicId;
     const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
     if (!flow) continue;
+    if (lacksPartitions(decoded.response, partitions)) flow.uncounted++;
     for (const data of partitions) {
       const { partitionIndex: partition, errorCode, highWatermark = -1, lastStableOffset = -1, logStartOffset = -1 } = data;
       if (partition === undefined || errorCode === undefined) continue;

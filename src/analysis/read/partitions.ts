@@ -1,6 +1,8 @@
 import { nanosBetween } from '../../capture/packet.ts';
+import { type Decoded, ENTRY_WORDS } from '../../decode/decoded.ts';
 import { type Batches, batchesAt } from '../../decode/records/batch-headers.ts';
 import { entryOf } from '../../decode/views.ts';
+import { auxAt } from '../../decode/walk.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { MessageSide } from '../../schema/schemas.ts';
 
@@ -14,6 +16,14 @@ export function batchesOf(decoded: DecodedExchange, side: MessageSide, partition
 export function reportProblem(decoded: DecodedExchange, side: MessageSide, partition: number, { problem }: Batches): void {
   const message = problem === null || decoded.exchange[side]?.damage ? null : decoded[side];
   if (message !== null) decoded.context?.report?.(message, `partition ${partition} not fully counted: ${problem}`, null);
+}
+
+/** Whether a message ends before the records of a topic's last partition. `partitions` are the views that it has. */
+export function lacksPartitions(message: Decoded | null, partitions: readonly { readonly records?: unknown }[]): boolean {
+  if (!message?.error) return false;
+  const [first, last] = [partitions[0], partitions.at(-1)];
+  if (first === undefined || last?.records === undefined) return true;
+  return auxAt(message, entryOf(first) - ENTRY_WORDS) > partitions.length;
 }
 
 /** From the request's last byte to the response's; NaN without either. */

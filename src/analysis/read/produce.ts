@@ -1,5 +1,5 @@
 import { partialViewOf } from '../../decode/views.ts';
-import { ByPartition, batchesOf, latencyNanos, reportProblem } from './partitions.ts';
+import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { Reader } from './reader.ts';
 
 /** Who writes what. A request that is cut counts as far as its batch headers go. */
@@ -17,6 +17,7 @@ export const produces: Reader = {
       const topic = name ?? topicId;
       const flow = topic && traffic.requested(origin, 'producer', topic, name === undefined, latencyNanos(decoded));
       if (!flow) continue;
+      if (lacksPartitions(decoded.request, partitionData)) flow.uncounted++;
       for (const data of partitionData) {
         const partition = data.index;
         if (partition === undefined) continue;

@@ -47,7 +47,7 @@ const CUT = 'a batch is cut off';
 
 /** Sums the records field at a tape entry. `isScanned`: its frame has `omittedBytes`. */
 export function batchesAt(message: Decoded | null, entry: number, isScanned: boolean): Batches {
-  if (message === null || entry === NO_ENTRY) return { ...NO_BATCHES, problem: CUT };
+  if (message === null || entry === NO_ENTRY) return NO_BATCHES;
   const isProduced = message.plan.side === 'request';
   const length = contentBytes(message, entry);
   if (length === 0) return NO_BATCHES;

@@ -135,6 +135,20 @@ test('a Produce that the capture cuts counts by its batch header', async (t) => 
   t.like((await read([{ ...OTHER, says: [{ from: 'client', at: 1, bytes }], closedBy: null }])).partitions, [{ recordsUnconfirmed: 50 }]);
 });
 
+test('a flow says so where a cut takes whole partitions', async (t) => {
+  const partitionData = [0, 1].map((index) => ({ index, records: batch(50).toString('base64') }));
+  const body = { ...write(1, plain).request, topicData: [{ name: 'orders', partitionData }] };
+  const whole = frame(0, 9, 'request', { correlationId: 1, clientId: 'writer' }, body);
+  for (const [end, records, uncounted] of [
+    [60, null, 2],
+    [200, 50, 1],
+    [-200, 100, 0],
+  ] as const) {
+    const { flows } = await read([{ ...OTHER, says: [{ from: 'client', at: 1, bytes: whole.subarray(0, end) }], closedBy: null }]);
+    t.like(flows, [{ records, uncounted }]);
+  }
+});
+
 const ASKED = { 'orders-0': {} };
 const answered = (highWatermark: number, ...records: Buffer[]): Places => ({ 'orders-0': { highWatermark, records } });
 const watermark = (at: number, offset: number, more: Partial<Said> = {}) => fetch(at, ASKED, answered(offset), more);
