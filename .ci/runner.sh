@@ -1,4 +1,4 @@
-# Runs the steps of .ci/run and counts their results. A step is a function `step_NAME` that reports through check, counted, ava or skip.
+# Runs the steps of .ci/run and counts their results. A step is a function `step_NAME` that reports through check, counted, tap or skip.
 
 readonly work=$(mktemp -d)
 readonly ROW='%-16s %7s %7s %7s %7s %7s\n'
@@ -22,10 +22,12 @@ counted() {
   count_totals "${PIPESTATUS[0]}" $(sed -nE 's/^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?.*$/\1 \2 \4/p' "$work/$step.out" | tail -n 1)
 }
 
-# ava ARGUMENT..: prints failed and skipped tests, and counts all.
-ava() {
+ava() { tap node node_modules/ava/entrypoints/cli.mjs --tap "$@"; }
+
+# tap COMMAND..: tests that print TAP. Prints the failed and skipped ones, and counts all.
+tap() {
   local tap=$work/$step.tap status kind
-  node node_modules/ava/entrypoints/cli.mjs --tap "$@" > "$tap" 2> "$tap.errors"
+  "$@" > "$tap" 2> "$tap.errors"
   status=$?
   grep -E '^ok .*# SKIP' "$tap"
   awk '/^not ok/ {left = 60} /^ok |^1\.\./ {left = 0} left-- > 0' "$tap"

@@ -1,7 +1,10 @@
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { kafkaClients } from '../../tools/kafka-releases.ts';
 import { mavenJar, whyMissing, whyNoJar } from './maven.ts';
+import { cachedFolder, execute } from './tool-cache.ts';
 
 const PROGRAM = join('test', 'differential', 'java', 'KafkaOracle.java');
 /** What Kafka's JSON converters need beside kafka-clients. */
@@ -32,10 +35,10 @@ export type OracleFacts = Readonly<
 
 /** Why Kafka's classes can't be asked here, or null. */
 export function whyNoOracle(...releases: readonly string[]): string | null {
-  return whyMissing('java') ?? whyNoJar(...releases.map(kafkaClients), ...LIBRARIES);
+  return whyMissing('javac') ?? whyNoJar(...releases.map(kafkaClients), ...LIBRARIES);
 }
 
-/** What the message classes of a release make of `frames`, in their order, asked in one run of Java (17 or later; 1.5 s to start). */
+/** What the message classes of a release make of `frames`, in their order, asked in one run of Java (17 or later). */
 export function decodeWithKafka(release: string, frames: readonly OracleFrame[]): OracleAnswer[] {
   const lines = frames.map(({ side, apiKey, version, bytes }) => `${side} ${apiKey} ${version} ${Buffer.from(bytes).toString('hex')}\n`);
   return run(release, 'decode', lines.join('')).map((line): OracleAnswer => JSON.parse(line));
@@ -60,10 +63,22 @@ export function kafkaFacts(release: string): OracleFacts {
   return JSON.parse(run(release, 'facts', '')[0] as string);
 }
 
+/** The jars of a release, and the program compiled against them: compiling takes longer than most runs. */
+function classPath(release: string): string {
+  const jars = [kafkaClients(release), ...LIBRARIES].map(mavenJar).join(delimiter);
+  const hash = createHash('sha256').update(jars).update(readFileSync(PROGRAM)).digest('hex');
+  const compile = (folder: string) =>
+    execute('javac', ['-J-XX:TieredStopAtLevel=1', '-encoding', 'UTF-8', '-cp', jars, '-d', folder, PROGRAM]);
+  return [cachedFolder(join('oracle', hash), compile), jars].join(delimiter);
+}
+
 function run(release: string, mode: string, input: string): string[] {
-  const classPath = [kafkaClients(release), ...LIBRARIES].map(mavenJar).join(delimiter);
   const options = { input, encoding: 'utf8', timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES } as const;
-  const result = spawnSync('java', ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath, PROGRAM, mode], options);
+  const result = spawnSync(
+    'java',
+    ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath(release), 'KafkaOracle', mode],
+    options,
+  );
   if (result.status !== 0) throw new Error(`java failed: ${result.error ?? ''}${result.stderr}`);
   return result.stdout.trimEnd().split('\n');
 }
