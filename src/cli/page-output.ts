@@ -1,7 +1,8 @@
 import { setFlagsFromString } from 'node:v8';
 import { gzipSync } from 'node:zlib';
+import type { Filter } from '../filters/filter.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
-import { idleObserver, type ReportAnswer } from '../library/report.ts';
+import { idleObserver, reportAnswer } from '../library/report.ts';
 import { MAX_PAGE_BYTES } from '../limits.ts';
 import { ExchangeSample } from '../output/page/exchange-sample.ts';
 import { pageData } from '../output/page/page-data.ts';
@@ -16,24 +17,25 @@ import type { OutputFile } from './output-file.ts';
 import { type RunOutput, type RunSettings, runDissection } from './run.ts';
 import { StdoutWriter } from './stdout-writer.ts';
 
+interface ReportSettings extends RunSettings {
+  readonly filter: Filter | null;
+}
+
 /**
  * Reads captures and writes their page. Which exchanges prove the findings is known only at the end, so files are read a second time for their
  * exchanges. Of a pipe, the proofs are looked for among those that were kept on the way.
  */
-export async function writeReport(settings: RunSettings, answer: ReportAnswer, file: OutputFile): Promise<ExitCode> {
+export async function writeReport(settings: ReportSettings, file: OutputFile): Promise<ExitCode> {
   // Exchanges are kept for a while and then thinned out. By default V8 lets such garbage grow to three times what is alive.
   setFlagsFromString('--heap-growing-percent=20');
   const { captures, live, keyLogs, filter, redactor = null } = settings;
   const canReadAgain = live === null && (await Promise.all([...captures, ...keyLogs].map(isFile))).every(Boolean);
   const sample = new ExchangeSample((exchange) => redactor?.exchange(exchange) ?? exchange);
   const sampling = { observer: idleObserver, exchange: (exchange: DecodedExchange) => sample.exchange(exchange) };
-  const analysing = { observer: answer.observer, report: answer.report };
 
-  const first = await (canReadAgain ? read(settings, analysing) : read({ ...settings, apis: 'all' }, { ...sampling, ...analysing }));
-  const { record } = first;
-  if (record === null || !file.accepts(record)) return first.code;
-  const show = (text: Message) => redactor?.row(withMessages({ text: '' }, { text })).text ?? messageText(text);
-  const overview = answer.overview(record, show);
+  const first = await (canReadAgain ? analyse(settings, {}) : analyse({ ...settings, apis: 'all' }, sampling));
+  const { record, overview } = first;
+  if (record === null || overview === null || !file.accepts(record)) return first.code;
   sample.prove([...overview.findings, ...overview.marks]);
   const second = canReadAgain && !first.isInterrupted ? await read({ ...settings, apis: 'all', stderr() {} }, sampling) : null;
   if (second?.record === null) return second.code;
@@ -50,6 +52,14 @@ export async function writeReport(settings: RunSettings, answer: ReportAnswer, f
   const run = { captures, record, caveats, inputArguments, isRedacted: redactor !== null };
   file.write(fittedPage(() => pageData(run, overview, sample), sample));
   return second?.isInterrupted ? second.code : first.code;
+}
+
+/** The model lives no longer than this call, so that the exchanges can have its memory. */
+async function analyse(settings: ReportSettings, output: Partial<RunOutput>) {
+  const { observer, report, overview } = reportAnswer(settings.captures, settings.filter);
+  const run = await read(settings, { ...output, observer, report });
+  const show = (text: Message) => settings.redactor?.row(withMessages({ text: '' }, { text })).text ?? messageText(text);
+  return { ...run, overview: run.record && overview(run.record, show) };
 }
 
 /** The record is null where the run failed. */

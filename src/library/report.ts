@@ -4,7 +4,7 @@ import { activityReader } from '../analysis/read/activity.ts';
 import { ClusterReader } from '../analysis/read/cluster-reader.ts';
 import { allReaders } from '../analysis/read/index.ts';
 import type { CaptureInput, DecodedExchangeSink, TrafficObserver } from '../dissection/contract.ts';
-import { Filter } from '../filters/filter.ts';
+import type { Filter } from '../filters/filter.ts';
 import { type Message, messageText } from '../printed/message.ts';
 import type { Overview } from '../printed/overview.ts';
 import type { SummaryRecord } from '../printed/records.ts';
@@ -12,14 +12,13 @@ import type { Observation } from './answer.ts';
 import { Reading } from './reading.ts';
 import type { ReadSettings } from './settings.ts';
 
-export interface ReportAnswer extends Observation {
+interface ReportAnswer extends Observation {
   /** Every name and value from the capture passes through `show`, which may redact it. */
   overview(record: SummaryRecord, show?: (message: Message) => string): Overview;
 }
 
 /** Builds the model that `summary` builds, and the series that only charts need. */
-export function reportAnswer(captures: readonly string[], settings: Pick<ReadSettings, 'filter'>): ReportAnswer {
-  const filter = Filter.of(settings.filter);
+export function reportAnswer(captures: readonly string[], filter: Filter | null): ReportAnswer {
   const activity = new Activity();
   const reader = new ClusterReader([...allReaders, activityReader(activity)], filter);
   return {

@@ -38,7 +38,7 @@ async function read(files: readonly File[]): Promise<PageData> {
   const captures = files.map(({ name }) => name);
   const inputs = files.map((file): CaptureInput => ({ name: file.name, blob: file })) as unknown as readonly NodeInput[];
   const size = files.reduce((sum, file) => sum + file.size, 0);
-  const answer = reportAnswer(captures, {});
+  const answer = reportAnswer(captures, null);
   const record = await observe(inputs, withProgress(size, 0), answer);
   const overview = answer.overview(record);
   const sample = new ExchangeSample();

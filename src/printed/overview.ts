@@ -29,10 +29,12 @@ export interface Overview {
   readonly omitted: Readonly<Record<string, number>>;
 }
 
+export type PacketId = Pick<PacketPosition, 'capture' | 'number'>;
+
 /** Something that a packet proves. */
 export interface Claim {
   readonly text: string;
-  readonly at: PacketPosition | null;
+  readonly at: PacketId | null;
 }
 
 export interface OverviewFinding extends Claim, Pick<FindingRow, 'code' | 'severity' | 'see'> {

@@ -149,6 +149,22 @@ test('the findings are those of summary, each with its exchange', async (t) => {
   for (const api of ['IncrementalAlterConfigs', 'SaslAuthenticate', 'DescribeConfigs']) t.true(apis.includes(api), api);
 });
 
+for (const [name, code, proof] of [
+  ['slow-consumer', 'lag-growing', { api: 'OffsetCommit' }],
+  ['broker-killed', 'broker-stopped', { response: null, isBad: true }],
+] as const) {
+  test(`${code} leads to an exchange, though it has no packet of one`, async (t) => {
+    const { report } = await pageOf(`test/data/cluster/${name}.pcap.gz`);
+    t.like(
+      proofOf(
+        report,
+        report.findings.find((finding) => finding.code === code),
+      ),
+      proof,
+    );
+  });
+}
+
 test('a Produce shows the headers of its batches, and none of its records', async (t) => {
   const page = await pageOfTalks(by('p', 1, produce(0, { 'a-0': { records: [batch(7)] }, 'b-0': { records: [legacyMessage(1, 0)] } })));
   const view = viewOf(page, page.report.exchanges[0], 'request');

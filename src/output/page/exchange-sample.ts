@@ -17,7 +17,8 @@ import { visibleFrame, withoutHugeResponse } from './visible-frame.ts';
 export interface KeptExchange {
   readonly line: ExchangeLine;
   readonly frames: readonly [request: PooledFrame] | readonly [request: PooledFrame, response: PooledFrame];
-  readonly packets: readonly PacketPosition[];
+  /** The keys of the packets in which its frames begin and end, joined by commas. */
+  readonly packets: string;
   /** From 0 to 1: it stays while this is below the share of its stratum. */
   readonly rank: number;
 }
@@ -94,7 +95,7 @@ export class ExchangeSample {
 
   /** Of the exchanges that share a packet, the one that failed is the proof. */
   #pin(kept: KeptExchange): void {
-    for (const key of kept.packets.map(packetKey)) {
+    for (const key of kept.packets.split(',')) {
       const proof = this.proofs.get(key);
       if (proof === null || (proof?.line.isBad === false && kept.line.isBad)) this.proofs.set(key, kept);
     }
@@ -125,7 +126,7 @@ export class ExchangeSample {
       line:
         cut === original ? exchangeLine(decoded) : { ...exchangeLine(decoded), result: bytesText(original.exchange.response?.size ?? 0) },
       frames: response === null ? [first] : [first, this.#pool.add(visibleFrame(decoded, 'response', response))],
-      packets: packetsOf(decoded.exchange),
+      packets: packetsOf(decoded.exchange).map(packetKey).join(),
       rank,
     };
   }

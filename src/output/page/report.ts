@@ -1,5 +1,5 @@
 import type { DecodeError } from '../../decode/decoded.ts';
-import type { Overview } from '../../printed/overview.ts';
+import type { Overview, PacketId } from '../../printed/overview.ts';
 import type { SummaryRecord } from '../../printed/records.ts';
 
 /** All that a page shows. Its strings have no control characters. */
@@ -77,17 +77,8 @@ export interface StoredFrame extends FrameFacts {
   readonly stored: ByteRange;
 }
 
-/** The nanoseconds tell the files of an archive apart. */
-export function packetKey({
-  capture,
-  number,
-  nanos,
-}: {
-  readonly capture: number;
-  readonly number: number;
-  readonly nanos: number;
-}): string {
-  return `${capture} ${number} ${nanos || 0}`;
+export function packetKey({ capture, number }: PacketId): string {
+  return `${capture} ${number}`;
 }
 
 /** Writes a report into the empty page. `pack` makes base64 of gzip, in which no character could end an element. */

@@ -63,7 +63,7 @@ function Header() {
           <span>
             {many(packets, 'packet')}, {bytesText(bytes)}
           </span>
-          <span>{many(report.exchangeCount, 'exchange')}</span>
+          {report.exchangeCount > 0 && <span>{many(report.exchangeCount, 'exchange')}</span>}
           {connections.tls > 0 && <span>{many(connections.tls, 'TLS connection')}</span>}
           {report.isRedacted && <span>names are pseudonyms</span>}
         </p>

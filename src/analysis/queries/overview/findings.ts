@@ -8,8 +8,8 @@ import { rules } from '../../rules/index.ts';
 import { findingRows } from '../findings.ts';
 import { millisOf } from './axis.ts';
 import type { Canvas } from './canvas.ts';
+import { proofOf } from './proof.ts';
 
-const NO_TIME = { seconds: Number.NaN, nanos: 0, fine: false };
 /** Node ids, error names and config keys are among a message's own words, since redaction keeps them. */
 const plainSubjects = { broker: /(?<=\b[Bb]roker "?)\d+/g, error: /\b[A-Z]+(_[A-Z]+)+\b/g, config: /\b[a-z]+(\.[a-z\d]+)+\b/g } as const;
 
@@ -28,10 +28,10 @@ export function findingsOf(canvas: Canvas, captures: readonly string[]): Overvie
 }
 
 function findingOf(canvas: Canvas, row: FindingRow, captures: readonly string[]): OverviewFinding {
-  const { id = '', causedBy = null, code, severity, see, packet, capture, firstTime, lastTime } = row;
+  const { id = '', causedBy = null, code, severity, see, firstTime, lastTime } = row;
   const message = messageOf(row, 'text') ?? [];
-  const first = firstTime === null ? NO_TIME : parseIsoTime(firstTime);
-  const [start, end] = [millisOf(first), millisOf(lastTime === null ? null : parseIsoTime(lastTime))];
+  const subjects = subjectsOf(canvas, message);
+  const [start = null, end] = [firstTime, lastTime].map((time) => (time === null ? null : millisOf(parseIsoTime(time))));
   return {
     id,
     causedBy,
@@ -39,9 +39,9 @@ function findingOf(canvas: Canvas, row: FindingRow, captures: readonly string[])
     severity,
     see,
     text: canvas.text(message).replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()),
-    at: packet === null ? null : { ...first, capture: capture === undefined ? 0 : captures.indexOf(capture), number: packet },
+    at: proofOf(canvas, row, subjects, captures),
     span: start === null ? null : { start, end: Math.max(start, end ?? start) },
-    subjects: subjectsOf(canvas, message),
+    subjects,
     action: rules.find((rule) => rule.code === code)?.docs.action ?? '',
   };
 }
