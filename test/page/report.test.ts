@@ -8,7 +8,7 @@ import { wiresharkFilter } from '../../src/output/page/wireshark-filter.ts';
 import type { Chart } from '../../src/printed/overview.ts';
 import { by, join, range } from '../analysis/group-lab.ts';
 import { alter, captureOf, describe, envelope, frame, metadata, saslAuthenticate, saslHandshake, type Talk } from '../analysis/lab.ts';
-import { batch, fetch, legacyMessage, produce } from '../analysis/traffic-lab.ts';
+import { batch, fetch, legacyMessage, produce, topicNames } from '../analysis/traffic-lab.ts';
 import { ended, runCli, startCli } from '../helpers/run-cli.ts';
 import { captureFile, incident, pageOf, proofOf, removeCaptures, unpackPage, viewOf } from './incident.ts';
 
@@ -165,6 +165,13 @@ for (const [name, code, proof] of [
   });
 }
 
+test('an exchange has the name of its topic, also where that comes later than the id', async (t) => {
+  const page = await pageOfTalks(by('p', 1, produce(0, { 'orders-3': { records: [batch(1)] } }, { version: 13 }), topicNames(5, 'orders')));
+  const [exchange] = page.report.exchanges;
+  t.regex(exchange?.subject ?? '', /^orders-3/);
+  t.is(viewOf(page, exchange, 'request').rows.find(({ field }) => field.name === 'TopicId')?.note, ' (orders)');
+});
+
 test('a Produce shows the headers of its batches, and none of its records', async (t) => {
   const page = await pageOfTalks(by('p', 1, produce(0, { 'a-0': { records: [batch(7)] }, 'b-0': { records: [legacyMessage(1, 0)] } })));
   const view = viewOf(page, page.report.exchanges[0], 'request');
@@ -253,10 +260,13 @@ test('a redacted page has no name, address, folder or command, and still connect
   t.true(report.charts[0]?.series.some(({ subject }) => cause?.subjects.includes(subject)));
 });
 
+const healthy = captureFile(captureOf(by('ui', 1, describe(0, 'topic:a', []))));
 for (const [what, args, isClear] of [
-  ['a healthy capture', [captureFile(captureOf(by('ui', 1, describe(0, 'topic:a', []))))], true],
+  ['a healthy capture', [healthy], true],
   ['a capture without packets', [captureFile(captureOf())], false],
   ['a capture of TLS alone', [`${TLS}.pcap`], false],
+  ['a capture with a gap', ['captures/kafka2.8-gap-in-response-v4.pcap'], false],
+  ['plain text beside TLS', [healthy, `${TLS}.pcap`], false],
   ['a filtered incident', ['--client-id', 'tracker', path], false],
 ] as const) {
   test(`${what} gets ${isClear ? 'an' : 'no'} all-clear`, async (t) => {

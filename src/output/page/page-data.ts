@@ -9,7 +9,7 @@ export interface RunFacts extends Pick<Report, 'record' | 'inputArguments' | 'is
   readonly captures: readonly string[];
 }
 
-const TOPIC_ID = /[\w-]{22,}/g;
+const TOPIC_ID = /[\w-]{22}/g;
 
 export function pageData({ captures, ...run }: RunFacts, overview: Overview, sample: ExchangeSample): PageData {
   const frames: StoredFrame[] = [];

@@ -1,3 +1,5 @@
+import { useState } from 'preact/hooks';
+import { lossTexts } from '../../output/closing-lines.ts';
 import type { OverviewFinding } from '../../printed/overview.ts';
 import { usePage, withSymptoms } from '../context.ts';
 import { commandOf, many, spanText } from '../format.ts';
@@ -13,23 +15,25 @@ const isBlindSpot = ({ code }: OverviewFinding) => code === 'capture-incomplete'
 /** The root causes, worst first. What the capture could not show is never folded away. */
 export function Findings() {
   const { report, view } = usePage();
+  const [isUnfolded, setUnfolded] = useState(false);
   const causes = report.findings.filter(({ causedBy }) => causedBy === null);
   const problems = causes.filter(isProblem).length;
   const room = Math.min(SHOWN_CAUSES, problems || SHOWN_CAUSES);
   const shown = causes.filter((cause, index) => index < room || isBlindSpot(cause));
   const folded = causes.filter((cause) => !shown.includes(cause));
   const isChosenFolded = folded.flatMap((cause) => withSymptoms(cause, report.findings)).some(({ id }) => id === view.finding);
-  const isComplete = report.caveats.length === 0 && !report.findings.some(isBlindSpot);
+  const { lost, connections } = report.record;
+  const isComplete = report.caveats.length + lossTexts(lost).length + connections.tls === 0 && !report.findings.some(isBlindSpot);
   return (
     <section id="findings" aria-label="Findings">
       {problems === 0 && (
         <p class={isComplete ? 'verdict clear' : 'verdict'}>
-          {isComplete ? 'No problems found in this capture.' : 'This picture is incomplete: a problem may lie in what it does not cover.'}
+          {isComplete ? 'No problems found in this capture.' : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
         </p>
       )}
       <FindingList findings={shown} />
       {folded.length > 0 && (
-        <details open={isChosenFolded}>
+        <details open={isUnfolded || isChosenFolded} onToggle={({ currentTarget }) => setUnfolded(currentTarget.open)}>
           <summary>{foldedText(folded)}</summary>
           <FindingList findings={folded} />
         </details>

@@ -1,4 +1,5 @@
 import { useMemo } from 'preact/hooks';
+import { lossTexts } from '../../output/closing-lines.ts';
 import type { Report } from '../../output/page/report.ts';
 import { bytesText } from '../../output/quantities.ts';
 import { PageContext, type PageState, usePage, withSymptoms } from '../context.ts';
@@ -47,6 +48,7 @@ function highlightOf({ findings }: Report, id: string | undefined): PageState['h
 function Header() {
   const { report, axis, browser } = usePage();
   const { packets, bytes, connections } = report.record;
+  const losses = lossTexts(report.record.lost);
   const omitted = Object.entries({ exchange: report.exchangeCount - report.exchanges.length, ...report.omitted })
     .filter(([, count]) => count > 0)
     .map(([noun, count]) => many(count, noun));
@@ -64,9 +66,10 @@ function Header() {
             {many(packets, 'packet')}, {bytesText(bytes)}
           </span>
           {report.exchangeCount > 0 && <span>{many(report.exchangeCount, 'exchange')}</span>}
-          {connections.tls > 0 && <span>{many(connections.tls, 'TLS connection')}</span>}
+          {connections.tls > 0 && <span>{many(connections.tls, 'TLS connection')} not decrypted</span>}
           {report.isRedacted && <span>names are pseudonyms</span>}
         </p>
+        {losses.length > 0 && <p class="soft">Lost or unreadable: {losses.join(', ')}.</p>}
         {omitted.length > 0 && <p class="soft">Analysed, but left out to keep this page small: {omitted.join(', ')}.</p>}
       </div>
       {browser && <FileButton label="Open other captures" onChoose={browser.read} />}

@@ -2,7 +2,7 @@ import type { TargetedPointerEvent } from 'preact';
 import { useState } from 'preact/hooks';
 import type { TimeSpan } from '../../printed/overview.ts';
 import { usePage } from '../context.ts';
-import { clock, day, spanText } from '../format.ts';
+import { clock, day, duration, spanText } from '../format.ts';
 import { ChartTrack } from './chart-track.tsx';
 import { SelectedTime } from './controls.tsx';
 import { LaneTrack, MarkTrack } from './tracks.tsx';
@@ -73,12 +73,12 @@ export function Timeline() {
 function Ruler({ pointed }: { readonly pointed: TimeSpan | null }) {
   const { axis, selection, browser } = usePage();
   const { step, times } = axis.ticks();
+  const [, interval = axis] = axis.intervals;
+  const hint = browser ? `UTC, in steps of ${duration(interval.end - interval.start)} · drag to select` : 'UTC';
   const label = (time: number) => (time % DAY_MILLIS === 0 ? day(time) : clock(time, step < 1000 ? 3 : 0));
   return (
     <div class="track ruler">
-      <div class="soft">
-        {pointed ? spanText(pointed) : selection ? <SelectedTime /> : `UTC${browser ? ' · drag to select a time' : ''}`}
-      </div>
+      <div class="soft">{pointed ? spanText(pointed) : selection ? <SelectedTime /> : hint}</div>
       <div class="plot">
         <svg aria-hidden="true">
           {times.map((time) => (

@@ -66,7 +66,9 @@ export function Topics() {
         </table>
         {rows.length === 0 && <p class="empty">No topic on this page matches.</p>}
       </section>
-      <p class="soft">Rates are averages, and lag is in records at the end of the time. A dash means that the capture doesn't show it.</p>
+      <p class="soft">
+        Rates are averages, and lag is in records at the end of the selected time. A dash means that the capture doesn't show it.
+      </p>
     </section>
   );
 }

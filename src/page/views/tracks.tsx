@@ -81,7 +81,7 @@ export function MarkTrack({ pointed }: Pointed) {
           <line key={time} class="mark" x1={axis.x(time)} x2={axis.x(time)} y1={(index % rows) * FLAG_PIXELS + 2} y2="100%" />
         ))}
         {flags.map(({ time, texts }, index) => {
-          const pointsLeft = flags.length <= rows && axis.share(time) > 0.55;
+          const pointsLeft = flags.length <= rows && axis.share(time) > 0.85;
           const room = pointsLeft ? { start: axis.start, end: time } : { start: time, end: flags[index + rows]?.time ?? axis.end };
           return (
             <foreignObject key={texts} {...axis.box(room)} y={(index % rows) * FLAG_PIXELS + 2} height={FLAG_PIXELS}>

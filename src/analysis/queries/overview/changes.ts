@@ -114,7 +114,8 @@ function bandsOf(canvas: Canvas, steps: Changes): Band[] {
   const state = ({ value, isSet }: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {
     const shown = value === null || isSecret ? null : canvas.text(valueMessage(key, value));
     if (shown === null && isSet === null && !isChanged) return { text: 'not seen', tone: 'unknown' };
-    const text = isSet === false ? `default${shown === null ? '' : `: ${shown}`}` : (shown ?? (isSecret ? 'secret' : 'value not seen'));
+    const text =
+      isSet === false ? (shown === null ? 'default' : `${shown} (default)`) : (shown ?? (isSecret ? 'secret' : 'value not seen'));
     return { text, tone: isChanged ? 'changed' : 'original' };
   };
   const isRestored = (to: ConfigValue) =>
