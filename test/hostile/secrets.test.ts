@@ -144,5 +144,5 @@ test('that a secret crossed the wire is a finding: values a broker sent, values 
   t.regex(found[2] ?? '', /a sensitive value was sent: sasl.jaas.config,.*resources\[0\]\.configs\[0\]\.value$/);
   t.regex(found[3] ?? '', /a sensitive value was sent: x.password,.*topics\[0\]\.configs\[0\]\.value$/);
   const plain = await runCli([path]);
-  t.regex(plain.stderr, /not shown, since no answer is harmed: .*sensitive-value-exposed 1;/);
+  t.regex(plain.stderr, /hidden notices: .*sensitive-value-exposed 1 /);
 });
