@@ -20,7 +20,7 @@ const options = await yargs(process.argv.slice(2))
   .parseAsync();
 
 const scale = { fraction: options.short ? SHORT_FRACTION : options.fraction, runs: options.runs ?? (options.check ? 1 : RUNS) };
-console.log(`Node ${process.version}, ${cpus().length} processors (${cpus()[0]?.model.trim()}), medians of ${scale.runs} runs`);
+console.log(`Node ${process.version}, ${cpus().length} processors (${cpus()[0]?.model.trim()}), runs of each command: ${scale.runs}`);
 for (const row of options.only ?? Object.keys(rows)) {
   const figures = await run(row);
   if (options.record) record(row, figures);

@@ -37,6 +37,8 @@ const TSHARK_FRACTION = 1 / 20;
 const REAL_COMMANDS = [
   { words: [], busy: 3, chatty: 8 },
   { words: ['summary'], busy: 9, chatty: 24 },
+  { words: ['traffic'], busy: 9, chatty: 24 },
+  { words: ['--api', 'all', '--resource', 'absent'], busy: null, chatty: null },
   { words: ['--api', 'all', '-f', 'line'], busy: 10, chatty: 25 },
   { words: ['--api', 'all'], busy: 35, chatty: 50 },
 ];
