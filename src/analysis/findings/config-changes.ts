@@ -132,7 +132,9 @@ export function batches(changes: readonly ConfigChange[]): Batch[] {
   ]);
   return byKeys
     .flatMap((group): Batch[] => {
-      const variants = grouped(group, (parts) => parts.map(({ from, to, edit }) => [from.value, to.value ?? edit, to.isSet]));
+      const variants = grouped(group, (parts) =>
+        parts.map(({ from, to, edit, isSecret }) => [isSecret || [from.value, to.value ?? edit], to.isSet]),
+      );
       const batchOf = (some: typeof group, isAlike: boolean) => ({
         changes: some.flat() as unknown as Changes,
         parts: isAlike ? some[0] : null,

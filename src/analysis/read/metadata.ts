@@ -1,4 +1,5 @@
 import type { Bodies } from '../../decode/views.ts';
+import { partialViewOf } from '../../decode/views.ts';
 import { BROKER } from '../../schema/enums.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -7,11 +8,15 @@ import type { Reader } from './reader.ts';
 /** Which address is which broker, and which id is which topic. */
 export const names: Reader = {
   isUnfiltered: true,
-  Metadata({ response }, { brokers, topics }) {
-    if (response === null) return;
+  // A short snapshot length leaves the brokers, and cuts the topics.
+  Metadata({ decoded }, { brokers, topics }) {
+    if (decoded.response === null) return;
+    const response = partialViewOf<'MetadataResponse'>(decoded.response);
     const { clusterId = null } = response;
-    for (const { nodeId, host, port } of response.brokers) brokers.advertised({ clusterId, nodeId, host, port });
-    for (const { topicId, name } of response.topics) topics.named(topicId, name);
+    if (clusterId !== null) brokers.clusterIds.set(clusterId, true);
+    for (const { nodeId = -1, host = '', port } of response.brokers ?? [])
+      if (port !== undefined) brokers.advertised({ clusterId, nodeId, host, port });
+    for (const { topicId, name = null } of response.topics ?? []) topics.named(topicId, name);
   },
   DescribeConfigs({ origin, response }, { brokers }) {
     for (const result of response?.results ?? [])
