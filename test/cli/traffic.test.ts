@@ -1,7 +1,5 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
-// Tables require() it, which Node 20 can't do while a concurrent test is importing it through yargs.
-import 'string-width';
 import { type FlowRow, type SummaryRecord, summary, traffic } from '../../src/index.ts';
 import { Cells } from '../../src/output/tables/cells.ts';
 import { candidateRows, showTraffic } from '../../src/output/tables/flow-tables.ts';

@@ -162,9 +162,9 @@ function clientsOf({ sights }: Run): [string, number][] {
   const counts = new Map<string, number>();
   const add = (clientId: string | null, count: number) => counts.set(clientId ?? '(null)', (counts.get(clientId ?? '(null)') ?? 0) + count);
   for (const { description, isLast } of sights) {
-    const { clientId, count, lastClientId, otherClients, first, last } = description;
-    if (!isLast) for (const [id, times] of [[clientId, count] as const, ...(otherClients ?? [])]) add(id, times);
-    if (first !== last) add(lastClientId, isLast ? 1 : -1);
+    const { clientId, count, otherClients, first, last } = description;
+    add(clientId, isLast ? 1 : first === last ? count : count - 1);
+    if (!isLast) for (const [other, times] of otherClients ?? []) add(other, times);
   }
   return [...counts].filter(([, count]) => count > 0);
 }

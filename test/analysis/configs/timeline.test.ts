@@ -274,15 +274,13 @@ test('rows name the captures where several are read', async (t) => {
   t.like(rows, [{ firstCapture: 'lab-0.pcap', lastCapture: 'lab-1.pcap', observations: 2 }]);
 });
 
-test('a value that another listener interrupts keeps the client of each response', async (t) => {
-  const read = (at: number, clientId: string, value: string) =>
-    describe(at, 'topic:orders', [{ key: 'retention.ms', value }], { clientId });
-  const rows = await timelineOfTalks(
-    { says: [metadata(0, [[1, '10.0.0.1', 9092]]), read(1, 'first', '1'), read(3, 'third', '1')] },
-    { client: '10.0.0.8:40001', server: '10.0.0.1:9094', says: [metadata(0, [[1, '10.0.0.1', 9094]]), read(2, 'second', '2')] },
-  );
+test('equal responses around the change of a password each keep their client', async (t) => {
+  const key = 'ssl.key.password';
+  const read = (at: number, clientId: string) =>
+    describe(at, 'broker:1', [{ key, value: null, source: 2, isSensitive: true }], { clientId });
+  const rows = await timelineOfTalks({ says: [read(1, 'before'), alter(2, 'broker:1', [[key, 0, 'new']]), read(3, 'after')] });
   t.deepEqual(
-    rows.flatMap((row) => (row.type === 'value' ? row.clients : [])),
-    [{ first: 1 }, { second: 1 }, { third: 1 }],
+    rows.flatMap((row) => (row.type === 'value' ? [row.clients] : [])),
+    [{ before: 1 }, { after: 1 }],
   );
 });

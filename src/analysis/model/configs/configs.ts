@@ -53,22 +53,12 @@ export class Configs {
       const differs = (other: ConfigSet, areComplete: boolean) =>
         configs.conflicts(other) || (areComplete && other.entries.length !== configs.entries.length);
       if (open.some((other) => differs(other.configs, isComplete && other.isComplete))) resource.openFrom = descriptions.length;
-      const description = {
-        server,
-        configs,
-        isComplete,
-        first: at,
-        last: at,
-        clientId: client.id,
-        count: 1,
-        lastClientId: client.id,
-        otherClients: null,
-      };
+      const description = { server, configs, isComplete, first: at, last: at, clientId: client.id, count: 1, otherClients: null };
       if (this.#reserve('described resources', BYTES.description, textLength(client.id)))
         resource.descriptions = appended(descriptions, description);
       return;
     }
-    if (isAfter(at, same.last)) [same.last, same.lastClientId] = [at, client.id];
+    if (isAfter(at, same.last)) same.last = at;
     else if (isAfter(same.first, at)) same.first = at;
     const count = same.otherClients?.get(client.id) ?? 0;
     if (same.clientId === client.id) same.count++;

@@ -32,7 +32,6 @@ export interface Description {
   /** The first client, how many results it got, and the counts of the others. */
   readonly clientId: string | null;
   count: number;
-  lastClientId: string | null;
   otherClients: Map<string | null, number> | null;
 }
 
