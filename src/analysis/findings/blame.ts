@@ -17,6 +17,8 @@ import { adminOperations, neighbours } from './operations.ts';
 
 /** Brokers apply a change one after the other. */
 const PROPAGATION_MILLIS = 5000;
+/** A quota is measured over 11 s (`quota.window.num`). */
+const ONSET_MILLIS = 15_000;
 /** One error may be of a client that was about to leave. */
 const MIN_UNKNOWN_TOPIC_ERRORS = 3;
 /** The latest changes that are held against one failure. */
@@ -39,16 +41,14 @@ type Mechanism = readonly [errors: ReadonlySet<number>, breaks: (from: string | 
 /** A batch that was too large for the old limit as well is not the fault of the new one. */
 const cutsBatch: Mechanism[1] = (from, to, { smallestBatchBytes: bytes }) =>
   (from === null || (Number(to) < Number(from) && bytes <= Number(from))) && (bytes === 0 || bytes > Number(to));
+export const minIsrErrors = errorCodesOf('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
 const timestampLimit: Mechanism = [errorCodesOf('INVALID_TIMESTAMP'), (from, to) => from === null || Number(to) < Number(from)];
 
 /** What each config of a topic makes a broker refuse (`UnifiedLog`, `LogValidator`, `Partition`). */
 const mechanisms = new Map<string | null, Mechanism>([
   ['max.message.bytes', [errorCodesOf('MESSAGE_TOO_LARGE'), cutsBatch]],
   ['segment.bytes', [errorCodesOf('RECORD_LIST_TOO_LARGE'), cutsBatch]],
-  [
-    'min.insync.replicas',
-    [errorCodesOf('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'), (from, to) => Number(to) > Number(from ?? 1)],
-  ],
+  ['min.insync.replicas', [minIsrErrors, (from, to) => Number(to) > Number(from ?? 1)]],
   [
     'cleanup.policy',
     [
@@ -81,8 +81,17 @@ export const culprits = derived((cluster) => {
     return [code, topicOf(failure), isOwn && [origin.client.serial, origin.apiKey, details.login]];
   };
   const failures = inOrder(cluster.errors.all());
+  const withoutId = [...suspects]
+    .flatMap(([topic, all]) => (topic !== null && cluster.topics.id(topic) === null ? all : []))
+    .slice(-MAX_SUSPECTS);
   for (const alike of grouped(failures, symptomOf)) {
-    const candidates = [...new Set([null, topicOf(alike[0])])].flatMap((topic) => suspects.get(topic)?.slice(-MAX_SUSPECTS) ?? []);
+    const [onset] = alike;
+    const all = [...new Set([null, topicOf(onset)])].flatMap((topic) => suspects.get(topic)?.slice(-MAX_SUSPECTS) ?? []);
+    const isCertain = (each: Culprit) => doubtAbout(cluster, each, onset) === null;
+    const likely = all
+      .concat(isUnnamed(cluster, onset) ? withoutId : [])
+      .filter((each) => !isCertain(each) && setsOff(cluster, each, onset));
+    const candidates = [...(likely.length === 1 ? likely : []), ...all.filter(isCertain)];
     for (const failure of alike) {
       const culprit = candidates.findLast((each) => each.causes(failure) && wasInForce(cluster, each, failure));
       if (culprit !== undefined) found.set(failure, culprit);
@@ -93,11 +102,42 @@ export const culprits = derived((cluster) => {
   // A Fetch may name the topic by an id whose name isn't in the capture, while a commit fails for its name at the same moment.
   const errorOf = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
   const blamed = indexed(found, ([failure]) => errorOf(failure));
-  for (const failure of failures.filter((each) => each.resource?.isId && topicOf(each) === each.resource.name && !found.has(each))) {
+  for (const failure of failures.filter((each) => isUnnamed(cluster, each) && !found.has(each))) {
     const twin = blamed.get(errorOf(failure))?.find(([other]) => Math.abs(elapsed(other.first, failure.first)) < PROPAGATION_MILLIS);
     if (twin !== undefined && wasInForce(cluster, twin[1], failure)) found.set(failure, twin[1]);
   }
   return found;
+});
+
+function isUnnamed({ topics }: Cluster, { resource }: Failure): boolean {
+  return resource?.isId === true && topics.name(resource.name) === resource.name;
+}
+
+/** What a capture that begins mid-connection lacks to prove that a change applies to a failure. */
+export function doubtAbout(cluster: Cluster, { change }: Culprit, failure: Failure) {
+  if (topicOfChange(change) !== null && isUnnamed(cluster, failure)) return 'the requests have only a topic id';
+  const isOfUser = 'entity' in change && change.entity.some(({ type, name }) => type === 'user' && name !== null);
+  return isOfUser && failure.origin.principal === null ? 'the login is not in the capture' : null;
+}
+
+/** A client that had been working began to fail right after a change, in the way that this change gives. */
+function setsOff(cluster: Cluster, culprit: Culprit, onset: Failure): boolean {
+  const { origin, resource, first } = onset;
+  if (!(elapsed(culprit.at, first) < ONSET_MILLIS) || !wasInForce(cluster, culprit, onset) || !culprit.causes(onset)) return false;
+  const flows = flowsByClient(cluster).get(origin.client) ?? [];
+  return flows.some((flow) => isAfter(culprit.at, flow.first) && (resource === null || flow.topic === resource.name));
+}
+
+/** Config changes that ended failures, and may have restored a value that the capture doesn't have. */
+export const cures = derived((cluster) => {
+  const all = [...indexed(culprits(cluster).keys(), (failure) => culprits(cluster).get(failure))];
+  // Where the old value is known, `isUndo` says whether it was restored.
+  return new Set(
+    all.map(
+      ([culprit, failures]) =>
+        culprit && 'from' in culprit.change && culprit.change.from.value === null && cureOf(culprit, failures)?.change,
+    ),
+  );
 });
 
 /** The changes that caused failures. */
@@ -175,10 +215,14 @@ function operationCauses(cluster: Cluster, operation: Operation, failure: Failur
     if (!quotaErrors.has(code) || value === null || !(key === 'request_percentage' || throttledApis.get(key)?.has(origin.apiKey)))
       return false;
     const previous = neighbours(cluster).get(operation)?.previous;
+    const principal = origin.principal ?? (cluster.servers.of(origin.server).servesWithoutLogin ? 'User:ANONYMOUS' : null);
     const isRaised = previous?.kind === 'quota' && previous.value !== null && previous.value <= value;
     return (
       !isRaised &&
-      entity.every(({ type, name }) => name === null || (type === 'user' ? origin.principal === `User:${name}` : origin.client.id === name))
+      entity.every(
+        ({ type, name }) =>
+          name === null || (type === 'user' ? principal === null || principal === `User:${name}` : origin.client.id === name),
+      )
     );
   }
   // Whoever deletes a topic checks that it is gone, and followers fetch until they learn of it.
@@ -211,10 +255,18 @@ function aclCauses(cluster: Cluster, operation: Extract<Operation, { acl: Acl }>
 }
 
 const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
+const writersById = derived(({ producers }) => indexed(producers.writers.values(), ({ transactionalId }) => transactionalId));
 const commitsByClient = derived((cluster) => indexed(lagsOf(cluster), ({ committer }) => committer?.client));
 
 function hadAccess(cluster: Cluster, client: Client, { typeName, name, operation }: MissingAcl, before: PacketPosition): boolean {
   const flows = (flowsByClient(cluster).get(client) ?? []).filter((flow) => isAfter(before, flow.first));
+  if (typeName === 'TRANSACTIONAL_ID')
+    return (
+      flows.length > 0 &&
+      writersById(cluster)
+        .get(name ?? '')
+        ?.some(({ origin }) => origin.client === client) === true
+    );
   const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
   const committed = (commitsByClient(cluster).get(client) ?? []).filter(
     (lag) => operation !== 'WRITE' && lag.committed.at(secondsOf(before)) !== null,

@@ -1,10 +1,13 @@
+import { indexed } from '../../printed/grouped.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../schema/enums.ts';
 import { elapsed } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { type ConfigChange, MAX_LAG_MILLIS } from '../model/configs/facts.ts';
 import { topicKeyOf } from '../model/configs/synonyms.ts';
 import { canonical, isSameValue, listItems } from '../model/configs/values.ts';
+import { cures } from './blame.ts';
 import { askedChanges, type Changes } from './config-changes.ts';
+import { likelyName, positionsOf } from './consumers.ts';
 
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
 export const alterations = derived((cluster) =>
@@ -26,20 +29,45 @@ function topicKey({ resource, key }: ConfigChange): string | null {
   return resource.type === TOPIC ? key : topicKeyOf(key);
 }
 
+const DEFAULT_RETENTION = new Map<string | null, string>([
+  ['retention.ms', '604800000'],
+  ['retention.bytes', '-1'],
+]);
+/** Twice the default of `log.retention.check.interval.ms`. */
+export const DELETION_MILLIS = 600_000;
+
+const resetsByTopic = derived((cluster) =>
+  indexed(
+    positionsOf(cluster).filter(({ reset }) => reset !== null),
+    ({ topic }) => likelyName(cluster, topic),
+  ),
+);
+
+/** Consumers of the topic fell out of range soon after a change, and none before. */
+function overtookConsumers({ resource, at }: ConfigChange, cluster: Cluster): boolean {
+  const delays =
+    resetsByTopic(cluster)
+      .get(resource.name)
+      ?.map(({ reset }) => elapsed(at, reset?.origin.last ?? null)) ?? [];
+  return delays.every((millis) => millis > 0) && delays.some((millis) => millis < DELETION_MILLIS);
+}
+
 /** Whether records will be deleted sooner. Retention doesn't apply to a topic that is only compacted (`UnifiedLog.deleteOldSegments`). */
-export function cutsRetention(change: ConfigChange, { configs }: Cluster): boolean {
+export function cutsRetention(change: ConfigChange, cluster: Cluster): boolean {
   const { resource, from, to, isUndo } = change;
-  if (isUndo || !['retention.ms', 'retention.bytes'].includes(topicKey(change) ?? '') || !from.value || !to.value) return false;
+  const usual = DEFAULT_RETENTION.get(topicKey(change));
+  // kafka-configs doesn't read the value that it replaces.
+  if (isUndo || usual === undefined || !to.value || !(from.value || overtookConsumers(change, cluster))) return false;
   const limit = (value: string) => (Number(value) < 0 || Number(value) >= 2 ** 63 ? Number.POSITIVE_INFINITY : Number(value));
   const deletes = (at?: ConfigChange['at']) =>
-    listItems(configs.valueAt(resource, 'cleanup.policy', at)?.value ?? 'delete').includes('delete');
-  return limit(to.value) < limit(from.value) && (resource.type !== TOPIC || deletes(change.notAfter) || deletes());
+    listItems(cluster.configs.valueAt(resource, 'cleanup.policy', at)?.value ?? 'delete').includes('delete');
+  return limit(to.value) < limit(from.value || usual) && (resource.type !== TOPIC || deletes(change.notAfter) || deletes());
 }
 
 /** How a change endangers records; null if it doesn't, or only undoes the one before. */
-export function riskOf(change: ConfigChange) {
+export function riskOf(change: ConfigChange, cluster: Cluster) {
   const [from, to] = [change.from.value, change.to.value].map((value) => (value === null ? null : canonical(value)));
-  if (change.isUndo || !to) return null;
+  if (change.isUndo || cures(cluster).has(change) || !to) return null;
   const gains = (policy: string) => typeof from === 'string' && !listItems(from).includes(policy) && listItems(to).includes(policy);
   switch (topicKey(change)) {
     case 'min.insync.replicas':

@@ -1,11 +1,11 @@
-import { indexed } from '../../printed/grouped.ts';
+import { indexed, unique } from '../../printed/grouped.ts';
 import { type Message, message } from '../../printed/message.ts';
 import type { Instant } from '../../printed/time.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { FetchPosition } from '../model/fetch-position.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
-import { type Lag, lagsOf } from '../model/traffic-view.ts';
+import { flowsOf, type Lag, lagsOf } from '../model/traffic-view.ts';
 import type { Finding } from './rule.ts';
 import * as say from './say.ts';
 
@@ -23,7 +23,7 @@ export function partitionKey({ topics }: Cluster, { topic, partition }: Pick<Par
 
 /** The same for a client in a partition, on any connection. */
 export function readerKey(cluster: Cluster, event: PartitionEvent): string {
-  return `${event.origin.client.serial} ${partitionKey(cluster, event)}`;
+  return `${event.origin.client.serial} ${event.partition} ${likelyName(cluster, event.topic)}`;
 }
 
 const positionsByReader = derived((cluster) => indexed(positionsOf(cluster), (position) => readerKey(cluster, position)));
@@ -42,6 +42,25 @@ export function lagOfReader(cluster: Cluster, event: PartitionEvent): Lag | unde
   const lags = lagsByPartition(cluster).get(partitionKey(cluster, event)) ?? [];
   const own = lags.filter((lag) => (group === null ? lag.committer?.client === client : lag.group === group));
   return own.length === 1 ? own[0] : undefined;
+}
+
+const likelyNames = derived((cluster) => {
+  const unnamed = flowsOf(cluster).filter(({ role, topic }) => role === 'consumer' && cluster.traffic.isId(topic));
+  const commits = indexed(
+    lagsOf(cluster).filter(({ topic }) => cluster.topics.id(topic) === null),
+    ({ committer }) => committer?.client,
+  );
+  const names = new Map<string, string>();
+  for (const [client, flows] of indexed(unnamed, ({ origin }) => origin.client)) {
+    const [name, ...others] = unique(commits.get(client) ?? [], ({ topic }) => topic);
+    if (name !== undefined && others.length === 0 && flows.length === 1) names.set(flows[0].topic, name);
+  }
+  return names;
+});
+
+/** To relate findings, never to print: a consumer that fetches one topic by id and commits one by name means the same topic. */
+export function likelyName(cluster: Cluster, topic: string): string {
+  return likelyNames(cluster).get(topic) ?? cluster.topics.name(topic);
 }
 
 /** `"worker-1" of group "billing"` */

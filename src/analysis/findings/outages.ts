@@ -5,9 +5,11 @@ import type { Instant } from '../../printed/time.ts';
 import { FETCH, PRODUCE } from '../../schema/api-keys.ts';
 import { elapsed, inOrder, spanOf } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
+import { secondsOf } from '../model/series.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import type { PartitionState } from '../model/topics.ts';
 import { lagsOf } from '../model/traffic-view.ts';
+import { instantAt } from './consumers.ts';
 import { subject } from './rule.ts';
 import * as say from './say.ts';
 import { SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
@@ -39,7 +41,11 @@ export interface Outage {
 export const outages = derived((cluster): Outage[] => {
   if (cluster.capture.isFiltered) return [];
   const all = merged([...stopped(cluster), ...unresponsive(cluster)]);
+  for (const outage of all) outage.nodeId ??= missingNode(cluster, outage, all);
   addShutdowns(all, cluster);
+  // A broker that starts follows others long before it leads anything, and clients connect to it.
+  for (const outage of all.filter(({ stops }) => stops.length > 0))
+    outage.back ??= silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
   return inOrder([...all, ...silentFollowers(cluster, all)]);
 });
 
@@ -99,6 +105,30 @@ function merged(ofListeners: Outage[]): Outage[] {
   return all;
 }
 
+/** The followers that stopped fetching as an outage began. */
+function silencesWith({ servers }: Cluster, { first, stops }: Outage) {
+  return servers
+    .followerSilences()
+    .filter(({ lastFetch: { last } }) => elapsed(last, first) < EARLY_MILLIS && elapsed(stops[0]?.at ?? first, last) < EARLY_MILLIS);
+}
+
+/** Where brokers are advertised by host name: the only node that working brokers lost as a follower, or else from their ISRs, at that time. */
+function missingNode(cluster: Cluster, outage: Outage, all: readonly Outage[]): number | null {
+  const { brokers, servers, topics } = cluster;
+  const works = (server: string) =>
+    elapsed(outage.first, servers.of(server).lastResponse) > SILENCE_MILLIS &&
+    !all.some((each) => each.servers.includes(server) && isDuring(cluster, each, server, outage.first));
+  const silent = silencesWith(cluster, outage).flatMap(({ nodeId, lastFetch }) => (works(lastFetch.server) ? nodeId : []));
+  const dropped = () =>
+    [...topics.histories()]
+      .flatMap(({ states }) => states.map((state, index) => ({ ...state, before: states[index - 1]?.isr ?? state.replicas })))
+      .filter(({ server, since }) => isDuring(cluster, outage, server, since))
+      .flatMap(({ before, isr }) => before.filter((nodeId) => !isr.includes(nodeId)));
+  const [nodeId, ...others] = new Set(silent.length > 0 ? silent : dropped());
+  if (nodeId === undefined || others.length > 0) return null;
+  return hostOf(brokers.addressOf(nodeId) ?? outage.seenAt) === hostOf(outage.seenAt) ? nodeId : null;
+}
+
 /** A broker repeats its wish to shut down until the controller has moved its leaderships (KIP-631). */
 function addShutdowns(all: Outage[], { servers }: Cluster): void {
   const open = new Map<number, Outage>();
@@ -124,6 +154,7 @@ function* silentFollowers(cluster: Cluster, known: readonly Outage[]): Generator
   );
   const byEndpoint = indexed(waits(cluster), ({ origin }) => origin.endpoint);
   for (const { nodeId, lastFetch, to } of cluster.servers.followerSilences()) {
+    if (known.some((each) => each.nodeId === nodeId && isDuring(cluster, each, lastFetch.server, lastFetch.last))) continue;
     const connection = connectionOf(cluster, lastFetch);
     const hasClosed = connection?.endedBy === 'client' && elapsed(lastFetch.last, connection.ended) < EARLY_MILLIS;
     const outage: Outage = {
@@ -152,8 +183,10 @@ export function isDuring({ brokers }: Cluster, outage: Outage, server: string, a
   );
 }
 
-function delays(cluster: Cluster, outage: Outage, { origin: { server, first }, needsIsr }: Wait): boolean {
-  if (!isDuring(cluster, outage, server, first)) return false;
+function delays(cluster: Cluster, outage: Outage, { origin: { server, first }, needsIsr, until, millis }: Wait): boolean {
+  // A request that was sent earlier may have been queued behind others on its connection.
+  const turn = until === null ? first : instantAt(secondsOf(until) - millis / 1000);
+  if (![first, turn].some((at) => isDuring(cluster, outage, server, at))) return false;
   // A controlled shutdown takes the broker out of every ISR first.
   return outage.servers.includes(server) || (needsIsr && outage.kind !== 'shutdown' && elapsed(outage.first, first) < ISR_MILLIS);
 }

@@ -51,6 +51,8 @@ const outageErrors = errorCodesOf(
     'DUPLICATE_BROKER_REGISTRATION',
     'BROKER_NOT_AVAILABLE',
   ],
+  // A transaction completes, and a new leader or coordinator starts to serve, only once a log is replicated.
+  ...['CONCURRENT_TRANSACTIONS', 'COORDINATOR_LOAD_IN_PROGRESS', 'OFFSET_NOT_AVAILABLE', 'NOT_CONTROLLER'],
 );
 /** The rules about consumers report these. */
 const fetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH');
@@ -137,11 +139,11 @@ function familyOf({ code, origin: { apiKey } }: Failure): Trouble['family'] {
   return apiKey === PRODUCE ? 'records' : 'request';
 }
 
-function outageBehindFailure(cluster: Cluster, { code, origin, resource, first }: Failure): Outage | undefined {
+function outageBehindFailure(cluster: Cluster, { code, origin, resource, first, longestSince }: Failure): Outage | undefined {
   if (!outageErrors.has(code)) return undefined;
   const isAffected = (outage: Outage) => resource === null || !recordApis.has(origin.apiKey) || mayHost(cluster, outage, resource.name);
   return outages(cluster).findLast(
-    (outage) => [origin.first, first].some((at) => isDuring(cluster, outage, origin.server, at)) && isAffected(outage),
+    (outage) => [origin.first, first, longestSince].some((at) => isDuring(cluster, outage, origin.server, at)) && isAffected(outage),
   );
 }
 

@@ -47,6 +47,7 @@ export class Failure {
   /** The longest run of errors without a success in between. */
   longestMillis = 0;
   longestCount = 0;
+  longestSince: PacketPosition;
   /** The success after the last error; null if none was seen. */
   recovered: PacketPosition | null = null;
   latest: Origin;
@@ -59,7 +60,7 @@ export class Failure {
     this.code = code;
     this.resource = resource;
     this.details = details;
-    this.#runSince = origin.last;
+    this.longestSince = this.#runSince = origin.last;
   }
 
   get first(): PacketPosition {
@@ -75,7 +76,8 @@ export class Failure {
     if (!isAfter(this.last, origin.last)) this.latest = origin;
     this.count++;
     this.longestCount = Math.max(this.longestCount, ++this.#runCount);
-    this.longestMillis = Math.max(this.longestMillis, elapsed(this.#runSince, origin.last) || 0);
+    const millis = elapsed(this.#runSince, origin.last);
+    if (millis > this.longestMillis) [this.longestMillis, this.longestSince] = [millis, this.#runSince];
     this.#failing = new Set(partitions);
   }
 

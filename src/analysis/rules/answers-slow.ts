@@ -1,9 +1,11 @@
 import { message } from '../../printed/message.ts';
 import { apiKeysOf } from '../../schema/api-keys.ts';
+import { minIsrErrors } from '../findings/blame.ts';
 import { waitsByCause } from '../findings/outages.ts';
 import type { Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import * as see from '../findings/see.ts';
+import { troubles } from '../findings/triage.ts';
 import { describeWaits, TIMEOUT_MILLIS, type Wait } from '../findings/waits.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -31,7 +33,7 @@ export const answersSlow: Rule = {
     routineWhen: 'It happens a few times, as while a broker starts.',
     action: "If only acks=all and commits are late, check the followers. Otherwise check this broker's disks, CPU and request queue.",
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive', 'isr-shrunk'],
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'change-broke-requests', 'isr-shrunk'],
   *find(cluster) {
     for (const [cause, all] of waitsByCause(cluster)) {
       const isExplained = typeof cause !== 'string';
@@ -51,7 +53,8 @@ export const answersSlow: Rule = {
           : message`${say.counted(members.count, 'response')} of ${say.broker(cluster.brokers.nodeAt(cause), cause)} to ${apis} came late, by up to ${longest}${needIsr ? '; they wait for the whole ISR, so a follower may be the slow one' : ''}`,
         see: see.lines('all', ['--slower-than', '1s', '--server', wait.origin.server]),
         harm: isOften || shrunk.length > 0 ? members.harm : null,
-        explainedBy: [cause, ...shrunk],
+        subjects: [wait, ...others].map(({ origin }) => origin.client),
+        explainedBy: [cause, ...shrunk, ...(needIsr ? belowMinIsr(cluster, wait) : [])],
       };
     }
   },
@@ -68,4 +71,14 @@ function shrunkAfter({ topics, brokers }: Cluster, { origin }: Wait): PartitionS
     .all()
     .filter(explains)
     .map(({ to }) => to);
+}
+
+/** Why the ISR was smaller than min.insync.replicas during a wait: the high watermark stands still then (KIP-966). */
+function belowMinIsr(cluster: Cluster, { origin }: Wait) {
+  return troubles(cluster)
+    .filter(
+      ({ failure: { code, first, last } }) =>
+        minIsrErrors.has(code) && isAfter(last, origin.first) && elapsed(origin.last, first) < TIMEOUT_MILLIS,
+    )
+    .flatMap(({ cause }) => cause ?? []);
 }

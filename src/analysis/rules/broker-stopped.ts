@@ -29,15 +29,16 @@ export const brokerStopped: Rule = {
       const isUnknown = mayHaveHandedOver(cluster, outage);
       // No other broker can take over from the only one; the other voters do from a controller.
       const isCovered = isPlanned || isUnknown ? failed === 0 || cluster.brokers.count !== 1 : isController(cluster, outage);
+      // A leader doesn't see how its follower went down.
       const how =
-        closed.length > 0 ? message`closed all its connections at once` : message`stopped fetching as a follower and closed its connection`;
+        closed.length > 0
+          ? message`closed all its connections at once: it stopped, ${isUnknown ? 'and the capture began too late to show how' : 'with no sign of a controlled shutdown'}`
+          : message`stopped fetching as a follower and closed its connection: it went down, most likely`;
       yield {
         ...members,
         message: say.joined(
           '; ',
-          isPlanned
-            ? message`${broker} handed over its partitions in a controlled shutdown`
-            : message`${broker} ${how}: it stopped, ${isUnknown ? 'and the capture began too late to show how' : 'with no sign of a controlled shutdown'}`,
+          isPlanned ? message`${broker} handed over its partitions in a controlled shutdown` : message`${broker} ${how}`,
           delay?.effect ?? (!isCovered && failed > 0 && message`${say.counted(failed, 'connection attempt')} failed`),
           outage.back === null ? message`it was not seen again` : message`it was back after ${say.duration(millis)}`,
         ),

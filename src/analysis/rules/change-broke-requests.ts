@@ -1,7 +1,7 @@
 import { indexed } from '../../printed/grouped.ts';
 import { type Message, message, plain } from '../../printed/message.ts';
 import { codeName, resourceTypes } from '../../schema/enums.ts';
-import { type Culprit, culprits, cureOf } from '../findings/blame.ts';
+import { type Culprit, culprits, cureOf, doubtAbout } from '../findings/blame.ts';
 import { changeMessage } from '../findings/config-changes.ts';
 import { operationMessage, resourceOfAction } from '../findings/operations.ts';
 import { aboutResource, type Rule, sentBy } from '../findings/rule.ts';
@@ -31,8 +31,10 @@ export const changeBrokeRequests: Rule = {
         ? { typeName: codeName(resourceTypes, change.resource.type), name: change.resource.name }
         : resourceOfAction(change);
       const did = isConfig ? changeMessage(change) : message`${who(culprit)} ${operationMessage(change)}`;
+      const doubts = group.map(({ failure }) => doubtAbout(cluster, culprit, failure));
+      const doubt = doubts.includes(null) ? null : doubts[0];
       yield {
-        message: message`${did}; ${effect}${cure ? message`, until ${who(cure)} ${undid(cure)}` : ending}`,
+        message: message`${did}; ${effect}${cure ? message`, until ${who(cure)} ${undid(cure)}` : ending}${doubt ? message` (a likely link, not proven: ${doubt})` : ''}`,
         count: members.count,
         first: at,
         last: members.last,
@@ -43,7 +45,7 @@ export const changeBrokeRequests: Rule = {
           : see.request(change.origin),
         harm: !isConfig && change.kind === 'topic-deleted' ? { kind: 'records-lost', amount: 1 } : members.harm,
         explainedBy: [change],
-        subjects: [culprit, ...members.subjects],
+        subjects: [culprit, change, ...members.subjects],
       };
     }
   },

@@ -19,7 +19,7 @@ export const configChanged: Rule = {
         !fought.has(change) &&
         !blamedChanges(cluster).has(change) &&
         !cutsRetention(change, cluster) &&
-        riskOf(change) === null,
+        riskOf(change, cluster) === null,
     );
     return batches(harmless).map((batch) => ({
       ...aboutChanges(batch.changes),

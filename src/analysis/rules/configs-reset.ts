@@ -26,7 +26,7 @@ export const configsReset: Rule = {
     for (const { changes, parts } of batches(resets)) {
       const named = changes.flatMap(({ by, key }) => (key === changes[0].key ? (by?.edits ?? []) : []));
       const isCut = changes.some((change) => cutsRetention(change, cluster));
-      const risk = isCut ? 'records will be deleted sooner' : changes.map(riskOf).find(Boolean);
+      const risk = isCut ? 'records will be deleted sooner' : changes.map((change) => riskOf(change, cluster)).find(Boolean);
       const what = message`${authorMessage(changes[0])} reset ${parts ? say.listed(parts.map(lostMessage)) : keysMessage(changes)}`;
       const why = message`its AlterConfigs named ${named.length === 0 ? 'no configs' : message`only ${keysMessage(named)}`}`;
       // Leaving a key out is the only way in which this API can take back a client's own override.

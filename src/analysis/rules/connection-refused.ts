@@ -1,6 +1,6 @@
 import { hostOf, portOf } from '../../printed/address.ts';
 import { message } from '../../printed/message.ts';
-import { outageConnections } from '../findings/outages.ts';
+import { isDuring, outageConnections, outages } from '../findings/outages.ts';
 import type { Rule } from '../findings/rule.ts';
 import { isForKafka, perServer, tcpConnections } from '../findings/tcp.ts';
 import { elapsed, spanOf } from '../instants.ts';
@@ -13,6 +13,7 @@ export const connectionRefused: Rule = {
     routineWhen: 'The broker was starting, and other brokers served meanwhile.',
     action: 'Check that the broker runs, and its listeners and advertised.listeners.',
   },
+  causedBy: ['broker-stopped'],
   find(cluster) {
     const all = tcpConnections(cluster);
     const lastAccepted = new Map(all.filter(({ answer }) => answer === 'accepted').map(({ server, first }) => [server, first]));
@@ -28,6 +29,12 @@ export const connectionRefused: Rule = {
       const address = group[0].server;
       const { nodeId } = cluster.brokers.of(address);
       const what = message`${server} refused ${some} of ${clients}`;
+      const outage = outages(cluster).find(
+        (each) =>
+          each.stops.some((stop) => hostOf(stop.server) === hostOf(address)) &&
+          group.every(({ first }) => isDuring(cluster, each, address, first)),
+      );
+      if (outage !== undefined && (nodeId ?? outage.nodeId) === outage.nodeId) return { message: what, harm: null, explainedBy: [outage] };
       if (elapsed(spanOf(group).last, lastAccepted.get(address) ?? null) > 0)
         return { message: message`${what}, and accepted later ones: it was starting, most likely`, harm: null };
       if (nodeId === null && group.every(({ client }) => served.has(hostOf(client))))

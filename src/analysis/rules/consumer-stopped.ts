@@ -2,7 +2,7 @@ import { hostOf } from '../../printed/address.ts';
 import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
 import type { Instant } from '../../printed/time.ts';
-import { instantAt, partitionsIn, positionsOfReader } from '../findings/consumers.ts';
+import { instantAt, likelyName, partitionsIn, positionsOfReader } from '../findings/consumers.ts';
 import { type Finding, type Rule, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -71,7 +71,7 @@ const fetchTimes = derived((cluster) => {
   for (const { role, topic, group, origin, first, volume } of flowsOf(cluster)) {
     if (role !== 'consumer') continue;
     const add = (reader: string | number | null, from: number, to: number) => {
-      const key = JSON.stringify([topic, reader]);
+      const key = JSON.stringify([likelyName(cluster, topic), reader]);
       const spans = times.get(key) ?? new Map<number, number>();
       times.set(key, spans.set(Math.floor(from), Math.max(to, spans.get(Math.floor(from)) ?? 0)));
     };

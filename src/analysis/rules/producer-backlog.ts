@@ -24,7 +24,7 @@ export const producerBacklog: Rule = {
       .flatMap((sender) => backlogOf(sender) ?? [])
       .sort((one, other) => other.growth - one.growth);
     for (const same of grouped(backlogs, ({ origin }) => origin.client.id)) {
-      const [{ origin, growth, from, peak, end, latest }] = same;
+      const [{ origin, growth, from, onset, peak, end, latest }] = same;
       const effect = message`${say.sender(origin)} built up a backlog`;
       yield {
         message: say.joined(
@@ -34,6 +34,7 @@ export const producerBacklog: Rule = {
         ),
         count: same.length,
         first: instantAt(from.time),
+        beganBy: instantAt(onset.time),
         last: instantAt((end ?? latest).time),
         ...sentBy(origin),
         see: lines('Produce', byClient(origin.client.id)),
@@ -50,5 +51,7 @@ function backlogOf({ origin, delay, waitedMillis }: Sender) {
   if (rise === null || Math.abs(rise.from.value) > MAX_QUEUED_MILLIS) return null;
   const growth = rise.peak.value - rise.from.value;
   const isBusy = waitedMillis / 1000 >= (rise.peak.time - rise.from.time) / 2;
-  return isBusy && growth >= MIN_GROWTH_MILLIS ? { ...rise, origin, growth } : null;
+  const onset =
+    delay.points().find(({ time, value }) => time > rise.from.time && value - rise.from.value >= MIN_GROWTH_MILLIS) ?? rise.peak;
+  return isBusy && growth >= MIN_GROWTH_MILLIS ? { ...rise, origin, growth, onset } : null;
 }

@@ -1,6 +1,6 @@
 import { grouped, sumOf } from '../../printed/grouped.ts';
 import { type Message, message } from '../../printed/message.ts';
-import { aboutTopic, consumer, partitionsIn, positionsOf, positionsOfReader, readerKey } from '../findings/consumers.ts';
+import { aboutTopic, consumer, likelyName, partitionsIn, positionsOf, positionsOfReader, readerKey } from '../findings/consumers.ts';
 import { type Rule, sentBy, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -46,7 +46,7 @@ export const recordsPassedOver: Rule = {
         ...aboutTopic(topic),
         see: lines('Fetch,ListOffsets,OffsetFetch', byClient(origin.client.id)),
         harm: { kind: skipped > 0 ? 'records-lost' : 'failed', amount: skipped, effect },
-        subjects: [subject('topic', topic)],
+        subjects: [subject('topic', likelyName(cluster, topic))],
       };
     }
   },

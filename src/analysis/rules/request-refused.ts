@@ -1,5 +1,6 @@
 import { message } from '../../printed/message.ts';
 import { apiKeysOf, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
+import { unknownTopicErrors } from '../findings/blame.ts';
 import { hintOf } from '../findings/hints.ts';
 import { aboutResource, type Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
@@ -21,6 +22,8 @@ export const requestRefused: Rule = {
     const hint = (failure: Failure) => hintOf(cluster, failure, failure.last);
     const identity = (failure: Failure) => {
       const { origin, code, details } = failure;
+      // A missing topic fails every API that its clients use.
+      if (unknownTopicErrors.has(code) && !ofOneClient.has(origin.apiKey)) return [hint(failure)];
       return [origin.apiKey, code, details.message ?? hint(failure), ofOneClient.has(origin.apiKey) && origin.client.id];
     };
     for (const group of troublesOf(cluster, 'request', identity)) {

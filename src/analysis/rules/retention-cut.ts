@@ -1,7 +1,9 @@
 import { message } from '../../printed/message.ts';
 import { aboutChanges, batches, batchMessage, undoneMessage } from '../findings/config-changes.ts';
-import { alterations, cutsRetention } from '../findings/config-harm.ts';
+import { alterations, cutsRetention, DELETION_MILLIS } from '../findings/config-harm.ts';
+import { instantAt } from '../findings/consumers.ts';
 import type { Rule } from '../findings/rule.ts';
+import { secondsOf } from '../model/series.ts';
 
 export const retentionCut: Rule = {
   code: 'retention-cut',
@@ -14,6 +16,7 @@ export const retentionCut: Rule = {
     batches(alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster))).map((batch) => ({
       ...aboutChanges(batch.changes),
       message: message`${batchMessage(batch, 'cut')}${undoneMessage(batch.changes)}`,
+      until: instantAt(secondsOf(batch.changes[0].at) + DELETION_MILLIS / 1000),
       harm: { kind: 'records-lost', amount: batch.changes.length },
     })),
 };

@@ -1,5 +1,6 @@
 import { grouped } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
+import { blamedChanges } from '../findings/blame.ts';
 import { aboutChanges, batches, batchMessage, undoneMessage } from '../findings/config-changes.ts';
 import { alterations, riskOf } from '../findings/config-harm.ts';
 import type { Rule } from '../findings/rule.ts';
@@ -11,13 +12,15 @@ export const safetyLowered: Rule = {
     routineWhen: 'Durability was traded for availability on purpose, for the length of an outage.',
     action: 'Ask whoever made the change, and restore the value when it is no longer needed.',
   },
+  causedBy: ['change-broke-requests'],
   *find(cluster) {
-    const risky = alterations(cluster).filter((change) => change.op !== 'RESET' && riskOf(change) !== null);
-    for (const batch of grouped(risky, riskOf).flatMap(batches)) {
+    const risky = alterations(cluster).filter((change) => change.op !== 'RESET' && riskOf(change, cluster) !== null);
+    for (const batch of grouped(risky, (change) => riskOf(change, cluster)).flatMap(batches)) {
       const { changes } = batch;
       yield {
         ...aboutChanges(changes),
-        message: message`${batchMessage(batch)}: ${riskOf(changes[0]) ?? ''}${undoneMessage(changes)}`,
+        message: message`${batchMessage(batch)}: ${riskOf(changes[0], cluster) ?? ''}${undoneMessage(changes)}`,
+        explainedBy: changes.every((change) => blamedChanges(cluster).has(change)) ? changes : [],
         harm: { kind: 'data-at-risk', amount: changes.length },
       };
     }
