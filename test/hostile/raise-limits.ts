@@ -16,7 +16,8 @@ const UNOBSERVABLE = ['READ_BYTES', 'INFLATE_BYTES', 'MERGED_READ_BYTES'];
 const copy = mkdtempSync(join(tmpdir(), 'kafka-dissect-limits-'));
 process.on('exit', () => rmSync(copy, { recursive: true }));
 for (const path of ['node_modules', 'bin', 'captures', 'docs', 'src', 'test', 'package.json']) symlinkSync(resolve(path), join(copy, path));
-for (const path of ['dist/src', 'dist/test', 'dist/tools', 'dist/page.html']) cpSync(path, join(copy, path), { recursive: true });
+for (const path of ['dist/src', 'dist/test', 'dist/tools', 'dist/bundle', 'dist/page.html'])
+  cpSync(path, join(copy, path), { recursive: true });
 process.chdir(copy);
 cpSync('dist/src/limits.js', 'dist/src/true-limits.js');
 
@@ -29,8 +30,8 @@ for (const { path, text } of modules) writeFileSync(path, text.replaceAll('/src/
 const tests = modules.filter(({ path }) => path.endsWith('.test.js')).sort((a, b) => a.text.length - b.text.length);
 
 /** A file that can't be loaded proves nothing: an assertion has to fail. */
-function failsAnAssertion(path: string): boolean {
-  const ava = ['node_modules/ava/entrypoints/cli.mjs', '--tap', '--serial', '--fail-fast', path];
+function failsAnAssertion(args: readonly string[]): boolean {
+  const ava = ['node_modules/ava/entrypoints/cli.mjs', '--tap', '--serial', '--fail-fast', ...args];
   return /^ +assertion: /m.test(spawnSync(process.execPath, ava, { encoding: 'utf8', maxBuffer: 1 << 28 }).stdout);
 }
 
@@ -40,7 +41,10 @@ for (const [name, value] of Object.entries(limits)) {
   if (chosen.length > 0 ? !chosen.includes(name) : UNOBSERVABLE.includes(name)) continue;
   writeFileSync('dist/src/limits.js', `export * from './true-limits.js';\nexport const ${name} = ${value * FACTOR};\n`);
   const candidates = tests.filter(({ text }) => new RegExp(`\\b${name}\\b`).test(text)).map(({ path }) => path);
-  if (candidates.some(failsAnAssertion)) passed++;
+  // Tests with the limit in their title are tried first, without the rest of their files.
+  const titled = tests.filter(({ text }) => new RegExp(`test(\\.serial)?\\(.*\\b${name}\\b(?!})|\\b${name}: `).test(text));
+  const runs = [...titled.map(({ path }) => [path, `--match=*${name}*`]), ...candidates.map((path) => [path])];
+  if (runs.some(failsAnAssertion)) passed++;
   else {
     failed++;
     console.log(`${name}: ${candidates.length === 0 ? 'no test names it' : `raising it fails nothing in ${candidates.join(', ')}`}`);

@@ -5,6 +5,7 @@ import { type Decoded, ENTRY_WORDS } from '../../../src/decode/decoded.ts';
 import { MessageContext } from '../../../src/decode/message-context.ts';
 import { nodeAt } from '../../../src/decode/walk.ts';
 import { encodeFrame } from '../../../src/encode/encode.ts';
+import { MAX_UNPACKED_BYTES } from '../../../src/limits.ts';
 import { messages } from '../../../src/schema/messages/messages.ts';
 import { Kind, type MessagePlan } from '../../../src/schema/plan.ts';
 import { Schemas } from '../../../src/schema/schemas.ts';
@@ -21,9 +22,9 @@ const plain = Buffer.from(recordBatch(0, 0, [{ key: null, value: Buffer.alloc(10
 /** What the records of one batch unpack to. */
 const UNPACKED = plain.length - BATCH_HEADER_BYTES;
 
-/** The same batch with its record compressed. */
-function packed(): Buffer {
-  const batch = Buffer.concat([plain.subarray(0, BATCH_HEADER_BYTES), gzipSync(plain.subarray(BATCH_HEADER_BYTES))]);
+/** A batch with its records compressed. */
+function packed(source = plain): Buffer {
+  const batch = Buffer.concat([source.subarray(0, BATCH_HEADER_BYTES), gzipSync(source.subarray(BATCH_HEADER_BYTES))]);
   batch.writeInt32BE(batch.length - 12, 8);
   batch.writeInt16BE(GZIP, 21);
   return batch;
@@ -66,4 +67,11 @@ test('each reading of a message may unpack as much again', (t) => {
   const context = new MessageContext(UNPACKED);
   const decoded = produced([[small]]);
   t.deepEqual([read(context, decoded), read(context, decoded), read(context, produced([[small]]))], [[1], [1], [1]]);
+});
+
+test('the limit is MAX_UNPACKED_BYTES unless another is given', (t) => {
+  const value = Buffer.alloc(1 << 20);
+  const large = packed(Buffer.from(recordBatch(0, 0, [{ key: null, value }]), 'base64'));
+  const decoded = produced([Array(MAX_UNPACKED_BYTES / value.length + 1).fill(large)]);
+  t.deepEqual(read(new MessageContext(), decoded).slice(-2), [1, refused(MAX_UNPACKED_BYTES)]);
 });
