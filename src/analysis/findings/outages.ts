@@ -74,14 +74,28 @@ function* unresponsive(cluster: Cluster): Generator<Outage> {
     const silenceOf = ({ until }: Wait) => lastWhere(silences, ({ from }) => from === null || elapsed(from, until) >= SILENCE_MILLIS);
     for (const [silence, all] of indexed(long.get(server) ?? [], silenceOf)) {
       const waiting = all.filter(({ origin }) => elapsed(origin.first, silence?.to ?? cluster.capture.end) >= SILENCE_MILLIS);
-      const first = waiting.find(({ needsIsr }) => !needsIsr)?.origin.first;
+      const first = waiting[0]?.origin.first;
+      if (!silence || !first || new Set(waiting.map(({ origin }) => origin.endpoint)).size < 2) continue;
       // A long poll that is still open proves nothing: the capture of this server may just have ended.
       const isProven = waiting.some(({ outcome, origin }) => outcome !== 'overdue' || origin.apiKey !== FETCH);
       const isHeard = cluster.servers.of(server).apis.size > 0;
-      if (silence && first && isProven && isHeard && new Set(waiting.map(({ origin }) => origin.endpoint)).size > 1)
-        yield outageAt(cluster, server, 'unresponsive', waiting[0]?.origin.first ?? first, silence.to);
+      // The fetches that wait at a broker that froze before the capture began are not in it.
+      const isAtFault =
+        (isHeard && waiting.some(({ needsIsr }) => !needsIsr)) ||
+        (silence.from === null && isrExits(cluster, server, first, silence.to).length > 0);
+      if (isProven && isAtFault) yield outageAt(cluster, server, 'unresponsive', first, silence.to);
     }
   }
+}
+
+/** The states with which the broker at an address left ISRs between two times, or soon after. */
+export function isrExits({ brokers, topics }: Cluster, server: string, first: Instant, last: Instant | null): PartitionState[] {
+  const nodeId = brokers.nodeAt(server);
+  if (nodeId === null) return [];
+  return topics.changes
+    .all()
+    .flatMap(({ from, to }) => (from.isr.includes(nodeId) && !to.isr.includes(nodeId) && to.replicas.includes(nodeId) ? to : []))
+    .filter((to) => elapsed(first, to.since) > 0 && !(elapsed(last, to.since) > SAME_MILLIS) && brokers.mayBeOneCluster(server, to.server));
 }
 
 /** Listeners of one node, or of one host where the node of one isn't known, that failed together. */

@@ -1,7 +1,8 @@
 import { hostOf, portOf } from '../../printed/address.ts';
 import { message } from '../../printed/message.ts';
-import { isDuring, outageConnections, outages } from '../findings/outages.ts';
+import { isDuring, isrExits, outageConnections, outages } from '../findings/outages.ts';
 import type { Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
 import { isForKafka, perServer, tcpConnections } from '../findings/tcp.ts';
 import { elapsed, spanOf } from '../instants.ts';
 import { flowsOf } from '../model/traffic-view.ts';
@@ -32,13 +33,20 @@ export const connectionRefused: Rule = {
       const outage = outages(cluster).find(
         (each) =>
           each.stops.some((stop) => hostOf(stop.server) === hostOf(address)) &&
-          group.every(({ first }) => isDuring(cluster, each, address, first)),
+          group.every((attempt) => isDuring(cluster, each, address, attempt.first)),
       );
       if (outage !== undefined && (nodeId ?? outage.nodeId) === outage.nodeId) return { message: what, harm: null, explainedBy: [outage] };
-      if (elapsed(spanOf(group).last, lastAccepted.get(address) ?? null) > 0)
+      const { first, last } = spanOf(group);
+      if (elapsed(last, lastAccepted.get(address) ?? null) > 0)
         return { message: message`${what}, and accepted later ones: it was starting, most likely`, harm: null };
       if (nodeId === null && group.every(({ client }) => served.has(hostOf(client))))
         return { message: message`${what}: nothing listens there, most likely; other brokers serve these hosts`, harm: null };
+      const exits = isrExits(cluster, address, first, last);
+      if (exits.length > 0)
+        return {
+          message: message`${say.broker(nodeId, address)} was down: it refused ${some} of ${clients}, and left the ISR`,
+          subjects: exits,
+        };
       const though = nodeId === null ? '' : message`, though broker ${nodeId} advertises that address (advertised.listeners)`;
       return { message: message`${what}: nothing listens there, most likely${though}` };
     });

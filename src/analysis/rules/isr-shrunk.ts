@@ -27,7 +27,7 @@ export const isrShrunk: Rule = {
     routineWhen: 'Its broker is being restarted, or is catching up after a reassignment.',
     action: 'Check that broker. Produce with acks=all fails once the ISR is smaller than min.insync.replicas.',
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive'],
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
   *find(cluster) {
     for (const [cause, group] of indexed(absences(cluster), ({ nodeId, state }) => outageBehind(cluster, nodeId, state) ?? nodeId)) {
       const [{ nodeId, topic }] = group;
@@ -41,7 +41,7 @@ export const isrShrunk: Rule = {
         ...aboutResource({ typeName: 'TOPIC', name: topic }),
         see: see.lines('AlterPartition,Metadata,DescribeTopicPartitions'),
         subjects: group.map(({ state }) => state),
-        explainedBy: typeof cause === 'number' ? [] : [cause],
+        explainedBy: typeof cause === 'number' ? group.map(({ state }) => state) : [cause],
       };
     }
   },

@@ -15,7 +15,7 @@ export const leaderChanged: Rule = {
     routineWhen: 'Clients reach the new leader within seconds, as in a rolling restart or a reassignment.',
     action: "If it was not planned, read the old leader's log at that time.",
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive', 'cluster-changed'],
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed'],
   *find(cluster) {
     const { topics } = cluster;
     const moves = topics.changes
@@ -45,7 +45,7 @@ export const leaderChanged: Rule = {
           ...aboutResource({ typeName: 'TOPIC', name: group[0].topic }),
           see: see.lines('Metadata,DescribeTopicPartitions'),
           harm: isOffline ? { kind: 'blocked', amount: group.length, effect: sentence } : null,
-          explainedBy: cause === undefined ? [] : [cause],
+          explainedBy: cause === undefined ? group.map(({ to }) => to) : [cause],
         };
       }
     }

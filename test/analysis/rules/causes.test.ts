@@ -1,5 +1,5 @@
 import test from 'ava';
-import { aclChange, exchange, from, OK, orders } from '../cluster-lab.ts';
+import { aclChange, exchange, from, OK, orders, unanswered } from '../cluster-lab.ts';
 import { alter, describe, type Said, type Talk, timeAt } from '../lab.ts';
 import { batch, commit, fetch, produce } from '../traffic-lab.ts';
 import { findingsIn } from './scene.ts';
@@ -49,6 +49,9 @@ const shutdown = from(
   { server: '10.0.0.7:9093' },
 );
 
+const leavesIsr = from('monitor', [orders(0), orders(15, { isrNodes: [1, 2] })]);
+const ignored = ['a', 'b'].map((id) => from(id, [unanswered(write(1))], { server: BROKER_3, closedBy: null }));
+
 const compact = set(2, 'cleanup.policy', 'compact');
 const keyless = (at: number) => shop(write(1, 0, BY_ID), write(at, INVALID_RECORD, BY_ID));
 const entries = [
@@ -75,6 +78,12 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
     [monitor, ...stopped, from('a', [], { server: '10.0.0.3:9093', syn: 'refused', closedAt: 13 })],
     /^broker-stopped/,
   ],
+  'a broker that died before the capture refuses connections and leaves the ISR': [
+    [leavesIsr, ...stopped.slice(1)],
+    /^connection-refused: Broker 3 .* was down/,
+  ],
+  'a broker that froze before the capture is silent and leaves the ISR': [[leavesIsr, ...ignored], /^broker-unresponsive: Broker 3/],
+  'not if it stays in the ISR': [[monitor, ...ignored], /^answer-overdue/],
   'a broker that follows again is back': [[monitor, ...stopped, follower(1, 10), follower(30, 60)], /back after 20 seconds$/],
   'a broker with a host name is the follower that vanished': [[byName(), ...stopped, follower(1, 10)], /^broker-stopped: Broker 3 /],
   'a broker with a host name is the replica that left the ISR': [
