@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import { gzipSync } from 'node:zlib';
 import type { Filter } from '../filters/filter.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
@@ -13,6 +12,7 @@ import { type Message, messageText, withMessages } from '../printed/message.ts';
 import type { SummaryRecord } from '../printed/records.ts';
 import { emptyPage, fillPage } from './empty-page.ts';
 import { ExitCode } from './exit-code.ts';
+import { limitHeapGrowth } from './heap.ts';
 import type { OutputFile } from './output-file.ts';
 import { type RunOutput, type RunSettings, runDissection } from './run.ts';
 import { StdoutWriter } from './stdout-writer.ts';
@@ -26,8 +26,7 @@ interface ReportSettings extends RunSettings {
  * exchanges. Of a pipe, the proofs are looked for among those that were kept on the way.
  */
 export async function writeReport(settings: ReportSettings, file: OutputFile): Promise<ExitCode> {
-  // Exchanges are kept for a while and then thinned out. By default V8 lets such garbage grow to three times what is alive.
-  setFlagsFromString('--heap-growing-percent=20');
+  limitHeapGrowth();
   const { captures, live, keyLogs, filter, redactor = null } = settings;
   const canReadAgain = live === null && (await Promise.all([...captures, ...keyLogs].map(isFile))).every(Boolean);
   const sample = new ExchangeSample((exchange) => redactor?.exchange(exchange) ?? exchange);

@@ -4,6 +4,7 @@ import type { Redactor } from '../redact/redactor.ts';
 import { type AnswerArguments, answerOutput, RowPrinter, type ShowRows } from './answers.ts';
 import type { ExitCode } from './exit-code.ts';
 import { type FilterArguments, filterOptionsOf } from './filter-options.ts';
+import { limitHeapGrowth } from './heap.ts';
 import { type RedactArguments, redactorOf } from './redact-option.ts';
 import { type LiveDisplay, runDissection } from './run.ts';
 import { type CaptureArguments, captureNames, runSettings } from './run-settings.ts';
@@ -40,8 +41,7 @@ export async function runAnswer<Row extends object>(
   );
   const printer = await RowPrinter.create(parsed, show, redactor, captures);
   const settings = await runSettings(parsed, words);
-  // V8 lets its heap grow to four times what is live before it collects, and the model of 100,000 partitions is over 100 MB.
-  process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=25');
+  limitHeapGrowth();
   return runDissection(
     { ...settings, filter: answer.filter, redactor, showsSummary: isWholeSummary && printer.isForEyes },
     { ...answerOutput(answer, printer), display: answer.display },

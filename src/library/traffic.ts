@@ -1,4 +1,5 @@
 import type { Cluster } from '../analysis/model/cluster.ts';
+import { itemsOf } from '../analysis/model/small-index.ts';
 import { TrafficQuery } from '../analysis/queries/traffic.ts';
 import { ClusterReader } from '../analysis/read/cluster-reader.ts';
 import { commits } from '../analysis/read/commits.ts';
@@ -61,14 +62,14 @@ export function trafficAnswer(
 function reportUnnamed({ traffic, topics }: Cluster, filter: Filter | null, diagnostics: DiagnosticSink): void {
   const all = [...traffic.topics()];
   // Kafka's internal topics have only followers, and hardly any message names them: no reason to warn of every capture.
-  const ofClients = all.filter(({ flows }) => [...flows.values()].some(({ role }) => role !== 'follower'));
+  const ofClients = all.filter(({ flows }) => itemsOf(flows).some(({ role }) => role !== 'follower'));
   const isUnnamed = ({ topic }: { topic: string }) => traffic.isId(topic) && topics.name(topic) === topic;
   const unnamed = (ofClients.length > 0 ? ofClients : all).filter(isUnnamed);
   const unjudged = all.filter(isUnnamed).filter(({ topic }) => filter?.topics?.needsNameOf(topic));
   const ids = (each: typeof unnamed) => each.map(({ topic }) => topic);
   // An exchange counts for each of its topics.
   const count = sumOf(
-    unjudged.flatMap(({ flows }) => [...flows.values()]),
+    unjudged.flatMap(({ flows }) => itemsOf(flows)),
     ({ requests }) => requests,
   );
   if (count > 0) diagnostics.report(unjudgedExchanges(unjudged.length > 1 ? `up to ${count}` : count, ids(unjudged)));

@@ -8,6 +8,8 @@ export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) =>
     const key = keyOf(item);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [item]);
+    // On `push` V8 makes room for 16 more, which most groups never use.
+    else if (group.length < 4) groups.set(key, group.concat([item]) as Group<Item>);
     else group.push(item);
   }
   return groups;

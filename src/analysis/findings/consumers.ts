@@ -4,6 +4,7 @@ import type { Instant } from '../../printed/time.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { FetchPosition } from '../model/fetch-position.ts';
+import { itemsOf } from '../model/small-index.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
 import { flowsOf, type Lag, lagsOf } from '../model/traffic-view.ts';
 import type { Finding } from './rule.ts';
@@ -13,7 +14,7 @@ import * as say from './say.ts';
 
 /** Of all consumers, in the order of their connections. */
 export const positionsOf = derived(({ fetchers }): FetchPosition[] =>
-  fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap((partitions) => [...partitions.values()])),
+  fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap(itemsOf)),
 );
 
 /** The same for a partition, whether its topic is given by name or by id. */

@@ -5,6 +5,7 @@ import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 import { FetchPosition, type SessionRun } from './fetch-position.ts';
 import type { Resolution } from './series.ts';
+import { byPartition, candidates, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import type { Fetched } from './traffic-events.ts';
 
 /** Empty responses that follow each other faster are a busy loop: client libraries wait 100 ms or more by default. */
@@ -49,7 +50,7 @@ export class Fetcher {
   spins: Tally | null = null;
   run: SessionRun;
   /** By name or id of the topic, and partition. Followers have none. */
-  readonly positions = new Map<string, Map<number, FetchPosition>>();
+  readonly positions = new Map<string, SmallIndex<FetchPosition>>();
   /** Characters that are kept with it. */
   readonly text: number;
   #emptyAt: PacketPosition | null = null;
@@ -58,6 +59,10 @@ export class Fetcher {
     this.latest = round;
     this.run = { previous: round.origin.last, last: round.origin.last };
     this.text = originText(round.origin);
+  }
+
+  position(topic: string, partition: number): FetchPosition | undefined {
+    return candidates(this.positions.get(topic), partition).find((each) => each.partition === partition);
   }
 
   began(round: FetchRound): void {
@@ -115,8 +120,7 @@ export class Fetchers {
 
   /** Null at the limit. */
   position(fetcher: Fetcher, topic: string, partition: number): FetchPosition | null {
-    const partitions = fetcher.positions.get(topic);
-    const known = partitions?.get(partition);
+    const known = fetcher.position(topic, partition);
     if (known !== undefined) return known;
     if (this.#room <= 0) {
       this.#limits.drop('fetch offsets of further partitions');
@@ -124,7 +128,7 @@ export class Fetchers {
     }
     this.#room -= 1 + Math.floor(topic.length / POSITION_TEXT);
     const position = new FetchPosition(fetcher.latest.origin, topic, partition, this.#resolution);
-    fetcher.positions.set(topic, (partitions ?? new Map()).set(partition, position));
+    fetcher.positions.set(topic, withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, byPartition));
     return position;
   }
 }

@@ -2,7 +2,7 @@ import { MAX_COMMITTED_OFFSETS } from '../../limits.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import type { Origin } from './clients.ts';
 import { Gauge, type Resolution } from './series.ts';
-import { observe } from './traffic.ts';
+import { observe, type PartitionLog } from './traffic.ts';
 import type { Committed } from './traffic-events.ts';
 
 /** The committed offset of a group in a partition. */
@@ -16,6 +16,8 @@ export interface GroupOffset {
   /** The latest commit; null if the offset is known from OffsetFetch only. */
   committer: Origin | null;
   commits: number;
+  /** Its partition, if that had traffic. Filled in by traffic-view.ts for each query. */
+  log: PartitionLog | undefined;
 }
 
 export interface Producer {
@@ -77,7 +79,16 @@ export class Offsets {
   }
 
   #of({ origin: { server }, group, topic, partition }: Committed): GroupOffset {
-    const create = () => ({ group, topic, partition, server, committed: new Gauge(this.#resolution), committer: null, commits: 0 });
+    const create = () => ({
+      group,
+      topic,
+      partition,
+      server,
+      committed: new Gauge(this.#resolution),
+      committer: null,
+      commits: 0,
+      log: undefined,
+    });
     return this.#offsets.ensure([server, partition, topic, group].join(' '), create);
   }
 }

@@ -7,20 +7,42 @@ const MOST_POINTS = 512;
 const FEWEST_POINTS = 4;
 /** V8 gives an array room for 16 more elements when it grows, which most series never use. */
 const EXACT_LENGTH = 16;
+const NO_POINTS: number[] = [];
 
 /** Seconds since 1970, the time of all series; 0 for a packet without a time. */
 export function secondsOf({ seconds, nanos }: PacketTime): number {
   return seconds + nanos / 1e9 || 0;
 }
 
-/** Shares {@link MAX_SERIES_POINTS} among the series that have more than a few. */
+/** A width of buckets. With its wider ones, it shares {@link MAX_SERIES_POINTS} among the series that have more than a few. */
 export class Resolution {
-  #series = 0;
+  readonly seconds: number;
+  readonly #shared: { series: number };
+  #wider: Resolution | null = null;
+
+  constructor(seconds = FINEST_SECONDS, shared = { series: 0 }) {
+    this.seconds = seconds;
+    this.#shared = shared;
+  }
+
+  get isFinest(): boolean {
+    return this.seconds === FINEST_SECONDS;
+  }
+
+  get wider(): Resolution {
+    this.#wider ??= new Resolution(2 * this.seconds, this.#shared);
+    return this.#wider;
+  }
+
+  /** The start of the bucket of a time. */
+  bucketOf(time: number): number {
+    return Math.floor(time / this.seconds) * this.seconds;
+  }
 
   /** Whether a series that just grew to so many points must widen its buckets. */
-  isExceeded(points: number, wasWidened: boolean): boolean {
-    if (points === FEWEST_POINTS && !wasWidened) this.#series++;
-    return points > FEWEST_POINTS && points > Math.min(MOST_POINTS, MAX_SERIES_POINTS / this.#series);
+  isExceeded(points: number): boolean {
+    if (points === FEWEST_POINTS && this.isFinest) this.#shared.series++;
+    return points > FEWEST_POINTS && points > Math.min(MOST_POINTS, MAX_SERIES_POINTS / this.#shared.series);
   }
 }
 
@@ -35,9 +57,8 @@ export interface Bucket {
 /** Records and bytes, summed in time buckets that widen as the capture goes on. */
 export class Counter {
   /** Start, records and bytes of each bucket that isn't empty. */
-  #data: number[] = [];
-  #doublings = 0;
-  readonly #resolution: Resolution;
+  #data = NO_POINTS;
+  #resolution: Resolution;
 
   constructor(resolution: Resolution) {
     this.#resolution = resolution;
@@ -45,10 +66,10 @@ export class Counter {
 
   add(time: number, records: number, bytes: number): void {
     if (!this.#put(time, records, bytes)) return;
-    while (this.#resolution.isExceeded(this.#data.length / 3, this.#doublings > 0)) {
+    while (this.#resolution.isExceeded(this.#data.length / 3)) {
       const data = this.#data;
-      this.#doublings++;
-      this.#data = [];
+      this.#resolution = this.#resolution.wider;
+      this.#data = NO_POINTS;
       for (let at = 0; at < data.length; at += 3) this.#put(data[at] as number, data[at + 1] as number, data[at + 2] as number);
     }
   }
@@ -56,7 +77,7 @@ export class Counter {
   /** In order of time, without empty ones. */
   buckets(): Bucket[] {
     const data = this.#data;
-    const seconds = widthOf(this.#doublings);
+    const { seconds } = this.#resolution;
     const buckets: Bucket[] = [];
     for (let at = 0; at < data.length; at += 3)
       buckets.push({ time: data[at] as number, seconds, records: data[at + 1] as number, bytes: data[at + 2] as number });
@@ -64,8 +85,7 @@ export class Counter {
   }
 
   joined(other: Counter): Counter {
-    const sum = new Counter(this.#resolution);
-    sum.#doublings = Math.max(this.#doublings, other.#doublings);
+    const sum = new Counter((this.#resolution.seconds > other.#resolution.seconds ? this : other).#resolution);
     for (const { time, records, bytes } of [...this.buckets(), ...other.buckets()].sort(byTime)) sum.#put(time, records, bytes);
     return sum;
   }
@@ -73,7 +93,7 @@ export class Counter {
   /** Returns whether that took a new bucket. */
   #put(time: number, records: number, bytes: number): boolean {
     const data = this.#data;
-    const start = bucketOf(time, this.#doublings);
+    const start = this.#resolution.bucketOf(time);
     let at = data.length;
     while (at > 0 && (data[at - 3] as number) > start) at -= 3;
     if (at > 0 && data[at - 3] === start) {
@@ -92,20 +112,20 @@ export interface Point {
   readonly value: number;
 }
 
-const NO_POINTS: number[] = [];
-
 /** An offset over time: its first value, and the last change in each time bucket. */
 export class Gauge {
-  /** The latest value, and when it was last seen; null if it never was. */
-  value: number | null = null;
+  /** When the value was last seen; null if it never was. */
   seen: PacketPosition | null = null;
   /** Time and value of each point. */
   #data = NO_POINTS;
-  #doublings = 0;
-  readonly #resolution: Resolution;
+  #resolution: Resolution;
 
   constructor(resolution: Resolution) {
     this.#resolution = resolution;
+  }
+
+  get value(): number | null {
+    return this.#data.length === 0 ? null : (this.#data[this.#data.length - 1] as number);
   }
 
   get first(): Point | null {
@@ -120,11 +140,10 @@ export class Gauge {
   set(at: PacketPosition, value: number): void {
     this.seen = at;
     if (value === this.value) return;
-    this.value = value;
     if (!this.#put(secondsOf(at), value)) return;
-    while (this.#resolution.isExceeded(this.#data.length / 2, this.#doublings > 0)) {
+    while (this.#resolution.isExceeded(this.#data.length / 2)) {
       const data = this.#data;
-      this.#doublings++;
+      this.#resolution = this.#resolution.wider;
       this.#data = NO_POINTS;
       for (let index = 0; index < data.length; index += 2) this.#put(data[index] as number, data[index + 1] as number);
     }
@@ -163,12 +182,10 @@ export class Gauge {
   joined(other: Gauge): Gauge {
     if (this.seen === null || other.seen === null) return this.seen === null ? other : this;
     const [earlier, later] = secondsOf(this.seen) > secondsOf(other.seen) ? [other, this] : [this, other];
-    const both = new Gauge(this.#resolution);
-    both.#doublings = Math.min(this.#doublings, other.#doublings);
+    const both = new Gauge((this.#resolution.seconds < other.#resolution.seconds ? this : other).#resolution);
     const latest = { time: secondsOf(later.seen as PacketPosition), value: later.value as number };
     for (const { time, value } of [...[...earlier.points(), ...later.points()].sort(byTime), latest]) {
       if (value !== both.value) both.#put(time, value);
-      both.value = value;
     }
     both.seen = later.seen;
     return both;
@@ -177,7 +194,7 @@ export class Gauge {
   /** From where to where the value moved in the bucket of the point at `at`. */
   #rise(at: number): [from: Point, to: Point] {
     const [{ time, value }, to] = [this.#point(at - 2), this.#point(at)];
-    return [{ time: this.#doublings === 0 ? to.time : Math.max(time, bucketOf(to.time, this.#doublings)), value }, to];
+    return [{ time: this.#resolution.isFinest ? to.time : Math.max(time, this.#resolution.bucketOf(to.time)), value }, to];
   }
 
   #point(at: number): Point {
@@ -190,7 +207,7 @@ export class Gauge {
     const { length } = data;
     const before = length === 0 ? time : (data[length - 2] as number);
     const now = Math.max(time, before);
-    if (length > 2 && bucketOf(now, this.#doublings) <= before) {
+    if (length > 2 && this.#resolution.bucketOf(now) <= before) {
       data[length - 2] = now;
       data[length - 1] = value;
       return false;
@@ -199,16 +216,6 @@ export class Gauge {
     else data.push(now, value);
     return true;
   }
-}
-
-const widths = Array.from({ length: 96 }, (_, doublings) => FINEST_SECONDS * 2 ** doublings);
-
-function widthOf(doublings: number): number {
-  return widths[doublings] as number;
-}
-
-function bucketOf(time: number, doublings: number): number {
-  return Math.floor(time / widthOf(doublings)) * widthOf(doublings);
 }
 
 export function byTime(one: { readonly time: number }, other: { readonly time: number }): number {

@@ -3,52 +3,52 @@ import type { Origin } from './clients.ts';
 import { type Cluster, derived } from './cluster.ts';
 import type { GroupOffset } from './offsets.ts';
 import { byTime, type Point } from './series.ts';
+import { byPartition, candidates, indexOf, itemsOf, type SmallIndex } from './small-index.ts';
 import type { Flow, PartitionLog } from './traffic.ts';
 
 // Traffic as rules and queries see it: topics have their names where these are known, and the brokers of a cluster are joined.
+// Only what has to be renamed or joined is copied.
 
-/** A group's committed offset beside its partition, if that had traffic. */
-export interface Lag extends GroupOffset {
-  readonly log: PartitionLog | undefined;
-}
+/** A group's committed offset beside its partition. */
+export type Lag = Readonly<GroupOffset>;
 
 /** One for each client, topic and role. */
 export const flowsOf = derived((cluster): readonly Flow[] => {
-  const flows = new Map<string, Flow>();
-  for (const traffic of cluster.traffic.topics()) {
-    const topic = cluster.topics.name(traffic.topic);
-    for (const [key, flow] of traffic.flows) {
-      const group = flow.group ?? (flow.role === 'consumer' ? cluster.groups.groupOf(flow.origin.client, topic) : null);
-      join(flows, `${key} ${topic}`, topic === flow.topic && group === flow.group ? flow : { ...flow, topic, group }, joinFlows);
-    }
-  }
-  return [...flows.values()];
+  const flows = [...cluster.traffic.topics()].flatMap((traffic) => itemsOf(traffic.flows));
+  for (const flow of flows)
+    flow.group = flow.shareGroup ?? (flow.role === 'consumer' ? cluster.groups.groupOf(flow.origin.client, flow.topic) : null);
+  const late = lateNames(cluster, flows);
+  return joined(
+    cluster,
+    flows,
+    ({ origin, role, topic }) => (late.has(topic) ? `${origin.client.serial} ${role} ${topic}` : null),
+    joinFlows,
+  );
 });
 
 /** One for each partition of each cluster. */
-export const partitionsOf = derived((cluster): readonly PartitionLog[] =>
-  [...partitionIndex(cluster).values()].flatMap((partitions) => [...partitions.values()].flat()),
-);
+export const partitionsOf = derived((cluster): readonly PartitionLog[] => [...partitionIndex(cluster).values()].flatMap(itemsOf));
 
 /** A partition by the name or id of its topic. Where a capture has several clusters, `server` says of which. */
 export function partitionOf(cluster: Cluster, topic: string, partition: number, server = ''): PartitionLog | undefined {
-  return inClusterOf(cluster, server, partitionIndex(cluster).get(cluster.topics.name(topic))?.get(partition));
+  const logs = candidates(partitionIndex(cluster).get(cluster.topics.name(topic)), partition);
+  return logs.find((log) => log.partition === partition && clusterIdOf(cluster, log.server) === clusterIdOf(cluster, server));
 }
 
 /** One for each group and partition. */
 export const lagsOf = derived((cluster): readonly Lag[] => {
-  const lags = new Map<string, Lag>();
-  for (const offset of cluster.offsets.all()) {
-    const { group, partition, server, committed, committer, commits } = offset;
-    const [topic, log] = [cluster.topics.name(offset.topic), partitionOf(cluster, offset.topic, partition, server)];
-    join(
-      lags,
-      [clusterIdOf(cluster, server), partition, topic, group].join(' '),
-      { group, topic, partition, server, committed, committer, commits, log },
-      joinLags,
-    );
+  const offsets = [...cluster.offsets.all()];
+  /** By group; null where it had several. */
+  const coordinators = new Map<string, string | null>();
+  for (const offset of offsets) {
+    const { group, topic, partition, server } = offset;
+    offset.log = partitionOf(cluster, topic, partition, server);
+    coordinators.set(group, coordinators.has(group) && coordinators.get(group) !== server ? null : server);
   }
-  return [...lags.values()];
+  const late = lateNames(cluster, offsets);
+  const keyOf = ({ group, topic, partition, server }: Lag) =>
+    late.has(topic) || coordinators.get(group) === null ? [clusterIdOf(cluster, server), partition, topic, group].join(' ') : null;
+  return joined(cluster, offsets, keyOf, joinLags);
 });
 
 /** The cluster of a server, where a capture has several; else null. */
@@ -97,37 +97,46 @@ export function plus(one: number | null, other: number | null): number | null {
   return one === null ? other : one + (other ?? 0);
 }
 
-type Partitions = ReadonlyMap<number, readonly PartitionLog[]>;
-
-/** By topic and partition, one log for each cluster. A topic that needs no joining isn't copied. */
+/** By topic and partition, one log for each cluster. */
 const partitionIndex = derived((cluster) => {
-  const topics = new Map<string, Partitions>();
+  const topics = new Map<string, SmallIndex<PartitionLog>>();
+  const keyOf = ({ partition, server }: PartitionLog) => `${partition} ${clusterIdOf(cluster, server)}`;
   for (const traffic of cluster.traffic.topics()) {
     const topic = cluster.topics.name(traffic.topic);
-    const all = [...traffic.logs.values()].flat();
-    if (topic === traffic.topic && !topics.has(topic) && all.length === traffic.logs.size) {
-      topics.set(topic, traffic.logs);
-      continue;
-    }
-    const partitions = new Map(topics.get(topic));
-    for (const log of all) {
-      const logs = partitions.get(log.partition) ?? [];
-      const same = inClusterOf(cluster, log.server, logs);
-      const named = topic === log.topic ? log : { ...log, topic };
-      partitions.set(log.partition, logs.filter((each) => each !== same).concat(same ? joinLogs(same, named) : named));
-    }
-    topics.set(topic, partitions);
+    const all = [...itemsOf(topics.get(topic) ?? []), ...itemsOf(traffic.logs)];
+    const isAsKept = topic === traffic.topic && !topics.has(topic) && new Set(all.map(byPartition)).size === all.length;
+    topics.set(topic, isAsKept ? traffic.logs : indexOf(joined(cluster, all, keyOf, joinLogs), byPartition));
   }
   return topics;
 });
 
-function inClusterOf(cluster: Cluster, server: string, logs: readonly PartitionLog[] = []): PartitionLog | undefined {
-  return logs.find((log) => clusterIdOf(cluster, log.server) === clusterIdOf(cluster, server));
+interface OfTopic {
+  readonly topic: string;
 }
 
-function join<Value>(values: Map<string, Value>, key: string, value: Value, both: (one: Value, other: Value) => Value): void {
-  const known = values.get(key);
-  values.set(key, known === undefined ? value : both(known, value));
+/** The names of the topics that some items have by their ids. */
+function lateNames({ topics }: Cluster, items: readonly OfTopic[]): Set<string> {
+  return new Set(items.filter(({ topic }) => topics.name(topic) !== topic).map(({ topic }) => topics.name(topic)));
+}
+
+/** Names the topics of items, and joins those with the same key. The key is null where there can be no second item. */
+function joined<Item extends OfTopic>(
+  { topics }: Cluster,
+  items: readonly Item[],
+  keyOf: (item: Item) => string | null,
+  join: (one: Item, other: Item) => Item,
+): Item[] {
+  const result: Item[] = [];
+  const places = new Map<string | null, number>();
+  for (const kept of items) {
+    const topic = topics.name(kept.topic);
+    const item = topic === kept.topic ? kept : { ...kept, topic };
+    const key = keyOf(item);
+    const at = places.get(key) ?? result.length;
+    if (key !== null) places.set(key, at);
+    result[at] = at < result.length ? join(result[at] as Item, item) : item;
+  }
+  return result;
 }
 
 function later(one: Origin | null, other: Origin | null): Origin | null {

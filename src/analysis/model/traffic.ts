@@ -8,6 +8,7 @@ import { type Origin, originText } from './clients.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Retries } from './retries.ts';
 import { Counter, Gauge, Resolution, secondsOf } from './series.ts';
+import { byPartition, candidates, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import type { Topics } from './topics.ts';
 import type { Batches, Fetched, PartitionEvent, Produced, Role, Watermarks } from './traffic-events.ts';
 
@@ -27,6 +28,9 @@ export interface Flow {
   origin: Origin;
   first: PacketPosition;
   principal: string | null;
+  /** Only a ShareFetch names its group. */
+  shareGroup: string | null;
+  /** Filled in by traffic-view.ts for each query. */
   group: string | null;
   requests: number;
   /** Of a producer, the accepted and the unconfirmed ones. */
@@ -68,9 +72,9 @@ interface TopicTraffic {
   readonly serial: number;
   readonly topic: string;
   isId: boolean;
-  readonly flows: Map<number, Flow>;
+  flows: SmallIndex<Flow>;
   /** By partition, one for each server. */
-  readonly logs: Map<number, readonly PartitionLog[]>;
+  logs: SmallIndex<PartitionLog>;
 }
 
 /** One sending of a batch, as it was counted. */
@@ -105,7 +109,7 @@ export class Traffic {
 
   /** A partition at each server, under one name or id of its topic. */
   logsOf(topic: string, partition: number): readonly PartitionLog[] {
-    return this.#find(topic)?.logs.get(partition) ?? [];
+    return candidates(this.#find(topic)?.logs, partition).filter((log) => log.partition === partition);
   }
 
   isId(topic: string): boolean {
@@ -114,15 +118,15 @@ export class Traffic {
 
   /** A request or its response names a topic. Returns the flow for the events of its partitions; null at the limit. */
   requested(origin: Origin, role: Role, topic: string, isId: boolean, latencyNanos: number): Flow | null {
-    const key = origin.client.serial * 3 + (role === 'producer' ? 0 : role === 'consumer' ? 1 : 2);
-    let flow = this.#find(topic)?.flows.get(key);
+    const { serial } = origin.client;
+    let flow = candidates(this.#find(topic)?.flows, serial).find((each) => each.role === role && byClient(each) === serial);
     if (flow?.origin === origin) return flow;
     if (flow === undefined) {
       if (!this.#take('flows', topic.length + originText(origin))) return null;
       const known = this.#topic(topic);
       flow = newFlow(origin, role, known.topic, this.resolution);
       known.isId = isId && known.topic === topic;
-      known.flows.set(key, flow);
+      known.flows = withItem(known.flows, flow, byClient);
     }
     // A request without a response is reported late.
     if (origin.last !== origin.first || isAfter(origin.last, flow.origin.last)) flow.origin = origin;
@@ -197,12 +201,12 @@ export class Traffic {
   }
 
   #log({ origin: { server }, topic, partition }: PartitionEvent): PartitionLog | null {
-    const logs = this.logsOf(topic, partition);
-    for (const log of logs) if (log.server === server) return log;
+    const logs = candidates(this.#find(topic)?.logs, partition);
+    for (const log of logs) if (log.partition === partition && log.server === server) return log;
     if (!this.#take('partitions', topic.length + logs.length)) return null;
     const known = this.#topic(topic);
     const log = newLog(known.topic, partition, server, this.resolution);
-    known.logs.set(partition, logs.concat(log));
+    known.logs = withItem(known.logs, log, byPartition);
     return log;
   }
 
@@ -215,7 +219,7 @@ export class Traffic {
     let known = this.#find(nameOrId);
     if (known === undefined) {
       const topic = this.#states.name(nameOrId);
-      known = { serial: this.#topics.size, topic, isId: false, flows: new Map(), logs: new Map() };
+      known = { serial: this.#topics.size, topic, isId: false, flows: NO_ITEMS, logs: NO_ITEMS };
       this.#topics.set(topic, known);
     }
     return known;
@@ -233,6 +237,10 @@ export class Traffic {
 export function observe(gauge: Gauge, { first, last }: Origin, offset: number): void {
   const isOvertaken = offset < (gauge.value ?? 0) && secondsOf(first) <= (gauge.last?.time ?? 0);
   if (offset >= 0 && !isOvertaken) gauge.set(last, offset);
+}
+
+function byClient({ origin }: Flow): number {
+  return origin.client.serial;
 }
 
 function outcomeOf(errorCode: number | null): Attempt['outcome'] {
@@ -270,6 +278,7 @@ function newFlow(origin: Origin, role: Role, topic: string, resolution: Resoluti
     origin,
     first: origin.first,
     principal: null,
+    shareGroup: null,
     group: null,
     requests: 0,
     records: 0,

@@ -1,5 +1,5 @@
 import type { Filter } from '../../filters/filter.ts';
-import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
+import { grouped, indexed, maxOf, sumOf } from '../../printed/grouped.ts';
 import { isoTime } from '../../printed/time.ts';
 import {
   type FlowRow,
@@ -64,10 +64,7 @@ export class TrafficQuery {
 
   *topics(most?: number): Generator<TopicRow> {
     const volume = (flows: readonly Flow[]) => total(flows, 'producer', 'bytes') || total(flows, 'consumer', 'bytes') || 0;
-    for (const flows of largestFirst(
-      grouped(this.#flows, ({ topic }) => topic),
-      volume,
-    ).slice(0, most)) {
+    for (const flows of largestFirst([...indexed(this.#flows, ({ topic }) => topic).values()], volume).slice(0, most)) {
       const producers = flows.filter(({ role }) => role === 'producer');
       const ids = [...new Set(producers.map(({ origin }) => origin.client.id))];
       yield {
@@ -115,7 +112,7 @@ export class TrafficQuery {
   }
 
   *partitions(): Generator<PartitionRow> {
-    const read = new Set(this.#lags.map(({ topic }) => topic));
+    const read = new Set(this.#filter && this.#lags.map(({ topic }) => topic));
     const chosen = partitionsOf(this.#cluster).filter(({ topic }) => read.has(topic) || this.#isChosen(topic, null));
     const written = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);
     const volume = (log: PartitionLog) => log.bytesProduced || log.bytesConsumed || written(log);
@@ -162,7 +159,7 @@ export class TrafficQuery {
   }
 
   *lags(): Generator<LagRow> {
-    for (const lag of [...this.#lags].sort((one, other) => (lagOf(other) ?? -1) - (lagOf(one) ?? -1))) {
+    for (const lag of largestFirst(this.#lags, (each) => lagOf(each) ?? -1)) {
       const { group, committed, log } = lag;
       yield {
         type: 'lag',
@@ -265,8 +262,9 @@ function total(flows: readonly Flow[], role: Role, member: 'records' | 'bytes' |
 }
 
 function largestFirst<Item>(items: readonly Item[], sizeOf: (item: Item) => number): Item[] {
-  const sized = items.map((item) => ({ item, size: sizeOf(item) }));
-  return sized.sort((one, other) => other.size - one.size).map(({ item }) => item);
+  const sizes = items.map(sizeOf);
+  const order = items.map((_, at) => at).sort((one, other) => (sizes[other] as number) - (sizes[one] as number));
+  return order.map((at) => items[at] as Item);
 }
 
 function rounded(value: number): number {

@@ -27,10 +27,6 @@ export function readFetcher(
   for (const { topic, topicId = '', partitions } of request.topics)
     for (const { partition, fetchOffset } of partitions) fetchers.position(fetcher, topic ?? topicId, partition)?.requested(fetchOffset);
   for (const { topic, topicId = '', partitions } of request.forgottenTopicsData ?? [])
-    for (const partition of partitions)
-      fetcher.positions
-        .get(topic ?? topicId)
-        ?.get(partition)
-        ?.forgotten();
+    for (const partition of partitions) fetcher.position(topic ?? topicId, partition)?.forgotten();
   return fetcher;
 }

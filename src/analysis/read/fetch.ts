@@ -18,7 +18,7 @@ export const fetches: Reader = {
     const response = decoded.response && partialViewOf<'ShareFetchResponse'>(decoded.response);
     const flowOf = (topic: string) => {
       const flow = traffic.requested(origin, 'consumer', topic, true, latencyNanos(decoded));
-      if (flow !== null) flow.group = request?.groupId ?? flow.group;
+      if (flow !== null) flow.shareGroup = request?.groupId ?? flow.shareGroup;
       return flow;
     };
     for (const { topicId } of request?.topics ?? []) {
