@@ -2,7 +2,7 @@ import test from 'ava';
 import { Chalk } from 'chalk';
 import { type FlowRow, type SummaryRecord, summary, traffic } from '../../src/index.ts';
 import { Cells } from '../../src/output/tables/cells.ts';
-import { candidateRows, showTraffic } from '../../src/output/tables/flow-tables.ts';
+import { candidateRows, showAllTraffic, showTraffic } from '../../src/output/tables/flow-tables.ts';
 import { LiveView } from '../../src/output/tables/live-view.ts';
 import { RowTimes } from '../../src/output/tables/row-times.ts';
 import { TablePrinter } from '../../src/output/tables/table.ts';
@@ -101,6 +101,16 @@ test('a terminal shows the largest of 6,000 flows and the one that fails, and co
   const leftOut = {};
   const kept = [...candidateRows([...rows.slice(0, 1), ...flows], leftOut)];
   t.regex(showTraffic(kept, printer, cells, leftOut), /app-4 .*\n.*app-5999 .*\s+INVALID_RECORD ×1\n +and 5,994 more/);
+});
+
+test('a long table comes in parts, with every row, and each topic in one part', async (t) => {
+  const flow = (await traffic(lateName)).find((row) => row.type === 'flow') as FlowRow;
+  const flows = Array.from({ length: 1200 }, (_, index) => ({ ...flow, clientId: `app-${index}`, topic: `t${Math.floor(index / 3)}` }));
+  const [, ...parts] = showAllTraffic(flows, new TablePrinter(null, theme), cells);
+  t.deepEqual(
+    parts.map((part) => part.match(/ app-/g)?.length),
+    [1002, 198],
+  );
 });
 
 test('the live view shows recent rates, also across the naming of an id, and fits its screen', async (t) => {

@@ -18,14 +18,14 @@ export class CoarseLatency {
     if (!(nanos >= 0)) return;
     const micros = Math.round(nanos / 1000);
     if (micros > this.#maxMicros) this.#maxMicros = micros;
-    this.#count(Math.ceil(Math.log2(micros || 1) * STEPS_PER_DOUBLING) | 0, 1);
+    this.count(Math.ceil(Math.log2(micros || 1) * STEPS_PER_DOUBLING) | 0, 1);
   }
 
   joined(other: CoarseLatency): CoarseLatency {
     const both = new CoarseLatency();
     both.#maxMicros = Math.max(this.#maxMicros, other.#maxMicros);
     for (const data of [this.#data, other.#data])
-      for (let at = 0; at < data.length; at += 2) both.#count(data[at] as number, data[at + 1] as number);
+      for (let at = 0; at < data.length; at += 2) both.count(data[at] as number, data[at + 1] as number);
     return both;
   }
 
@@ -40,7 +40,7 @@ export class CoarseLatency {
     return total === 0 ? null : { p50: millis(0.5), p95: millis(0.95), p99: millis(0.99), max: this.#maxMicros / 1000 };
   }
 
-  #count(step: number, count: number): void {
+  private count(step: number, count: number): void {
     const data = this.#data;
     let at = 0;
     for (let end = data.length; at < end; ) {

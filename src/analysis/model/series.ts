@@ -1,6 +1,8 @@
 import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
 import { MAX_SERIES_POINTS } from '../../limits.ts';
 
+// Methods are `private` here: a #method costs each of several 100,000 instances a word.
+
 /** Widths are powers of two, so the buckets of all series line up. */
 const FINEST_SECONDS = 1 / 256;
 const MOST_POINTS = 512;
@@ -65,12 +67,12 @@ export class Counter {
   }
 
   add(time: number, records: number, bytes: number): void {
-    if (!this.#put(time, records, bytes)) return;
+    if (!this.put(time, records, bytes)) return;
     while (this.#resolution.isExceeded(this.#data.length / 3)) {
       const data = this.#data;
       this.#resolution = this.#resolution.wider;
       this.#data = NO_POINTS;
-      for (let at = 0; at < data.length; at += 3) this.#put(data[at] as number, data[at + 1] as number, data[at + 2] as number);
+      for (let at = 0; at < data.length; at += 3) this.put(data[at] as number, data[at + 1] as number, data[at + 2] as number);
     }
   }
 
@@ -86,12 +88,12 @@ export class Counter {
 
   joined(other: Counter): Counter {
     const sum = new Counter((this.#resolution.seconds > other.#resolution.seconds ? this : other).#resolution);
-    for (const { time, records, bytes } of [...this.buckets(), ...other.buckets()].sort(byTime)) sum.#put(time, records, bytes);
+    for (const { time, records, bytes } of [...this.buckets(), ...other.buckets()].sort(byTime)) sum.put(time, records, bytes);
     return sum;
   }
 
   /** Returns whether that took a new bucket. */
-  #put(time: number, records: number, bytes: number): boolean {
+  private put(time: number, records: number, bytes: number): boolean {
     const data = this.#data;
     const start = this.#resolution.bucketOf(time);
     let at = data.length;
@@ -129,29 +131,29 @@ export class Gauge {
   }
 
   get first(): Point | null {
-    return this.value === null ? null : this.#point(0);
+    return this.value === null ? null : this.point(0);
   }
 
   /** The latest change. */
   get last(): Point | null {
-    return this.value === null ? null : this.#point(this.#data.length - 2);
+    return this.value === null ? null : this.point(this.#data.length - 2);
   }
 
   set(at: PacketPosition, value: number): void {
     this.seen = at;
     if (value === this.value) return;
-    if (!this.#put(secondsOf(at), value)) return;
+    if (!this.put(secondsOf(at), value)) return;
     while (this.#resolution.isExceeded(this.#data.length / 2)) {
       const data = this.#data;
       this.#resolution = this.#resolution.wider;
       this.#data = NO_POINTS;
-      for (let index = 0; index < data.length; index += 2) this.#put(data[index] as number, data[index + 1] as number);
+      for (let index = 0; index < data.length; index += 2) this.put(data[index] as number, data[index + 1] as number);
     }
   }
 
   points(): Point[] {
     const points: Point[] = [];
-    for (let at = 0; at < this.#data.length; at += 2) points.push(this.#point(at));
+    for (let at = 0; at < this.#data.length; at += 2) points.push(this.point(at));
     return points;
   }
 
@@ -165,7 +167,7 @@ export class Gauge {
     }
     if (low === 0) return null;
     if (2 * low === this.#data.length) return this.value;
-    const [from, to] = this.#rise(2 * low);
+    const [from, to] = this.rise(2 * low);
     return time <= from.time ? from.value : Math.floor(from.value + ((to.value - from.value) * (time - from.time)) / (to.time - from.time));
   }
 
@@ -174,7 +176,7 @@ export class Gauge {
     let at = this.#data.length;
     while (at > 0 && (this.#data[at - 1] as number) > value) at -= 2;
     if (at === 0 || at === this.#data.length) return null;
-    const [from, to] = this.#rise(at);
+    const [from, to] = this.rise(at);
     return from.time + ((to.time - from.time) * (value + 1 - from.value)) / (to.value - from.value);
   }
 
@@ -185,24 +187,24 @@ export class Gauge {
     const both = new Gauge((this.#resolution.seconds < other.#resolution.seconds ? this : other).#resolution);
     const latest = { time: secondsOf(later.seen as PacketPosition), value: later.value as number };
     for (const { time, value } of [...[...earlier.points(), ...later.points()].sort(byTime), latest]) {
-      if (value !== both.value) both.#put(time, value);
+      if (value !== both.value) both.put(time, value);
     }
     both.seen = later.seen;
     return both;
   }
 
   /** From where to where the value moved in the bucket of the point at `at`. */
-  #rise(at: number): [from: Point, to: Point] {
-    const [{ time, value }, to] = [this.#point(at - 2), this.#point(at)];
+  private rise(at: number): [from: Point, to: Point] {
+    const [{ time, value }, to] = [this.point(at - 2), this.point(at)];
     return [{ time: this.#resolution.isFinest ? to.time : Math.max(time, this.#resolution.bucketOf(to.time)), value }, to];
   }
 
-  #point(at: number): Point {
+  private point(at: number): Point {
     return { time: this.#data[at] as number, value: this.#data[at + 1] as number };
   }
 
   /** Returns whether that took a new point. */
-  #put(time: number, value: number): boolean {
+  private put(time: number, value: number): boolean {
     const data = this.#data;
     const { length } = data;
     const before = length === 0 ? time : (data[length - 2] as number);

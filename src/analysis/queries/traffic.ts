@@ -1,5 +1,5 @@
 import type { Filter } from '../../filters/filter.ts';
-import { grouped, indexed, maxOf, sumOf } from '../../printed/grouped.ts';
+import { type Group, grouped, indexed, maxOf, sumOf } from '../../printed/grouped.ts';
 import { isoTime } from '../../printed/time.ts';
 import {
   type FlowRow,
@@ -57,14 +57,21 @@ export class TrafficQuery {
     yield* this.lags();
   }
 
+  /** In the order of the tables, which have each topic's flows in place of its row. */
+  *tableRows(): Generator<TrafficRow> {
+    yield* this.flows(this.#flowsByTopic().flat());
+    yield* this.groups();
+    yield* this.lags();
+    yield* this.partitions();
+  }
+
   /** The short form. */
   summaryRows(): (TopicRow | GroupRow)[] {
     return [...this.topics(SUMMARY_ROWS), ...this.groups(SUMMARY_ROWS)];
   }
 
   *topics(most?: number): Generator<TopicRow> {
-    const volume = (flows: readonly Flow[]) => total(flows, 'producer', 'bytes') || total(flows, 'consumer', 'bytes') || 0;
-    for (const flows of largestFirst([...indexed(this.#flows, ({ topic }) => topic).values()], volume).slice(0, most)) {
+    for (const flows of this.#flowsByTopic().slice(0, most)) {
       const producers = flows.filter(({ role }) => role === 'producer');
       const ids = [...new Set(producers.map(({ origin }) => origin.client.id))];
       yield {
@@ -82,8 +89,8 @@ export class TrafficQuery {
     }
   }
 
-  *flows(): Generator<FlowRow> {
-    for (const flow of this.#flows) {
+  *flows(flows = this.#flows): Generator<FlowRow> {
+    for (const flow of flows) {
       const { role, origin, principal, group, requests, uncounted, acks, batches } = flow;
       const codecs = [...compressionTypes].filter(([code]) => (flow.codecs >> code) & 1).map(([, name]) => name.toLowerCase());
       yield {
@@ -116,7 +123,7 @@ export class TrafficQuery {
     const chosen = partitionsOf(this.#cluster).filter(({ topic }) => read.has(topic) || this.#isChosen(topic, null));
     const written = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);
     const volume = (log: PartitionLog) => log.bytesProduced || log.bytesConsumed || written(log);
-    const topics = grouped(chosen, ({ topic, server }) => [topic, clusterIdOf(this.#cluster, server)]);
+    const topics = [...indexed(chosen, (log) => this.#topicKey(log)).values()];
     for (const logs of largestFirst(topics, (each) => sumOf(each, volume))) {
       const all = sumOf(logs, written);
       for (const log of logs.sort(
@@ -142,7 +149,7 @@ export class TrafficQuery {
   }
 
   *groups(most?: number): Generator<GroupRow> {
-    const groups = grouped(this.#lags, ({ group, topic, server }) => [group, topic, clusterIdOf(this.#cluster, server)]);
+    const groups = grouped(this.#lags, (lag) => [lag.group, this.#topicKey(lag)]);
     for (const lags of largestFirst(groups, (each) => each.map(lagOf).reduce(plus) ?? -1).slice(0, most)) {
       const [{ group, topic }] = lags;
       const known = lags.filter((lag) => lagOf(lag) !== null);
@@ -179,6 +186,16 @@ export class TrafficQuery {
     return { flows: this.#flows, lags: this.#lags };
   }
 
+  #flowsByTopic(): Group<Flow>[] {
+    const volume = (flows: readonly Flow[]) => total(flows, 'producer', 'bytes') || total(flows, 'consumer', 'bytes') || 0;
+    return largestFirst([...indexed(this.#flows, ({ topic }) => topic).values()], volume);
+  }
+
+  /** Tells apart the topics of one name in several clusters. */
+  #topicKey({ topic, server }: PartitionLog | Lag): string {
+    return this.#cluster.brokers.clusterIds.size > 1 ? JSON.stringify([topic, clusterIdOf(this.#cluster, server)]) : topic;
+  }
+
   #isChosen(topic: string, group: string | null): boolean {
     const filter = this.#filter;
     if (!filter?.topics || (group !== null && filter.resource(GROUP, group))) return true;
@@ -193,7 +210,8 @@ export class TrafficQuery {
 
   #partitionMembers({ topic, partition, server }: PartitionLog | Lag) {
     const clusterId = clusterIdOf(this.#cluster, server);
-    return { ...this.#topicMembers(topic), partition, ...(clusterId === null ? {} : { clusterId }) };
+    const { topicId } = this.#topicMembers(topic);
+    return clusterId === null ? { topic, topicId, partition } : { topic, topicId, partition, clusterId };
   }
 
   /** Only the leader accepts a Produce, which may be newer than any Metadata. */

@@ -1,4 +1,6 @@
+import type { TrafficAnswer } from '../../library/traffic.ts';
 import type { TrafficRow } from '../../printed/traffic-rows.ts';
+import { formatOf } from '../answers.ts';
 import { defineCommand } from '../command.ts';
 import { filterOptions } from '../filter-options.ts';
 import { answerOptions, captureOptions } from '../options.ts';
@@ -30,22 +32,25 @@ export const trafficCommand = defineCommand({
       .option('rows', { choices: ROWS, requiresArg: true, describe: 'Print only the rows of this type, and all of them' })
       .options(redactOptions),
   async run(parsed) {
-    const { candidateRows, showTraffic } = await import('../../output/tables/flow-tables.ts');
-    const isScreen = terminalWidth() !== null && (parsed.format ?? 'table') === 'table' && parsed.rows === undefined;
+    const { candidateRows, showAllTraffic, showTraffic } = await import('../../output/tables/flow-tables.ts');
+    const isTable = formatOf(parsed) === 'table';
+    const isScreen = isTable && terminalWidth() !== null && parsed.rows === undefined;
     const makeAnswer = await answerMaker(parsed);
     const leftOut = {};
-    return runAnswer(
+    return runAnswer<TrafficRow>(
       parsed,
       (...given) => {
         const answer = makeAnswer(...given);
-        return isScreen ? { ...answer, rows: (record) => candidateRows(answer.rows(record), leftOut) } : answer;
+        if (isScreen) return { ...answer, rows: (record) => candidateRows(answer.rows(record), leftOut) };
+        if (!isTable || parsed.rows === 'topic') return answer;
+        return { ...answer, rows: (record) => answer.query(answer.observer.snapshot(record)).tableRows() };
       },
-      (rows: readonly TrafficRow[], printer, cells) => showTraffic(rows, printer, cells, leftOut),
+      isScreen ? (rows, printer, cells) => showTraffic(rows, printer, cells, leftOut) : { inParts: showAllTraffic },
     );
   },
 });
 
-async function answerMaker(parsed: AnswerCommandArguments): Promise<MakeAnswer<TrafficRow>> {
+async function answerMaker(parsed: AnswerCommandArguments): Promise<(...given: Parameters<MakeAnswer<TrafficRow>>) => TrafficAnswer> {
   const canRedraw = process.stdout.isTTY && process.env['TERM'] !== 'dumb' && (parsed.format ?? 'table') === 'table';
   if (canRedraw && (parsed.interface !== undefined || !captureNames(parsed, parsed._).every(isFile))) {
     const [{ liveTraffic }, theme] = await Promise.all([import('../live-traffic.ts'), createTerminalTheme(parsed)]);

@@ -1,4 +1,4 @@
-import { grouped } from '../../printed/grouped.ts';
+import { type Group, grouped } from '../../printed/grouped.ts';
 import type { FlowRow, GroupRow, LagMembers, LagRow, PartitionRow, TopicRow, TrafficRow } from '../../printed/traffic-rows.ts';
 import { bytesText, countText, millisText } from '../quantities.ts';
 import { sparkline } from '../sparkline.ts';
@@ -10,6 +10,9 @@ const MOST_TOPICS = 15;
 const MOST_CLIENTS = 5;
 const MOST_ROWS = 20;
 const CANDIDATES = 5000;
+/** A table is laid out in memory, so a longer one is printed in parts. */
+const PART_ROWS = 1000;
+const NOTHING = 'No Produce, Fetch or committed offset to show.';
 const SHARE_COLUMNS = 8;
 
 /** A column with its cells; one whose cells are all null is left out. */
@@ -34,12 +37,46 @@ export type LeftOut = Partial<Record<TrafficRow['type'], number>>;
 
 const hasErrors = ({ errors }: FlowRow) => Object.keys(errors).length > 0;
 
-/** The tables of `traffic`. Into a pipe, and where one type of rows is asked for, nothing is left out. */
+function ofType<Type extends TrafficRow['type']>(rows: readonly TrafficRow[], type: Type) {
+  return rows.filter((row): row is Extract<TrafficRow, { type: Type }> => row.type === type);
+}
+
+/** Every row, in the order given: for a pipe, and where one type of rows is asked for. */
+export function* showAllTraffic(rows: Iterable<TrafficRow>, printer: TablePrinter, cells: Cells): Generator<string> {
+  let isEmpty = true;
+  for (const part of partsOf(rows)) {
+    if (isEmpty) yield printer.text(cells.heading(cells.times.span()));
+    isEmpty = false;
+    const tables = {
+      topic: () => topicTable(ofType(part, 'topic'), cells),
+      flow: () => flowTable(ofType(part, 'flow'), [], cells),
+      group: () => groupTable(ofType(part, 'group'), cells),
+      lag: () => lagTable(ofType(part, 'lag'), cells),
+      partition: () => partitionTable(ofType(part, 'partition'), cells),
+    };
+    yield `\n${printer.print(tables[part[0].type]())}`;
+  }
+  if (isEmpty) yield printer.text(cells.plain(NOTHING));
+}
+
+/** Runs of rows of one type. The flows of a topic stay together. */
+function* partsOf(rows: Iterable<TrafficRow>): Generator<Group<TrafficRow>> {
+  let part: Group<TrafficRow> | undefined;
+  for (const row of rows) {
+    if (part?.[0].type === row.type && (part.length < PART_ROWS || (row.type === 'flow' && row.topic === part.at(-1)?.topic)))
+      part.push(row);
+    else {
+      if (part !== undefined) yield part;
+      part = [row];
+    }
+  }
+  if (part !== undefined) yield part;
+}
+
+/** The largest rows of each type, for a terminal. */
 export function showTraffic(rows: readonly TrafficRow[], printer: TablePrinter, cells: Cells, leftOut: LeftOut = {}): string {
-  if (rows.length === 0) return printer.text(cells.plain('No Produce, Fetch or committed offset to show.'));
-  const of = <Type extends TrafficRow['type']>(type: Type) =>
-    rows.filter((row): row is Extract<TrafficRow, { type: Type }> => row.type === type);
-  const isWhole = printer.width === null || rows[0]?.type === rows.at(-1)?.type;
+  if (rows.length === 0) return printer.text(cells.plain(NOTHING));
+  const isWhole = rows[0]?.type === rows.at(-1)?.type;
   const table = <Row extends TrafficRow>(all: Row[], make: (rows: Row[], cells: Cells) => Table, choose: (rows: Row[]) => Row[]): Table => {
     const shown = isWhole ? all : choose(all);
     const type = all[0]?.type ?? 'flow';
@@ -50,18 +87,18 @@ export function showTraffic(rows: readonly TrafficRow[], printer: TablePrinter, 
     };
   };
   const first = <Row>(all: Row[]) => all.slice(0, MOST_ROWS);
-  const [topics, flows] = [of('topic'), of('flow')];
+  const [topics, flows] = [ofType(rows, 'topic'), ofType(rows, 'flow')];
   const tables = [
-    flows.length === 0
-      ? topicTable(topics, cells)
-      : table(
-          flows,
-          (shown) => flowTable(shown, topics, cells),
-          (all) => largestFlows(all, topics),
-        ),
-    table(of('group'), groupTable, first),
-    table(of('lag'), lagTable, (all) => first(all.filter(({ lag }) => lag))),
-    table(of('partition'), partitionTable, (all) => first(all.filter((row) => row.recordsProduced !== null || row.bytesConsumed))),
+    table(
+      flows,
+      (shown) => flowTable(shown, topics, cells),
+      (all) => largestFlows(all, topics),
+    ),
+    table(ofType(rows, 'group'), groupTable, first),
+    table(ofType(rows, 'lag'), lagTable, (all) => first(all.filter(({ lag }) => lag))),
+    table(ofType(rows, 'partition'), partitionTable, (all) =>
+      first(all.filter((row) => row.recordsProduced !== null || row.bytesConsumed)),
+    ),
   ];
   const head = printer.text(cells.heading(cells.times.span()));
   return [head, ...tables.map((each) => printer.print(each))].filter((part) => part !== '').join('\n');
