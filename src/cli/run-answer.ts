@@ -4,7 +4,7 @@ import type { Redactor } from '../redact/redactor.ts';
 import { type AnswerArguments, answerOutput, RowPrinter, type ShowRows } from './answers.ts';
 import type { ExitCode } from './exit-code.ts';
 import { type FilterArguments, filterOptionsOf } from './filter-options.ts';
-import { limitHeapGrowth } from './heap.ts';
+import { keepYoungGenerationSmall, limitHeapGrowth } from './heap.ts';
 import { type RedactArguments, redactorOf } from './redact-option.ts';
 import { type LiveDisplay, runDissection } from './run.ts';
 import { type CaptureArguments, captureNames, runSettings } from './run-settings.ts';
@@ -42,6 +42,7 @@ export async function runAnswer<Row extends object>(
   const printer = await RowPrinter.create(parsed, show, redactor, captures);
   const settings = await runSettings(parsed, words);
   limitHeapGrowth();
+  keepYoungGenerationSmall();
   return runDissection(
     { ...settings, filter: answer.filter, redactor, showsSummary: isWholeSummary && printer.isForEyes },
     { ...answerOutput(answer, printer), display: answer.display },
