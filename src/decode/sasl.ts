@@ -53,9 +53,10 @@ export function isLastToken(mechanism: string | null, token: Buffer): boolean {
 function plainToken(token: Buffer): SaslToken {
   const first = token.indexOf(NUL);
   const second = token.indexOf(NUL, first + 1);
-  return first < 0 || second < 0
-    ? SAYS_NOTHING
-    : { ...SAYS_NOTHING, user: token.toString('utf8', first + 1, second) || null, exposesSecret: true };
+  if (first < 0 || second < 0) return SAYS_NOTHING;
+  // A redacted capture has zeros in place of the token.
+  const user = token.every((byte) => byte === 0) ? null : token.toString('utf8', first + 1, second);
+  return { ...SAYS_NOTHING, user, exposesSecret: true };
 }
 
 /**

@@ -87,7 +87,7 @@ const mistakes: readonly (readonly [words: readonly string[], message: RegExp])[
   [['--client', '10.0.0.0/33'], /has 0 to 32 bits/],
   [['--server', 'kafka'], /--server takes an address/],
   [['--resource', 'topics:orders'], /there is no resource type topics/],
-  [['--key', '/(/'], /no regular expression/],
+  [['--key', '/(/'], /not a valid JavaScript regular expression/],
   [['--error', 'TOPIC_AUTH'], /there is no error TOPIC_AUTH/],
   [['--since', '2m', '--until', '1m'], /--until must be later than --since/],
   [['--since', 'yesterday'], /--since takes a time/],
@@ -97,7 +97,7 @@ const mistakes: readonly (readonly [words: readonly string[], message: RegExp])[
   [['--api-version', 'new'], /--api-version takes whole numbers/],
   [['--since', '1s', '--since', '2s'], /--since is given twice/],
   [['--api', 'Nope'], /--api: Kafka has no API Nope/],
-  [['--local'], /--local is for trees, lines and tables; times in NDJSON are UTC/],
+  [['--local'], /--local is for trees, lines and tables; times in NDJSON are always UTC/],
   [['--relative', '-f', 'ndjson'], /--relative is for trees, lines and tables/],
   [['-f', 'line', '--relative', '--local'], /local.*relative/s],
 ];

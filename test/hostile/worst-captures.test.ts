@@ -3,7 +3,8 @@ import { delimiter, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import test, { type ExecutionContext } from 'ava';
 import { cliPath, ended } from '../helpers/run-cli.ts';
-import { scratchFolder } from '../helpers/scratch.ts';
+import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
+import { manyPartitions } from './many-partitions.ts';
 import { worstCaptures, worstForAnswers } from './worst-captures.ts';
 
 /** What is promised for any capture, beside a frame that is asked for. */
@@ -25,8 +26,8 @@ interface Run {
   readonly residentKib: number;
 }
 
-async function run(node: string, words: readonly string[]): Promise<Run> {
-  const child = spawn(node, [`--max-old-space-size=${HEAP_MIB}`, '--import', usage.href, cliPath, ...words], {
+async function run(node: string, words: readonly string[], flags = [`--max-old-space-size=${HEAP_MIB}`]): Promise<Run> {
+  const child = spawn(node, [...flags, '--import', usage.href, cliPath, ...words], {
     stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
     // Coverage costs time and memory that nobody else spends.
     env: { ...process.env, NODE_V8_COVERAGE: '' },
@@ -68,3 +69,11 @@ for (const { name, title, write } of worstForAnswers) {
     await assertBounded(t, ['diff', '-f', 'ndjson', path, path], [0, 2]);
   });
 }
+
+test.serial('the traffic of 100,000 partitions in 50,000 topics fits in 300 MB', async (t) => {
+  t.timeout(2 * MAX_SECONDS * 1000);
+  const path = scratchFile(t, 'partitions.pcap', manyPartitions(50_000));
+  const { code, stderr, residentKib } = await run(process.execPath, ['traffic', '-f', 'ndjson', path], []);
+  t.is(code, 0, stderr);
+  t.true(residentKib > 0 && residentKib * 1024 < 300e6, `${Math.round(residentKib / 1024)} MiB`);
+});

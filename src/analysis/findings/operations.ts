@@ -10,8 +10,12 @@ import { aboutResource, type Finding, sentBy, subject } from './rule.ts';
 import * as say from './say.ts';
 import * as see from './see.ts';
 
-/** The admin operations, in order of time. */
-export const adminOperations = derived(({ operations }) => operations.all());
+/** The admin operations, in order of time. A consumer that assigns its own partitions commits as an admin client does, so only an outsider's commit counts. */
+export const adminOperations = derived(({ operations, groups }) =>
+  operations
+    .all()
+    .filter((each) => each.kind !== 'offsets-set' || (groups.hasMembers(each.group) && !groups.isMember(each.origin.client, each.group))),
+);
 
 /** What an operation did: `deleted topic "orders"`. */
 export function operationMessage(action: Action): Message {

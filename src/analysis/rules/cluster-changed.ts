@@ -13,12 +13,7 @@ export const clusterChanged: Rule = {
     action: 'Nothing, if you expected it.',
   },
   find(cluster) {
-    const { groups } = cluster;
-    const isShown = (each: Operation) =>
-      // A consumer that assigns its own partitions commits as an admin client does.
-      each.kind === 'offsets-set'
-        ? groups.hasMembers(each.group) && !groups.isMember(each.origin.client, each.group)
-        : !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
+    const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
     return [...replacements(cluster, true), ...operationFindings(adminOperations(cluster).filter(isShown))];
   },
 };

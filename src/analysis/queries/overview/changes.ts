@@ -32,11 +32,8 @@ function isOwn({ isChosen, op, by, inherited }: ConfigChange): boolean {
 
 /** Config changes and other admin operations in order of time. Where there are too many, those that findings point to stay. */
 export function marksOf(canvas: Canvas, findings: readonly Claim[]): Mark[] {
-  const { configs, groups } = canvas.cluster;
-  // A consumer that assigns its own partitions commits as an admin client does.
-  const operations = adminOperations(canvas.cluster).filter(
-    (each) => each.kind !== 'offsets-set' || (groups.hasMembers(each.group) && !groups.isMember(each.origin.client, each.group)),
-  );
+  const { configs } = canvas.cluster;
+  const operations = adminOperations(canvas.cluster);
   const own = configs.changes().filter((change) => isOwn(change) && change.effect !== 'none');
   const events: Event[] = [
     ...grouped(own, ({ at, resource, key, from, to }) => [at.capture, at.number, resource.type, key, from.value, to.value]).map(
