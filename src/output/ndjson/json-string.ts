@@ -7,6 +7,8 @@ const LOWER_U = 0x75;
 
 /** Most bytes that a byte of a string becomes: a control character is `\u001b`. */
 const MAX_GROWTH = 6;
+/** Longer text goes through a string, which keeps peak memory a tenth lower on Node 22 (`test/hostile/worst-captures.ts`, client-ids-many). */
+const SHORT_TEXT = 256;
 
 /** 1 for the bytes that stand for themselves in JSON and are safe on a terminal: printable ASCII but quote and backslash. */
 const PLAIN = Uint8Array.from({ length: 256 }, (_, byte) => (byte >= 0x20 && byte < 0x7f && byte !== QUOTE && byte !== BACKSLASH ? 1 : 0));
@@ -19,21 +21,23 @@ const SHORT_ESCAPES = Uint8Array.from(
 
 const HEX = Uint8Array.from(Buffer.from('0123456789abcdef'));
 
-/** Appends `safeJson(text)`, without making that string where nothing needs an escape. */
+/** Appends `safeJson(text)`, without making that string for short text that needs no escape. */
 export function appendJsonText(out: ByteBuffer, text: string): void {
+  if (text.length > SHORT_TEXT || !appendIfPlain(out, text)) out.utf8(safeJson(text));
+}
+
+function appendIfPlain(out: ByteBuffer, text: string): boolean {
   const data = out.room(text.length + 2);
   let to = out.length;
   data[to++] = QUOTE;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
-    if (PLAIN[unit] !== 1) {
-      out.utf8(safeJson(text));
-      return;
-    }
+    if (PLAIN[unit] !== 1) return false;
     data[to++] = unit;
   }
   data[to++] = QUOTE;
   out.length = to;
+  return true;
 }
 
 /** Appends the UTF-8 of `bytes[start, end)` as a JSON string. */
