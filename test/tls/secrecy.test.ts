@@ -37,7 +37,7 @@ test('what is wrong with a key log is said without its content', async (t) => {
   const key = readFileSync('test/data/tls/rsa.key.pem', 'utf8');
   const { stderr, code } = await runCli(['--keylog', 'test/data/tls/rsa.key.pem', `${CAPTURE}.pcap`]);
   t.is(code, 0);
-  t.regex(stderr, /key-log-damaged: key log test\/data\/tls\/rsa\.key\.pem: there is no secret in it/);
+  t.regex(stderr, /key-log-damaged: key log test\/data\/tls\/rsa\.key\.pem: it has no secret/);
   for (const line of key.split('\n').filter((each) => each.length > 30)) t.false(stderr.includes(line.slice(0, 30)));
 });
 
