@@ -12,10 +12,10 @@ import { type Message, messageText, withMessages } from '../printed/message.ts';
 import type { SummaryRecord } from '../printed/records.ts';
 import { emptyPage, fillPage } from './empty-page.ts';
 import { ExitCode } from './exit-code.ts';
-import { limitHeapGrowth } from './heap.ts';
 import type { OutputFile } from './output-file.ts';
 import { type RunOutput, type RunSettings, runDissection } from './run.ts';
 import { StdoutWriter } from './stdout-writer.ts';
+import { limitHeapGrowth } from './v8-flags.ts';
 
 interface ReportSettings extends RunSettings {
   readonly filter: Filter | null;

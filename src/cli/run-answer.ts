@@ -4,10 +4,10 @@ import type { Redactor } from '../redact/redactor.ts';
 import { type AnswerArguments, answerOutput, RowPrinter, type ShowRows } from './answers.ts';
 import type { ExitCode } from './exit-code.ts';
 import { type FilterArguments, filterOptionsOf } from './filter-options.ts';
-import { keepYoungGenerationSmall, limitHeapGrowth } from './heap.ts';
 import { type RedactArguments, redactorOf } from './redact-option.ts';
 import { type LiveDisplay, runDissection } from './run.ts';
 import { type CaptureArguments, captureNames, runSettings } from './run-settings.ts';
+import { keepYoungGenerationSmall, limitHeapGrowth, limitInlining } from './v8-flags.ts';
 
 /** The options of a command that answers in rows, as yargs parses them, and the words with the command's name first. */
 export interface AnswerCommandArguments extends CaptureArguments, FilterArguments, AnswerArguments, RedactArguments {
@@ -43,6 +43,7 @@ export async function runAnswer<Row extends object>(
   const settings = await runSettings(parsed, words);
   limitHeapGrowth();
   keepYoungGenerationSmall();
+  limitInlining();
   return runDissection(
     { ...settings, filter: answer.filter, redactor, showsSummary: isWholeSummary && printer.isForEyes },
     { ...answerOutput(answer, printer), display: answer.display },

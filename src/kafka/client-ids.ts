@@ -6,8 +6,9 @@ const SLOTS = 256;
 export class ClientIds {
   readonly #known: (Uint8Array | undefined)[] = new Array(SLOTS).fill(undefined);
 
-  /** The id `bytes[start, start + length)`, which is borrowed. */
-  of(bytes: Uint8Array, start: number, length: number): Uint8Array {
+  /** The id `bytes[start, start + length)`, which is borrowed. `last` is the connection's previous one, which may have lost its slot. */
+  of(bytes: Uint8Array, start: number, length: number, last: Uint8Array | null = null): Uint8Array {
+    if (last?.length === length && isAt(bytes, start, last)) return last;
     const end = start + length;
     // Ids of the same kind differ at their ends.
     const slot = length === 0 ? 0 : (31 * length + 7 * (bytes[end - 2] as number) + (bytes[end - 1] as number)) % SLOTS;

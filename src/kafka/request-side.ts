@@ -159,7 +159,7 @@ export class RequestSide extends ConversationSide {
     if (length < 0 || available < FIXED_HEAD_BYTES + length) return null;
     const last = this.#finder.clientId;
     if (!isShown && last?.length === length && endsAlike(bytes, start + FIXED_HEAD_BYTES + length, last)) return last;
-    const clientId = this.conversation.clientIds.of(bytes, start + FIXED_HEAD_BYTES, length);
+    const clientId = this.conversation.clientIds.of(bytes, start + FIXED_HEAD_BYTES, length, last);
     if (length <= MAX_REMEMBERED_ID_BYTES) this.#finder.clientId = clientId;
     return clientId;
   }

@@ -68,12 +68,12 @@ function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositi
   const { origin, decoded } = exchange;
   const { traffic, fetchers } = cluster;
   if (decoded.request === null || fetchesMetadataLog(decoded.request)) return;
-  const request = partialViewOf<'FetchRequest'>(decoded.request);
+  const request = exchange.request ?? partialViewOf<'FetchRequest'>(decoded.request);
   const replicaId = request.replicaId ?? request.replicaState?.replicaId;
   // From version 15 a follower names itself at the very end of its request (KIP-903).
   if (replicaId === undefined && decoded.request.error !== null) return;
   const role = (replicaId ?? CONSUMER) >= 0 ? 'follower' : 'consumer';
-  const response = decoded.response && partialViewOf<'FetchResponse'>(decoded.response);
+  const response = exchange.response ?? (decoded.response && partialViewOf<'FetchResponse'>(decoded.response));
   const fetcher = withPositions ? readFetcher(exchange, cluster, role === 'consumer') : null;
   const latency = latencyNanos(decoded);
   for (const { topic: name, topicId } of request.topics ?? []) {

@@ -7,3 +7,8 @@ export function limitHeapGrowth(): void {
 export function keepYoungGenerationSmall(): void {
   process.getBuiltinModule('node:v8').setFlagsFromString('--semi-space-growth-factor=1');
 }
+
+/** The readers are some 500 warm functions, which V8 would compile again into each caller: `npm run bench -- --only busy`. The default is 920 bytes. */
+export function limitInlining(): void {
+  process.getBuiltinModule('node:v8').setFlagsFromString('--max-inlined-bytecode-size-cumulative=150');
+}
