@@ -20,6 +20,7 @@ const standIns: Record<string, string> = {
   docker: '[ "$1" != cp ] || exec tar -c exchanges.pcap; while [ "$1" != tcpdump ]; do shift; done; exec "$@"',
   kubectl: 'while [ "$1" != -- ]; do shift; done; shift; [ "$1" = sleep ] || exec "$@"',
   tcpdump: `while [ "$1" != -w ]; do shift; done; if [ "$2" = - ]; then cat '${CAPTURE}'; else cp '${CAPTURE}' "$2"; fi`,
+  tshark: 'echo "not run: without -r, tshark captures from a network interface" >&2; exit 1',
   kcat: `openssl s_server -www -naccept 1 -unix broker -key '${resolve('test/data/tls/rsa.key.pem')}' -cert '${resolve('test/data/tls/rsa.cert.pem')}' &
     until [ -S broker ]; do sleep 0.1; done; openssl s_client -unix broker < /dev/null; kill $!`,
   'kafka-dissect': `exec '${process.execPath}' '${cliPath}' "$@"`,
@@ -55,6 +56,7 @@ const notRun: Readonly<Record<string, readonly string[]>> = {
     'valgrind',
     'tcpdump -w /dev/null',
     'tshark -Y kafka.api_key==32',
+    'tshark -T ek',
     'jq -c .clientId',
     'gzip -dc',
     'node -e 0',
