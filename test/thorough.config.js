@@ -13,4 +13,4 @@ const files = [
 ];
 
 // biome-ignore lint/style/noDefaultExport: AVA asks for it
-export default { files, timeout: '10m' };
+export default { files, timeout: '10m', workerThreads: false };

@@ -119,6 +119,7 @@ test('reports a stream that fails, and gives what came before', async (t) => {
   t.deepEqual(brief(diagnostics), [`capture-unreadable 4@${file.length} -`]);
 });
 
+// Needs `workerThreads: false`: an ending worker closes the socket's descriptor again (Node's `trackUnmanagedFds`), when another test may have it.
 test('follows a FIFO that gets its writer only later', async (t) => {
   const path = join(folder, 'fifo');
   execFileSync('mkfifo', [path]);
