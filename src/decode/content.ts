@@ -1,4 +1,4 @@
-import { int32, uint32, viewOf } from '../wire/bytes.ts';
+import { int64, viewOf } from '../wire/bytes.ts';
 import { utf8Text, uuidText } from '../wire/text.ts';
 import { type Decoded, Word } from './decoded.ts';
 import { auxAt, NO_ENTRY } from './walk.ts';
@@ -32,7 +32,7 @@ export function int64At(decoded: Decoded, index: number): bigint {
 /** The value of an int64 entry, without the cost of a bigint where none is needed. */
 export function integerAt(decoded: Decoded, index: number): Integer {
   const start = startOf(decoded, index);
-  const value = int32(decoded.bytes, start) * 2 ** 32 + uint32(decoded.bytes, start + 4);
+  const value = int64(decoded.bytes, start);
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : int64At(decoded, index);
 }
 

@@ -1,6 +1,6 @@
 import type { Bodies } from '../schema/messages/bodies.ts';
 import { Kind, type PlanNode } from '../schema/plan.ts';
-import { int32 } from '../wire/bytes.ts';
+import { int64 } from '../wire/bytes.ts';
 import { contentBuffer, float64At, textAt, uuidAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY, nextAt } from './walk.ts';
@@ -76,7 +76,7 @@ function readerOf(node: PlanNode): Read {
 
 function int64Number({ bytes, origin, tape }: Decoded, entry: number): number {
   const start = origin + (tape[entry + Word.start] as number);
-  return int32(bytes, start) * 2 ** 32 + (int32(bytes, start + 4) >>> 0);
+  return int64(bytes, start);
 }
 
 function arrayReader(readElement: Read): Read {

@@ -32,3 +32,8 @@ export function int32(bytes: Uint8Array, offset: number): number {
 export function uint32(bytes: Uint8Array, offset: number): number {
   return int32(bytes, offset) >>> 0;
 }
+
+/** A big-endian int64 as a number: exact up to 2^53. */
+export function int64(bytes: Uint8Array, offset: number): number {
+  return int32(bytes, offset) * 2 ** 32 + uint32(bytes, offset + 4);
+}

@@ -9,7 +9,7 @@ import {
   MESSAGE_HEADER_BYTES,
 } from '../../schema/batch-layout.ts';
 import { MAGIC } from '../../schema/record-batch.ts';
-import { int16, int32, uint32 } from '../../wire/bytes.ts';
+import { int16, int32, int64 } from '../../wire/bytes.ts';
 import { contentBytes } from '../content.ts';
 import type { Decoded } from '../decoded.ts';
 import { auxAt, NO_ENTRY } from '../walk.ts';
@@ -163,7 +163,7 @@ export class BatchHeaders {
   }
 
   #int64(offset: number): number {
-    return int32(this.#field, this.#at + offset) * 2 ** 32 + uint32(this.#field, this.#at + offset + 4);
+    return int64(this.#field, this.#at + offset);
   }
 
   /** Compaction leaves fewer records than offsets, never more. */
