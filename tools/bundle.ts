@@ -1,4 +1,4 @@
-import { type BuildOptions, build } from 'rolldown';
+import { type BuildOptions, build, type Plugin } from 'rolldown';
 
 // Makes what is installed of what was compiled: the command and the library in a few files, in dist/bundle. To load each of some hundred and forty
 // modules takes half of the time of a small capture, and a tenth of that of a gigabyte: `npm run bench -- --only start-up mix-1500`.
@@ -6,8 +6,31 @@ import { type BuildOptions, build } from 'rolldown';
 // Packages stay packages.
 const shared: BuildOptions = { platform: 'node', external: /^[^./]/, logLevel: 'warn' };
 
+/**
+ * In CommonJS each use of an import is a call of a getter, `require_run.int32`, through which V8 inlines nothing: `npm run bench -- --only chatty`. This binds
+ * it to a constant, `require_run$int32`, on the line of its `require`, so that source maps stay right. An exported `let` keeps its getter.
+ */
+const boundImports: Plugin = {
+  name: 'bound-imports',
+  generateBundle(_, bundle) {
+    const chunks = Object.values(bundle).filter((file) => file.type === 'chunk');
+    const variables = new Set(chunks.flatMap(({ code }) => code.match(/(?<=^let )[\w$]+/gm) ?? []));
+    for (const chunk of chunks) {
+      const bindings = new Map<string, Set<string>>();
+      chunk.code = chunk.code
+        .replaceAll(/\b(require_[\w$]+)\.([\w$]+)/g, (use, from: string, name: string) => {
+          if (variables.has(name)) return use;
+          bindings.set(from, (bindings.get(from) ?? new Set<string>()).add(`${from}$${name} = ${use}`));
+          return `${from}$${name}`;
+        })
+        .replaceAll(/^const (require_[\w$]+) = require\(.+\)/gm, (line, from: string) => [line, ...(bindings.get(from) ?? [])].join(', '));
+    }
+  },
+};
+
 await build({
   ...shared,
+  plugins: [boundImports],
   input: 'src/cli/main.ts',
   output: {
     // CommonJS, as are packages loaded from it: Node's loader of ES modules takes longer to begin than `--version` takes besides.

@@ -1,7 +1,6 @@
 import { nanosBetween, type PacketPosition, type PacketTime } from '../capture/packet.ts';
 import { captureName } from '../printed/capture-name.ts';
 import type { PacketRef } from '../printed/rows.ts';
-import { millisBetween } from '../printed/time.ts';
 
 /** Whether one packet came after another: by their times, or by their numbers where a time is missing. */
 export function isAfter(one: PacketPosition, other: PacketPosition): boolean {
@@ -57,5 +56,5 @@ export function spanOf(items: readonly (Span | PacketPosition)[]): Span {
 
 /** Milliseconds between two times; NaN where one is missing, so that every comparison with it is false. */
 export function elapsed(from: PacketTime | null, to: PacketTime | null): number {
-  return millisBetween(from, to) ?? Number.NaN;
+  return from === null || to === null ? Number.NaN : nanosBetween(from, to) / 1e6;
 }

@@ -29,10 +29,14 @@ export function int64At(decoded: Decoded, index: number): bigint {
   return viewOf(decoded.bytes).getBigInt64(startOf(decoded, index));
 }
 
+/** The value of an int64 entry, exact up to 2^53. */
+export function numberAt(decoded: Decoded, index: number): number {
+  return int64(decoded.bytes, startOf(decoded, index));
+}
+
 /** The value of an int64 entry, without the cost of a bigint where none is needed. */
 export function integerAt(decoded: Decoded, index: number): Integer {
-  const start = startOf(decoded, index);
-  const value = int64(decoded.bytes, start);
+  const value = numberAt(decoded, index);
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : int64At(decoded, index);
 }
 

@@ -53,6 +53,8 @@ export interface Decoded {
   /** Words of the tape in use. */
   readonly tapeLength: number;
   readonly error: DecodeError | null;
+  /** Some error code in it is not 0. */
+  readonly hasErrorCode: boolean;
   readonly unknownTags: readonly UnknownTag[];
   /** Bytes between the body's end and the frame's, 0 for a malformed frame. */
   readonly trailingBytes: number;

@@ -42,8 +42,8 @@ export function decodeFolded(plan: MessagePlan, bytes: Uint8Array): Decoded {
   const frame = { ...new FrameDecoder().decode(plan, bytes, 0, 0), length: bytes.length };
   const interpreter = new FoldingInterpreter(frame);
   const behind = interpreter.message(plan, 0);
-  const { tape, tapeLength, error, end } = interpreter;
-  return { ...frame, tape, tapeLength, error, trailingBytes: behind < 0 ? 0 : end - behind };
+  const { tape, tapeLength, error, hasErrorCode, end } = interpreter;
+  return { ...frame, tape, tapeLength, error, hasErrorCode, trailingBytes: behind < 0 ? 0 : end - behind };
 }
 
 /** Whether the array at `list` has elements that aren't on the tape. */

@@ -62,6 +62,6 @@ export class FrameMemo {
 
 /** Named one by one, a copy's members make an object of the same shape as the decoder's: all that reads it is compiled once for both. */
 function copyOf(decoded: Decoded, bytes: Uint8Array, tape: Tape, lasting: Tape | null): Decoded {
-  const { plan, origin, length, tapeLength, error, unknownTags, trailingBytes, sensitive } = decoded;
-  return { plan, bytes, origin, length, tape, tapeLength, error, unknownTags, trailingBytes, lasting, sensitive };
+  const { plan, origin, length, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, sensitive } = decoded;
+  return { plan, bytes, origin, length, tape, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, lasting, sensitive };
 }

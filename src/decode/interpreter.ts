@@ -1,26 +1,10 @@
 import { MAX_TAPE_ENTRIES, MAX_UNKNOWN_TAGS } from '../limits.ts';
 import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
-import { int16, int32, uint16 } from '../wire/bytes.ts';
+import { int16, int32 } from '../wire/bytes.ts';
 import { type DecodeError, ENTRY_WORDS, type Tape, Word } from './decoded.ts';
 
 // Constants of this module, since an imported binding is looked up at each use: a sixth of the decoding time (Node 20).
-const {
-  string: STRING,
-  int8: INT8,
-  bool: BOOL,
-  tags: TAGS,
-  struct: STRUCT,
-  array: ARRAY,
-  int32: INT32,
-  uint32: UINT32,
-  int16: INT16,
-  uint16: UINT16,
-  int64: INT64,
-  float64: FLOAT64,
-  uuid: UUID,
-  varint: VARINT,
-  varlong: VARLONG,
-} = Kind;
+const { string: STRING, bool: BOOL, tags: TAGS, struct: STRUCT, array: ARRAY, uint16: UINT16, varint: VARINT, varlong: VARLONG } = Kind;
 const { start: START, end: END, aux: AUX, next: NEXT } = Word;
 const WORDS = ENTRY_WORDS;
 
@@ -44,6 +28,7 @@ export class Interpreter {
   tape: Tape;
   tapeLength = 0;
   unknownTagCount = 0;
+  hasErrorCode = false;
   error: DecodeError | null = null;
   /** Where the bytes end that may be read: the frame's, or those of the tagged field that is being decoded. */
   end: number;
@@ -102,31 +87,17 @@ export class Interpreter {
 
   // The kinds are in the order of how often they come.
   private field(node: PlanNode, at: number): number {
+    const { size } = node;
+    if (size > 0) return at + size <= this.end ? this.leaf(node, at, at + size, this.fixedValue(node, at)) : this.short(at, size);
     switch (node.kind) {
       case STRING:
         return this.content(node, at);
-      case INT8:
-        return at < this.end ? this.leaf(node, at, at + 1, ((this.bytes[at] as number) << 24) >> 24) : this.short(at, 1);
-      case BOOL:
-        return at < this.end ? this.leaf(node, at, at + 1, this.bytes[at] as number) : this.short(at, 1);
-      case TAGS:
-        return this.tags(node, at);
-      case STRUCT:
-        return this.struct(node, at);
       case ARRAY:
         return this.array(node, at);
-      case INT32:
-      case UINT32:
-        return at + 4 <= this.end ? this.leaf(node, at, at + 4, int32(this.bytes, at)) : this.short(at, 4);
-      case INT16:
-        return at + 2 <= this.end ? this.leaf(node, at, at + 2, int16(this.bytes, at)) : this.short(at, 2);
-      case UINT16:
-        return at + 2 <= this.end ? this.leaf(node, at, at + 2, uint16(this.bytes, at)) : this.short(at, 2);
-      case INT64:
-      case FLOAT64:
-        return at + 8 <= this.end ? this.leaf(node, at, at + 8, 0) : this.short(at, 8);
-      case UUID:
-        return at + 16 <= this.end ? this.leaf(node, at, at + 16, 0) : this.short(at, 16);
+      case STRUCT:
+        return this.struct(node, at);
+      case TAGS:
+        return this.tags(node, at);
       case VARINT: {
         const value = this.signedVarint(at);
         return this.error === null ? this.leaf(node, at, this.next, value) : FAILED;
@@ -136,6 +107,16 @@ export class Interpreter {
       default:
         return this.content(node, at);
     }
+  }
+
+  /** The `aux` of a field of fixed size. */
+  private fixedValue({ size, kind, holdsErrors }: PlanNode, at: number): number {
+    const { bytes } = this;
+    if (size >= 4) return size === 4 ? int32(bytes, at) : 0;
+    if (size === 1) return kind === BOOL ? (bytes[at] as number) : ((bytes[at] as number) << 24) >> 24;
+    const value = int16(bytes, at);
+    if (holdsErrors && value !== 0) this.hasErrorCode = true;
+    return kind === UINT16 ? value & 0xffff : value;
   }
 
   private struct(node: PlanNode, start: number): number {
@@ -148,8 +129,22 @@ export class Interpreter {
     const index = this.open(node, start, 0);
     if (index === FAILED) return FAILED;
     const { fields } = node;
+    const { bytes, origin, end } = this;
     for (let i = 0; i < fields.length; i++) {
       const field = fields[i] as PlanNode;
+      const { size } = field;
+      const { tape, tapeLength: entry } = this;
+      const behind = at + (size || 1);
+      // Most fields have a fixed size or are empty tag sections: `leaf` without its calls. `npm run bench -- --only chatty`.
+      if (behind <= end && entry < tape.length && (size > 0 || (field.kind === TAGS && bytes[at] === 0))) {
+        tape[entry] = field.id;
+        tape[entry + START] = at - origin;
+        tape[entry + END] = behind - origin;
+        tape[entry + AUX] = size === 4 ? int32(bytes, at) : size === 1 || size === 2 ? this.fixedValue(field, at) : 0;
+        tape[entry + NEXT] = this.tapeLength = entry + WORDS;
+        at = behind;
+        continue;
+      }
       at = this.field(field, at);
       if (at === FAILED) {
         this.failIn(field.jsonName);

@@ -1,8 +1,7 @@
 import type { Bodies } from '../schema/messages/bodies.ts';
 import { Kind, type PlanNode } from '../schema/plan.ts';
-import { int64 } from '../wire/bytes.ts';
-import { contentBuffer, float64At, textAt, uuidAt } from './content.ts';
-import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
+import { contentBuffer, float64At, numberAt, textAt, uuidAt } from './content.ts';
+import { type Decoded, ENTRY_WORDS } from './decoded.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY, nextAt } from './walk.ts';
 
 export type { Bodies };
@@ -55,7 +54,7 @@ function readerOf(node: PlanNode): Read {
     case Kind.bool:
       return (message, entry) => auxAt(message, entry) !== 0;
     case Kind.int64:
-      return int64Number;
+      return numberAt;
     case Kind.float64:
       return float64At;
     case Kind.uuid:
@@ -72,11 +71,6 @@ function readerOf(node: PlanNode): Read {
     default:
       return auxAt;
   }
-}
-
-function int64Number({ bytes, origin, tape }: Decoded, entry: number): number {
-  const start = origin + (tape[entry + Word.start] as number);
-  return int64(bytes, start);
 }
 
 function arrayReader(readElement: Read): Read {

@@ -8,8 +8,8 @@ import type { FramedDirection, FramedDirectionConsumer } from './framed-directio
 import type { PendingRequest } from './pending.ts';
 import type { ScanOrder } from './record-scan.ts';
 
-/** A frame up to this size that comes in one piece is copied faster than it is scanned. */
-const UNSCANNED_BYTES = 1024;
+/** A frame up to this size is copied faster than it is scanned. */
+const UNSCANNED_BYTES = 2048;
 /** How a TLS record with an alert begins (RFC 8446, section 5.1): as a frame it would have 350 MB. */
 const TLS_ALERT = 0x1503;
 
@@ -30,6 +30,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
 
   abstract headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
   abstract head(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
+  abstract scanOrder(): ScanOrder | null;
   abstract whole(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
   abstract damaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
   abstract headDamaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
@@ -53,9 +54,13 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     });
   }
 
-  /** How to scan this side's frame of an exchange that is asked for, of which `available` bytes are there; null to collect it whole. */
-  protected scanOrder(request: PendingRequest, frame: FrameFacts, available: number): ScanOrder | null {
-    if (4 + frame.size <= Math.min(available, UNSCANNED_BYTES) && !this.isTooLarge(frame)) return null;
+  protected isWorthScanning(frame: FrameFacts): boolean {
+    return 4 + frame.size > UNSCANNED_BYTES || this.isTooLarge(frame);
+  }
+
+  /** How to scan this side's frame of an exchange; null if it is needed whole, or not at all. */
+  protected scanOrderOf(request: PendingRequest | null): ScanOrder | null {
+    if (!request?.isAsked) return null;
     const steps = this.conversation.options.scanSteps?.(request, this.#side === 'client' ? 'request' : 'response');
     return steps ? { steps, maxBytes: this.mostBytes } : null;
   }
@@ -100,7 +105,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     last: PacketPosition | null,
     damage: Reason | null,
   ): Frame {
-    return this.frameAround(facts.ownsBytes ? bytes : new Uint8Array(bytes.subarray(start, end)), facts, last, damage);
+    return this.frameAround(facts.ownsBytes ? bytes : this.conversation.frames.copy(bytes, start, end), facts, last, damage);
   }
 
   /** A frame that refers to `bytes` without copying them. */

@@ -1,14 +1,17 @@
 import { copyPosition, nanosBetween, type PacketPosition, packetNamed } from '../capture/packet.ts';
 import type { Diagnostic, DiagnosticSink, Side } from '../diagnostics.ts';
 import { MAX_KEPT_BYTES, MAX_PENDING_BYTES, MAX_PENDING_REQUESTS } from '../limits.ts';
+import { recordApis } from '../schema/api-keys.ts';
 import type { ScanStep } from '../schema/scan-steps.ts';
 import type { MessageSide } from '../schema/schemas.ts';
 import type { CloseCause, Direction, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
 import type { ClientIds } from './client-ids.ts';
 import type { Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
+import type { FrameCopies } from './frame-copies.ts';
 import type { FrameOracle } from './frame-finder.ts';
 import type { FrameFacts } from './frame-splitter.ts';
 import type { Keeper, KeptBytes } from './kept-bytes.ts';
+import { COUNTED_BYTES } from './kept-bytes.ts';
 import { type PendingRequest, PendingRequests } from './pending.ts';
 import { Turns } from './turns.ts';
 
@@ -42,8 +45,6 @@ export interface FrameCounts {
 const GIVEN_UP_NANOS = 5e9;
 /** What a frame takes beside its bytes, measured on Node 24. */
 const FRAME_BYTES = 256;
-/** Memory of pending requests from which on it is counted. */
-const COUNTED_BYTES = 2048;
 
 /** What the two directions of a connection have in common: which requests wait for which answers, and what became of them. */
 export class Conversation implements Keeper {
@@ -52,6 +53,7 @@ export class Conversation implements Keeper {
   readonly options: KafkaOptions;
   readonly counts: FrameCounts;
   readonly clientIds: ClientIds;
+  readonly frames: FrameCopies;
   /** SaslHandshake 0 was sent: tokens follow, of any content and size, at least until the server has answered one. */
   tokensFollow = false;
   /** One was answered, or bytes may be missing: what looks like a request is one. */
@@ -84,6 +86,7 @@ export class Conversation implements Keeper {
     this.#client = client;
     this.#kept = kept;
     this.clientIds = kept.clientIds;
+    this.frames = kept.frames;
     this.connection = connection;
     this.options = options;
     this.counts = counts;
@@ -153,13 +156,16 @@ export class Conversation implements Keeper {
     this.pending.answered(request);
     const waited = this.turns.answered(request, response.first, last);
     if (this.options.traffic !== null) {
-      const { size, first } = response;
-      this.#call(request, { bytes: 4 + size, first: copyPosition(first), last: last === null ? null : copyPosition(last) }, damage, waited);
+      const first = frame?.first ?? copyPosition(response.first);
+      this.#call(request, { bytes: 4 + response.size, first, last: frame?.last ?? (last && copyPosition(last)) }, damage, waited);
     }
     if (frame === null) return;
     this.#count();
     if (request.frame === null) request.response = frame;
-    else this.#emit(request, request.frame, frame, null, waited);
+    else {
+      this.#emit(request, request.frame, frame, null, waited);
+      if (recordApis.has(request.apiKey)) this.frames.release(request.frame.bytes);
+    }
   }
 
   get keptBytes(): number {
@@ -189,7 +195,6 @@ export class Conversation implements Keeper {
     this.#makeRoom();
   }
 
-  /** Few small requests aren't worth counting one by one. */
   #count(): void {
     const { keptBytes } = this.pending;
     if (Math.abs(keptBytes - this.#counted) < COUNTED_BYTES) return;
@@ -206,7 +211,7 @@ export class Conversation implements Keeper {
   #emit(request: PendingRequest, frame: Frame, response: Frame | null, reason: Reason | null, waited: Waited | null = null): void {
     const { apiKey, apiVersion, correlationId, clientId } = request;
     const { redirected } = this.#tcp;
-    this.options.exchanges.exchange({
+    const exchange = {
       connection: this.connection,
       apiKey,
       apiVersion,
@@ -216,8 +221,8 @@ export class Conversation implements Keeper {
       response,
       waited,
       reason: reason ?? response?.damage ?? frame.damage,
-      ...(redirected ? { redirected } : null),
-    });
+    };
+    this.options.exchanges.exchange(redirected ? { ...exchange, redirected } : exchange);
   }
 
   #call(request: PendingRequest, response: Call['response'], reason: Reason | null, waited: Waited | null = null): void {

@@ -16,6 +16,8 @@ export interface DecodedExchange {
   readonly request: Decoded | null;
   /** Null where there was no response, or the version has no schema. */
   readonly response: Decoded | null;
+  /** A Fetch or FetchSnapshot of KRaft's metadata log. */
+  readonly isOfMetadataLog: boolean;
   /** What an Envelope holds; null for all else. */
   readonly forwarded: Forwarded | null;
   /** Who authenticates by a SaslAuthenticate; null for all else. */

@@ -48,8 +48,8 @@ export type Reason =
 /** One Kafka frame of an asked-for API, with the bytes that the capture holds of it. */
 export interface Frame {
   /**
-   * Size prefix first; shorter than `size + 4` where bytes are missing: it ends at the first that is. The frame's own copy, except in a
-   * response of the `recordApis`, where they are borrowed.
+   * Size prefix first; shorter than `size + 4` where bytes are missing: it ends at the first that is. The frame's own copy, except in an
+   * exchange of the `recordApis`, where they are borrowed.
    */
   readonly bytes: Uint8Array;
   /**

@@ -30,6 +30,8 @@ export interface FrameConsumer {
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
   /** The head is there. */
   head(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
+  /** How to scan the frame that is being collected, now that bytes of it are missing; null if a scan is of no use. */
+  scanOrder?(): ScanOrder | null;
   /** A frame ended; `bytes[start, end)` is all of it if it was collected, what a scan kept of it, or else empty. */
   whole(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
   /** Bytes of the frame at work are missing, whose head was there; `bytes[start, end)` is what came before, if it was collected. */
@@ -42,7 +44,7 @@ export interface FrameConsumer {
 
 const NOTHING = new Uint8Array(0);
 const FIRST_HEAD_BYTES = 64;
-const FIRST_COLLECTED_BYTES = 512;
+const FIRST_COLLECTED_BYTES = 1024;
 /** Frames up to this size are collected in reused memory; larger ones in their own, which saves a copy. */
 const REUSED_BYTES = 1 << 20;
 
@@ -121,6 +123,7 @@ export class FrameSplitter implements FrameFacts {
 
   /** Bytes are missing. Returns whether the place of the next frame is still known. */
   gap(length: number, cause: Reason): boolean {
+    this.#scanCollected();
     if (length >= this.#remaining || !this.#scan?.gap(length)) return this.#damage(length, cause);
     this.#remaining -= length;
     this.passed += length;
@@ -144,6 +147,7 @@ export class FrameSplitter implements FrameFacts {
 
   /** The frame at work, if there is one, ends here: with the stream, or by a gap. */
   cut(cause: Reason): void {
+    this.#scanCollected();
     if (this.#scan !== null) this.#endScan(this.#scan);
     const [remaining, headLength, collected, collectedLength] = [this.#remaining, this.#headLength, this.#collected, this.#collectedLength];
     this.#forgetFrame();
@@ -268,6 +272,17 @@ export class FrameSplitter implements FrameFacts {
     }
     collected.set(bytes.subarray(start, end), this.#collectedLength);
     this.#collectedLength = needed;
+  }
+
+  /** A scan goes on behind a gap in records, and counts a batch that is cut. */
+  #scanCollected(): void {
+    const collected = this.#collected;
+    const order = collected && this.#consumer.scanOrder?.();
+    if (!order) return;
+    this.#scan = new RecordScan(order, 4 + this.size, this.#spare);
+    this.#scan.data(collected, 0, this.#collectedLength);
+    this.#collected = null;
+    this.#spare.give(collected);
   }
 
   /** What the scan kept is handed on like a collected frame. */

@@ -5,6 +5,7 @@ import type { Reason } from './exchange.ts';
 import type { FrameFinder } from './frame-finder.ts';
 import { type FrameConsumer, FrameSplitter } from './frame-splitter.ts';
 import type { Keeper, KeptBytes } from './kept-bytes.ts';
+import { COUNTED_BYTES } from './kept-bytes.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 import type { Unsorted } from './undecided.ts';
 
@@ -72,7 +73,7 @@ export class FramedDirection implements Keeper {
   data(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     const at = this.#unsorted === null ? this.splitter.data(bytes, start, end, position) : start;
     if (this.#unsorted !== null) this.#seek(this.#unsorted, bytes, at, end, position);
-    else if (this.splitter.keptBytes !== this.#frameBytes) this.#count();
+    else if (Math.abs(this.splitter.keptBytes - this.#frameBytes) > COUNTED_BYTES) this.#count();
   }
 
   #seek(unsorted: SeekBuffer, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {

@@ -1,5 +1,9 @@
 import { ClientIds } from './client-ids.ts';
+import { FrameCopies } from './frame-copies.ts';
 import { SpareBuffers } from './spare-buffers.ts';
+
+/** Smaller changes of a keeper's memory aren't worth counting one by one. */
+export const COUNTED_BYTES = 2048;
 
 /** Keeps bytes, or what takes as much memory, for later. */
 export interface Keeper {
@@ -13,6 +17,7 @@ export interface Keeper {
 export class KeptBytes {
   /** Where keepers take memory from, and give it back. */
   readonly spare = new SpareBuffers();
+  readonly frames = new FrameCopies();
   readonly clientIds = new ClientIds();
   readonly #limit: number;
   /** What each takes, the one silent for longest first. */

@@ -144,8 +144,8 @@ export class PendingRequests {
 
   /** The oldest with that id; null where there is none. */
   oldestWithId(correlationId: number): PendingRequest | null {
-    if (this.#byId !== null) return this.#byId.get(correlationId)?.[0] ?? null;
     let request = this.#oldest;
+    if (this.#byId !== null && request?.correlationId !== correlationId) return this.#byId.get(correlationId)?.[0] ?? null;
     while (request !== null && (request.correlationId !== correlationId || request.isToken)) request = request.after;
     return request;
   }

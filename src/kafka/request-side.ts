@@ -8,6 +8,7 @@ import type { Reason } from './exchange.ts';
 import type { RequestFinder } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { notWaiting, type PendingRequest } from './pending.ts';
+import type { ScanOrder } from './record-scan.ts';
 import {
   FIXED_HEAD_BYTES,
   isPlausibleHead,
@@ -63,11 +64,15 @@ export class RequestSide extends ConversationSide {
     if (this.#isToken(bytes, start, available, frame.size)) return this.#token(frame);
     const request = this.#begin(bytes, start, available, frame);
     if (!request?.isAsked) return FrameUse.skip;
-    const scan = this.scanOrder(request, frame, available);
+    const scan = this.isWorthScanning(frame) ? this.scanOrder() : null;
     if (scan !== null || !this.isTooLarge(frame)) return scan ?? FrameUse.collect;
     this.reportTooLarge(frame);
     this.conversation.requestFrame(request, this.frameOf(bytes, start, start + available, frame, null, 'frame-too-large'));
     return FrameUse.skip;
+  }
+
+  scanOrder(): ScanOrder | null {
+    return this.scanOrderOf(this.#request);
   }
 
   #isFirstRequest(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): boolean {

@@ -9,6 +9,7 @@ import type { Frame, Reason } from './exchange.ts';
 import { Fit } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { NO_REQUESTS, type PendingRequest } from './pending.ts';
+import type { ScanOrder } from './record-scan.ts';
 
 /** Size prefix and correlation id. */
 const HEAD_BYTES = 8;
@@ -91,8 +92,12 @@ export class ResponseSide extends ConversationSide {
     return [...all.slice(next, next + MAX_CANDIDATES), ...passedOver];
   }
 
+  scanOrder(): ScanOrder | null {
+    return this.#candidates.length > 1 ? null : this.scanOrderOf(this.#answered);
+  }
+
   #use(request: PendingRequest, bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
-    const scan = request.isAsked && this.#candidates.length <= 1 ? this.scanOrder(request, frame, available) : null;
+    const scan = this.isWorthScanning(frame) ? this.scanOrder() : null;
     if (scan !== null) return scan;
     const isAsked = request.isAsked || this.#candidates.some((each) => each.isAsked);
     if (isAsked && this.isTooLarge(frame)) {
@@ -151,12 +156,18 @@ export class ResponseSide extends ConversationSide {
 
   /** The request that a whole response answers: where there is doubt, the one that it speaks of; null if that can't be told. */
   #take(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): PendingRequest | null {
-    const [likeliest, candidates] = [this.#answered, this.#candidates];
+    const likeliest = this.#answered;
+    const candidates = this.#candidates;
     this.#answered = null;
     this.#candidates = NO_REQUESTS;
-    if (likeliest === null || candidates.length === 0) return likeliest;
+    return likeliest === null || candidates.length === 0
+      ? likeliest
+      : this.#bestFit(likeliest, candidates, bytes.subarray(start, end), frame);
+  }
+
+  #bestFit(likeliest: PendingRequest, candidates: readonly PendingRequest[], bytes: Uint8Array, frame: FrameFacts): PendingRequest | null {
     const { conversation } = this;
-    const fitOf = (request: PendingRequest) => conversation.options.oracle.answers(bytes, start, end, request);
+    const fitOf = (request: PendingRequest) => conversation.options.oracle.answers(bytes, 0, bytes.length, request);
     if (!conversation.requestsLost && !candidates.some((request) => conversation.mayBeLost(request))) {
       return candidates.find((request) => PLAUSIBLE.includes(fitOf(request))) ?? likeliest;
     }

@@ -13,7 +13,8 @@ export class SpareBuffers {
 
   /** Memory of `length` bytes, or up to twice as many, of any content. */
   take(length: number): Uint8Array {
-    const at = length < LEAST_BYTES ? -1 : this.#spare.findLastIndex((spare) => spare.length >= length && spare.length <= 2 * length);
+    let at = length < LEAST_BYTES ? -1 : this.#spare.length - 1;
+    while (at >= 0 && !fits(this.#spare[at] as Uint8Array, length)) at--;
     if (at < 0) return new Uint8Array(length);
     const found = (at === this.#spare.length - 1 ? this.#spare.pop() : this.#spare.splice(at, 1)[0]) as Uint8Array;
     this.#bytes -= found.length;
@@ -27,4 +28,8 @@ export class SpareBuffers {
     this.#bytes += buffer.length;
     while (this.#bytes > MOST_BYTES || this.#spare.length > MOST_PIECES) this.#bytes -= this.#spare.shift()?.length ?? 0;
   }
+}
+
+function fits(spare: Uint8Array, length: number): boolean {
+  return spare.length >= length && spare.length <= 2 * length;
 }

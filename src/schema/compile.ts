@@ -29,6 +29,18 @@ const primitives: ReadonlyMap<string, Kind> = new Map([
   ['records', Kind.records],
 ]);
 
+const fixedSizes: Partial<Record<Kind, number>> = {
+  [Kind.bool]: 1,
+  [Kind.int8]: 1,
+  [Kind.int16]: 2,
+  [Kind.uint16]: 2,
+  [Kind.int32]: 4,
+  [Kind.uint32]: 4,
+  [Kind.int64]: 8,
+  [Kind.float64]: 8,
+  [Kind.uuid]: 16,
+};
+
 /** `ResourceType` → `resourceType`, as Kafka's JSON converters do; the headers' `client_id` → `clientId`. */
 export function jsonNameOf(name: string): string {
   const joined = name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
@@ -66,6 +78,7 @@ class Nodes {
     const node: PlanNode = {
       id: this.list.length,
       kind: facts.kind,
+      size: fixedSizes[facts.kind] ?? 0,
       name: facts.name,
       jsonName: jsonNameOf(facts.name),
       type: facts.type,

@@ -30,6 +30,8 @@ export interface PlanNode {
   /** Position in {@link MessagePlan.nodes}. */
   readonly id: number;
   readonly kind: Kind;
+  /** Bytes of a field of fixed size; 0 for others. */
+  readonly size: number;
   /** As in the message definition: `ResourceType`; elements have the type's name. */
   readonly name: string;
   /** As Kafka's JSON converters print it: `resourceType`. */

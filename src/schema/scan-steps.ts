@@ -27,18 +27,6 @@ export interface ScanStep {
   jump: number;
 }
 
-const fixedSizes: Partial<Record<Kind, number>> = {
-  [Kind.bool]: 1,
-  [Kind.int8]: 1,
-  [Kind.int16]: 2,
-  [Kind.uint16]: 2,
-  [Kind.int32]: 4,
-  [Kind.uint32]: 4,
-  [Kind.int64]: 8,
-  [Kind.float64]: 8,
-  [Kind.uuid]: 16,
-};
-
 const compiled = new WeakMap<MessagePlan, readonly ScanStep[] | null>();
 
 /** A plan flattened to its lengths, for a walk that can pause at any byte; null for a message without records. */
@@ -69,9 +57,8 @@ function flatten(plan: MessagePlan): ScanStep[] {
     step(Follows.content, VARINT);
   };
   const add = (node: PlanNode): void => {
-    const { kind } = node;
-    const size = fixedSizes[kind];
-    if (size !== undefined) fixedBytes += size;
+    const { kind, size } = node;
+    if (size > 0) fixedBytes += size;
     else if (kind === Kind.string || kind === Kind.bytes) length(Follows.content, node);
     else if (kind === Kind.records) length(Follows.records, node);
     else if (kind === Kind.array) repeat(length(Follows.elements, node), () => add(node.element as PlanNode));

@@ -53,7 +53,8 @@ export class Schemas {
   }
 
   private planOf(apiKey: number, version: number, side: MessageSide, embedded: boolean): MessagePlan | null {
-    const plans = (embedded ? this.embeddedPlans : this.plans)[side];
+    const { request, response } = embedded ? this.embeddedPlans : this.plans;
+    const plans = side === 'request' ? request : response;
     // Both are int16.
     const key = (apiKey << 16) | (version & 0xffff);
     const known = plans.get(key);

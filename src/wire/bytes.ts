@@ -35,5 +35,8 @@ export function uint32(bytes: Uint8Array, offset: number): number {
 
 /** A big-endian int64 as a number: exact up to 2^53. */
 export function int64(bytes: Uint8Array, offset: number): number {
-  return int32(bytes, offset) * 2 ** 32 + uint32(bytes, offset + 4);
+  const high = int32(bytes, offset);
+  const low = int32(bytes, offset + 4);
+  // V8 stores an int32 in place, and allocates for the result of floating-point arithmetic.
+  return high === low >> 31 ? low : high * 2 ** 32 + (low >>> 0);
 }

@@ -104,6 +104,7 @@ export function exchangeOf(facts: ExchangeFacts = {}): DecodedExchange {
     reason,
     request: decoded(version, 'request', request),
     response: response && decoded(version, 'response', response),
+    isOfMetadataLog: false,
     forwarded: null,
     sasl: null,
     context: null,

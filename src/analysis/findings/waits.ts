@@ -62,10 +62,11 @@ function mutedMillis(cluster: Cluster, { client, first }: Origin): number {
 export function describeWaits(group: Group<Wait>) {
   const origins = group.map(({ origin }) => origin);
   const millis = maxOf(group, (wait) => wait.millis);
+  const distinct = <Value>(pick: (origin: Origin) => Value) => [...new Set(origins.map(pick))];
   const words = {
-    servers: say.listed(origins.map(({ server }) => say.endpoint(server))),
-    apis: say.listed(origins.map(({ apiKey }) => say.api(apiKey))),
-    clients: say.listed(origins.map(({ client }) => say.clientId(client.id))),
+    servers: say.listed(distinct(({ server }) => server).map((server) => say.endpoint(server))),
+    apis: say.listed(distinct(({ apiKey }) => apiKey).map((apiKey) => say.api(apiKey))),
+    clients: say.listed(distinct(({ client }) => client.id).map((id) => say.clientId(id))),
     longest: say.duration(millis),
   };
   const effect = message`${words.apis} of ${words.clients} waited up to ${words.longest}`;

@@ -49,6 +49,6 @@ export class CoarseLatency {
       else end = middle;
     }
     if (at < data.length && data[at] === step) (data[at + 1] as number) += count;
-    else this.#data = data.slice(0, at).concat([step, count], data.slice(at));
+    else this.#data = data.toSpliced(at, 0, step, count);
   }
 }

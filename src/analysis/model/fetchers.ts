@@ -68,7 +68,7 @@ export class Fetcher {
   began(round: FetchRound): void {
     const { origin, sessionEpoch, errorCode } = round;
     const continues = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latest.sessionEpoch + 1;
-    if (!continues) this.run = { ...this.run };
+    if (!continues) this.run = { previous: this.run.previous, last: this.run.last };
     this.run.previous = this.run.last;
     this.run.last = origin.last;
     this.isEmpty = errorCode === 0;

@@ -1,33 +1,51 @@
-import { createHistogram } from '../../platform/histogram.ts';
 import type { Percentiles } from '../../printed/rows.ts';
 
-/** Times are told apart to this many significant digits: 0.1 %. */
-const FIGURES = 3;
-/** Below it they are told apart by the nanosecond no more. */
-const LOWEST_NANOS = 1_000;
+/** Steps in each doubling, so that times are told apart to 0.1 %. */
+const STEP_BITS = 10;
+const STEPS = 1 << STEP_BITS;
+const FINEST_NANOS = 512;
 const HIGHEST_NANOS = 24 * 3600 * 1e9;
 const NANOS_PER_MICRO = 1e3;
 
-/** Percentiles of times in bounded memory (some 200 KB): Node's HDR histogram. */
+/**
+ * Percentiles of times in at most 240 kB, with the steps and ranks of HdrHistogram (`hdr_histogram.c`). Browsers lack Node's, and it takes several
+ * times as long for a value.
+ */
 export class TimeHistogram {
-  #histogram: ReturnType<typeof createHistogram> | null = null;
-  #max = Number.NEGATIVE_INFINITY;
+  #counts = new Float64Array(0);
+  #total = 0;
+  #max = 0;
 
   /** NaN, which is no time, and negative spans, which come of captures in the wrong order, aren't counted. */
   record(nanos: number): void {
     if (!(nanos >= 0)) return;
-    this.#histogram ??= createHistogram({ lowest: LOWEST_NANOS, highest: HIGHEST_NANOS, figures: FIGURES });
-    this.#histogram.record(Math.min(HIGHEST_NANOS, Math.max(1, Math.round(nanos))));
+    const step = stepOf(nanos);
+    if (this.#total++ === 0) this.#counts = new Float64Array(stepOf(HIGHEST_NANOS) + 1);
+    (this.#counts[step] as number)++;
     if (nanos > this.#max) this.#max = nanos;
   }
 
   /** Null where nothing was recorded. */
   percentiles(): Percentiles | null {
-    const histogram = this.#histogram;
-    if (histogram === null) return null;
-    const at = (percent: number) => millis(Math.min(histogram.percentile(percent), this.#max));
-    return { p50: at(50), p95: at(95), p99: at(99), max: millis(this.#max) };
+    if (this.#total === 0) return null;
+    let [step, below] = [0, 0];
+    const at = (share: number) => {
+      for (const rank = Math.round(share * this.#total); below < rank; ) below += this.#counts[step++] as number;
+      return millis(Math.min(startOf(step) - 1, this.#max));
+    };
+    return { p50: at(0.5), p95: at(0.95), p99: at(0.99), max: millis(this.#max) };
   }
+}
+
+function stepOf(nanos: number): number {
+  const units = Math.min(nanos, HIGHEST_NANOS) / FINEST_NANOS;
+  const doublings = 32 - Math.clz32(units / (2 * STEPS));
+  return doublings * STEPS + ((units / (1 << doublings)) | 0);
+}
+
+function startOf(step: number): number {
+  const doublings = Math.max(0, (step >> STEP_BITS) - 1);
+  return (step - doublings * STEPS) * 2 ** doublings * FINEST_NANOS;
 }
 
 function millis(nanos: number): number {

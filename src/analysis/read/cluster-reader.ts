@@ -1,6 +1,4 @@
 import { copyPosition, type PacketPosition } from '../../capture/packet.ts';
-import { fetchesMetadataLog } from '../../decode/topic-names.ts';
-import { viewOf } from '../../decode/views.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { TrafficObserver } from '../../dissection/contract.ts';
 import type { Filter } from '../../filters/filter.ts';
@@ -15,7 +13,7 @@ import type { TlsFacts } from '../../tls/tls-facts.ts';
 import { Cluster } from '../model/cluster.ts';
 import { logins } from './logins.ts';
 import { names } from './metadata.ts';
-import { type Api, type Read, type Reader, readOf, SIZE_PREFIX_BYTES } from './reader.ts';
+import { type Read, ReadExchange, type Reader, readOf, SIZE_PREFIX_BYTES } from './reader.ts';
 import { preLoginApis, Sessions } from './session.ts';
 
 /** Hands the traffic of a dissection to readers, which build a {@link Cluster} from it. */
@@ -125,18 +123,12 @@ export class ClusterReader implements TrafficObserver {
 
   #read({ byApi, metadataLog }: Hooks, decoded: DecodedExchange): void {
     const { connection, clientId, apiKey, request, response } = decoded.exchange;
-    const isLog = metadataLog.length > 0 && decoded.request !== null && fetchesMetadataLog(decoded.request);
+    const isLog = metadataLog.length > 0 && decoded.isOfMetadataLog;
     const reads = isLog ? metadataLog.concat(byApi.get(apiKey) ?? []) : byApi.get(apiKey);
     if (reads === undefined) return;
     const session = this.#sessions.of(connection);
-    const exchange = {
-      origin: session.origin(this.#cluster.clients, clientId, apiKey, request.first, response?.last ?? request.first),
-      request: viewOf<`${Api}Request`>(decoded.request),
-      response: viewOf<`${Api}Response`>(decoded.response),
-      decoded,
-      session,
-      filter: this.#filter,
-    };
+    const origin = session.origin(this.#cluster.clients, clientId, apiKey, request.first, response?.last ?? request.first);
+    const exchange = new ReadExchange(origin, decoded, session, this.#filter);
     for (const read of reads) read(exchange, this.#cluster);
   }
 }

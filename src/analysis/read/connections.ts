@@ -69,9 +69,9 @@ export const connections: Reader = {
     if (millis - allowedMillis >= LATE_MILLIS) cluster.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr });
   },
 
-  Produce({ origin, request, session }, cluster) {
+  Produce({ origin, requestOutline: request, session }, cluster) {
     if (request?.acks !== 0) return;
-    const topics = request.topicData.slice(0, LISTED_TOPICS).map(({ name, topicId }) => name ?? topicId ?? '');
+    const topics = request.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
     cluster.connections.provocations.set(session.connection.stream, { kind: 'acks-0', origin, topics });
   },
 

@@ -4,6 +4,7 @@ import { firstError } from '../../decode/first-error.ts';
 import { fieldsNamed, type Result, resultsOf } from '../../decode/results.ts';
 import { mayBeSecret } from '../../decode/secrets.ts';
 import type { Bodies } from '../../decode/views.ts';
+import { partialViewOf } from '../../decode/views.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY, nodeAt } from '../../decode/walk.ts';
 import { grouped } from '../../printed/grouped.ts';
 import { DELETE_ACLS, DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../schema/api-keys.ts';
@@ -38,8 +39,8 @@ export const errors: Reader = {
     const { origin, decoded } = exchange;
     const { response } = decoded;
     if (response === null) return;
-    const throttle = memberEntry(response, bodyEntry(response), 'throttleTimeMs');
-    if (throttle !== NO_ENTRY && auxAt(response, throttle) > 0) readThrottle(exchange, auxAt(response, throttle), cluster);
+    const throttleMillis = exchange.responseOutline?.throttleTimeMs ?? partialViewOf<'MetadataResponse'>(response).throttleTimeMs ?? 0;
+    if (throttleMillis > 0) readThrottle(exchange, throttleMillis, cluster);
     const hasError = firstError(response) !== NO_ENTRY;
     if (!hasError && !cluster.errors.isFailing(origin)) return;
     const results = resultsOf(response);
@@ -66,7 +67,7 @@ function readErrors(exchange: ReadExchange, response: Decoded, results: readonly
   const { origin, decoded } = exchange;
   const { apiKey } = origin;
   cluster.requests.ofApi(apiKey).errors++;
-  const batches = apiKey === PRODUCE ? producedBatches(exchange as ReadExchange<'Produce'>) : null;
+  const batches = apiKey === PRODUCE ? producedBatches(exchange) : null;
   for (const alike of grouped(results, ({ code }) => code)) {
     const [{ code, struct }] = alike;
     if (redirects.has(code)) cluster.servers.redirected(origin);
@@ -142,10 +143,10 @@ function messageIn(response: Decoded, struct: number): string | null {
 }
 
 /** By partition and topic. */
-function producedBatches({ request, decoded }: ReadExchange<'Produce'>) {
+function producedBatches({ requestOutline, decoded }: ReadExchange) {
   return new Map(
-    request?.topicData.flatMap(({ name, topicId, partitionData }) =>
-      partitionData.map((each) => [`${each.index} ${name ?? topicId}`, batchesOf(decoded, 'request', each)] as const),
+    requestOutline?.topics.flatMap(({ topic, partitions }) =>
+      partitions.map((each) => [`${each.partition} ${topic}`, batchesOf(decoded, 'request', each)] as const),
     ),
   );
 }

@@ -11,6 +11,7 @@ const fencesMember = (code: number) => code === 82 || code === 111;
 const byProducer = (request: { transactionalId?: string | null }) => request.transactionalId;
 const byMember = (request: { groupInstanceId?: string | null }) => request.groupInstanceId;
 const inGroup = (request: { groupId: string }) => request.groupId;
+const inTransaction = uses<'Produce'>(byProducer);
 
 /** Who uses which `transactional.id` or `group.instance.id`, and who is fenced. */
 export const exclusiveIds: Reader = {
@@ -19,7 +20,7 @@ export const exclusiveIds: Reader = {
   AddOffsetsToTxn: uses<'AddOffsetsToTxn'>(byProducer),
   TxnOffsetCommit: uses<'TxnOffsetCommit'>(byProducer),
   EndTxn: uses<'EndTxn'>(byProducer),
-  Produce: uses<'Produce'>(byProducer),
+  Produce: (exchange, cluster) => exchange.requestOutline?.transactionalId && inTransaction(exchange, cluster),
   JoinGroup: uses<'JoinGroup'>(byMember, inGroup),
   SyncGroup: uses<'SyncGroup'>(byMember, inGroup),
   Heartbeat: uses<'Heartbeat'>(byMember, inGroup),

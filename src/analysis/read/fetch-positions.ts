@@ -7,13 +7,14 @@ export const READ_COMMITTED = 1;
 
 /** Reads the session of a Fetch, and the offsets that a consumer asks for. Returns the fetcher of a consumer whose request is whole. */
 export function readFetcher(
-  { origin, request, response, session }: ReadExchange<'Fetch'>,
+  { origin, decoded, session, requestOutline: request, responseOutline }: ReadExchange<'Fetch'>,
   { fetchers }: Cluster,
   isConsumer: boolean,
 ): Fetcher | null {
   // A request without a response is reported late, and out of order.
-  if (request === null || origin.last === origin.first) return null;
-  const { minBytes, maxWaitMs, sessionEpoch = -1 } = request;
+  if (request === null || decoded.request?.error || origin.last === origin.first) return null;
+  const response = decoded.response?.error ? null : responseOutline;
+  const { minBytes, maxWaitMs, sessionEpoch } = request;
   const fetcher = fetchers.began(session.connection.stream, {
     origin,
     minBytes,
@@ -21,12 +22,12 @@ export function readFetcher(
     isReadCommitted: request.isolationLevel === READ_COMMITTED,
     sessionEpoch,
     addsSession: sessionEpoch === 0 && request.sessionId === 0 && Boolean(response?.sessionId),
-    errorCode: response && (response.errorCode ?? 0),
+    errorCode: response?.errorCode ?? null,
   });
   if (!isConsumer) return null;
-  for (const { topic, topicId = '', partitions } of request.topics)
-    for (const { partition, fetchOffset } of partitions) fetchers.position(fetcher, topic ?? topicId, partition)?.requested(fetchOffset);
-  for (const { topic, topicId = '', partitions } of request.forgottenTopicsData ?? [])
-    for (const partition of partitions) fetcher.position(topic ?? topicId, partition)?.forgotten();
+  for (const { topic, partitions } of request.topics)
+    for (const { partition, offset } of partitions) fetchers.position(fetcher, topic, partition)?.requested(offset);
+  for (const { topic, partitions } of request.forgotten)
+    for (const { partition } of partitions) fetcher.position(topic, partition)?.forgotten();
   return fetcher;
 }

@@ -1,5 +1,3 @@
-import { fetchesMetadataLog } from '../../decode/topic-names.ts';
-import { partialViewOf } from '../../decode/views.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
@@ -14,8 +12,7 @@ const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset:
 export const fetches: Reader = {
   Fetch: (exchange, cluster) => readFetch(exchange, cluster, true),
 
-  ShareFetch({ origin, request, decoded }, { traffic }) {
-    const response = decoded.response && partialViewOf<'ShareFetchResponse'>(decoded.response);
+  ShareFetch({ origin, request, decoded, responseOutline: response }, { traffic }) {
     const flowOf = (topic: string) => {
       const flow = traffic.requested(origin, 'consumer', topic, true, latencyNanos(decoded));
       if (flow !== null) flow.shareGroup = request?.groupId ?? flow.shareGroup;
@@ -25,21 +22,18 @@ export const fetches: Reader = {
       const flow = flowOf(topicId);
       if (flow && response?.errorCode) traffic.failed(flow, response.errorCode);
     }
-    for (const { topicId: topic, partitions = [] } of response?.responses ?? []) {
-      const flow = topic && flowOf(topic);
+    for (const fetched of response?.topics ?? []) {
+      const { topic } = fetched;
+      const flow = flowOf(topic);
       if (!flow) continue;
-      if (lacksPartitions(decoded.response, partitions)) flow.uncounted++;
-      for (const data of partitions) {
-        const { partitionIndex: partition, errorCode, acquiredRecords = [] } = data;
-        if (partition === undefined || errorCode === undefined) continue;
+      if (lacksPartitions(fetched)) flow.uncounted++;
+      for (const data of fetched.partitions) {
+        const { partition, errorCode } = data;
+        if (errorCode === null) continue;
         const sent = batchesOf(decoded, 'response', data);
         reportProblem(decoded, 'response', partition, sent);
         // Whole batches are sent, but a member gets only the records that it acquired (KIP-932).
-        const acquired = acquiredRecords.reduce(
-          (sum, { firstOffset = 0, lastOffset = -1 }) => sum + Math.max(0, lastOffset - firstOffset + 1),
-          0,
-        );
-        const batches = { ...sent, records: Math.min(sent.records, acquired) };
+        const batches = { ...sent, records: Math.min(sent.records, data.acquiredRecords) };
         traffic.fetched(flow, { origin, topic, partition, errorCode, ...NO_WATERMARKS, batches });
       }
     }
@@ -65,30 +59,26 @@ export const fetches: Reader = {
 export const fetchedVolumes: Reader = { ...fetches, Fetch: (exchange, cluster) => readFetch(exchange, cluster, false) };
 
 function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositions: boolean): void {
-  const { origin, decoded } = exchange;
+  const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
   const { traffic, fetchers } = cluster;
-  if (decoded.request === null || fetchesMetadataLog(decoded.request)) return;
-  const request = exchange.request ?? partialViewOf<'FetchRequest'>(decoded.request);
-  const replicaId = request.replicaId ?? request.replicaState?.replicaId;
+  if (request === null || decoded.isOfMetadataLog) return;
   // From version 15 a follower names itself at the very end of its request (KIP-903).
-  if (replicaId === undefined && decoded.request.error !== null) return;
-  const role = (replicaId ?? CONSUMER) >= 0 ? 'follower' : 'consumer';
-  const response = exchange.response ?? (decoded.response && partialViewOf<'FetchResponse'>(decoded.response));
+  if (request.replicaId === null && decoded.request?.error) return;
+  const role = (request.replicaId ?? CONSUMER) >= 0 ? 'follower' : 'consumer';
   const fetcher = withPositions ? readFetcher(exchange, cluster, role === 'consumer') : null;
   const latency = latencyNanos(decoded);
-  for (const { topic: name, topicId } of request.topics ?? []) {
-    const topic = name ?? topicId;
-    const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
-    if (flow && response?.errorCode && response.responses?.length === 0) traffic.failed(flow, response.errorCode);
+  for (const { topic, isId } of request.topics) {
+    const flow = topic && traffic.requested(origin, role, topic, isId, latency);
+    if (flow && response?.errorCode && response.topics.length === 0) traffic.failed(flow, response.errorCode);
   }
-  for (const { topic: name, topicId, partitions = [] } of response?.responses ?? []) {
-    const topic = name ?? topicId;
-    const flow = topic && traffic.requested(origin, role, topic, name === undefined, latency);
+  for (const fetched of response?.topics ?? []) {
+    const { topic } = fetched;
+    const flow = topic && traffic.requested(origin, role, topic, fetched.isId, latency);
     if (!flow) continue;
-    if (lacksPartitions(decoded.response, partitions)) flow.uncounted++;
-    for (const data of partitions) {
-      const { partitionIndex: partition, errorCode, highWatermark = -1, lastStableOffset = -1, logStartOffset = -1 } = data;
-      if (partition === undefined || errorCode === undefined) continue;
+    if (lacksPartitions(fetched)) flow.uncounted++;
+    for (const data of fetched.partitions) {
+      const { partition, errorCode, highWatermark, lastStableOffset, logStartOffset } = data;
+      if (errorCode === null) continue;
       const batches = batchesOf(decoded, 'response', data);
       reportProblem(decoded, 'response', partition, batches);
       const event = { origin, topic, partition, errorCode, highWatermark, lastStableOffset, logStartOffset, batches };

@@ -1,15 +1,14 @@
 import { nanosBetween } from '../../capture/packet.ts';
-import { type Decoded, ENTRY_WORDS } from '../../decode/decoded.ts';
+import type { PartitionOutline, TopicOutline } from '../../decode/outline.ts';
 import { type Batches, batchesAt } from '../../decode/records/batch-headers.ts';
-import { entryOf } from '../../decode/views.ts';
-import { auxAt } from '../../decode/walk.ts';
+import { NO_ENTRY } from '../../decode/walk.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { MessageSide } from '../../schema/schemas.ts';
 
-/** The totals of the batches in a partition's view of a Produce request or a Fetch response. */
-export function batchesOf(decoded: DecodedExchange, side: MessageSide, partition: { readonly records?: unknown }): Batches {
-  const [message, frame] = side === 'request' ? [decoded.request, decoded.exchange.request] : [decoded.response, decoded.exchange.response];
-  return batchesAt(message, entryOf(partition, 'records'), Boolean(frame?.omittedBytes));
+/** The totals of the batches in a partition of a Produce request or a Fetch response. */
+export function batchesOf(decoded: DecodedExchange, side: MessageSide, { records }: PartitionOutline): Batches {
+  const frame = side === 'request' ? decoded.exchange.request : decoded.exchange.response;
+  return batchesAt(side === 'request' ? decoded.request : decoded.response, records, Boolean(frame?.omittedBytes));
 }
 
 /** Reports batches that couldn't be counted. A frame that is cut was reported as such. */
@@ -18,12 +17,9 @@ export function reportProblem(decoded: DecodedExchange, side: MessageSide, parti
   if (message !== null) decoded.context?.report?.(message, `partition ${partition} not fully counted: ${problem}`, null);
 }
 
-/** Whether a message ends before the records of a topic's last partition. `partitions` are the views that it has. */
-export function lacksPartitions(message: Decoded | null, partitions: readonly { readonly records?: unknown }[]): boolean {
-  if (!message?.error) return false;
-  const [first, last] = [partitions[0], partitions.at(-1)];
-  if (first === undefined || last?.records === undefined) return true;
-  return auxAt(message, entryOf(first) - ENTRY_WORDS) > partitions.length;
+/** Whether a message ends before the records of a topic's last partition. */
+export function lacksPartitions({ partitions, partitionCount }: TopicOutline): boolean {
+  return partitions.length !== partitionCount || (partitionCount > 0 && partitions[partitionCount - 1]?.records === NO_ENTRY);
 }
 
 /** From the request's last byte to the response's; NaN without either. */

@@ -1,33 +1,41 @@
-import { partialViewOf } from '../../decode/views.ts';
+import type { Outline, PartitionOutline } from '../../decode/outline.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { Reader } from './reader.ts';
 
+/** So many partitions are searched faster than they are indexed. */
+const MOST_SEARCHED = 16;
+
 /** Who writes what. A request that is cut counts as far as its batch headers go. */
 export const produces: Reader = {
-  Produce({ origin, decoded, session }, { traffic, producers }) {
-    if (decoded.request === null) return;
-    const { acks, transactionalId, topicData = [] } = partialViewOf<'ProduceRequest'>(decoded.request);
-    if (acks === undefined) return;
-    const results = new ByPartition<{ readonly errorCode?: number; readonly baseOffset?: number }>();
-    const response = decoded.response && partialViewOf<'ProduceResponse'>(decoded.response);
-    for (const { name, topicId, partitionResponses = [] } of response?.responses ?? [])
-      for (const result of partitionResponses) results.set(name ?? topicId ?? '', result.index ?? -1, result);
-
-    for (const { name, topicId, partitionData = [] } of topicData) {
-      const topic = name ?? topicId;
-      const flow = topic && traffic.requested(origin, 'producer', topic, name === undefined, latencyNanos(decoded));
+  Produce({ origin, decoded, session, requestOutline: request, responseOutline: response }, { traffic, producers }) {
+    if (request === null || request.acks === null) return;
+    const { acks, transactionalId } = request;
+    const results = response && resultsOf(response);
+    for (const sent of request.topics) {
+      const { topic } = sent;
+      const flow = topic && traffic.requested(origin, 'producer', topic, sent.isId, latencyNanos(decoded));
       if (!flow) continue;
-      if (lacksPartitions(decoded.request, partitionData)) flow.uncounted++;
-      for (const data of partitionData) {
-        const partition = data.index;
-        if (partition === undefined) continue;
-        const { errorCode = null, baseOffset = -1 } = results.get(topic, partition) ?? {};
+      if (lacksPartitions(sent)) flow.uncounted++;
+      for (const data of sent.partitions) {
+        const { partition } = data;
+        const result = results?.(topic, partition);
+        const errorCode = result?.errorCode ?? null;
         const batches = batchesOf(decoded, 'request', data);
         reportProblem(decoded, 'request', partition, batches);
-        const event = { origin, topic, partition, acks, batches, errorCode, baseOffset };
+        const event = { origin, topic, partition, acks, batches, errorCode, baseOffset: result?.offset ?? -1 };
         traffic.produced(flow, event);
         if (errorCode === 0) producers.acknowledged(session.connection.stream, event, transactionalId, response?.throttleTimeMs);
       }
     }
   },
 };
+
+/** Finds a partition in a response, which may list them in any order. */
+function resultsOf({ topics }: Outline): (topic: string, partition: number) => PartitionOutline | undefined {
+  const only = topics.length === 1 ? topics[0] : undefined;
+  if (only !== undefined && only.partitions.length <= MOST_SEARCHED)
+    return (topic, partition) => (topic === only.topic ? only.partitions.find((each) => each.partition === partition) : undefined);
+  const results = new ByPartition<PartitionOutline>();
+  for (const { topic, partitions } of topics) for (const each of partitions) results.set(topic, each.partition, each);
+  return (topic, partition) => results.get(topic, partition);
+}

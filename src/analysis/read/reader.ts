@@ -1,11 +1,12 @@
 import type { PacketPosition } from '../../capture/packet.ts';
+import { type Outline, outlineOf } from '../../decode/outline.ts';
 import { type Bodies, viewOf } from '../../decode/views.ts';
 import type { Filter } from '../../filters/filter.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Call, KafkaConnection } from '../../kafka/exchange.ts';
 import { addressOf } from '../../printed/address.ts';
 import type { NotKafkaRow } from '../../printed/rows.ts';
-import { apiNames } from '../../schema/api-keys.ts';
+import { apiNames, FETCH, PRODUCE, SHARE_FETCH } from '../../schema/api-keys.ts';
 import type { WatchedConnections } from '../../tcp/connection-facts.ts';
 import type { TlsFacts } from '../../tls/tls-facts.ts';
 import { utf8Text } from '../../wire/text.ts';
@@ -19,17 +20,42 @@ export const SIZE_PREFIX_BYTES = 4;
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
 
 /** An exchange as a reader gets it. Borrowed, but for `origin`. */
-export interface ReadExchange<Name extends Api = Api> {
-  readonly origin: Origin;
-  /** Null where it is missing, cut or malformed. */
-  readonly request: Bodies[`${Name}Request`] | null;
-  readonly response: Bodies[`${Name}Response`] | null;
+export class ReadExchange<Name extends Api = Api> {
+  // Only declared: field initializers would cost a call for each exchange.
+  declare readonly origin: Origin;
   /** As the filter left it. */
-  readonly decoded: DecodedExchange;
-  readonly session: Session;
+  declare readonly decoded: DecodedExchange;
+  declare readonly session: Session;
   /** It admits whole exchanges, with other resources beside those that it asks for. */
-  readonly filter: Filter | null;
+  declare readonly filter: Filter | null;
+  /** Of a Produce, Fetch or ShareFetch, also one that is cut; else null. */
+  declare readonly requestOutline: Outline | null;
+  declare readonly responseOutline: Outline | null;
+  declare private readonly messages: Messages;
+
+  constructor(origin: Origin, decoded: DecodedExchange, session: Session, filter: Filter | null, messages: Messages = decoded) {
+    const { apiKey } = origin;
+    const hasOutlines = apiKey === FETCH || apiKey === PRODUCE || apiKey === SHARE_FETCH;
+    this.origin = origin;
+    this.decoded = decoded;
+    this.session = session;
+    this.filter = filter;
+    this.requestOutline = hasOutlines && messages.request !== null ? outlineOf(messages.request) : null;
+    this.responseOutline = hasOutlines && messages.response !== null ? outlineOf(messages.response) : null;
+    this.messages = messages;
+  }
+
+  /** Null where it is missing, cut or malformed. */
+  get request(): Bodies[`${Name}Request`] | null {
+    return viewOf<`${Name}Request`>(this.messages.request);
+  }
+
+  get response(): Bodies[`${Name}Response`] | null {
+    return viewOf<`${Name}Response`>(this.messages.response);
+  }
 }
+
+type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
 export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster) => void;
 
@@ -65,7 +91,6 @@ export function forwardedTo(reader: Reader): Read<'Envelope'> {
     const { apiKey, clientId, clientAddress, principal } = forwarded;
     const endpoint = clientAddress === null ? origin.endpoint : addressOf(clientAddress);
     const client = cluster.clients.of(clientId && utf8Text(clientId), clientAddress === null ? origin.client.host : endpoint);
-    const [request, response] = [viewOf<`${Api}Request`>(forwarded.request), viewOf<`${Api}Response`>(forwarded.response)];
-    read({ origin: { ...origin, client, endpoint, principal, apiKey }, request, response, decoded, session, filter }, cluster);
+    read(new ReadExchange({ ...origin, client, endpoint, principal, apiKey }, decoded, session, filter, forwarded), cluster);
   };
 }

@@ -4,12 +4,11 @@ import type { Reader } from './reader.ts';
 
 /** What brokers say to each other and to the controller. */
 export const replication: Reader = {
-  Fetch({ origin, request }, { servers }) {
-    const nodeId = request?.replicaId ?? request?.replicaState?.replicaId ?? -1;
-    if (nodeId < 0) return;
+  Fetch({ origin, decoded, requestOutline }, { servers }) {
+    const nodeId = requestOutline?.replicaId ?? -1;
+    if (nodeId < 0 || decoded.request?.error) return;
     origin.client.nodeId = nodeId;
-    // Only a fetch of the metadata log names the cluster (`KafkaRaftClient`).
-    if (!request?.clusterId) servers.followerFetched(nodeId, origin);
+    if (!decoded.isOfMetadataLog) servers.followerFetched(nodeId, origin);
   },
   BrokerHeartbeat({ origin, request }, cluster) {
     if (request?.wantShutDown) announce('shutdown', request.brokerId, origin, cluster);
@@ -31,11 +30,11 @@ export const replication: Reader = {
     }
   },
   // Only a leader accepts records, which identifies brokers that are advertised by host name, as long as no leader has moved.
-  Produce({ origin: { server }, response }, { brokers, topics, servers }) {
+  Produce({ origin: { server }, responseOutline }, { brokers, topics, servers }) {
     if (brokers.nodeAt(server) !== null || topics.changes.size + servers.redirects.size > 0 || brokers.clusterIds.size !== 1) return;
-    const [topic] = response?.responses ?? [];
-    const [partition] = topic?.partitionResponses ?? [];
-    const state = partition?.errorCode === 0 ? topics.partition(topic?.name ?? topic?.topicId ?? '', partition.index) : undefined;
+    const topic = responseOutline?.topics[0];
+    const result = topic?.partitions[0];
+    const state = topic && result?.errorCode === 0 ? topics.partition(topic.topic, result.partition) : undefined;
     if (state !== undefined) brokers.leadsAt(server, state.leader);
   },
 };

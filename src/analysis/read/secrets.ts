@@ -35,7 +35,9 @@ export const exposedLogins: Reader = {
 
 /** Secrets in the fields of other messages. */
 export const exposedFields: Reader = {
-  every({ origin, decoded }, cluster) {
+  every({ origin, decoded, requestOutline }, cluster) {
+    // Produce and Fetch have none.
+    if (requestOutline !== null) return;
     const { connection, response: frame } = decoded.exchange;
     if (origin.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;
     const messages = origin.apiKey === ENVELOPE ? decoded.forwarded : decoded;

@@ -1,0 +1,205 @@
+import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
+import { numberAt, textAt, uuidAt } from './content.ts';
+import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
+import { auxAt, childEntries, memberEntry, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
+
+/**
+ * The request or response of a Produce, Fetch or ShareFetch, in one shape for all versions, as far as it was decoded. These are nearly all
+ * messages, and one pass over the tape is several times as fast as a view: `npm run bench -- --only chatty`.
+ */
+export interface Outline {
+  topics: readonly TopicOutline[];
+  /** What leaves the fetch session (KIP-227). */
+  forgotten: readonly TopicOutline[];
+  acks: number | null;
+  transactionalId: string | null;
+  replicaId: number | null;
+  maxWaitMs: number;
+  minBytes: number;
+  isolationLevel: number;
+  sessionId: number;
+  sessionEpoch: number;
+  throttleTimeMs: number;
+  errorCode: number;
+}
+
+export interface TopicOutline {
+  /** A name or an id, as the message has it. */
+  readonly topic: string;
+  readonly isId: boolean;
+  readonly partitions: readonly PartitionOutline[];
+  /** As the message claims; -1 where it is cut before that. */
+  readonly partitionCount: number;
+}
+
+/** Offsets that the message lacks are -1. */
+export interface PartitionOutline {
+  readonly partition: number;
+  errorCode: number | null;
+  /** `fetchOffset` or `baseOffset`. */
+  offset: number;
+  highWatermark: number;
+  lastStableOffset: number;
+  logStartOffset: number;
+  /** A tape entry. */
+  records: number;
+  /** How many of them a member of a share group got. */
+  acquiredRecords: number;
+}
+
+const partitionRoles = [
+  'errorCode',
+  'fetchOffset',
+  'baseOffset',
+  'highWatermark',
+  'lastStableOffset',
+  'logStartOffset',
+  'records',
+  'acquiredRecords',
+] as const;
+const bodyRoles = [
+  'acks',
+  'transactionalId',
+  'replicaId',
+  'maxWaitMs',
+  'minBytes',
+  'isolationLevel',
+  'sessionId',
+  'sessionEpoch',
+  'throttleTimeMs',
+  'errorCode',
+] as const;
+const topicLists: readonly string[] = ['topics', 'topicData', 'responses'];
+
+/** `inside`: some field inside it has a role. */
+type Role = 'none' | 'inside' | 'topics' | 'forgotten' | (typeof bodyRoles | typeof partitionRoles)[number];
+
+const NO_TOPICS: readonly TopicOutline[] = new Array(0);
+/** By node id. */
+const rolesByPlan = new WeakMap<MessagePlan, readonly Role[]>();
+
+export function outlineOf(message: Decoded): Outline {
+  const { tape, tapeLength, plan } = message;
+  const roles = rolesByPlan.get(plan) ?? assignRoles(plan);
+  const outline: Outline = {
+    topics: NO_TOPICS,
+    forgotten: NO_TOPICS,
+    acks: null,
+    transactionalId: null,
+    replicaId: null,
+    maxWaitMs: 0,
+    minBytes: 0,
+    isolationLevel: 0,
+    sessionId: 0,
+    sessionEpoch: -1,
+    throttleTimeMs: 0,
+    errorCode: 0,
+  };
+  for (let at = ENTRY_WORDS; at < tapeLength; ) {
+    const role = roles[tape[at + Word.node] as number];
+    const value = tape[at + Word.aux] as number;
+    // Spelled out: V8 has no fast path for a store whose name varies.
+    if (role === 'topics') outline.topics = topicsAt(message, at, roles);
+    else if (role === 'forgotten') outline.forgotten = topicsAt(message, at, roles);
+    else if (role === 'throttleTimeMs') outline.throttleTimeMs = value;
+    else if (role === 'errorCode') outline.errorCode = value;
+    else if (role === 'sessionId') outline.sessionId = value;
+    else if (role === 'sessionEpoch') outline.sessionEpoch = value;
+    else if (role === 'maxWaitMs') outline.maxWaitMs = value;
+    else if (role === 'minBytes') outline.minBytes = value;
+    else if (role === 'isolationLevel') outline.isolationLevel = value;
+    else if (role === 'replicaId') outline.replicaId = value;
+    else if (role === 'acks') outline.acks = value;
+    else if (role === 'transactionalId') outline.transactionalId = textAt(message, at);
+    at = role === 'inside' ? at + ENTRY_WORDS : (tape[at + Word.next] as number);
+  }
+  return outline;
+}
+
+/** A topic begins with its name or id, and its partitions follow. */
+function topicsAt(message: Decoded, list: number, roles: readonly Role[]): readonly TopicOutline[] {
+  const count = elementCount(message, list);
+  if (count === 0) return NO_TOPICS;
+  const topics: TopicOutline[] = new Array(count);
+  for (let index = 0, struct = list + ENTRY_WORDS; index < count; index++, struct = nextAt(message, struct)) {
+    const name = struct + ENTRY_WORDS;
+    const partitions = name + ENTRY_WORDS;
+    const isId = nodeAt(message, name).kind === Kind.uuid;
+    const isCut = partitions === message.tapeLength;
+    topics[index] = {
+      topic: isId ? uuidAt(message, name) : (textAt(message, name) ?? ''),
+      isId,
+      partitions: isCut ? [] : partitionsAt(message, partitions, roles),
+      partitionCount: isCut ? -1 : auxAt(message, partitions),
+    };
+  }
+  return topics;
+}
+
+/** A partition begins with its index; a forgotten one is only that. */
+function partitionsAt(message: Decoded, list: number, roles: readonly Role[]): PartitionOutline[] {
+  const { tape } = message;
+  const partitions: PartitionOutline[] = new Array(elementCount(message, list));
+  for (let index = 0, at = list + ENTRY_WORDS; index < partitions.length; index++) {
+    const end = tape[at + Word.next] as number;
+    if (at + ENTRY_WORDS < end) at += ENTRY_WORDS;
+    const each: PartitionOutline = {
+      partition: tape[at + Word.aux] as number,
+      errorCode: null,
+      offset: -1,
+      highWatermark: -1,
+      lastStableOffset: -1,
+      logStartOffset: -1,
+      records: NO_ENTRY,
+      acquiredRecords: 0,
+    };
+    partitions[index] = each;
+    for (at += ENTRY_WORDS; at < end; at = tape[at + Word.next] as number) {
+      const role = roles[tape[at + Word.node] as number];
+      if (role === 'none') continue;
+      if (role === 'errorCode') each.errorCode = tape[at + Word.aux] as number;
+      else if (role === 'records') each.records = at;
+      else if (role === 'acquiredRecords') each.acquiredRecords = offsetsInRanges(message, at);
+      else {
+        const offset = numberAt(message, at);
+        if (role === 'logStartOffset') each.logStartOffset = offset;
+        else if (role === 'highWatermark') each.highWatermark = offset;
+        else if (role === 'lastStableOffset') each.lastStableOffset = offset;
+        else each.offset = offset;
+      }
+    }
+  }
+  return partitions;
+}
+
+function offsetsInRanges(message: Decoded, list: number): number {
+  let sum = 0;
+  for (const range of childEntries(message, list)) {
+    const last = memberEntry(message, range, 'lastOffset');
+    if (last !== NO_ENTRY) sum += Math.max(0, numberAt(message, last) - numberAt(message, memberEntry(message, range, 'firstOffset')) + 1);
+  }
+  return sum;
+}
+
+/** Without a struct that is cut before its first field. */
+function elementCount(message: Decoded, list: number): number {
+  if (message.error === null) return auxAt(message, list);
+  let count = 0;
+  for (let at = list + ENTRY_WORDS; at < nextAt(message, list); at = nextAt(message, at))
+    if (nodeAt(message, at).kind !== Kind.struct || at + ENTRY_WORDS < message.tapeLength) count++;
+  return count;
+}
+
+function assignRoles(plan: MessagePlan): readonly Role[] {
+  const roles = plan.nodes.map((node) => (node === plan.body ? 'inside' : roleOf(node)));
+  rolesByPlan.set(plan, roles);
+  return roles;
+}
+
+function roleOf({ kind, jsonName, known }: PlanNode): Role {
+  if (topicLists.includes(jsonName)) return 'topics';
+  if (jsonName === 'forgottenTopicsData') return 'forgotten';
+  // From version 15 a follower names itself in a tagged struct (KIP-903).
+  if (kind === Kind.tag || jsonName === 'replicaState' || [...known.values()].some((field) => roleOf(field) === 'inside')) return 'inside';
+  return [...bodyRoles, ...partitionRoles].find((role) => role === jsonName) ?? 'none';
+}
