@@ -1,5 +1,5 @@
 import { ExitCode } from './exit-code.ts';
-import { plainArguments } from './plain-words.ts';
+import { plainAnswerArguments, plainArguments } from './plain-words.ts';
 import { packageVersion } from './version.ts';
 import { writeAll } from './write-all.ts';
 
@@ -16,7 +16,7 @@ export async function fail(error: unknown): Promise<ExitCode> {
   return reportFailure(error, null);
 }
 
-/** Modules are loaded on demand: `--version` needs none, and a plain dissection doesn't need yargs. */
+/** Modules are loaded on demand: `--version` needs none, and the usual command lines don't need yargs. */
 async function dispatch(args: readonly string[]): Promise<ExitCode> {
   if (args.length === 1 && args[0] === '--version') {
     const line = Buffer.from(`${packageVersion()}\n`);
@@ -28,6 +28,9 @@ async function dispatch(args: readonly string[]): Promise<ExitCode> {
     const { dissect } = await import('./commands/dissect.ts');
     return dissect(plain);
   }
+  const asked = plainAnswerArguments(args.slice(1));
+  if (asked !== null && args[0] === 'summary') return (await import('./commands/summary.ts')).runSummary(asked);
+  if (asked !== null && args[0] === 'traffic') return (await import('./commands/traffic.ts')).runTraffic(asked);
   const { runProgram } = await import('./program.ts');
   return runProgram(args);
 }

@@ -1,5 +1,6 @@
 import { MAX_FRAME_BYTES } from '../limits.ts';
 import type { DissectArguments } from './commands/dissect.ts';
+import type { AnswerCommandArguments } from './run-answer.ts';
 
 /** Options without a value, by their words. */
 const FLAGS: ReadonlyMap<string, 'quiet' | 'strict' | 'full' | 'noAbout' | 'hex' | 'events'> = new Map([
@@ -39,4 +40,10 @@ export function plainArguments(words: readonly string[]): DissectArguments | nul
 /** No command has a dot or a slash in its name. */
 function isCapture(word: string): boolean {
   return word === '-' || (!word.startsWith('-') && /[./]/.test(word));
+}
+
+/** The same for `summary` and `traffic`, with captures and `--quiet` only. */
+export function plainAnswerArguments(words: readonly string[]): AnswerCommandArguments | null {
+  const plain = words.every((word) => isCapture(word) || FLAGS.get(word) === 'quiet') ? plainArguments(words) : null;
+  return plain && { ...plain, format: undefined };
 }

@@ -7,7 +7,7 @@ import { type FilterArguments, filterOptionsOf } from './filter-options.ts';
 import { type RedactArguments, redactorOf } from './redact-option.ts';
 import { type LiveDisplay, runDissection } from './run.ts';
 import { type CaptureArguments, captureNames, runSettings } from './run-settings.ts';
-import { keepYoungGenerationSmall, limitHeapGrowth, limitInlining } from './v8-flags.ts';
+import { tuneForModel } from './v8-flags.ts';
 
 /** The options of a command that answers in rows, as yargs parses them, and the words with the command's name first. */
 export interface AnswerCommandArguments extends CaptureArguments, FilterArguments, AnswerArguments, RedactArguments {
@@ -41,11 +41,8 @@ export async function runAnswer<Row extends object>(
   );
   const printer = await RowPrinter.create(parsed, show, redactor, captures);
   const settings = await runSettings(parsed, words);
-  limitHeapGrowth();
-  keepYoungGenerationSmall();
-  limitInlining();
   return runDissection(
     { ...settings, filter: answer.filter, redactor, showsSummary: isWholeSummary && printer.isForEyes },
-    { ...answerOutput(answer, printer), display: answer.display },
+    { ...answerOutput(answer, printer), display: answer.display, afterRead: tuneForModel() },
   );
 }

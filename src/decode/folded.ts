@@ -21,7 +21,7 @@ class FoldingInterpreter extends Interpreter {
   readonly #frame: Decoded;
 
   constructor(frame: Decoded) {
-    super(frame.tape, frame.bytes, 0, frame.length);
+    super(frame.tape);
     this.#frame = frame;
   }
 
@@ -41,7 +41,7 @@ class FoldingInterpreter extends Interpreter {
 export function decodeFolded(plan: MessagePlan, bytes: Uint8Array): Decoded {
   const frame = { ...new FrameDecoder().decode(plan, bytes, 0, 0), length: bytes.length };
   const interpreter = new FoldingInterpreter(frame);
-  const behind = interpreter.message(plan, 0);
+  const behind = interpreter.message(plan, bytes, 0, 0, bytes.length);
   const { tape, tapeLength, error, hasErrorCode, end } = interpreter;
   return { ...frame, tape, tapeLength, error, hasErrorCode, trailingBytes: behind < 0 ? 0 : end - behind };
 }

@@ -1,4 +1,5 @@
 import { MAX_MEMO_BYTES } from '../limits.ts';
+import { recordApis } from '../schema/api-keys.ts';
 import type { MessagePlan } from '../schema/plan.ts';
 import { int32 } from '../wire/bytes.ts';
 import { FrameDecoder } from './decode-frame.ts';
@@ -9,6 +10,8 @@ import { WireMemo } from './wire-memo.ts';
 
 /** Smaller frames are decoded as fast as they are found. */
 const LEAST_BYTES = 1024;
+/** Produce and Fetch hardly repeat, except for the fetches of many idle partitions without a session. */
+const LEAST_TRAFFIC_BYTES = 4096;
 /** Largest frame that is kept, with its tape. */
 const MOST_BYTES = 2 << 20;
 /** A frame with more bytes to a field, records above all, is decoded as fast as it is compared. */
@@ -33,7 +36,8 @@ export class FrameMemo {
   /** Decodes the frame that `bytes` are, from its size prefix on. What is returned refers to them, and is valid until the next call. */
   decode(plan: MessagePlan, bytes: Uint8Array): Decoded {
     const { length } = bytes;
-    if (length < LEAST_BYTES || int32(bytes, 0) !== length - SIZE_BYTES) return this.#decoder.decode(plan, bytes, 0, length);
+    const isSmall = length < LEAST_BYTES || (length < LEAST_TRAFFIC_BYTES && recordApis.has(plan.apiKey));
+    if (isSmall || int32(bytes, 0) !== length - SIZE_BYTES) return this.#decoder.decode(plan, bytes, 0, length);
     // What stands before the id is told by the plan and the length.
     const id = plan.side === 'request' ? 8 : 4;
     const known = this.#memo.get(plan.root, plan.version, bytes, id + ID_BYTES, length);

@@ -17,9 +17,10 @@ const MAX_TAPE_WORDS = MAX_TAPE_ENTRIES * WORDS;
 const LONG_TAPE_WORDS = (1 << 18) * WORDS;
 /** What the methods return that decode, where they couldn't. */
 const FAILED = -1;
+const NO_BYTES = new Uint8Array(0);
 
 /**
- * Walks plan and frame in step and writes the tape. One is made for each frame.
+ * Walks plan and frame in step and writes the tape.
  *
  * Every method that decodes takes the index in `bytes` where its field starts and returns that behind it, or {@link FAILED}. On the way out
  * of a failure the open structs and arrays are closed and their names make up the path, so that the way in pays nothing.
@@ -31,45 +32,48 @@ export class Interpreter {
   hasErrorCode = false;
   error: DecodeError | null = null;
   /** Where the bytes end that may be read: the frame's, or those of the tagged field that is being decoded. */
-  end: number;
+  end = 0;
   /** Where they would end if none were missing. */
-  frameEnd: number;
-  private readonly bytes: Uint8Array;
-  private readonly origin: number;
+  frameEnd = 0;
+  private bytes: Uint8Array = NO_BYTES;
+  private origin = 0;
   /** Behind the length that {@link lengthOf} or {@link varint} read. */
   private next = 0;
   /** Start of what couldn't be decoded. */
   private stopped = 0;
   private lastTag = -1;
 
+  /** Takes `tape` over: each message is written from its start, and it is replaced when it is too short. */
+  constructor(tape: Tape) {
+    this.tape = tape;
+  }
+
   /**
-   * Borrows `bytes`, and takes `tape` over: it is written from its start and replaced when it is too short. `origin` is the index that
+   * Decodes the message in `bytes[start, end)`, which are borrowed; returns the index behind the body, -1 when it failed. `origin` is the index that
    * offsets are counted from.
    */
-  constructor(tape: Tape, bytes: Uint8Array, origin: number, end: number) {
-    this.tape = tape;
+  message(plan: MessagePlan, bytes: Uint8Array, origin: number, start: number, end: number): number {
     this.bytes = bytes;
     this.origin = origin;
     this.end = end;
     this.frameEnd = origin + 4;
-  }
-
-  /** Decodes the message whose first byte is at `start`; returns the index behind the body, -1 when it failed. */
-  message(plan: MessagePlan, start: number): number {
+    this.tapeLength = 0;
+    this.unknownTagCount = 0;
+    this.hasErrorCode = false;
+    this.error = null;
     const root = this.open(plan.root, start, 0);
     let at = start;
     if (plan.frame === null) this.frameEnd = this.end;
     else at = this.frame(plan.frame, start);
     if (at !== FAILED) at = this.section(plan.header, at, 'header');
     if (at !== FAILED) at = this.section(plan.body, at, '');
+    this.bytes = NO_BYTES;
     return this.close(root, at);
   }
 
   private frame(node: PlanNode, at: number): number {
-    const index = this.open(node, at, 0);
-    const behind = this.field(node.fields[0] as PlanNode, at);
-    this.close(index, behind);
-    if (behind === FAILED) return this.failIn('size');
+    const behind = this.struct(node, at);
+    if (behind === FAILED) return FAILED;
     const size = int32(this.bytes, at);
     if (size < 0) {
       this.fail(at, 'malformed', `frame size ${size} is not valid`);
@@ -129,22 +133,11 @@ export class Interpreter {
     const index = this.open(node, start, 0);
     if (index === FAILED) return FAILED;
     const { fields } = node;
-    const { bytes, origin, end } = this;
     for (let i = 0; i < fields.length; i++) {
+      i = this.plainFields(fields, i, at);
+      at = this.next;
+      if (i === fields.length) break;
       const field = fields[i] as PlanNode;
-      const { size } = field;
-      const { tape, tapeLength: entry } = this;
-      const behind = at + (size || 1);
-      // Most fields have a fixed size or are empty tag sections: `leaf` without its calls. `npm run bench -- --only chatty`.
-      if (behind <= end && entry < tape.length && (size > 0 || (field.kind === TAGS && bytes[at] === 0))) {
-        tape[entry] = field.id;
-        tape[entry + START] = at - origin;
-        tape[entry + END] = behind - origin;
-        tape[entry + AUX] = size === 4 ? int32(bytes, at) : size === 1 || size === 2 ? this.fixedValue(field, at) : 0;
-        tape[entry + NEXT] = this.tapeLength = entry + WORDS;
-        at = behind;
-        continue;
-      }
       at = this.field(field, at);
       if (at === FAILED) {
         this.failIn(field.jsonName);
@@ -152,6 +145,32 @@ export class Interpreter {
       }
     }
     return this.close(index, at);
+  }
+
+  /**
+   * Most fields have a fixed size or are empty tag sections: `npm run bench -- --only chatty`. Writes a run of them from `fields[from]` on, and returns
+   * the index of the first other one; `next` is behind them.
+   */
+  private plainFields(fields: readonly PlanNode[], from: number, start: number): number {
+    const { bytes, origin, end, tape } = this;
+    let entry = this.tapeLength;
+    let at = start;
+    let i = from;
+    for (; i < fields.length && entry < tape.length; i++, entry += WORDS) {
+      const field = fields[i] as PlanNode;
+      const { size } = field;
+      const behind = at + (size || 1);
+      if (behind > end || (size === 0 && (field.kind !== TAGS || bytes[at] !== 0))) break;
+      tape[entry] = field.id;
+      tape[entry + START] = at - origin;
+      tape[entry + END] = behind - origin;
+      tape[entry + AUX] = size === 0 ? 0 : this.fixedValue(field, at);
+      tape[entry + NEXT] = entry + WORDS;
+      at = behind;
+    }
+    this.tapeLength = entry;
+    this.next = at;
+    return i;
   }
 
   protected array(node: PlanNode, start: number): number {

@@ -2,7 +2,7 @@ import { MAX_UNPACKED_BYTES } from '../limits.ts';
 import { Kind } from '../schema/plan.ts';
 import { contentBuffer, int64At, textAt, uuidAt } from './content.ts';
 import { DataDecoder } from './data-decoder.ts';
-import { type Decoded, ENTRY_WORDS, type Tape, Word } from './decoded.ts';
+import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { ConsumerProtocol, type Meaning, OwnRecords, ownSecrets, type RecordMeaning } from './records/own-records.ts';
 import type { BatchDecoders, BatchRecord, RecordBatch } from './records/record-batch.ts';
 import { batchValue, meaningValue, type RecordsShown, recordValue, showsBytes } from './records/record-values.ts';
@@ -22,8 +22,7 @@ const consumerData: ReadonlyMap<string, 'ConsumerProtocolSubscription' | 'Consum
 
 /** What stands before a field in its message, and says how to read it. */
 interface Surroundings {
-  tape: Tape | null;
-  bytes: Uint8Array | null;
+  readonly message: Decoded | null;
   /** Where on the tape looking ended. */
   at: number;
   topic: string | null;
@@ -49,7 +48,7 @@ export class MessageContext {
   readonly #records = new DataDecoder();
   readonly #unpacked = new UnpackedBytes();
   readonly #maxUnpackedBytes: number;
-  #around: Surroundings = nothingAround(null, null);
+  #around: Surroundings = nothingAround(null);
 
   /** Of one message no more than about `maxUnpackedBytes` of records are unpacked. */
   constructor(maxUnpackedBytes = MAX_UNPACKED_BYTES) {
@@ -58,7 +57,7 @@ export class MessageContext {
 
   /** Learns from a message what it tells about others. */
   learn(decoded: Decoded): void {
-    this.#around = nothingAround(null, null);
+    this.#around = nothingAround(null);
     if (!decoded.plan.hasContext) return;
     this.topics.learn(decoded);
     const { tapeLength } = decoded;
@@ -185,8 +184,7 @@ export class MessageContext {
 
   /** Goes on from the field that was asked for before, since they are asked for in their order. */
   #lookAround(decoded: Decoded, index: number): Surroundings {
-    const { tape, bytes } = decoded;
-    if (this.#around.tape !== tape || this.#around.bytes !== bytes || this.#around.at > index) this.#around = nothingAround(tape, bytes);
+    if (this.#around.message !== decoded || this.#around.at > index) this.#around = nothingAround(decoded);
     const around = this.#around;
     if (around.at < index && around.decoders !== null) {
       around.unpackedBytes = around.decoders.unpackedBytes;
@@ -204,6 +202,6 @@ export class MessageContext {
   }
 }
 
-function nothingAround(tape: Tape | null, bytes: Uint8Array | null): Surroundings {
-  return { tape, bytes, at: 0, topic: null, protocolType: null, position: 0n, unpackedBytes: 0, decoders: null };
+function nothingAround(message: Decoded | null): Surroundings {
+  return { message, at: 0, topic: null, protocolType: null, position: 0n, unpackedBytes: 0, decoders: null };
 }

@@ -97,10 +97,13 @@ export function outlineOf(message: Decoded): Outline {
   };
   for (let at = ENTRY_WORDS; at < tapeLength; ) {
     const role = roles[tape[at + Word.node] as number];
-    const value = tape[at + Word.aux] as number;
+    const entry = at;
+    at = role === 'inside' ? at + ENTRY_WORDS : (tape[at + Word.next] as number);
+    if (role === 'none' || role === 'inside') continue;
+    const value = tape[entry + Word.aux] as number;
     // Spelled out: V8 has no fast path for a store whose name varies.
-    if (role === 'topics') outline.topics = topicsAt(message, at, roles);
-    else if (role === 'forgotten') outline.forgotten = topicsAt(message, at, roles);
+    if (role === 'topics') outline.topics = topicsAt(message, entry, roles);
+    else if (role === 'forgotten') outline.forgotten = topicsAt(message, entry, roles);
     else if (role === 'throttleTimeMs') outline.throttleTimeMs = value;
     else if (role === 'errorCode') outline.errorCode = value;
     else if (role === 'sessionId') outline.sessionId = value;
@@ -110,8 +113,7 @@ export function outlineOf(message: Decoded): Outline {
     else if (role === 'isolationLevel') outline.isolationLevel = value;
     else if (role === 'replicaId') outline.replicaId = value;
     else if (role === 'acks') outline.acks = value;
-    else if (role === 'transactionalId') outline.transactionalId = textAt(message, at);
-    at = role === 'inside' ? at + ENTRY_WORDS : (tape[at + Word.next] as number);
+    else if (role === 'transactionalId') outline.transactionalId = textAt(message, entry);
   }
   return outline;
 }
@@ -191,7 +193,7 @@ function elementCount(message: Decoded, list: number): number {
 }
 
 function assignRoles(plan: MessagePlan): readonly Role[] {
-  const roles = plan.nodes.map((node) => (node === plan.body ? 'inside' : roleOf(node)));
+  const roles = Array.from(plan.nodes, (node) => (node === plan.body ? 'inside' : roleOf(node)));
   rolesByPlan.set(plan, roles);
   return roles;
 }

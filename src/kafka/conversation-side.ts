@@ -1,4 +1,4 @@
-import { copyPosition, type PacketPosition } from '../capture/packet.ts';
+import { copyPosition, isSamePacket, type PacketPosition } from '../capture/packet.ts';
 import type { Side } from '../diagnostics.ts';
 import { MAX_FRAME_BYTES } from '../limits.ts';
 import type { Conversation } from './conversation.ts';
@@ -113,7 +113,8 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     const { size, first, offset, omittedBytes } = facts;
     const { conversation } = this;
     const seq = conversation.seqAt(this.#side, offset);
-    const frame: Frame = { bytes, omittedBytes, size, first: copyPosition(first), last, streamOffset: offset, seq, damage };
+    const start = last !== null && isSamePacket(first, last) ? last : copyPosition(first);
+    const frame: Frame = { bytes, omittedBytes, size, first: start, last, streamOffset: offset, seq, damage };
     if (conversation.connection.tls === undefined || seq === null) return frame;
     const lastSeq = conversation.seqAt(this.#side, offset + 4 + size - 1);
     return lastSeq === null ? frame : { ...frame, encryptedBytes: (lastSeq + 1 - seq) | 0 };

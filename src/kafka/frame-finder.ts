@@ -179,7 +179,9 @@ export class ResponseFinder extends FrameFinder {
       if (!isFinal && size <= BELIEVED_BYTES) return Verdict.later;
       return atSegment ? Verdict.yes : Verdict.no;
     }
-    const fits = pending.withId(correlationId).map((request) => this.#oracle.answers(bytes, offset, end, request));
+    // Not by `map`: its closure would cost an allocation for each offset that is tried.
+    const fits: Fit[] = [];
+    for (const request of pending.withId(correlationId)) fits.push(this.#oracle.answers(bytes, offset, end, request));
     const isTold = fits.includes(Fit.yes);
     if (!isTold && !fits.includes(Fit.unknown)) return Verdict.no;
     return this.#follows(buffer, end, isTold || atSegment, isFinal);

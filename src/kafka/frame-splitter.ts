@@ -1,5 +1,5 @@
 import { assignPosition, isLater, noPosition, type PacketPosition } from '../capture/packet.ts';
-import { int32 } from '../wire/bytes.ts';
+import { copyBytes, int32 } from '../wire/bytes.ts';
 import type { Reason } from './exchange.ts';
 import { RecordScan, type ScanOrder } from './record-scan.ts';
 import type { SpareBuffers } from './spare-buffers.ts';
@@ -270,7 +270,7 @@ export class FrameSplitter implements FrameFacts {
       collected = grown;
       this.#collected = grown;
     }
-    collected.set(bytes.subarray(start, end), this.#collectedLength);
+    copyBytes(bytes, start, end, collected, this.#collectedLength);
     this.#collectedLength = needed;
   }
 

@@ -8,7 +8,7 @@ import {
   MISSING_LENGTH,
 } from '../schema/batch-layout.ts';
 import { Follows, type ScanStep, VARINT } from '../schema/scan-steps.ts';
-import { int16, int32 } from '../wire/bytes.ts';
+import { copyBytes, int16, int32 } from '../wire/bytes.ts';
 import type { SpareBuffers } from './spare-buffers.ts';
 
 /** What the bytes are that are being copied. */
@@ -18,8 +18,6 @@ type Part = (typeof Part)[keyof typeof Part];
 const BATCH_START = new Uint8Array(MAGIC_OFFSET + 1);
 const FIRST_BYTES = 4096;
 const MAX_VARINT_BYTES = 5;
-/** Fewer bytes are copied faster by a loop than by `set` of a subarray. */
-const LOOP_BYTES = 96;
 
 /** A frame that is to be scanned. */
 export interface ScanOrder {
@@ -229,7 +227,6 @@ export class RecordScan {
       this.#spare.give(bytes);
       bytes = this.bytes;
     }
-    if (end - start > LOOP_BYTES) bytes.set(source.subarray(start, end), length);
-    else for (let at = start; at < end; at++) bytes[length++] = source[at] as number;
+    copyBytes(source, start, end, bytes, length);
   }
 }

@@ -55,7 +55,11 @@ export function trafficAnswer(
       observer.report(diagnostics);
       reportUnnamed(observer.cluster, ofRows, diagnostics);
     },
-    rows: (record) => query(observer.snapshot(record)).rows(),
+    rows(record) {
+      const asked = query(observer.snapshot(record));
+      // Sheets go through the rows several times, and would have to keep those of a generator.
+      return { [Symbol.iterator]: () => asked.rows() };
+    },
   };
 }
 

@@ -40,3 +40,12 @@ export function int64(bytes: Uint8Array, offset: number): number {
   // V8 stores an int32 in place, and allocates for the result of floating-point arithmetic.
   return high === low >> 31 ? low : high * 2 ** 32 + (low >>> 0);
 }
+
+/** Fewer bytes are copied faster by a loop than by `set` of a subarray. */
+const LOOP_BYTES = 64;
+
+/** Copies `source[start, end)` to `target[at]` and on. */
+export function copyBytes(source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): void {
+  if (end - start > LOOP_BYTES) target.set(source.subarray(start, end), at);
+  else for (let from = start, to = at; from < end; from++, to++) target[to] = source[from] as number;
+}

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { Cluster } from '../../src/analysis/model/cluster.ts';
-import { Batches } from '../../src/decode/records/batch-headers.ts';
+import { noBatches } from '../../src/decode/records/batch-headers.ts';
 import { MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS, MAX_PRODUCERS } from '../../src/limits.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
@@ -33,7 +33,7 @@ test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others
 
 test('beyond MAX_PRODUCERS the oldest connection is dropped, and reported', (t) => {
   const { producers, limits } = new Cluster();
-  const event = { origin, topic: 'orders', partition: 0, acks: 1, batches: new Batches(), errorCode: 0, baseOffset: 0 };
+  const event = { origin, topic: 'orders', partition: 0, acks: 1, batches: noBatches(), errorCode: 0, baseOffset: 0 };
   for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.acknowledged(stream, event);
   t.false(producers.senders.has(0));
   t.is(limits.dropped.get('producing connections'), 1);

@@ -2,7 +2,9 @@ import test from 'ava';
 import fc from 'fast-check';
 import yargs from 'yargs';
 import { dissectCommand } from '../../src/cli/commands/dissect.ts';
-import { plainArguments } from '../../src/cli/plain-words.ts';
+import { summaryCommand } from '../../src/cli/commands/summary.ts';
+import { trafficCommand } from '../../src/cli/commands/traffic.ts';
+import { plainAnswerArguments, plainArguments } from '../../src/cli/plain-words.ts';
 import { PARSER_CONFIGURATION } from '../../src/cli/program.ts';
 
 const MEMBERS = ['_', 'format', 'maxFrame', 'quiet', 'strict', 'full', 'noAbout', 'hex', 'events'];
@@ -47,6 +49,16 @@ test('plain words mean what yargs makes of them', async (t) => {
   );
   t.true(understood > 100);
 });
+
+for (const command of [summaryCommand, trafficCommand]) {
+  test(`plain words of ${command.command} mean what yargs makes of them`, async (t) => {
+    for (const words of [['a.pcap'], ['-q', 'a.pcap', '-'], ['/x/y', '--quiet']]) {
+      const parser = command.builder(yargs().parserConfiguration(PARSER_CONFIGURATION));
+      t.deepEqual(known(plainAnswerArguments(words) ?? {}), known(await parser.parseAsync(words)));
+    }
+    for (const words of [[], ['--hex', 'a.pcap'], ['-f', 'tree', 'a.pcap'], ['help']]) t.is(plainAnswerArguments(words), null);
+  });
+}
 
 test('all else is left to yargs', (t) => {
   const left = [

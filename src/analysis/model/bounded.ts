@@ -27,19 +27,18 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   }
 
   /** The value of a key, which `create` makes if there is none. */
-  ensure(key: Key, create: () => Value): Value {
+  ensure(key: Key, create: (key: Key) => Value): Value {
     let value = this.get(key);
     if (value === undefined) {
-      value = create();
+      value = create(key);
       this.set(key, value);
     }
     return value;
   }
 
   override set(key: Key, value: Value): this {
-    this.#text -= this.#textAt(key);
+    this.#text += this.#textIn(key, value) - this.#textIn(key, this.get(key));
     super.set(key, value);
-    this.#text += this.#textAt(key);
     while (this.size > this.#maxEntries || (this.#text > MAX_STORE_TEXT && this.size > 1)) {
       this.#oldest ??= this.keys();
       this.delete(this.#oldest.next().value);
@@ -49,12 +48,11 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   }
 
   override delete(key: Key): boolean {
-    this.#text -= this.#textAt(key);
+    this.#text -= this.#textIn(key, this.get(key));
     return super.delete(key);
   }
 
-  #textAt(key: Key): number {
-    const value = this.get(key);
+  #textIn(key: Key, value: Value | undefined): number {
     return value === undefined ? 0 : this.#textOf(value) + (typeof key === 'string' ? key.length : 0);
   }
 }

@@ -68,12 +68,7 @@ export class Counter {
 
   add(time: number, records: number, bytes: number): void {
     if (!this.put(time, records, bytes)) return;
-    while (this.#resolution.isExceeded(this.#data.length / 3)) {
-      const data = this.#data;
-      this.#resolution = this.#resolution.wider;
-      this.#data = NO_POINTS;
-      for (let at = 0; at < data.length; at += 3) this.put(data[at] as number, data[at + 1] as number, data[at + 2] as number);
-    }
+    while (this.#resolution.isExceeded(this.#data.length / 3)) this.widen();
   }
 
   /** In order of time, without empty ones. */
@@ -92,18 +87,39 @@ export class Counter {
     return sum;
   }
 
+  private widen(): void {
+    const data = this.#data;
+    this.#resolution = this.#resolution.wider;
+    let kept = 0;
+    for (let at = 0; at < data.length; at += 3) {
+      const start = this.#resolution.bucketOf(data[at] as number);
+      const isNew = kept === 0 || data[kept - 3] !== start;
+      if (isNew) kept += 3;
+      data[kept - 3] = start;
+      data[kept - 2] = (data[at + 1] as number) + (isNew ? 0 : (data[kept - 2] as number));
+      data[kept - 1] = (data[at + 2] as number) + (isNew ? 0 : (data[kept - 1] as number));
+    }
+    data.length = kept;
+  }
+
   /** Returns whether that took a new bucket. */
   private put(time: number, records: number, bytes: number): boolean {
     const data = this.#data;
     const start = this.#resolution.bucketOf(time);
     let at = data.length;
-    while (at > 0 && (data[at - 3] as number) > start) at -= 3;
+    // Mostly the last bucket; a Produce counts at the time of its request, which may be long before its response.
+    for (let low = at > 0 && (data[at - 3] as number) > start ? 0 : at; low < at; ) {
+      const middle = 3 * Math.floor((low + at) / 6);
+      if ((data[middle] as number) > start) at = middle;
+      else low = middle + 3;
+    }
     if (at > 0 && data[at - 3] === start) {
       (data[at - 2] as number) += records;
       (data[at - 1] as number) += bytes;
       return false;
     }
-    if (at < data.length || at < EXACT_LENGTH) this.#data = data.slice(0, at).concat([start, records, bytes], data.slice(at));
+    if (data.length < EXACT_LENGTH) this.#data = data.slice(0, at).concat([start, records, bytes], data.slice(at));
+    else if (at < data.length) data.splice(at, 0, start, records, bytes);
     else data.push(start, records, bytes);
     return true;
   }

@@ -56,15 +56,7 @@ export class Servers {
   }
 
   of(address: string): Server {
-    return this.byAddress.ensure(address, () => ({
-      address,
-      apis: new Set(),
-      isPlaintext: false,
-      servesWithoutLogin: false,
-      lastResponse: null,
-      lastRedirect: null,
-      offer: null,
-    }));
+    return this.byAddress.ensure(address, newServer);
   }
 
   responded(address: string, apiKey: number, at: PacketPosition): Server {
@@ -101,4 +93,8 @@ export class Servers {
     const open = [...this.#lastFetches].map(([nodeId, { origin }]) => ({ nodeId, lastFetch: origin, to: null }));
     return [...this.#followerSilences.values(), ...open];
   }
+}
+
+function newServer(address: string): Server {
+  return { address, apis: new Set(), isPlaintext: false, servesWithoutLogin: false, lastResponse: null, lastRedirect: null, offer: null };
 }

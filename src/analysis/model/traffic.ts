@@ -4,7 +4,7 @@ import { PRODUCE } from '../../schema/api-keys.ts';
 import { errorFacts } from '../../schema/error-table.ts';
 import { isAfter } from '../instants.ts';
 import type { Limits } from './bounded.ts';
-import { type Origin, originText } from './clients.ts';
+import { type Client, type Origin, originText } from './clients.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Retries } from './retries.ts';
 import { Counter, Gauge, Resolution, secondsOf } from './series.ts';
@@ -97,6 +97,8 @@ export class Traffic {
   readonly #room = { flows: MAX_FLOWS, partitions: MAX_TRAFFIC_PARTITIONS };
   readonly #limits: Limits;
   readonly #states: Topics;
+  #askedFor = '';
+  #found: TopicTraffic | undefined;
 
   constructor(limits: Limits, states: Topics) {
     this.#limits = limits;
@@ -118,8 +120,7 @@ export class Traffic {
 
   /** A request or its response names a topic. Returns the flow for the events of its partitions; null at the limit. */
   requested(origin: Origin, role: Role, topic: string, isId: boolean, latencyNanos: number): Flow | null {
-    const { serial } = origin.client;
-    let flow = candidates(this.#find(topic)?.flows, serial).find((each) => each.role === role && byClient(each) === serial);
+    let flow = flowOf(this.#find(topic), origin.client, role);
     if (flow?.origin === origin) return flow;
     if (flow === undefined) {
       if (!this.#take('flows', topic.length + originText(origin))) return null;
@@ -212,7 +213,12 @@ export class Traffic {
 
   /** An id whose name came first shares the name's entry. */
   #find(nameOrId: string): TopicTraffic | undefined {
-    return this.#topics.get(nameOrId) ?? this.#topics.get(this.#states.name(nameOrId));
+    // Asked for several times for each partition.
+    if (nameOrId !== this.#askedFor || this.#found === undefined) {
+      this.#askedFor = nameOrId;
+      this.#found = this.#topics.get(nameOrId) ?? this.#topics.get(this.#states.name(nameOrId));
+    }
+    return this.#found;
   }
 
   #topic(nameOrId: string): TopicTraffic {
@@ -237,6 +243,11 @@ export class Traffic {
 export function observe(gauge: Gauge, { first, last }: Origin, offset: number): void {
   const isOvertaken = offset < (gauge.value ?? 0) && secondsOf(first) <= (gauge.last?.time ?? 0);
   if (offset >= 0 && !isOvertaken) gauge.set(last, offset);
+}
+
+function flowOf(topic: TopicTraffic | undefined, client: Client, role: Role): Flow | undefined {
+  for (const flow of candidates(topic?.flows, client.serial)) if (flow.role === role && flow.origin.client === client) return flow;
+  return undefined;
 }
 
 function byClient({ origin }: Flow): number {

@@ -2,6 +2,7 @@ import type { TrafficAnswer } from '../../library/traffic.ts';
 import type { TrafficRow } from '../../printed/traffic-rows.ts';
 import { formatOf } from '../answers.ts';
 import { defineCommand } from '../command.ts';
+import type { ExitCode } from '../exit-code.ts';
 import { filterOptions } from '../filter-options.ts';
 import { answerOptions, captureOptions } from '../options.ts';
 import { isFile } from '../pager.ts';
@@ -31,24 +32,26 @@ export const trafficCommand = defineCommand({
       .options(answerOptions)
       .option('rows', { choices: ROWS, requiresArg: true, describe: 'Print only the rows of this type, and all of them' })
       .options(redactOptions),
-  async run(parsed) {
-    const { candidateRows, showAllTraffic, showTraffic } = await import('../../output/tables/flow-tables.ts');
-    const isTable = formatOf(parsed) === 'table';
-    const isScreen = isTable && terminalWidth() !== null && parsed.rows === undefined;
-    const makeAnswer = await answerMaker(parsed);
-    const leftOut = {};
-    return runAnswer<TrafficRow>(
-      parsed,
-      (...given) => {
-        const answer = makeAnswer(...given);
-        if (isScreen) return { ...answer, rows: (record) => candidateRows(answer.rows(record), leftOut) };
-        if (!isTable || parsed.rows === 'topic') return answer;
-        return { ...answer, rows: (record) => answer.query(answer.observer.snapshot(record)).tableRows() };
-      },
-      isScreen ? (rows, printer, cells) => showTraffic(rows, printer, cells, leftOut) : { inParts: showAllTraffic },
-    );
-  },
+  run: (parsed) => runTraffic(parsed),
 });
+
+export async function runTraffic(parsed: AnswerCommandArguments): Promise<ExitCode> {
+  const { candidateRows, showAllTraffic, showTraffic } = await import('../../output/tables/flow-tables.ts');
+  const isTable = formatOf(parsed) === 'table';
+  const isScreen = isTable && terminalWidth() !== null && parsed.rows === undefined;
+  const makeAnswer = await answerMaker(parsed);
+  const leftOut = {};
+  return runAnswer<TrafficRow>(
+    parsed,
+    (...given) => {
+      const answer = makeAnswer(...given);
+      if (isScreen) return { ...answer, rows: (record) => candidateRows(answer.rows(record), leftOut) };
+      if (!isTable || parsed.rows === 'topic') return answer;
+      return { ...answer, rows: (record) => answer.query(answer.observer.snapshot(record)).tableRows() };
+    },
+    isScreen ? (rows, printer, cells) => showTraffic(rows, printer, cells, leftOut) : { inParts: showAllTraffic },
+  );
+}
 
 async function answerMaker(parsed: AnswerCommandArguments): Promise<(...given: Parameters<MakeAnswer<TrafficRow>>) => TrafficAnswer> {
   const canRedraw = process.stdout.isTTY && process.env['TERM'] !== 'dumb' && (parsed.format ?? 'table') === 'table';

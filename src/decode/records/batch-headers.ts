@@ -21,28 +21,28 @@ const At = { attributes: 21, lastOffsetDelta: 23, maxTimestamp: 35, producerId: 
 const MESSAGE_TIMESTAMP_OFFSET = 18;
 
 /** The whole batches of a records field, in sum. What isn't there is -1. */
-export class Batches {
+export interface Batches {
   /** Batches and records, without transaction markers. */
-  count = 0;
-  records = 0;
+  count: number;
+  records: number;
   /** On the wire, with transaction markers. */
-  bytes = 0;
-  firstOffset = -1;
-  nextOffset = -1;
+  bytes: number;
+  firstOffset: number;
+  nextOffset: number;
   /** A bit for each code of `compressionTypes`. */
-  codecs = 0;
-  /** These are of the first batch: a Produce has only one for a partition (`ProduceRequest.validateRecords`). */
-  maxTimestamp = -1;
-  producerId = -1;
-  producerEpoch = -1;
-  baseSequence = -1;
-  checksum = -1;
-  isTransactional = false;
+  codecs: number;
+  /** Only of a Produce, which has one batch for a partition (`ProduceRequest.validateRecords`). */
+  maxTimestamp: number;
+  producerId: number;
+  producerEpoch: number;
+  baseSequence: number;
+  checksum: number;
+  isTransactional: boolean;
   /** Why a batch isn't counted. */
-  problem: string | null = null;
+  problem: string | null;
 }
 
-const NO_BATCHES: Batches = new Batches();
+const NO_BATCHES = noBatches();
 const CUT = 'a batch is cut off';
 
 /** Sums the records field at a tape entry. `isScanned`: its frame has `omittedBytes`. */
@@ -53,10 +53,10 @@ export function batchesAt(message: Decoded | null, entry: number, isScanned: boo
   if (length === 0) return NO_BATCHES;
   const start = message.origin + auxAt(message, entry);
   const batch = new BatchHeaders(message.bytes, start, start + length, isScanned);
-  const sum = new Batches();
+  const sum = noBatches();
   while (batch.next()) {
-    if (sum.bytes === 0) {
-      sum.firstOffset = batch.baseOffset;
+    if (sum.bytes === 0) sum.firstOffset = batch.baseOffset;
+    if (sum.bytes === 0 && isProduced) {
       sum.maxTimestamp = batch.maxTimestamp;
       sum.producerId = batch.producerId;
       sum.producerEpoch = batch.producerEpoch;
@@ -73,6 +73,24 @@ export function batchesAt(message: Decoded | null, entry: number, isScanned: boo
   }
   sum.problem = batch.problem ?? (isProduced && batch.isPartial ? CUT : null);
   return sum;
+}
+
+export function noBatches(): Batches {
+  return {
+    count: 0,
+    records: 0,
+    bytes: 0,
+    firstOffset: -1,
+    nextOffset: -1,
+    codecs: 0,
+    maxTimestamp: -1,
+    producerId: -1,
+    producerEpoch: -1,
+    baseSequence: -1,
+    checksum: -1,
+    isTransactional: false,
+    problem: null,
+  };
 }
 
 /** A cursor over the batch headers of a records field, which it borrows: `while (batches.next())`. What an old format lacks is -1. */

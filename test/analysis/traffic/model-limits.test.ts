@@ -3,7 +3,7 @@ import type { Origin } from '../../../src/analysis/model/clients.ts';
 import { Cluster } from '../../../src/analysis/model/cluster.ts';
 import { Retries } from '../../../src/analysis/model/retries.ts';
 import { Counter, Gauge, Resolution } from '../../../src/analysis/model/series.ts';
-import { Batches } from '../../../src/decode/records/batch-headers.ts';
+import { noBatches } from '../../../src/decode/records/batch-headers.ts';
 import { MAX_COMMITTED_OFFSETS, MAX_FLOWS, MAX_RETRIED_BATCHES, MAX_SERIES_POINTS, MAX_TRAFFIC_PARTITIONS } from '../../../src/limits.ts';
 import { sumOf } from '../../../src/printed/grouped.ts';
 
@@ -45,7 +45,7 @@ test('offsets beyond MAX_COMMITTED_OFFSETS are dropped and reported', (t) => {
 
 test('a retry is recognised among the last MAX_RETRIED_BATCHES', (t) => {
   const retries = new Retries<number>();
-  const event = { origin, topic: 't', partition: 0, acks: 1, batches: new Batches(), errorCode: 6, baseOffset: -1 };
+  const event = { origin, topic: 't', partition: 0, acks: 1, batches: noBatches(), errorCode: 6, baseOffset: -1 };
   for (let serial = 0; serial <= 2 * MAX_RETRIED_BATCHES; serial++) retries.failed(serial, event, serial);
   t.deepEqual(
     [0, MAX_RETRIED_BATCHES].map((serial) => retries.replaced(serial, event)),
