@@ -41,6 +41,7 @@ await build({
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].cjs',
     sourcemap: true,
+    comments: false,
     cleanDir: true,
     codeSplitting: {
       groups: [

@@ -22,6 +22,7 @@ export function liveTraffic(settings: ReadSettings, redactor: Redactor | null, t
   }
   const display = new LiveScreen(parsed.interface === undefined, (record, columns, height) => {
     const cluster = answer.observer.snapshot(record);
+    cluster.forgetReplacedConnections();
     const query = answer.query(cluster);
     const rows = { flows: redacted(query.flows()), groups: [...redacted(query.groups())], news: [...redacted(newsRows(cluster))] };
     const cells = new Cells(theme, new RowTimes(times, record), { captures: [], keyLogs: [], isRedacted: redactor !== null });

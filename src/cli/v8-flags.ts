@@ -28,6 +28,8 @@ export function tuneForModel(): (totals: Totals) => void {
   keepYoungGenerationSmall();
   // The readers are some 500 warm functions, which V8 would compile again into each caller. The default is 920 bytes.
   setFlag('max-inlined-bytecode-size-cumulative', 200);
+  // Accessors and comparisons of up to 70 bytes are inlined beyond that budget; the default is 27.
+  setFlag('max-inlined-bytecode-size-small', 70);
   // A small young generation is collected before helper threads are of use.
   v8().setFlagsFromString('--no-parallel-scavenge');
   let requestsBefore = 0;

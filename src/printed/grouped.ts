@@ -20,6 +20,15 @@ export function grouped<Item>(items: Iterable<Item>, identity: (item: Item) => u
   return [...indexed(items, (item) => JSON.stringify(identity(item))).values()];
 }
 
+/** The same within each value of a plain key. For many items: the identities of only one key are kept at a time. */
+export function* groupedWithin<Item>(
+  items: Iterable<Item>,
+  keyOf: (item: Item) => unknown,
+  identity: (item: Item) => unknown,
+): Generator<Group<Item>> {
+  for (const same of indexed(items, keyOf).values()) yield* grouped(same, identity);
+}
+
 /** The last item that passes a test which all before it pass too: a binary search. */
 export function lastWhere<Item>(items: readonly Item[], test: (item: Item) => boolean): Item | undefined {
   let [low, high] = [0, items.length];

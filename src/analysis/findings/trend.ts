@@ -39,9 +39,14 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
 /** The sum of series, at each of their points. Before its first point a series counts with its first value. */
 export function summed(series: readonly (readonly Point[])[]): Point[] {
   let sum = series.reduce((total, points) => total + (points[0]?.value ?? 0), 0);
-  const steps = series.flatMap((points) =>
-    points.map(({ time, value }, index) => ({ time, value: value - (points[index - 1]?.value ?? value) })),
-  );
+  const steps: Point[] = [];
+  for (const points of series) {
+    let before = points[0]?.value ?? 0;
+    for (const { time, value } of points) {
+      steps.push({ time, value: value - before });
+      before = value;
+    }
+  }
   const sums: Point[] = [];
   for (const { time, value } of steps.sort(byTime)) {
     sum += value;

@@ -15,6 +15,7 @@ import { Groups } from './groups.ts';
 import { Offsets } from './offsets.ts';
 import { Operations } from './operations.ts';
 import { Producers } from './producers.ts';
+import { takeReplaced } from './replaced.ts';
 import { Requests } from './requests.ts';
 import { Servers } from './servers.ts';
 import { Topics } from './topics.ts';
@@ -53,6 +54,13 @@ export class Cluster {
   readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
   readonly producers = new Producers(this.limits, this.traffic.resolution);
   readonly exclusiveIds = new ExclusiveIds(this.limits);
+
+  /** For a run without an end, whose memory must not grow as clients reconnect. */
+  forgetReplacedConnections(): void {
+    this.fetchers.forgetReplaced();
+    takeReplaced(this.producers.senders, ({ latest, origin }) => latest ?? origin);
+    takeReplaced(this.connections.provocations, ({ origin }) => origin);
+  }
 }
 
 /** Computes once for each query what several rules need. */

@@ -4,8 +4,9 @@ import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 import { FetchPosition, type SessionRun } from './fetch-position.ts';
+import { takeReplaced } from './replaced.ts';
 import type { Resolution } from './series.ts';
-import { byPartition, candidates, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
+import { byPartition, candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import type { Fetched } from './traffic-events.ts';
 
 /** Empty responses that follow each other faster are a busy loop: client libraries wait 100 ms or more by default. */
@@ -62,7 +63,8 @@ export class Fetcher {
   }
 
   position(topic: string, partition: number): FetchPosition | undefined {
-    return candidates(this.positions.get(topic), partition).find((each) => each.partition === partition);
+    for (const each of candidates(this.positions.get(topic), partition)) if (each.partition === partition) return each;
+    return undefined;
   }
 
   began(round: FetchRound): void {
@@ -106,6 +108,11 @@ export class Fetchers {
     return [...this.#fetchers.values()];
   }
 
+  forgetReplaced(): void {
+    for (const { positions } of takeReplaced(this.#fetchers, ({ latest }) => latest.origin))
+      for (const [topic, kept] of positions) this.#room += roomFor(topic) * itemsOf(kept).length;
+  }
+
   /** `stream` is the number of the connection. */
   began(stream: number, round: FetchRound): Fetcher {
     const fetcher = this.#fetchers.ensure(stream, () => new Fetcher(round));
@@ -126,11 +133,15 @@ export class Fetchers {
       this.#limits.drop('fetch offsets of further partitions');
       return null;
     }
-    this.#room -= 1 + Math.floor(topic.length / POSITION_TEXT);
+    this.#room -= roomFor(topic);
     const position = new FetchPosition(fetcher.latest.origin, topic, partition, this.#resolution);
     fetcher.positions.set(topic, withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, byPartition));
     return position;
   }
+}
+
+function roomFor(topic: string): number {
+  return 1 + Math.floor(topic.length / POSITION_TEXT);
 }
 
 function tallied(tally: Tally | null, at: PacketPosition): Tally {

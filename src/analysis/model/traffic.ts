@@ -246,7 +246,7 @@ export function observe(gauge: Gauge, { first, last }: Origin, offset: number): 
 }
 
 function flowOf(topic: TopicTraffic | undefined, client: Client, role: Role): Flow | undefined {
-  for (const flow of candidates(topic?.flows, client.serial)) if (flow.role === role && flow.origin.client === client) return flow;
+  for (const flow of candidates(topic?.flows, client.serial)) if (flow.role === role && byClient(flow) === client.serial) return flow;
   return undefined;
 }
 

@@ -21,12 +21,12 @@ export const assignmentEmpty: Rule = {
     for (const subscriptions of grouped(groups.subscriptions(), ({ group }) => group?.id)) {
       const [{ group }] = subscriptions;
       if (group === null) continue;
-      const names = unique(subscriptions, ({ topic }) => topics.name(topic));
-      const partitions = sumOf(names, (name) => topics.partitionCount(name) ?? Number.NaN);
       const members = groups.membersOf(group.id).filter(({ generation }) => generation > 0);
       const empty = members.filter(({ assignment }) => assignment?.partitions === 0);
       const since = empty.at(-1)?.assignment?.since;
       if (since === undefined) continue;
+      const names = unique(subscriptions, ({ topic }) => topics.name(topic));
+      const partitions = sumOf(names, (name) => topics.partitionCount(name) ?? Number.NaN);
       const present = members.filter(({ origin, latest }) => !isAfter(origin.first, since) && isAfter(latest.last, since)).length;
       const idle = empty.filter((member) => idleMillis(member) > (present > partitions ? 0 : HANDOVER_MILLIS));
       const [member] = idle;

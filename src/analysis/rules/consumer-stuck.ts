@@ -1,6 +1,15 @@
-import { grouped, sumOf } from '../../printed/grouped.ts';
+import { grouped, groupedWithin, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
-import { aboutTopic, consumer, lagOfReader, partitionsIn, positionsOf, positionsOfReader, readerKey } from '../findings/consumers.ts';
+import {
+  aboutTopic,
+  consumer,
+  lagOfReader,
+  likelyName,
+  partitionsIn,
+  positionsOf,
+  positionsOfReader,
+  readerKey,
+} from '../findings/consumers.ts';
 import { type Finding, type Rule, sentBy, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
@@ -60,7 +69,8 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
 /** A consumer that crashes on a record begins at its group's committed offset on each new connection. */
 function* restarting(cluster: Cluster): Generator<Stuck> {
   const served = positionsOf(cluster).filter(({ behind, firstOffset }) => behind !== null && firstOffset >= 0);
-  for (const same of grouped(served, (position) => [readerKey(cluster, position), position.firstOffset])) {
+  const startOf = ({ origin, partition, firstOffset }: FetchPosition) => [origin.client.serial, partition, firstOffset];
+  for (const same of groupedWithin(served, ({ topic }) => likelyName(cluster, topic), startOf)) {
     const [position] = same;
     if (same.length < MIN_READS || lagOfReader(cluster, position)?.committed.value !== position.firstOffset) continue;
     yield { offset: position.firstOffset, count: same.length, ...spanOf(same.map(({ origin }) => origin.last)), position, isOver: false };

@@ -1,4 +1,4 @@
-import { grouped, maxOf, sumOf } from '../../printed/grouped.ts';
+import { groupedWithin, maxOf, sumOf } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
 import { aboutTopic, instantAt, lagOfReader, positionsOf } from '../findings/consumers.ts';
 import { type Finding, type Rule, sentBy, subject } from '../findings/rule.ts';
@@ -42,7 +42,7 @@ export const lagGrowing: Rule = {
     'partition-hot',
   ],
   *find(cluster) {
-    for (const reading of [...byCommits(cluster), ...byFetches(cluster)]) {
+    for (const reading of readings(cluster)) {
       const rise = riseOf(summed(reading.partitions.map(({ lag }) => lag)));
       if (rise === null) continue;
       const { from, peak } = rise;
@@ -54,6 +54,11 @@ export const lagGrowing: Rule = {
   },
 };
 
+function* readings(cluster: Cluster): Generator<Reading> {
+  yield* byCommits(cluster);
+  yield* byFetches(cluster);
+}
+
 function endAt(log: PartitionLog | undefined, time: number): number {
   return log?.highWatermark.at(time) ?? log?.highWatermark.first?.value ?? 0;
 }
@@ -61,7 +66,11 @@ function endAt(log: PartitionLog | undefined, time: number): number {
 /** Between two commits the lag of any group rises: only what a commit leaves behind counts. */
 function* byCommits(cluster: Cluster): Generator<Reading> {
   const lags = lagsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(lag) !== null);
-  for (const same of grouped(lags, ({ group, topic }) => [group, topic])) {
+  for (const same of groupedWithin(
+    lags,
+    ({ topic }) => topic,
+    ({ group }) => group,
+  )) {
     const [origin, ...others] = same.flatMap(({ committer }) => committer ?? []);
     const partitions = same.map((lag) => {
       const times = [...lag.committed.points().map(({ time }) => time), lag.committer ? secondsOf(lag.committer.last) : 0];
@@ -76,7 +85,11 @@ function* byCommits(cluster: Cluster): Generator<Reading> {
 /** A capture at one broker has the commits of only those groups that it coordinates. */
 function* byFetches(cluster: Cluster): Generator<Reading> {
   const positions = positionsOf(cluster).filter((position) => position.behind?.first?.time !== position.behind?.last?.time);
-  for (const same of grouped(positions, ({ origin, topic }) => [origin.client.serial, cluster.topics.name(topic)])) {
+  for (const same of groupedWithin(
+    positions,
+    ({ topic }) => cluster.topics.name(topic),
+    ({ origin }) => origin.client.serial,
+  )) {
     if (same.some((position) => lagOfReader(cluster, position)?.commits)) continue;
     const topic = cluster.topics.name(same[0].topic);
     const newest = new Map(same.map((position) => [position.partition, position]));

@@ -25,12 +25,14 @@ export const partitionHot: Rule = {
   },
   *find(cluster) {
     if (cluster.capture.isFiltered) return;
+    const busy = new Set(partitionsOf(cluster).flatMap((log) => (written(log) >= MIN_RECORDS ? log.topic : [])));
     const producersOf = indexed(
-      flowsOf(cluster).filter(({ role, records }) => role === 'producer' && records > 0),
+      flowsOf(cluster).filter(({ role, records, topic }) => role === 'producer' && records > 0 && busy.has(topic)),
       ({ topic }) => topic,
     );
     const captured = new Set(partitionsOf(cluster).map(({ server }) => cluster.brokers.of(server).nodeId));
-    for (const logs of grouped(partitionsOf(cluster), ({ topic, server }) => [topic, clusterIdOf(cluster, server)])) {
+    const candidates = partitionsOf(cluster).filter(({ topic }) => busy.has(topic));
+    for (const logs of grouped(candidates, ({ topic, server }) => [topic, clusterIdOf(cluster, server)])) {
       const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
       const { topic, partition, producer } = hot;
       const flows = producersOf.get(topic) ?? [];

@@ -1,0 +1,15 @@
+import { REPLACED_CONNECTION_SECONDS } from '../../limits.ts';
+import { indexed, maxOf } from '../../printed/grouped.ts';
+import type { Origin } from './clients.ts';
+import { secondsOf } from './series.ts';
+
+/** Takes out the connections that fell silent long before the latest one between the same client and server. */
+export function takeReplaced<Item>(byStream: Map<number, Item>, latestOf: (item: Item) => Origin): Item[] {
+  const all = Array.from(byStream, ([stream, item]) => ({ stream, item, origin: latestOf(item) }));
+  const replaced = [...indexed(all, ({ origin }) => `${origin.client.serial} ${origin.server}`).values()].flatMap((same) => {
+    const now = maxOf(same, ({ origin }) => secondsOf(origin.last));
+    return same.filter(({ origin }) => now - secondsOf(origin.last) > REPLACED_CONNECTION_SECONDS);
+  });
+  for (const { stream } of replaced) byStream.delete(stream);
+  return replaced.map(({ item }) => item);
+}
