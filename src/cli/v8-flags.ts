@@ -4,7 +4,7 @@ import type { Totals } from '../dissection/contract.ts';
 const YOUNG_BYTES = 16 << 20;
 const SMALL_HEAP_BYTES = 40 << 20;
 /** Requests in one read of about 1 MiB. */
-const MANY_REQUESTS = 200;
+const MANY_REQUESTS = 20;
 
 const v8 = () => process.getBuiltinModule('node:v8');
 const flags = new Map<string, number>();

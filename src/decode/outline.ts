@@ -16,6 +16,7 @@ export interface Outline {
   replicaId: number | null;
   maxWaitMs: number;
   minBytes: number;
+  maxBytes: number | null;
   isolationLevel: number;
   sessionId: number;
   sessionEpoch: number;
@@ -63,6 +64,7 @@ const bodyRoles = [
   'replicaId',
   'maxWaitMs',
   'minBytes',
+  'maxBytes',
   'isolationLevel',
   'sessionId',
   'sessionEpoch',
@@ -89,6 +91,7 @@ export function outlineOf(message: Decoded): Outline {
     replicaId: null,
     maxWaitMs: 0,
     minBytes: 0,
+    maxBytes: null,
     isolationLevel: 0,
     sessionId: 0,
     sessionEpoch: -1,
@@ -110,6 +113,7 @@ export function outlineOf(message: Decoded): Outline {
     else if (role === 'sessionEpoch') outline.sessionEpoch = value;
     else if (role === 'maxWaitMs') outline.maxWaitMs = value;
     else if (role === 'minBytes') outline.minBytes = value;
+    else if (role === 'maxBytes') outline.maxBytes = value;
     else if (role === 'isolationLevel') outline.isolationLevel = value;
     else if (role === 'replicaId') outline.replicaId = value;
     else if (role === 'acks') outline.acks = value;

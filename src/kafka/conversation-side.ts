@@ -61,7 +61,8 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
   /** How to scan this side's frame of an exchange; null if it is needed whole, or not at all. */
   protected scanOrderOf(request: PendingRequest | null): ScanOrder | null {
     if (!request?.isAsked) return null;
-    const steps = this.conversation.options.scanSteps?.(request, this.#side === 'client' ? 'request' : 'response');
+    const { options, connection } = this.conversation;
+    const steps = options.scanSteps?.(request, this.#side === 'client' ? 'request' : 'response', connection);
     return steps ? { steps, maxBytes: this.mostBytes } : null;
   }
 

@@ -22,7 +22,7 @@ export interface KafkaOptions {
   /** Others that are asked for on some connections; none where not given. */
   readonly asksOn?: (connection: KafkaConnection, apiKey: number) => boolean;
   /** How to scan a frame whose records aren't needed; null, or not given, for one that is needed whole. */
-  readonly scanSteps?: (request: PendingRequest, side: MessageSide) => readonly ScanStep[] | null;
+  readonly scanSteps?: (request: PendingRequest, side: MessageSide, connection: KafkaConnection) => readonly ScanStep[] | null;
   /** Whether frames may be absent without a gap, as SASL tokens are from an extract. */
   readonly hasOmissions?: () => boolean;
   readonly maxFrameBytes: number;

@@ -70,9 +70,10 @@ export abstract class FrameFinder {
     const { bytes } = buffer;
     // Nearly no byte of a record or a text can begin a frame's size: `npm run bench -- --only lossy`.
     const mostFirst = this.maxBytes >>> 24;
-    const lastHead = buffer.end - FIXED_HEAD_BYTES;
+    const headsEnd = Math.min(until, buffer.end - FIXED_HEAD_BYTES + 1);
     for (let offset = Math.max(buffer.scanned, buffer.start); offset < until; offset++) {
-      if ((bytes[offset] as number) > mostFirst && offset <= lastHead) continue;
+      offset = firstAtMost(mostFirst, bytes, offset, headsEnd);
+      if (offset === until) break;
       buffer.scanned = offset;
       const verdict = this.verdict(buffer, offset, false, isFinal);
       if (verdict === Verdict.yes) return offset;
@@ -83,6 +84,12 @@ export abstract class FrameFinder {
   }
 
   protected abstract verdict(buffer: SeekBuffer, offset: number, atSegment: boolean, isFinal: boolean): Verdict;
+}
+
+function firstAtMost(most: number, bytes: Uint8Array, start: number, end: number): number {
+  let at = start;
+  while (at < end && (bytes[at] as number) > most) at++;
+  return at;
 }
 
 /** Finds requests: a likely header, and a body that decodes exactly; without a schema, a client id that is known or at least text. */

@@ -16,7 +16,7 @@ const Part = { step: 0, batchStart: 1, batchHeader: 2, rest: 3 } as const;
 type Part = (typeof Part)[keyof typeof Part];
 
 const BATCH_START = new Uint8Array(MAGIC_OFFSET + 1);
-const FIRST_BYTES = 4096;
+const FIRST_BYTES = 1024;
 const MAX_VARINT_BYTES = 5;
 
 /** A frame that is to be scanned. */

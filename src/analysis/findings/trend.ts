@@ -1,7 +1,7 @@
 import { byTime, type Point } from '../model/series.ts';
 
 /** A shorter rise is a burst. */
-const MIN_SECONDS = 10;
+export const MIN_RISE_SECONDS = 10;
 /** Within this part of its height, a series is at the foot or at the top of a rise. */
 const MARGIN = 0.1;
 /** Keeps the search linear. */
@@ -30,7 +30,7 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
   const slope = before.slice(start).filter(({ value }) => value > low + margin && value < peak.value - margin);
   const [lower = peak, upper = peak] = [slope[0], slope.at(-1)];
   const seconds = peak.time - from.time;
-  if (seconds >= MIN_SECONDS && upper.time - lower.time >= seconds / 5 && upper.value - lower.value >= 2 * margin)
+  if (seconds >= MIN_RISE_SECONDS && upper.time - lower.time >= seconds / 5 && upper.value - lower.value >= 2 * margin)
     return { from, peak, end: after.find(({ value }) => value <= low + margin) ?? null, latest };
   const trough = after.reduce((lowest, point) => (point.value <= lowest.value ? point : lowest), peak);
   return trough === peak || jumpsLeft === 0 ? null : riseOf(after.slice(after.indexOf(trough)), jumpsLeft - 1);

@@ -203,7 +203,10 @@ export class Traffic {
 
   #log({ origin: { server }, topic, partition }: PartitionEvent): PartitionLog | null {
     const logs = candidates(this.#find(topic)?.logs, partition);
-    for (const log of logs) if (log.partition === partition && log.server === server) return log;
+    for (let i = 0; i < logs.length; i++) {
+      const log = logs[i] as PartitionLog;
+      if (log.partition === partition && log.server === server) return log;
+    }
     if (!this.#take('partitions', topic.length + logs.length)) return null;
     const known = this.#topic(topic);
     const log = newLog(known.topic, partition, server, this.resolution);
@@ -246,7 +249,11 @@ export function observe(gauge: Gauge, { first, last }: Origin, offset: number): 
 }
 
 function flowOf(topic: TopicTraffic | undefined, client: Client, role: Role): Flow | undefined {
-  for (const flow of candidates(topic?.flows, client.serial)) if (flow.role === role && byClient(flow) === client.serial) return flow;
+  const flows = candidates(topic?.flows, client.serial);
+  for (let i = 0; i < flows.length; i++) {
+    const flow = flows[i] as Flow;
+    if (flow.role === role && byClient(flow) === client.serial) return flow;
+  }
   return undefined;
 }
 

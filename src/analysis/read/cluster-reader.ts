@@ -72,13 +72,15 @@ export class ClusterReader implements TrafficObserver {
     if (!session.hasRequest && !connection.fromStart) this.#cluster.connections.withoutBeginning++;
     session.hasRequest = true;
     session.clientId = clientId;
-    for (const read of this.#unfiltered.request) read(apiKey, clientId, first, session, this.#cluster);
+    const reads = this.#unfiltered.request;
+    for (let i = 0; i < reads.length; i++) reads[i]?.(apiKey, clientId, first, session, this.#cluster);
   }
 
   call(call: Call): void {
     const session = this.#sessions.of(call.connection);
     if (call.response !== null && !preLoginApis.has(call.apiKey)) session.served();
-    for (const read of this.#unfiltered.call) read(call, session, this.#cluster);
+    const reads = this.#unfiltered.call;
+    for (let i = 0; i < reads.length; i++) reads[i]?.(call, session, this.#cluster);
     if (this.#filter?.isHeadOnly && this.#filter.admitsCall(call, this.#start)) this.#chosenCall(call);
   }
 
@@ -129,7 +131,7 @@ export class ClusterReader implements TrafficObserver {
     const session = this.#sessions.of(connection);
     const origin = session.origin(this.#cluster.clients, clientId, apiKey, request.first, response?.last ?? request.first);
     const exchange = new ReadExchange(origin, decoded, session, this.#filter);
-    for (const read of reads) read(exchange, this.#cluster);
+    for (let i = 0; i < reads.length; i++) reads[i]?.(exchange, this.#cluster);
   }
 }
 

@@ -47,13 +47,13 @@ export const connections: Reader = {
     const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
     if (response === null) {
       if (session.unanswered?.origin.first.number === origin.first.number)
-        session.unanswered.patience = patienceOf(origin.apiKey, exchange.request);
+        session.unanswered.patience = patienceOf(origin.apiKey, exchange);
       return;
     }
     if (request.streamOffset < session.answeredOffset && !session.hasGap) cluster.connections.overtaken.push({ origin, correlationId });
     session.answeredOffset = request.streamOffset;
     if (response.size >= LARGE_BYTES) {
-      const { maxBytes = null } = (exchange.request ?? {}) as { maxBytes?: number };
+      const { maxBytes = null } = (exchange.requestOutline ?? exchange.request ?? {}) as { maxBytes?: number | null };
       cluster.connections.provocations.set(connection.stream, {
         kind: 'large-response',
         origin,
@@ -65,7 +65,7 @@ export const connections: Reader = {
     }
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;
-    const { allowedMillis, needsIsr } = patienceOf(origin.apiKey, exchange.request);
+    const { allowedMillis, needsIsr } = patienceOf(origin.apiKey, exchange);
     if (millis - allowedMillis >= LATE_MILLIS) cluster.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr });
   },
 
@@ -86,9 +86,10 @@ export const connections: Reader = {
   },
 };
 
-function patienceOf(apiKey: number, request: ReadExchange['request']): Patience {
-  if (apiKey === FETCH && request !== null && 'maxWaitMs' in request) return { allowedMillis: request.maxWaitMs, needsIsr: false };
-  if (apiKey === PRODUCE && request !== null && 'acks' in request) return { allowedMillis: 0, needsIsr: request.acks === -1 };
+function patienceOf(apiKey: number, exchange: ReadExchange | null): Patience {
+  const request = exchange?.decoded.request?.error === null ? exchange.requestOutline : null;
+  if (apiKey === FETCH && request !== null) return { allowedMillis: request.maxWaitMs, needsIsr: false };
+  if (apiKey === PRODUCE && request !== null) return { allowedMillis: 0, needsIsr: request.acks === -1 };
   return { allowedMillis: heldApis.has(apiKey) ? Number.POSITIVE_INFINITY : 0, needsIsr: replicatedApis.has(apiKey) };
 }
 

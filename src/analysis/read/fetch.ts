@@ -1,3 +1,4 @@
+import type { PartitionOutline, TopicOutline } from '../../decode/outline.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
@@ -67,16 +68,19 @@ function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositi
   const role = (request.replicaId ?? CONSUMER) >= 0 ? 'follower' : 'consumer';
   const fetcher = withPositions ? readFetcher(exchange, cluster, role === 'consumer') : null;
   const latency = latencyNanos(decoded);
-  for (const { topic, isId } of request.topics) {
+  for (let i = 0; i < request.topics.length; i++) {
+    const { topic, isId } = request.topics[i] as TopicOutline;
     const flow = topic && traffic.requested(origin, role, topic, isId, latency);
     if (flow && response?.errorCode && response.topics.length === 0) traffic.failed(flow, response.errorCode);
   }
-  for (const fetched of response?.topics ?? []) {
+  for (let i = 0; response !== null && i < response.topics.length; i++) {
+    const fetched = response.topics[i] as TopicOutline;
     const { topic } = fetched;
     const flow = topic && traffic.requested(origin, role, topic, fetched.isId, latency);
     if (!flow) continue;
     if (lacksPartitions(fetched)) flow.uncounted++;
-    for (const data of fetched.partitions) {
+    for (let k = 0; k < fetched.partitions.length; k++) {
+      const data = fetched.partitions[k] as PartitionOutline;
       const { partition, errorCode, highWatermark, lastStableOffset, logStartOffset } = data;
       if (errorCode === null) continue;
       const batches = batchesOf(decoded, 'response', data);

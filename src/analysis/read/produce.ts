@@ -1,4 +1,4 @@
-import type { Outline, PartitionOutline } from '../../decode/outline.ts';
+import type { Outline, PartitionOutline, TopicOutline } from '../../decode/outline.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { Reader } from './reader.ts';
 
@@ -11,12 +11,14 @@ export const produces: Reader = {
     if (request === null || request.acks === null) return;
     const { acks, transactionalId } = request;
     const results = response && resultsOf(response);
-    for (const sent of request.topics) {
+    for (let i = 0; i < request.topics.length; i++) {
+      const sent = request.topics[i] as TopicOutline;
       const { topic } = sent;
       const flow = topic && traffic.requested(origin, 'producer', topic, sent.isId, latencyNanos(decoded));
       if (!flow) continue;
       if (lacksPartitions(sent)) flow.uncounted++;
-      for (const data of sent.partitions) {
+      for (let k = 0; k < sent.partitions.length; k++) {
+        const data = sent.partitions[k] as PartitionOutline;
         const { partition } = data;
         const result = results?.(topic, partition);
         const errorCode = result?.errorCode ?? null;

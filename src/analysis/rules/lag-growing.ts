@@ -4,7 +4,8 @@ import { aboutTopic, instantAt, lagOfReader, positionsOf } from '../findings/con
 import { type Finding, type Rule, sentBy, subject } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { byClient, lines } from '../findings/see.ts';
-import { type Rise, riseOf, summed } from '../findings/trend.ts';
+import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../findings/trend.ts';
+import { elapsed, spanOf } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type Point, secondsOf } from '../model/series.ts';
@@ -90,6 +91,8 @@ function* byFetches(cluster: Cluster): Generator<Reading> {
     ({ topic }) => cluster.topics.name(topic),
     ({ origin }) => origin.client.serial,
   )) {
+    const { first, last } = spanOf(same.map(({ origin, behind }) => ({ first: origin.first, last: behind?.seen ?? origin.last })));
+    if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagOfReader(cluster, position)?.commits)) continue;
     const topic = cluster.topics.name(same[0].topic);
     const newest = new Map(same.map((position) => [position.partition, position]));
