@@ -274,7 +274,7 @@ export class FrameSplitter implements FrameFacts {
     this.#collectedLength = needed;
   }
 
-  /** A scan goes on behind a gap in records, and counts a batch that is cut. */
+  /** Unlike collecting, a scan goes on behind a gap in records, and counts a batch that is cut. */
   #scanCollected(): void {
     const collected = this.#collected;
     const order = collected && this.#consumer.scanOrder?.();

@@ -71,9 +71,14 @@ for (const { name, title, write } of worstForAnswers) {
 }
 
 test.serial('the traffic of 100,000 partitions in 50,000 topics fits in 300 MB', async (t) => {
-  t.timeout(2 * MAX_SECONDS * 1000);
+  t.timeout(4 * MAX_SECONDS * 1000);
   const path = scratchFile(t, 'partitions.pcap', manyPartitions(50_000));
-  const { code, stderr, residentKib } = await run(process.execPath, ['traffic', '-f', 'ndjson', path], []);
+  for (const words of [['traffic'], ['traffic', '-f', 'csv', '--rows', 'lag']]) {
+    const { code, stderr, residentKib } = await run(process.execPath, [...words, path], []);
+    t.is(code, 0, stderr);
+    t.true(residentKib > 0 && residentKib * 1024 < 300e6, `${words.join(' ')}: ${Math.round(residentKib / 1024)} MiB`);
+  }
+  // How much garbage lies beside the heap of `summary` depends on the version of Node.
+  const { code, stderr } = await run(process.execPath, ['summary', path], ['--max-old-space-size=230']);
   t.is(code, 0, stderr);
-  t.true(residentKib > 0 && residentKib * 1024 < 300e6, `${Math.round(residentKib / 1024)} MiB`);
 });

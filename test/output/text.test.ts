@@ -1,5 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
+import stringWidth from 'string-width';
 import { safeText } from '../../src/output/safe-text.ts';
 import { columnsOf, cutText, fitEnd, fitText, quoteText, quoteUtf8, quoteUtf8Within } from '../../src/output/text.ts';
 
@@ -123,3 +124,11 @@ function bytesOf(quotedText: string): Buffer {
     parts.map((part) => (part.startsWith('\\x') ? Buffer.from(part.slice(2), 'hex') : Buffer.from(JSON.parse(`"${part}"`) as string))),
   );
 }
+
+test('the signs of tables are as wide as string-width says', (t) => {
+  const texts = Array.from({ length: 0x2800 - 0xa0 }, (_, index) => `a${String.fromCharCode(0xa0 + index)}▇`);
+  t.deepEqual(
+    texts.filter((text) => columnsOf(text) !== stringWidth(text)),
+    [],
+  );
+});

@@ -39,6 +39,7 @@ export const errors: Reader = {
     const { origin, decoded } = exchange;
     const { response } = decoded;
     if (response === null) return;
+    // The field has one name in all APIs.
     const throttleMillis = exchange.responseOutline?.throttleTimeMs ?? partialViewOf<'MetadataResponse'>(response).throttleTimeMs ?? 0;
     if (throttleMillis > 0) readThrottle(exchange, throttleMillis, cluster);
     const hasError = firstError(response) !== NO_ENTRY;

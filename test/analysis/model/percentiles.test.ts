@@ -1,4 +1,6 @@
+import { createHistogram } from 'node:perf_hooks';
 import test from 'ava';
+import fc from 'fast-check';
 import { TimeHistogram } from '../../../src/analysis/model/percentiles.ts';
 
 test('nothing measured has no percentiles', (t) => {
@@ -31,4 +33,16 @@ test('a time beyond a day is the maximum all the same', (t) => {
   const histogram = new TimeHistogram();
   histogram.record(2 * 24 * 3600 * 1e9);
   t.is(histogram.percentiles()?.max, 2 * 24 * 3600 * 1e3);
+});
+
+test("percentiles are those of Node's HdrHistogram", (t) => {
+  const time = fc.integer({ min: 0, max: 46_000 }).map((exponent) => Math.round(2 ** (exponent / 1000)));
+  for (const times of fc.sample(fc.array(time, { minLength: 1, maxLength: 300, size: 'max' }), { numRuns: 100, seed: 1 })) {
+    const [ours, theirs] = [new TimeHistogram(), createHistogram({ lowest: 1000, highest: 86_400e9, figures: 3 })];
+    for (const nanos of times) for (const histogram of [ours, theirs]) histogram.record(nanos);
+    const [p50, p95, p99, max] = [50, 95, 99, 100].map(
+      (percent) => Math.round(Math.min(theirs.percentile(percent), Math.max(...times)) / 1e3) / 1e3,
+    );
+    t.deepEqual<unknown, unknown>(ours.percentiles(), { p50, p95, p99, max });
+  }
 });

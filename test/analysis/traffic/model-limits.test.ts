@@ -4,7 +4,15 @@ import { Cluster } from '../../../src/analysis/model/cluster.ts';
 import { Retries } from '../../../src/analysis/model/retries.ts';
 import { Counter, Gauge, Resolution } from '../../../src/analysis/model/series.ts';
 import { noBatches } from '../../../src/decode/records/batch-headers.ts';
-import { MAX_COMMITTED_OFFSETS, MAX_FLOWS, MAX_RETRIED_BATCHES, MAX_SERIES_POINTS, MAX_TRAFFIC_PARTITIONS } from '../../../src/limits.ts';
+import {
+  MAX_COMMITTED_OFFSETS,
+  MAX_FETCH_POSITIONS,
+  MAX_FLOWS,
+  MAX_RETRIED_BATCHES,
+  MAX_SERIES_POINTS,
+  MAX_TRAFFIC_PARTITIONS,
+  REPLACED_CONNECTION_SECONDS,
+} from '../../../src/limits.ts';
 import { sumOf } from '../../../src/printed/grouped.ts';
 
 const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
@@ -68,4 +76,28 @@ test('a gauge of a whole day keeps few points, and still knows when a steady off
   t.deepEqual([gauge.first, gauge.value, gauge.at(-1), gauge.passed(99)], [{ time: 0, value: 100 }, 864_100, null, null]);
   t.true(Math.abs((gauge.passed(500_100) ?? 0) - 50_000) <= 1);
   t.true(Math.abs((gauge.at(50_000) ?? 0) - 500_100) <= 10);
+});
+
+test('a counter takes times in any order', (t) => {
+  const counter = new Counter(new Resolution());
+  for (let index = 0; index < 2000; index++) counter.add((index * 777) % 2000, 1, 10);
+  t.deepEqual(
+    counter.buckets(),
+    Array.from({ length: 500 }, (_, index) => ({ time: 4 * index, seconds: 4, records: 4, bytes: 40 })),
+  );
+});
+
+test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its client moved on, but never the last one', (t) => {
+  const cluster = new Cluster();
+  const { fetchers, producers, limits } = cluster;
+  const round = { minBytes: 1, maxWaitMs: 500, isReadCommitted: false, sessionEpoch: -1, addsSession: false, errorCode: 0 };
+  const stopped = fetchers.began(-1, { ...round, origin: { ...origin, server: 's:2' } });
+  for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
+    const now = { ...origin, last: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
+    fetchers.position(fetchers.began(stream, { ...round, origin: now }), topic, 0);
+    producers.acknowledged(stream, { origin: now, topic, partition: 0, acks: 1, batches: noBatches(), errorCode: 0, baseOffset: 0 });
+    cluster.forgetReplacedConnections();
+  }
+  t.deepEqual([fetchers.all().length, producers.senders.size, limits.dropped.size], [12, 11, 0]);
+  t.is(fetchers.all()[0], stopped);
 });
