@@ -30,7 +30,7 @@ export function tuneForModel(): (totals: Totals) => void {
   setFlag('max-inlined-bytecode-size-cumulative', 200);
   // Accessors and comparisons of up to 70 bytes are inlined beyond that budget; the default is 27.
   setFlag('max-inlined-bytecode-size-small', 70);
-  // A small young generation is collected before helper threads are of use.
+  // A small young generation is collected before helper threads are of use. Each collection reads this anew (`NumberOfScavengeTasks`).
   v8().setFlagsFromString('--no-parallel-scavenge');
   let requestsBefore = 0;
   return ({ frames: { requests } }) => {

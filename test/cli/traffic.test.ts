@@ -7,8 +7,9 @@ import { LiveView } from '../../src/output/tables/live-view.ts';
 import { RowTimes } from '../../src/output/tables/row-times.ts';
 import { TablePrinter } from '../../src/output/tables/table.ts';
 import { createTheme } from '../../src/output/theme.ts';
-import { captureOf, metadata, type Said, timeAt } from '../analysis/lab.ts';
+import { captureOf, frame, metadata, type Said, timeAt } from '../analysis/lab.ts';
 import { batch, commit, fetch, idOf, produce, topicNames } from '../analysis/traffic-lab.ts';
+import { pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { onTerminal } from '../helpers/terminal.ts';
@@ -135,4 +136,18 @@ test('a live pipe is drawn on the alternate screen, and the totals follow when i
   const [live = '', totals = ''] = sent.split('\x1b[?1049l');
   t.regex(live, /\[\?1049h[\s\S]*writer → orders/);
   t.regex(totals, /from writer +10 /);
+});
+
+test('the tables say where lost or cut packets may make counts too low', async (t) => {
+  const { request } = produce(0, { 'orders-0': { records } }, { acks: 0 });
+  const bytes = frame(0, 9, 'request', { correlationId: 1, clientId: 'writer' }, request);
+  const packets = tcpConversation({ messages: Array(3).fill({ from: 'client', bytes }) });
+  for (const [capture, warning] of [
+    [pcapFile(packets), ''],
+    [pcapFile(packets.toSpliced(4, 1)), 'Counts may be too low: the capture has 1 gap.'],
+    [pcapFile(packets, { snaplen: 200 }), 'Counts may be too low: the snapshot length cut packets (use tcpdump -s 0).'],
+  ] as const) {
+    const { stdout } = await runCli(['traffic', '-f', 'table', scratchFile(t, 'lossy.pcap', capture)]);
+    t.is(stdout.split('\n')[1], warning);
+  }
 });

@@ -41,15 +41,19 @@ export async function runTraffic(parsed: AnswerCommandArguments): Promise<ExitCo
   const isScreen = isTable && terminalWidth() !== null && parsed.rows === undefined;
   const makeAnswer = await answerMaker(parsed);
   const leftOut = {};
+  let lost = {};
   return runAnswer<TrafficRow>(
     parsed,
     (...given) => {
       const answer = makeAnswer(...given);
-      if (isScreen) return { ...answer, rows: (record) => candidateRows(answer.rows(record), leftOut) };
-      if (!isTable || parsed.rows === 'topic') return answer;
-      return { ...answer, rows: (record) => answer.query(answer.observer.snapshot(record)).tableRows() };
+      const rows: TrafficAnswer['rows'] = (record) => {
+        lost = record.lost;
+        if (isScreen) return candidateRows(answer.rows(record), leftOut);
+        return !isTable || parsed.rows === 'topic' ? answer.rows(record) : answer.query(answer.observer.snapshot(record)).tableRows();
+      };
+      return { ...answer, rows };
     },
-    isScreen ? (rows, printer, cells) => showTraffic(rows, printer, cells, leftOut) : { inParts: showAllTraffic },
+    isScreen ? (...given) => showTraffic(...given, leftOut, lost) : { inParts: (...given) => showAllTraffic(...given, lost) },
   );
 }
 

@@ -1,4 +1,5 @@
 import { type Group, grouped } from '../../printed/grouped.ts';
+import type { SummaryRecord } from '../../printed/records.ts';
 import type { FlowRow, GroupRow, LagMembers, LagRow, PartitionRow, TopicRow, TrafficRow } from '../../printed/traffic-rows.ts';
 import { bytesText, countText, millisText } from '../quantities.ts';
 import { sparkline } from '../sparkline.ts';
@@ -42,10 +43,10 @@ function ofType<Type extends TrafficRow['type']>(rows: readonly TrafficRow[], ty
 }
 
 /** Every row, in the order given: for a pipe, and where one type of rows is asked for. */
-export function* showAllTraffic(rows: Iterable<TrafficRow>, printer: TablePrinter, cells: Cells): Generator<string> {
+export function* showAllTraffic(rows: Iterable<TrafficRow>, printer: TablePrinter, cells: Cells, lost: Lost = {}): Generator<string> {
   let isEmpty = true;
   for (const part of partsOf(rows)) {
-    if (isEmpty) yield printer.text(cells.heading(cells.times.span()));
+    if (isEmpty) yield headOf(printer, cells, lost);
     isEmpty = false;
     const tables = {
       topic: () => topicTable(ofType(part, 'topic'), cells),
@@ -74,7 +75,13 @@ function* partsOf(rows: Iterable<TrafficRow>): Generator<Group<TrafficRow>> {
 }
 
 /** The largest rows of each type, for a terminal. */
-export function showTraffic(rows: readonly TrafficRow[], printer: TablePrinter, cells: Cells, leftOut: LeftOut = {}): string {
+export function showTraffic(
+  rows: readonly TrafficRow[],
+  printer: TablePrinter,
+  cells: Cells,
+  leftOut: LeftOut = {},
+  lost: Lost = {},
+): string {
   if (rows.length === 0) return printer.text(cells.plain(NOTHING));
   const isWhole = rows[0]?.type === rows.at(-1)?.type;
   const table = <Row extends TrafficRow>(all: Row[], make: (rows: Row[], cells: Cells) => Table, choose: (rows: Row[]) => Row[]): Table => {
@@ -100,8 +107,23 @@ export function showTraffic(rows: readonly TrafficRow[], printer: TablePrinter, 
       first(all.filter((row) => row.recordsProduced !== null || row.bytesConsumed)),
     ),
   ];
-  const head = printer.text(cells.heading(cells.times.span()));
+  const head = headOf(printer, cells, lost);
   return [head, ...tables.map((each) => printer.print(each))].filter((part) => part !== '').join('\n');
+}
+
+type Lost = SummaryRecord['lost'];
+
+function headOf(printer: TablePrinter, cells: Cells, lost: Lost): string {
+  return [cells.heading(cells.times.span()), ...lossWarnings(lost, cells)].map((cell) => printer.text(cell)).join('');
+}
+
+/** A request that is lost whole belongs to no flow, so no row can show that it is missing. */
+export function lossWarnings(lost: Lost, cells: Cells) {
+  const [gaps, cuts] = [lost['tcp-gap']?.count, lost['tcp-snaplen']?.count];
+  return [
+    ...(gaps ? [`the capture has ${countText(gaps)} ${gaps === 1 ? 'gap' : 'gaps'}`] : []),
+    ...(cuts ? ['the snapshot length cut packets (use tcpdump -s 0)'] : []),
+  ].map((reason) => cells.bad(`Counts may be too low: ${reason}.`));
 }
 
 /** The largest topics with their producers, and the groups with their lag: what `summary` shows. */

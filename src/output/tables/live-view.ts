@@ -4,7 +4,7 @@ import type { FlowRow, GroupRow } from '../../printed/traffic-rows.ts';
 import { bytesText, countText } from '../quantities.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
-import { clientText, groupTable, tableOf } from './flow-tables.ts';
+import { clientText, groupTable, lossWarnings, tableOf } from './flow-tables.ts';
 import type { Table, TablePrinter } from './table.ts';
 
 /** Redraws that a sparkline spans, and that a rate is averaged over. */
@@ -47,12 +47,11 @@ export class LiveView {
       }
       return lines.slice(0, room);
     };
-    const gaps = record.lost['tcp-gap']?.count;
     const head = [
       cells.heading(
         `${record.packets === 0 ? 'Waiting for packets' : `${cells.times.span()}  ${countText(record.packets)} packets`}  Ctrl-C: totals`,
       ),
-      ...(gaps ? [cells.bad(`Rates are too low where packets are missing: ${countText(gaps)} gaps so far.`)] : []),
+      ...lossWarnings(record.lost, cells),
       ...(record.connections.tls > 0 ? [cells.bad('Encrypted connections are not counted: see --keylog.')] : []),
       ...(record.packets > 0 && this.#histories.size === 0 ? [cells.plain('No producer or consumer seen yet.')] : []),
     ].flatMap((cell) => linesOf(printer.text(cell)));
