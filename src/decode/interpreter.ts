@@ -14,7 +14,7 @@ const MAX_INT32 = 0x7fffffff;
 const MAX_VARLONG_BYTES = 10;
 const MAX_TAPE_WORDS = MAX_TAPE_ENTRIES * WORDS;
 /** A power of two times the first tape's length. */
-const LONG_TAPE_WORDS = (1 << 18) * WORDS;
+const LONG_TAPE_WORDS = (1 << 17) * WORDS;
 /** What the methods return that decode, where they couldn't. */
 const FAILED = -1;
 const NO_BYTES = new Uint8Array(0);
