@@ -1,3 +1,5 @@
+import { copyBytes } from '../wire/bytes.ts';
+
 const MAX_REUSED_BYTES = 2048;
 /** With what a typed array takes besides its bytes. */
 const MAX_POOL_BYTES = 2 << 20;
@@ -12,7 +14,7 @@ export class FrameCopies {
     const copy = this.#byLength.get(end - start)?.pop();
     if (copy === undefined) return new Uint8Array(bytes.subarray(start, end));
     this.#bytes -= ARRAY_BYTES + copy.length;
-    copy.set(bytes.subarray(start, end));
+    copyBytes(bytes, start, end, copy, 0);
     return copy;
   }
 

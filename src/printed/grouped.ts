@@ -40,9 +40,9 @@ export function lastWhere<Item>(items: readonly Item[], test: (item: Item) => bo
   return items[low - 1];
 }
 
-/** Each text once. */
-export function unique<Row>(rows: readonly Row[], text: (row: Row) => string): string[] {
-  return [...new Set(rows.map(text))];
+/** Each value once. */
+export function unique<Row, Value>(rows: readonly Row[], pick: (row: Row) => Value): Value[] {
+  return [...new Set(rows.map(pick))];
 }
 
 export function sumOf<Item>(items: readonly Item[], amount: (item: Item) => number): number {

@@ -1,4 +1,4 @@
-import { type Group, indexed, maxOf } from '../../printed/grouped.ts';
+import { type Group, indexed, maxOf, unique } from '../../printed/grouped.ts';
 import { message } from '../../printed/message.ts';
 import type { Instant } from '../../printed/time.ts';
 import { compareTimes, elapsed, spanOf } from '../instants.ts';
@@ -62,11 +62,10 @@ function mutedMillis(cluster: Cluster, { client, first }: Origin): number {
 export function describeWaits(group: Group<Wait>) {
   const origins = group.map(({ origin }) => origin);
   const millis = maxOf(group, (wait) => wait.millis);
-  const distinct = <Value>(pick: (origin: Origin) => Value) => [...new Set(origins.map(pick))];
   const words = {
-    servers: say.listed(distinct(({ server }) => server).map((server) => say.endpoint(server))),
-    apis: say.listed(distinct(({ apiKey }) => apiKey).map((apiKey) => say.api(apiKey))),
-    clients: say.listed(distinct(({ client }) => client.id).map((id) => say.clientId(id))),
+    servers: say.listed(unique(origins, ({ server }) => server).map((server) => say.endpoint(server))),
+    apis: say.listed(unique(origins, ({ apiKey }) => apiKey).map((apiKey) => say.api(apiKey))),
+    clients: say.listed(unique(origins, ({ client }) => client.id).map((id) => say.clientId(id))),
     longest: say.duration(millis),
   };
   const effect = message`${words.apis} of ${words.clients} waited up to ${words.longest}`;

@@ -37,7 +37,6 @@ export interface Batches {
   producerEpoch: number;
   baseSequence: number;
   checksum: number;
-  isTransactional: boolean;
   /** Why a batch isn't counted. */
   problem: string | null;
 }
@@ -62,7 +61,6 @@ export function batchesAt(message: Decoded | null, entry: number, isScanned: boo
       sum.producerEpoch = batch.producerEpoch;
       sum.baseSequence = batch.baseSequence;
       sum.checksum = batch.checksum;
-      sum.isTransactional = batch.isTransactional;
     }
     sum.bytes += batch.bytes;
     sum.nextOffset = batch.lastOffset + 1;
@@ -88,7 +86,6 @@ export function noBatches(): Batches {
     producerEpoch: -1,
     baseSequence: -1,
     checksum: -1,
-    isTransactional: false,
     problem: null,
   };
 }
@@ -149,10 +146,6 @@ export class BatchHeaders {
 
   get codec(): number {
     return this.#attributes & Attribute.codec;
-  }
-
-  get isTransactional(): boolean {
-    return (this.#attributes & Attribute.transactional) !== 0;
   }
 
   get isControl(): boolean {
