@@ -58,3 +58,18 @@ jobs:
         run: npx kafka-dissect --format ndjson --events --quiet "$CAPTURE" | cmp - "test/golden/$CAPTURE.ndjson"
       - name: A pipe gives all eight exchanges
         run: test "$(gzip < "$CAPTURE" | node bin/kafka-dissect.js --strict - | grep -c '"status":"complete"')" -eq 8
+      - name: A pipe is read without -
+        run: test "$(gzip < "$CAPTURE" | node bin/kafka-dissect.js --strict | grep -c '"status":"complete"')" -eq 8
+      - name: A pipe of cmd.exe is read without -
+        if: runner.os == 'Windows'
+        shell: cmd
+        run: type captures\kafka2.8-franz-v4.pcap | node bin\kafka-dissect.js --strict
+      - name: Long output goes through the pager
+        # A runner has no terminal, so Node is told that stdout is one. The pager numbers the lines.
+        env:
+          PAGER: cat -n
+        run: |
+          echo 'process.stdout.isTTY = true;' > terminal.cjs
+          node --require ./terminal.cjs bin/kafka-dissect.js --format tree --no-color "$CAPTURE" > paged.txt
+          test "$(grep -cE '^ *[0-9]+[[:space:]]' paged.txt)" -eq "$(wc -l < paged.txt)"
+          test "$(wc -l < paged.txt)" -gt 24

@@ -61,6 +61,39 @@ for (const [title, files, message] of [
   });
 }
 
+const unopenable: readonly (readonly [title: string, create: (folder: string) => void, message: RegExp])[] = [
+  [
+    'a dangling link',
+    (folder) => symlinkSync('unmounted/b.pcap', join(folder, 'b.pcap')),
+    /link to unmounted\/b\.pcap, which does not exist/,
+  ],
+  ['a dangling link to a folder', (folder) => symlinkSync('unmounted', join(folder, 'broker2')), /broker2: capture-unreadable/],
+  ['a loop of links', (folder) => symlinkSync('b.pcap', join(folder, 'b.pcap')), /b\.pcap: capture-unreadable: .* loop of links/],
+  [
+    'a file name that is not UTF-8',
+    (folder) => writeFileSync(Buffer.from(`${folder}/m\xe4rz.pcap`, 'latin1'), encrypted),
+    /not valid UTF-8/,
+  ],
+  ['a folder name that is not UTF-8', (folder) => mkdirSync(Buffer.from(`${folder}/m\xe4rz`, 'latin1')), /not valid UTF-8/],
+];
+for (const [title, create, message] of unopenable) {
+  linuxTest(`${title} in a folder is exit 1, and the other captures are read`, async (t) => {
+    const folder = folderOf(t, { 'a.pcap': readFileSync(SMALL) });
+    create(folder);
+    const { code, stdout, stderr } = await runCli([folder]);
+    t.is(code, 1);
+    t.is(stdout.match(/"status":"complete"/g)?.length, 8);
+    t.regex(stderr, message);
+  });
+}
+
+linuxTest('a capture is piped in without - where Stats.isFIFO() is always false, as on Windows', async (t) => {
+  const preload = scratchFile(t, 'windows.cjs', Buffer.from("require('node:fs').Stats.prototype.isFIFO = () => false;"));
+  const { code, stdout } = await runScript(`cat ${SMALL} | kafka_dissect`, { NODE_OPTIONS: `--require ${preload}` });
+  t.is(code, 0);
+  t.is(stdout.match(/"status":"complete"/g)?.length, 8);
+});
+
 test('a folder with more than MAX_FOLDER_ENTRIES files is refused', async (t) => {
   const folder = scratchFolder(t);
   for (let index = 0; index <= MAX_FOLDER_ENTRIES; index++) writeFileSync(join(folder, String(index)), '');

@@ -1,12 +1,15 @@
 import { once } from 'node:events';
 import { chmodSync, createWriteStream, mkdirSync, type WriteStream, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { linuxTest } from '../helpers/linux.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { ended, runCli, runScript, startCli } from '../helpers/run-cli.ts';
 import { openCapture, sampleCapture, sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
+
+const PCAP_HEADER_BYTES = 24;
 
 /** A FIFO that somebody writes a capture into. */
 async function writtenFifo(t: ExecutionContext, content: Uint8Array): Promise<{ path: string; writer: WriteStream }> {
@@ -161,3 +164,49 @@ while kill -0 $PPID 2> /dev/null; do /bin/sleep 0.05; done`;
   t.deepEqual([code, signal], [null, 'SIGINT']);
   t.is(stderr, '');
 });
+
+linuxTest('what the writer of a pipe flushes after SIGINT is read', async (t) => {
+  const [capture, begin] = [sampleCapture(2), pcapFile(tcpConversation({ messages: sampleMessages(1), close: false })).length];
+  const { path, writer } = await writtenFifo(t, capture.subarray(0, begin));
+  const child = startCli([path]);
+  const end = ended(child);
+  await once(child.stdout as NodeJS.ReadableStream, 'data');
+  child.kill('SIGINT');
+  await sleep(100);
+  writer.end(capture.subarray(begin));
+  const { code, stdout, stderr } = await end;
+  t.is(code, 130, stderr);
+  t.is(stdout.match(/"status":"complete"/g)?.length, 2);
+  t.notRegex(stderr, /stopped reading/);
+});
+
+linuxTest('a writer that keeps sending after SIGTERM does not keep the run alive', async (t) => {
+  const capture = sampleCapture(1);
+  const { path, writer } = await writtenFifo(t, capture);
+  const child = startCli([path]);
+  const end = ended(child);
+  await once(child.stdout as NodeJS.ReadableStream, 'data');
+  // A FIFO that is open for reading too would block a write for ever once it is full.
+  const sending = setInterval(() => child.exitCode === null && writer.write(capture.subarray(PCAP_HEADER_BYTES)), 50);
+  child.kill('SIGTERM');
+  const { code, stderr } = await end;
+  clearInterval(sending);
+  t.is(code, 143, stderr);
+  t.regex(stderr, /stopped reading .*fifo before its end; without -U/);
+});
+
+for (const [title, words, signal, exitCode] of [
+  ['one SIGINT', [], 'SIGINT', 130],
+  ['--count', ['-c', '1'], null, 0],
+] as const) {
+  linuxTest(`${title} ends the run although the capturing program ignores signals`, async (t) => {
+    const script = `trap '' INT TERM; /bin/cat "$capture"; exec /bin/sleep 3600`;
+    const child = startCli(['-i', 'eth7', ...words], { environment: fakeProgram(t, 'tcpdump', script) });
+    const end = ended(child);
+    await once(child.stdout as NodeJS.ReadableStream, 'data');
+    if (signal !== null) child.kill(signal);
+    const { code, stderr } = await end;
+    t.is(code, exitCode, stderr);
+    t.regex(stderr, /read \d+ packets/);
+  });
+}

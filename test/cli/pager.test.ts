@@ -2,6 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import test from 'ava';
 import { linuxTest } from '../helpers/linux.ts';
 import { whyMissing } from '../helpers/maven.ts';
+import { scratchFile } from '../helpers/scratch.ts';
 import { onTerminal } from '../helpers/terminal.ts';
 
 /** Begins with a warning about bytes that are missing. */
@@ -55,6 +56,35 @@ for (const [title, command, pager] of [
     t.regex(lines.join('\n'), /DescribeConfigs/);
   });
 }
+
+/** Prints megabytes, more than a pipe holds. */
+const LONG_OUTPUT = 'kafka_dissect -f tree captures/incident-orders-retention.pcap.gz';
+
+linuxTest('a pager that starts reading late gets the whole output', async (t) => {
+  const [paged] = await shownLines(`${LONG_OUTPUT} -q -c 20`, 'sleep 1; cksum');
+  const [direct] = await shownLines(`${LONG_OUTPUT} -q -c 20`, 'cksum');
+  t.regex(paged ?? '', /^\d+ \d{6,}$/);
+  t.is(paged, direct);
+});
+
+linuxTest('quitting the pager ends the run with exit code 0, without reading to the end', async (t) => {
+  const lines = await shownLines(`${LONG_OUTPUT} --verbose; echo "exit $?"`, 'head -1');
+  t.is(lines.at(-1), 'exit 0');
+  t.notRegex(lines.join('\n'), /read [\d,]+ packets/);
+});
+
+linuxTest('output is paged where the pipe to the pager has no file descriptor, as on Windows', async (t) => {
+  const source = `const processes = require('node:child_process');
+    const { spawn } = processes;
+    processes.spawn = (...args) => {
+      const child = spawn(...args);
+      Object.defineProperty(child.stdin._handle, 'fd', { value: -1 });
+      return child;
+    };`;
+  const preload = scratchFile(t, 'windows.cjs', Buffer.from(source));
+  const lines = await shownLines(`NODE_OPTIONS='--require ${preload}' kafka_dissect -f tree ${CAPTURE}`);
+  t.true(lines.filter((line) => line.startsWith(PAGED)).length >= 24);
+});
 
 linuxTest('where there is no answer, what goes to stderr is shown all the same', async (t) => {
   t.regex(

@@ -1,4 +1,5 @@
 import { fstatSync } from 'node:fs';
+import { isPipe } from '../../platform/is-pipe.ts';
 import { Pager } from './pager.ts';
 import type { Streams } from './streams.ts';
 import { OutputError, writeAll } from './write-all.ts';
@@ -33,7 +34,7 @@ export class ProcessStreams implements Streams {
   get stdin(): Streams['stdin'] {
     try {
       const stats = fstatSync(STDIN);
-      if (stats.isFIFO() || stats.isFile()) return 'data';
+      if (isPipe(stats) || stats.isFile()) return 'data';
     } catch {
       return 'other';
     }
@@ -42,6 +43,10 @@ export class ProcessStreams implements Streams {
 
   allowPager(): void {
     this.#pager.allow();
+  }
+
+  drained(): Promise<void> | undefined {
+    return this.#pager.drained();
   }
 
   /** Waits until the pager is closed, and writes what was held back. */

@@ -40,14 +40,14 @@ export async function resolveWord(word: string): Promise<ResolvedWord> {
   return resolved;
 }
 
-/** As in an archive, other files are skipped. One that is named like a capture is not, so that reading says what is wrong with it. */
+/** As in an archive, files that are not captures are skipped. */
 async function addFolder(folder: Input, { captures, keyLogs, notes }: ResolvedWord): Promise<void> {
   const skipped: string[] = [];
   const [capturesBefore, keyLogsBefore] = [captures.length, keyLogs.length];
   for (const input of filesBelow(folder)) {
-    const { name, kind, bytes } = input;
+    const { name } = input;
     if (holdsKeyLog(input)) keyLogs.push(name);
-    else if (kind === 'folder' || (bytes > 0 && (CAPTURE_NAME.test(name) || (await mayBeCapture(name))))) captures.push(input);
+    else if (await countsAsCapture(input)) captures.push(input);
     else skipped.push(relative(folder.name, name));
   }
   const count = captures.length - capturesBefore;
@@ -58,13 +58,19 @@ async function addFolder(folder: Input, { captures, keyLogs, notes }: ResolvedWo
   notes.push(`${folder.name} has ${many(count, 'capture')}${others}`);
 }
 
+/** An entry that can't be examined or is named like a capture counts, so that reading reports what is wrong with it. */
+async function countsAsCapture({ name, kind, bytes }: Input): Promise<boolean> {
+  if (kind === 'folder' || kind === 'missing') return true;
+  return bytes > 0 && (CAPTURE_NAME.test(name) || (await mayBeCapture(name)));
+}
+
 /** The files in a folder and its subfolders, and the folders that can't be listed. */
 function filesBelow(top: Input): Input[] {
   const [entries, files] = [[top], [] as Input[]];
   // Links may lead in a circle, or name a capture twice, as `latest.pcap` does.
   const seen = new Set<string>();
   for (const entry of entries) {
-    const identity = entry.kind === 'file' || entry.kind === 'folder' ? realpathSync(entry.name) : entry.name;
+    const identity = realPath(entry.name);
     if (seen.has(identity)) continue;
     seen.add(identity);
     const paths = entry.kind === 'folder' ? pathsIn(entry.name) : null;
@@ -73,6 +79,15 @@ function filesBelow(top: Input): Input[] {
     else throw new InputError(`${top.name} has more than ${countText(MAX_FOLDER_ENTRIES)} files: name the captures in it`);
   }
   return files;
+}
+
+/** The path itself where its links can't be resolved. */
+function realPath(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    return path;
+  }
 }
 
 function holdsKeyLog({ name, kind }: Input): boolean {

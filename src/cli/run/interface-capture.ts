@@ -1,10 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { CaptureInput } from '../../dissection/contract.ts';
 import { counted } from '../../text/quantities.ts';
 import { InputError } from './input-error.ts';
+import { FLUSH_WAIT_MILLIS } from './stop-signals.ts';
 
 /** A program that captures, and how it is told to write each packet to stdout at once. */
 interface Capturer {
@@ -90,7 +92,9 @@ export class InterfaceCapture {
 
   /** Says, after all has been read, how capturing ended and what was dropped. */
   async report(diagnostics: DiagnosticSink): Promise<void> {
-    await this.#ended;
+    await (this.#isStopped ? Promise.race([this.#ended, sleep(FLUSH_WAIT_MILLIS, null, { ref: false })]) : this.#ended);
+    // Does nothing unless the program ignored the request to stop.
+    this.#child.kill('SIGKILL');
     const dropped = droppedPackets(this.#words);
     if (dropped > 0) {
       diagnostics.report({

@@ -16,7 +16,7 @@ import { Inputs } from './inputs.ts';
 import type { InterfaceCapture } from './interface-capture.ts';
 import { Progress } from './progress.ts';
 import { noteText, Reporter } from './reporter.ts';
-import { StopSignals } from './stop-signals.ts';
+import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
 
 type RunArguments = Arguments<typeof captureOptions> & { readonly showSecrets?: boolean | undefined };
 
@@ -111,21 +111,33 @@ export class Run {
     };
     const onWait = () => {
       this.writer.flush();
-      return pass.onWait?.();
+      return pass.onWait?.() ?? this.streams.drained();
     };
     const live = await startCapture(this.#parsed);
     const wired = { ...pass, onWait, diagnostics: { report }, redactor: this.redactor, countsAll: false };
     const reading = new Reading(live ? [live.input] : names, { keyLogs, showSecrets, maxFrameBytes }, wired);
     const stop = () => {
       display?.stop();
-      (live ?? reading).stop();
+      live?.stop();
+      reading.stop();
+    };
+    // Ctrl-C also reaches the writer of a pipe, and tcpdump writes its buffered packets only then.
+    let flushTimer: NodeJS.Timeout | undefined;
+    const stopAfterFlush = () => {
+      display?.stop();
+      live?.stop();
+      flushTimer = setTimeout(() => {
+        if (live === null) this.note([`stopped reading ${inputs.live} before its end; without -U, tcpdump may still hold packets back`]);
+        stop();
+      }, FLUSH_WAIT_MILLIS);
     };
     this.#current = { reading, names, stop };
     this.#progress = quiet || display ? null : Progress.of(inputs, this.streams, printsAtEnd, () => reading.totals);
     if (live && printsAtEnd && !display && this.#progress === null) this.note([`reading ${inputs.live}; Ctrl-C shows the result`]);
     display?.start(() => reading.record);
-    await this.interruptible(stop, async () => {
+    await this.interruptible(inputs.isLive ? stopAfterFlush : stop, async () => {
       await reading.run().finally(() => {
+        clearTimeout(flushTimer);
         this.#progress?.stop();
         stop();
       });

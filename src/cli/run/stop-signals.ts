@@ -1,5 +1,8 @@
 import { ExitCode } from '../exit-code.ts';
 
+/** How long a pipe is still read after a signal, and how long tcpdump may take to exit. It flushes its buffer within milliseconds. */
+export const FLUSH_WAIT_MILLIS = 1000;
+
 const EXIT_CODES = { SIGINT: ExitCode.interrupted, SIGTERM: ExitCode.terminated } as const;
 type StopSignal = keyof typeof EXIT_CODES;
 const SIGNALS = Object.keys(EXIT_CODES) as StopSignal[];
