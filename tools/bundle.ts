@@ -10,7 +10,7 @@ import { writeRecordSchemas } from './record-schemas.ts';
 const PACKAGE = /^(?:node:)?[\w@][\w/.-]*$/;
 const shared: BuildOptions = { platform: 'node', external: PACKAGE, logLevel: 'warn' };
 
-/** yargs measures text only for its help, and string-width takes longer to load than all of yargs. */
+/** yargs measures text only for its own help, which is not used, and string-width takes longer to load than all of yargs. */
 const lateStringWidth: Plugin = {
   name: 'late-string-width',
   resolveId: (source) => (source === 'string-width' ? '\0string-width' : null),

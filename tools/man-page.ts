@@ -1,6 +1,6 @@
 import type { Command, Option } from '../src/cli/arguments/command.ts';
 import { COMMANDS, DEFAULT_COMMAND, NAMED_COMMANDS } from '../src/cli/arguments/commands.ts';
-import { EXIT_CODES } from '../src/cli/arguments/help.ts';
+import { EXIT_CODES, optionDescription, optionsByGroup, valueSyntax } from '../src/cli/arguments/help.ts';
 
 /** The manual page in man(7) macros, from the tables of commands and options. */
 export function manPage(version: string): string {
@@ -22,13 +22,13 @@ export function manPage(version: string): string {
     '.SH COMMANDS',
     ...NAMED_COMMANDS.flatMap(({ name, describe }) => ['.TP', `\\fB${escaped(name)}\\fR`, `${escaped(describe)}.`]),
     '.SH OPTIONS',
-    ...Object.entries(main.options).flatMap(optionItem),
+    ...optionsByGroup(main).flatMap(([group, options]) => [`.SS ${group}`, ...options.flatMap(optionItem)]),
     ...NAMED_COMMANDS.flatMap((command) => {
       const options = own(command);
       return options.length === 0 ? [] : [`.SS Of ${escaped(command.name)}`, ...options.flatMap(optionItem)];
     }),
     '.SH EXIT STATUS',
-    escaped(EXIT_CODES),
+    ...EXIT_CODES.flatMap(([codes, meaning]) => ['.TP', `\\fB${codes}\\fR`, escaped(meaning)]),
     '.SH ENVIRONMENT',
     '.TP',
     '.BR NO_COLOR ", " FORCE_COLOR',
@@ -37,7 +37,11 @@ export function manPage(version: string): string {
     '.BR PAGER ", " LESS',
     'The pager for long output (default: less), and its options.',
     '.SH EXAMPLES',
-    ...main.examples.flatMap(([command, about]) => ['.TP', `\\fB${escaped(command.replace('$0', 'kafka-dissect'))}\\fR`, escaped(about)]),
+    ...COMMANDS.flatMap(({ examples }) => examples).flatMap(([command, about]) => [
+      '.TP',
+      `\\fB${escaped(command.replace('$0', 'kafka-dissect').replace(/\\\n */, ''))}\\fR`,
+      escaped(about),
+    ]),
     '.SH SEE ALSO',
     '.BR tcpdump (1),',
     '.BR tshark (1),',
@@ -50,11 +54,10 @@ function synopsis({ name, operand, inputs }: Command): string[] {
   return ['.PP', '.nf', `\\fBkafka\\-dissect\\fR ${words.filter(Boolean).join(' ')}`, '.fi'];
 }
 
-function optionItem([name, { alias, describe = '', choices, type, requiresArg }]: [string, Option]): string[] {
-  const shorts = [alias ?? []].flat().map((short) => `\\fB\\-${short}\\fR, `);
-  const value = choices?.map((choice) => `\\fB${choice}\\fR`).join('|') ?? `\\fI${name.replaceAll('-', '_').toUpperCase()}\\fR`;
-  const argument = requiresArg ? ` ${value}` : `[=${value}]`;
-  return ['.TP', `${shorts.join('')}\\fB\\-\\-${escaped(name)}\\fR${type === 'string' ? argument : ''}`, escaped(describe)];
+function optionItem([name, option]: [string, Option]): string[] {
+  const short = option.alias === undefined ? '' : `\\fB\\-${option.alias}\\fR, `;
+  const value = valueSyntax(option).replace(/[A-Z:]+/, '\\fI$&\\fR');
+  return ['.TP', `${short}\\fB\\-\\-${escaped(name)}\\fR${value}`, escaped(optionDescription(option))];
 }
 
 /** Text as roff takes it for text: no escapes, no requests, and hyphens that can be copied as such. */

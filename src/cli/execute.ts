@@ -35,10 +35,7 @@ async function dispatch(args: readonly string[], streams: Streams, beforeRun?: (
   else {
     const { shortHelp, wholeHelp } = await import('./arguments/help.ts');
     streams.allowPager();
-    print(
-      streams,
-      line.asksFor === 'short help' ? shortHelp(line.command) : await wholeHelp(line.command, streams.terminal?.columns || null),
-    );
+    print(streams, line.asksFor === 'short help' ? shortHelp(line.command) : wholeHelp(line.command));
   }
   return ExitCode.ok;
 }

@@ -103,7 +103,7 @@ shellTest('fish')('fish completes by its script, files too', (t) => {
     `source ${script}; complete -C 'kafka-dissect summ'; complete -C 'kafka-dissect --no-ab'; complete -C 'kafka-dissect package.js'`;
   const said = inShell(t, 'fish', (script) => ['-c', code(script)]);
   t.regex(said, /^summary\tShow what went wrong/m);
-  t.regex(said, /^--no-about\tTrees: omit/m);
+  t.regex(said, /^--no-about\tOmit the field/m);
   t.regex(said, /^package\.json$/m);
 });
 
@@ -121,7 +121,7 @@ shellTest('zsh')('zsh completes by its script', (t) => {
     `${stubs}; source ${script}; words=(kafka-dissect summ); CURRENT=2; _kafka_dissect; words=(kafka-dissect show 1 --no-ab); CURRENT=4; _kafka_dissect; words=(kafka-dissect --resource top); CURRENT=3; _kafka_dissect; words=(kafka-dissect a.p); CURRENT=2; _kafka_dissect`;
   const said = inShell(t, 'zsh', (script) => ['-f', '-c', code(script)]);
   t.regex(said, /^summary:Show what went wrong/m);
-  t.regex(said, /^--no-about:Trees: omit/m);
+  t.regex(said, /^--no-about:Omit the field/m);
   t.regex(said, /^topic:$/m);
   t.regex(said, /^files$/m);
 });

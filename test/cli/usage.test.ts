@@ -1,6 +1,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { COMMANDS } from '../../src/cli/arguments/commands.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runCli, runScript } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
@@ -79,11 +80,30 @@ test('-h fits on a terminal of 24 lines of 80 columns, for every command', async
   }
 });
 
-test('the whole help of a command begins with its usage, and has each example in one line', async (t) => {
+for (const { name, options } of COMMANDS) {
+  test(`kafka-dissect ${name} --help fits 80 columns, and names the value of each option that takes one`, async (t) => {
+    const { stdout } = await runCli([name, '--help'].filter(Boolean));
+    t.notRegex(stdout, /^.{81}|\[(string|boolean|array)\]/m);
+    for (const [option, { type }] of Object.entries(options)) {
+      const value = type === 'string' ? '( [A-Z:]+|\\[=[A-Z]+\\])' : '';
+      t.regex(stdout, new RegExp(`^ {2}(-\\w, )?--${option}${value} +[A-Z][a-z]`, 'm'));
+    }
+  });
+}
+
+test('--help groups the options, and lists the choices of an option', async (t) => {
+  const { stdout } = await runCli(['--help']);
+  const headings = stdout.match(/^[A-Z][a-z ]+(?=:$)/gm);
+  t.deepEqual(headings, ['Examples', 'Commands', 'Input', 'Filters', 'Output', 'Trees', 'Privacy', 'Diagnostics', 'Help', 'Exit codes']);
+  t.regex(stdout, /\nFilters:\n(?: .*\n)* {2}--since TIME /);
+  t.regex(stdout.replaceAll(/\s+/g, ' '), /WHEN is always, auto or never/);
+});
+
+test('the whole help of a command begins with its usage and its examples', async (t) => {
   const { stdout } = await runCli(['diff', '--help']);
   t.regex(stdout, /^Usage: kafka-dissect diff \[options\] CAPTURE\.\.\n\nSays which /);
-  t.regex(stdout, /\nExamples:\n(?: {2}kafka-dissect diff .*\.pcap\n {6}\w.*\n)+\n/);
-  t.regex(stdout, /\n {6}--left {2,}One side: /);
+  t.regex(stdout, /\nExamples:\n(?: {2}kafka-dissect diff (?:.*\\\n)?.*\.pcap\n {6}\w.*\n)+\n/);
+  t.regex(stdout, /\n {2}--left SIDE {2,}One side: /);
 });
 
 test('help COMMAND is COMMAND --help', async (t) => {

@@ -11,7 +11,7 @@ test('the manual page is as the command line has it; npm run golden writes it', 
 test('the manual page has every option and command of the help', async (t) => {
   const page = readFileSync(MAN_PAGE, 'utf8').replaceAll('\\-', '-');
   const { stdout } = await runCli(['--help']);
-  const commands = [...stdout.matchAll(/^ {2}kafka-dissect ([a-z]+) [^.]*? {2}/gm)].map(([, name = '']) => name);
+  const commands = [...stdout.matchAll(/^ {2}([a-z]+)(?: [A-Z]+)? {2}/gm)].map(([, name = '']) => name);
   t.true(commands.length > 1, stdout);
   for (const command of ['', ...commands]) {
     const help = await runCli([...(command === '' ? [] : [command]), '--help']);

@@ -42,7 +42,7 @@ export function readCommandLine(args: readonly string[]): CommandLine {
 
   // Declaring the options that aren't given would add a tenth to a small run.
   const options = Object.fromEntries(Object.entries(command.options).filter(([name]) => given.includes(name)));
-  const parser = parserOf({ options }).fail((message) => refuse(reworded(message, command, words)));
+  const parser = parserOf(options).fail((message) => refuse(reworded(message, command, words)));
   const { _: __, read = [], '--': rest = [], ...values } = parser.parseSync(words);
   const [, operand = ''] = at < 0 ? [] : positionals.splice(at, command.operand ? 2 : 1);
   refuse(operandProblem(command, operand));
@@ -52,8 +52,8 @@ export function readCommandLine(args: readonly string[]): CommandLine {
   return { command, asksFor: 'run', parsed: { ...values, operand, inputs, afterRedact } };
 }
 
-/** A yargs that parses and validates a command's options, and lists them for its help. */
-export function parserOf({ options }: Pick<Command, 'options'>): Argv {
+/** A yargs that parses and validates these options. */
+function parserOf(options: OptionTable): Argv {
   const parser = yargs().scriptName('kafka-dissect').detectLocale(false).help(false).version(false);
   for (const [name, option] of Object.entries(options)) {
     const coerce = (given: string | string[]) => optionValue(name, option, [given].flat());

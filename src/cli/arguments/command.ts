@@ -2,10 +2,18 @@ import type { InferredOptionType, Options } from 'yargs';
 import type { ExitCode } from '../exit-code.ts';
 import type { Streams } from '../io/streams.ts';
 
+/** The headings of `--help`, in their order. */
+export const OPTION_GROUPS = ['Input', 'Comparison', 'Filters', 'Output', 'Trees', 'Privacy', 'Diagnostics', 'Help'] as const;
+export type OptionGroup = (typeof OPTION_GROUPS)[number];
+
 /** An option as yargs takes it, and what yargs has no setting for. */
 export interface Option extends Options {
   readonly type: 'string' | 'boolean';
   readonly alias?: string;
+  readonly describe: string;
+  readonly group: OptionGroup;
+  /** What the help calls its value: `TIME` of `--since TIME`. */
+  readonly valueName?: string;
   /** Its values are separated by commas, and add up where it is given again. */
   readonly isList?: boolean;
   /** The options that this one is short for, each as `--name=value`. */
@@ -55,8 +63,8 @@ export interface Command<Table extends OptionTable = OptionTable> {
 }
 
 const helpOptions = {
-  help: { alias: 'h', type: 'boolean', describe: 'Explain every option; -h is a short help' },
-  version: { type: 'boolean', describe: 'Print the version' },
+  help: { alias: 'h', type: 'boolean', group: 'Help', describe: 'Explain every option; -h is a short help' },
+  version: { type: 'boolean', group: 'Help', describe: 'Print the version' },
 } as const satisfies OptionTable;
 
 /** Has the compiler compare a command's options with what its `run` takes, and adds the options of every command. */

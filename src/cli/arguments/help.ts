@@ -1,37 +1,76 @@
 import { wrapText } from '../../output/wrap.ts';
-import type { Command } from './command.ts';
-import { parserOf } from './command-line.ts';
+import { type Command, OPTION_GROUPS, type Option } from './command.ts';
 import { DEFAULT_COMMAND, NAMED_COMMANDS } from './commands.ts';
+import { listed } from './suggestions.ts';
 
-const MAX_COLUMNS = 110;
-/** Where the meanings of the default command's examples begin. */
-const EXAMPLE_COLUMNS = 62;
-/** Stands for our text in yargs' help, since yargs would take its indentation away. */
-const MARK = '<usage>';
+const COLUMNS = 80;
+/** Where the descriptions of options and commands begin. */
+const DESCRIPTION_COLUMN = 26;
 
 const MAIN_USAGE = `kafka-dissect reads packet captures and prints the Kafka DescribeConfigs exchanges in them.
 
 Usage: kafka-dissect [options] CAPTURE..
        kafka-dissect COMMAND [options] CAPTURE..`;
 
-/** `--help`: usage, examples and every option. */
-export async function wholeHelp(command: Command, width: number | null): Promise<string> {
-  const columns = Math.min(MAX_COLUMNS, width ?? MAX_COLUMNS);
+export const EXIT_CODES: readonly (readonly [codes: string, meaning: string])[] = [
+  ['0', 'All input was read'],
+  ['1', 'A capture could not be read to its end'],
+  ['2', 'The command line is wrong'],
+  ['3', 'With --strict: something was lost or malformed'],
+  ['70', 'A bug in kafka-dissect'],
+  ['74', "The output can't be written"],
+  ['130, 143', 'Ended by SIGINT (Ctrl-C) or SIGTERM'],
+];
+
+/** `--help`: usage, examples and every option, in 80 columns. */
+export function wholeHelp(command: Command): string {
   const isMain = command === DEFAULT_COMMAND;
-  const parser = parserOf(command).usage(MARK).wrap(columns);
-  if (isMain) {
-    parser.epilogue(`Exit codes: ${EXIT_CODES}`);
-    for (const { name, operand, describe } of NAMED_COMMANDS) parser.command(operand ? `${name} <${operand.name}>` : name, describe);
-  }
-  const lines = `${isMain ? MAIN_USAGE : usageOf(command)}\n\n${command.about}\n\nExamples:`
+  const introduction = `${isMain ? MAIN_USAGE : usageOf(command)}\n\n${command.about}`
     .split('\n')
-    .flatMap((line) => (line.length <= columns || line.startsWith(' ') ? line : wrapText(line, columns)));
-  const text = [...lines, ...examplesOf(command, isMain ? columns : 0)].join('\n');
-  return `${(await parser.getHelp()).replace(MARK, () => text)}\n`;
+    .flatMap((line) => (line.startsWith(' ') ? line : wrapText(line, COLUMNS)));
+  const commands = NAMED_COMMANDS.map(({ name, operand, describe }) => entry(`${name} ${operand?.name ?? ''}`, describe));
+  const sections = [
+    introduction.join('\n'),
+    section('Examples', examplesOf(command)),
+    section('Commands', isMain ? commands : []),
+    ...optionsByGroup(command).map(([group, options]) => section(group, options.map(optionEntry))),
+    section('Exit codes', isMain ? EXIT_CODES.map(([codes, meaning]) => entry(codes, meaning)) : []),
+  ];
+  return `${sections.filter((text) => text !== '').join('\n\n')}\n`;
 }
 
-export const EXIT_CODES = `0 read to the end, 1 a capture could not be read whole, 2 usage, 3 something was lost (--strict),
-70 a bug, 74 the output can't be written, 130 and 143 after SIGINT and SIGTERM.`;
+/** The groups in which a command has options, in the order of the help. */
+export function optionsByGroup({ options }: Command): [group: string, options: [name: string, option: Option][]][] {
+  const all = Object.entries(options);
+  const used = OPTION_GROUPS.filter((group) => all.some(([, option]) => option.group === group));
+  return used.map((group) => [group, all.filter(([, option]) => option.group === group)]);
+}
+
+/** What follows an option's name: ` TIME`, or `[=KEY]` where the value is optional. */
+export function valueSyntax({ valueName, requiresArg }: Option): string {
+  if (valueName === undefined) return '';
+  return requiresArg ? ` ${valueName}` : `[=${valueName}]`;
+}
+
+/** With the values that the option takes, where those are fixed. */
+export function optionDescription({ describe, valueName, choices }: Option): string {
+  return choices === undefined ? describe : `${describe}. ${valueName} is ${listed(choices, 'or')}`;
+}
+
+function optionEntry([name, option]: [string, Option]): string {
+  const short = option.alias === undefined ? '' : `-${option.alias}, `;
+  return entry(`${short}--${name}${valueSyntax(option)}`, optionDescription(option));
+}
+
+function entry(term: string, description: string): string {
+  const lines = wrapText(description, COLUMNS - DESCRIPTION_COLUMN);
+  return `  ${term} `.padEnd(DESCRIPTION_COLUMN) + lines.join(`\n${' '.repeat(DESCRIPTION_COLUMN)}`);
+}
+
+/** Empty without entries. */
+function section(title: string, entries: readonly string[]): string {
+  return entries.length === 0 ? '' : [`${title}:`, ...entries].join('\n');
+}
 
 /** `kafka-dissect -h`: fits on a terminal of 24 lines of 80 columns. */
 const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the DescribeConfigs exchanges
@@ -59,21 +98,16 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
 kafka-dissect --help explains every option, kafka-dissect COMMAND -h a command.
 `;
 
-const COLUMNS = 80;
-
 /** The short help of a command, on a screen of 24 lines of 80 columns. */
 export function shortHelp(command: Command): string {
-  const { name, describe, options } = command;
+  const { name, describe } = command;
   if (name === '') return SHORT_HELP;
-  const shown = examplesOf(command).filter((example) => example.split('\n').every((line) => line.length <= COLUMNS));
-  const names = Object.keys(options)
-    .map((option) => `--${option}`)
-    .join(' ');
+  const names = optionsByGroup(command).flatMap(([, options]) => options.map(([option]) => `--${option}`));
   return `${[
     usageOf(command),
     `${describe}.`,
-    ...(shown.length === 0 ? [] : [shown.join('\n')]),
-    `Options: ${names}`.replaceAll(new RegExp(`(.{1,${COLUMNS - 2}})(?: |$)`, 'g'), '$1\n  ').trimEnd(),
+    examplesOf(command).join('\n'),
+    wrapText(`Options: ${names.join(' ')}`, COLUMNS - 2).join('\n  '),
     `kafka-dissect ${name} --help explains them.`,
   ].join('\n\n')}\n`;
 }
@@ -82,11 +116,6 @@ function usageOf({ name, operand, inputs }: Command): string {
   return ['Usage: kafka-dissect', name, operand?.name, '[options]', inputs].filter(Boolean).join(' ');
 }
 
-/** Each with its meaning beside it where `columns` have room, else below it. */
-function examplesOf({ examples }: Command, columns = 0): string[] {
-  return examples.map(([example, about]) => {
-    const command = `  ${example.replace('$0', 'kafka-dissect')}`;
-    const line = `${command.padEnd(EXAMPLE_COLUMNS)}  ${about}`;
-    return line.length <= columns ? line : `${command}\n      ${about}`;
-  });
+function examplesOf({ examples }: Command): string[] {
+  return examples.map(([example, about]) => `  ${example.replace('$0', 'kafka-dissect')}\n      ${about}`);
 }

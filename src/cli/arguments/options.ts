@@ -3,139 +3,152 @@ import type { TrafficRow } from '../../printed/traffic-rows.ts';
 import { apiKeyNamed } from '../../schema/api-keys.ts';
 import { UsageError } from '../usage-error.ts';
 import { parseByteSize } from './byte-size.ts';
+import type { OptionGroup } from './command.ts';
 
 // Every option of every command. An option takes a value in all commands or in none, since it may stand before the command's name.
 
-const flag = (describe: string) => ({ type: 'boolean', describe }) as const;
-const value = (describe: string) => ({ type: 'string', requiresArg: true, describe }) as const;
-const choice = <const Choice extends string>(choices: readonly Choice[], describe: string) => ({ ...value(describe), choices });
-const group = 'Filters:';
-const filter = (describe: string) => ({ ...value(describe), group });
-const listFilter = (describe: string) => ({ ...filter(describe), isList: true });
+const flag = (group: OptionGroup, describe: string) => ({ type: 'boolean', group, describe }) as const;
+const value = (group: OptionGroup, valueName: string, describe: string) =>
+  ({ type: 'string', requiresArg: true, group, valueName, describe }) as const;
+const filter = (valueName: string, describe: string) => value('Filters', valueName, describe);
+const listFilter = (valueName: string, describe: string) => ({ ...filter(valueName, describe), isList: true });
+
+/** The help lists the choices after the description. */
+function outputChoice<const Choice extends string>(valueName: string, choices: readonly Choice[], describe: string) {
+  return { ...value('Output', valueName, describe), choices };
+}
 
 function formatOptions<const Format extends string>(formats: readonly Format[], describe: string) {
   return {
-    format: { ...choice(formats, describe), alias: 'f', synonyms: new Map([['json', 'ndjson']]) },
-    json: { ...flag('The same as --format ndjson'), means: ['--format=ndjson'] },
+    format: { ...outputChoice('FORMAT', formats, describe), alias: 'f', synonyms: new Map([['json', 'ndjson']]) },
+    json: { ...flag('Output', 'The same as --format ndjson'), means: ['--format=ndjson'] },
   };
 }
 
 function rowsOption<Type extends string>(types: readonly Type[]) {
-  return choice(types, 'Print only the rows of this type, and all of them');
+  return outputChoice('TYPE', types, 'Print all rows of one type, as NDJSON names it, and no others');
 }
 
-const pagerOptions = { 'no-pager': flag("Don't open long output in a pager (PAGER, or less)") };
-const secretOptions = { 'show-secrets': flag('Print sensitive values instead of their lengths') };
+const pagerOptions = { 'no-pager': flag('Output', "Don't open long output in a pager (PAGER, or less)") };
+const secretOptions = { 'show-secrets': flag('Privacy', 'Print sensitive values instead of their lengths') };
 
 /** Of every command that reads captures. */
 export const captureOptions = {
-  read: { ...value('Read this capture, as in tcpdump and tshark; -r is optional'), alias: 'r', array: true },
-  interface: { ...value('Capture from this network interface instead of reading files (needs tcpdump or dumpcap)'), alias: 'i' },
-  filter: { ...value("With --interface: capture only these packets, as in 'port 9092'"), implies: 'interface' },
+  read: { ...value('Input', 'CAPTURE', 'Read this capture, as in tcpdump; -r is optional'), alias: 'r', array: true },
+  interface: {
+    ...value('Input', 'NAME', 'Capture from this network interface instead of reading files (needs tcpdump or dumpcap)'),
+    alias: 'i',
+  },
+  filter: { ...value('Input', 'EXPRESSION', "With --interface: capture only these packets, as in 'port 9092'"), implies: 'interface' },
   keylog: {
-    ...value('Decrypt TLS with the secrets in this key log, as SSLKEYLOGFILE or a Java agent writes it; may be given several times'),
+    ...value('Input', 'FILE', 'Decrypt TLS with the secrets in this key log, as SSLKEYLOGFILE or a Java agent writes it; may be repeated'),
     array: true,
   },
   'max-frame': {
-    ...value('Skip Kafka frames larger than this (default: 100MiB)'),
+    ...value('Input', 'SIZE', 'Skip larger Kafka frames (default: 100MiB)'),
     coerce: (text: string) => parseByteSize('--max-frame', text),
   },
-  strict: flag('Exit with 3 if anything was lost or malformed'),
-  quiet: { ...flag('Print only errors on stderr'), alias: 'q', conflicts: 'verbose' },
-  verbose: flag('Print every diagnostic as it occurs, including repeats and notices'),
+  strict: flag('Diagnostics', 'Exit with 3 if anything was lost or malformed'),
+  quiet: { ...flag('Diagnostics', 'Print only errors on stderr'), alias: 'q', conflicts: 'verbose' },
+  verbose: flag('Diagnostics', 'Print every diagnostic as it occurs, including repeats and notices, and the full closing summary'),
   ...pagerOptions,
   redact: {
     type: 'string',
+    group: 'Privacy',
+    valueName: 'KEY',
     conflicts: 'show-secrets',
     describe:
       'Print pseudonyms for client ids, principals, addresses, resource names and values, so that you can share the output. ' +
-      '--redact=KEY gives the same pseudonyms each time. Config keys, ports, times and file names stay',
+      'The same KEY gives the same pseudonyms. Config keys, ports, times and file names stay',
   },
 } as const;
 
 /** Each is a member of the library's `FilterOptions`. */
 export const filterOptions = {
-  'client-id': listFilter("Only these client ids: a name, a pattern ('app-*') or a /regex/"),
-  client: listFilter('Only clients at these addresses: 10.0.0.9, 10.0.0.0/8, 2001:db8::/32, 10.0.0.9:51234'),
-  server: listFilter('Only brokers at these addresses or ports: 10.0.0.1:9092, 9092'),
-  resource: listFilter("Only these resources: topic:orders, broker:1, group:'app-*', or of any type 'orders*'"),
-  topic: listFilter('Only these topics: short for --resource topic:NAME'),
-  group: listFilter('Only these consumer groups: short for --resource group:NAME'),
-  key: listFilter("Only these config keys: retention.ms, 'retention.*', /\\.ms$/; the others are left out, and counted"),
-  'non-default': { ...flag('Only configs that override the default (unreliable in DescribeConfigs v0)'), group },
+  'client-id': listFilter('IDS', "Only these client ids: a name, a pattern ('app-*') or a /regex/"),
+  client: listFilter('ADDRESSES', 'Only clients at these addresses: 10.0.0.9, 10.0.0.0/8, 2001:db8::/32, 10.0.0.9:51234'),
+  server: listFilter('ADDRESSES', 'Only brokers at these addresses or ports: 10.0.0.1:9092, 9092'),
+  resource: listFilter('TYPE:NAME', "Only these resources: topic:orders, broker:1, group:'app-*', or of any type 'orders*'"),
+  topic: listFilter('NAMES', 'Only these topics: short for --resource topic:NAME'),
+  group: listFilter('NAMES', 'Only these consumer groups: short for --resource group:NAME'),
+  key: listFilter('KEYS', "Only these config keys: retention.ms, 'retention.*', /\\.ms$/; the others are left out, and counted"),
+  'non-default': flag('Filters', 'Only configs that override the default (unreliable in DescribeConfigs v0)'),
   error: {
-    ...listFilter('Only responses with an error: any, or these: 29, TOPIC_AUTHORIZATION_FAILED, TopicAuthorizationException'),
+    ...listFilter('ERRORS', 'Only responses with an error: any, or these: 29, TOPIC_AUTHORIZATION_FAILED, TopicAuthorizationException'),
     requiresArg: false,
     nargs: 1,
   },
-  status: listFilter('Only exchanges that are complete, partial or unanswered'),
-  'api-version': listFilter('Only these versions of the API: 4, 0-2'),
-  'slower-than': filter('Only exchanges with a higher latency (end of request to end of response): 200ms, 1.5s'),
+  status: listFilter('STATUSES', 'Only exchanges that are complete, partial or unanswered'),
+  'api-version': listFilter('VERSIONS', 'Only these versions of the API: 4, 0-2'),
+  'slower-than': filter('DURATION', 'Only exchanges with a higher latency (end of request to end of response): 200ms, 1.5s'),
   since: filter(
+    'TIME',
     'Only from this time on: 18:15, 2026-11-29T18:15:00Z, a timestamp from a log, epoch milliseconds, or +30s after the first packet',
   ),
-  until: filter('Only before this time: as --since'),
-  stream: listFilter('Only these TCP streams (tcp.stream in Wireshark): 3, 0-9'),
+  until: filter('TIME', 'Only before this time, written as for --since'),
+  stream: listFilter('NUMBERS', 'Only these TCP streams (tcp.stream in Wireshark): 3, 0-9'),
 };
 
 const apiOptions = {
   api: {
-    ...value('Print the exchanges of these APIs instead of DescribeConfigs, by name or key (32,AlterConfigs), or all'),
-    isList: true,
+    ...listFilter('APIS', 'Print the exchanges of these APIs instead of DescribeConfigs, by name or key (32,AlterConfigs), or all'),
     coerce: (text: string) => parseApis('--api', text),
   },
 };
 
 export const colorOptions = {
-  color: choice(['always', 'auto', 'never'], 'When to use colour (default: auto, on a terminal)'),
-  'no-color': { ...flag('The same as --color never'), conflicts: 'color' },
+  color: outputChoice('WHEN', ['always', 'auto', 'never'], 'When to use colour (default: auto, on a terminal)'),
+  'no-color': { ...flag('Output', 'The same as --color never'), conflicts: 'color' },
 };
 
 export const timeOptions = {
-  local: { ...flag('Use the local time zone instead of UTC, also for --since and --until (not in NDJSON)'), conflicts: 'relative' },
-  relative: flag('Show times as seconds since the first packet (not in NDJSON)'),
+  local: {
+    ...flag('Output', 'Use the local time zone instead of UTC, also for --since and --until (not in NDJSON)'),
+    conflicts: 'relative',
+  },
+  relative: flag('Output', 'Show times as seconds since the first packet (not in NDJSON)'),
 };
 
 /** How messages are printed. */
 const messageOptions = {
-  trees: { ...flag('The same as --format tree --full'), alias: 'V', means: ['--format=tree', '--full=true'] },
-  full: flag("Trees: don't cut long values"),
-  'no-about': flag('Trees: omit the field descriptions'),
-  hex: flag('Trees: add the byte layout'),
-  depth: { ...value('Trees: collapse fields below this depth'), coerce: (text: string) => parseCount('--depth', text) },
+  trees: { ...flag('Trees', 'The same as --format tree --full'), alias: 'V', means: ['--format=tree', '--full=true'] },
+  full: flag('Trees', "Don't cut long values"),
+  'no-about': flag('Trees', 'Omit the field descriptions'),
+  hex: flag('Trees', 'Add the byte layout'),
+  depth: { ...value('Trees', 'N', 'Collapse fields below this depth'), coerce: (text: string) => parseCount('--depth', text) },
   ...colorOptions,
   ...secretOptions,
-  'show-records': flag('Print the keys, values and headers of records, which may hold personal data'),
+  'show-records': flag('Privacy', 'Print the keys, values and headers of records, which may hold personal data'),
 };
 
 export const dissectOptions = {
-  ...captureOptions,
-  ...apiOptions,
-  ...filterOptions,
   ...formatOptions(
     ['tree', 'ndjson', 'line', 'configs'],
     'Output format (default: trees without repeats on a terminal, ndjson otherwise). ' +
       'tree prints every exchange in full, line one line per exchange, configs one per config',
   ),
+  ...captureOptions,
+  ...apiOptions,
+  ...filterOptions,
   ...messageOptions,
   ...timeOptions,
-  count: { ...value('Stop after this many exchanges'), alias: 'c', coerce: (text: string) => parseCount('--count', text, 1) },
+  count: { ...filter('N', 'Stop after this many exchanges'), alias: 'c', coerce: (text: string) => parseCount('--count', text, 1) },
   write: {
-    ...value('Write the packets of the exchanges as a pcapng capture to this file, instead of printing them; - for standard output'),
+    ...value('Output', 'FILE', 'Write the packets of the exchanges to a pcapng file instead of printing them; - is standard output'),
     alias: 'w',
   },
-  events: flag('NDJSON: add lines for the diagnostics and, last, for the summary'),
+  events: flag('Diagnostics', 'Add lines to the NDJSON for the diagnostics and, last, for the summary'),
 };
 
 const treeOrNdjson = formatOptions(['tree', 'ndjson'], 'Output format (default: tree on a terminal, ndjson otherwise)');
 
-export const showOptions = { ...captureOptions, ...apiOptions, ...treeOrNdjson, ...messageOptions, ...timeOptions };
+export const showOptions = { ...treeOrNdjson, ...captureOptions, ...apiOptions, ...messageOptions, ...timeOptions };
 
 /** Of every command that answers in rows. */
 export const answerOptions = {
+  ...formatOptions(['table', 'ndjson', 'csv', 'markdown'], 'Output format (default: table on a terminal, ndjson otherwise)'),
   ...captureOptions,
   ...filterOptions,
-  ...formatOptions(['table', 'ndjson', 'csv', 'markdown'], 'Output format (default: table on a terminal, ndjson otherwise)'),
   ...timeOptions,
   ...colorOptions,
   ...secretOptions,
@@ -167,21 +180,21 @@ export const trafficOptions = { ...answerOptions, rows: rowsOption<TrafficRow['t
 
 export const traceOptions = {
   ...answerOptions,
-  api: { ...apiOptions.api, ...value('Only these APIs, by name or key: JoinGroup,SyncGroup'), isList: true },
-  full: flag('Also show setup and housekeeping that went well, such as ApiVersions and FindCoordinator'),
+  api: { ...apiOptions.api, describe: 'Only these APIs, by name or key: JoinGroup,SyncGroup' },
+  full: flag('Output', 'Also show setup and housekeeping that went well, such as ApiVersions and FindCoordinator'),
 };
 
 export const timelineOptions = { ...answerOptions };
 
 export const diffOptions = {
-  left: value('One side: @TIME, topic:NAME, broker:ID, server:ADDRESS:PORT or a capture'),
-  right: value('The other side, of the same kind'),
+  left: value('Comparison', 'SIDE', 'One side: @TIME, topic:NAME, broker:ID, server:ADDRESS:PORT or a capture'),
+  right: value('Comparison', 'SIDE', 'The other side, of the same kind'),
   ...answerOptions,
 };
 
 export const reportOptions = {
-  output: { ...value('File to write; standard output where not given'), alias: 'o' },
-  empty: flag('Write the page without data: it reads captures that are dropped on it'),
+  output: { ...value('Output', 'FILE', 'The file to write (default: standard output)'), alias: 'o' },
+  empty: flag('Output', 'Write the page without data: it reads captures that are dropped on it'),
   ...captureOptions,
   ...filterOptions,
 };
@@ -189,21 +202,21 @@ export const reportOptions = {
 const parseVersion = (text: string) => parseCount('--api-version', text);
 
 export const explainOptions = {
-  'api-version': { ...value('Version of the API (default: the newest)'), coerce: parseVersion },
-  request: { ...flag('Only the request'), conflicts: 'response' },
-  response: flag('Only the response'),
+  'api-version': { ...filter('VERSION', 'Version of the API (default: the newest)'), coerce: parseVersion },
+  request: { ...flag('Filters', 'Only the request'), conflicts: 'response' },
+  response: flag('Filters', 'Only the response'),
   ...colorOptions,
   ...pagerOptions,
 };
 
 export const decodeOptions = {
-  request: { ...flag('The frames are requests, however malformed'), conflicts: ['response', 'api'] },
-  response: flag('The frames are responses'),
-  api: { ...value('The API of responses that have no request before them, by name or key'), coerce: parseApi },
-  'api-version': { ...value('The version of those responses (default: the newest that fits)'), coerce: parseVersion },
+  request: { ...flag('Input', 'The frames are requests, however malformed'), conflicts: ['response', 'api'] },
+  response: flag('Input', 'The frames are responses'),
+  api: { ...value('Input', 'API', 'The API of responses that have no request before them, by name or key'), coerce: parseApi },
+  'api-version': { ...value('Input', 'VERSION', 'The version of those responses (default: the newest that fits)'), coerce: parseVersion },
   ...treeOrNdjson,
   ...messageOptions,
-  hex: flag('Trees: add the byte layout, as decode always does'),
+  hex: flag('Trees', 'Add the byte layout, as decode always does'),
   strict: captureOptions.strict,
   quiet: captureOptions.quiet,
   ...pagerOptions,
