@@ -153,7 +153,8 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ILLEGAL_GENERATION: retriable('the group has rebalanced since this member joined', REJOINS, CHECK_MEMBER),
   INCONSISTENT_GROUP_PROTOCOL: failure(
     'the member has no assignor or protocol type in common with the group',
-    'Give all members a common partition.assignment.strategy. If two applications share the group id, ' +
+    "Add an assignor that the running members have to this member's partition.assignment.strategy. " +
+      'If two applications share the group id, ' +
       'first copy the offsets of one to a new group, then move it there: a group without offsets starts at auto.offset.reset.',
   ),
   INVALID_GROUP_ID: failure('the group id is empty or invalid', "Set the client's group.id."),
@@ -228,7 +229,8 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   INVALID_TRANSACTION_TIMEOUT: failure(
     "transaction.timeout.ms is above the broker's transaction.max.timeout.ms",
-    "Lower the producer's timeout, or raise the broker's maximum.",
+    "Raise the broker's maximum. Lower the producer's timeout only if its transactions, and its restarts, are shorter than that: a " +
+      "sink that commits at checkpoints, as Flink's does, loses the records of a transaction that times out.",
   ),
   CONCURRENT_TRANSACTIONS: retriable(
     'the previous transaction is still completing',
@@ -273,7 +275,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   DELEGATION_TOKEN_AUTH_DISABLED: failure(
     'delegation tokens are not enabled',
-    'Set delegation.token.secret.key on all brokers and controllers.',
+    'Set the same delegation.token.secret.key on all brokers and controllers.',
   ),
   DELEGATION_TOKEN_NOT_FOUND: failure('the delegation token does not exist', 'Create a new token.'),
   DELEGATION_TOKEN_OWNER_MISMATCH: failure(
@@ -580,7 +582,8 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
       "the topic's cleanup.policy does not allow deleting records",
       'To remove keys from a compacted topic, write tombstones. To use DeleteRecords, ' +
         'first set retention.ms=-1 and retention.bytes=-1 on the topic, and only then add "delete" to cleanup.policy: ' +
-        'otherwise retention deletes every old key.',
+        'otherwise retention deletes every old key. Leave the internal topics of Kafka, Connect and Schema Registry as they are: ' +
+        'Connect, for one, does not start unless its topics are only compacted.',
     ),
   },
   InitProducerId: {

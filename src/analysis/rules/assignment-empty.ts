@@ -17,8 +17,9 @@ export const assignmentEmpty: Rule = {
     what: 'A member of a consumer group was assigned no partition, so it receives no records and no error.',
     routineWhen: 'It is meant as a standby.',
     action:
-      'A partition goes to one member only: run fewer members. If the order within a key does not matter, add partitions, ' +
-      'which cannot be undone. If each should get all records, choose its auto.offset.reset, then give it its own group.id.',
+      'A partition goes to one member only: run fewer members. Add partitions only if the order within a key does not matter and no ' +
+      'Kafka Streams application keeps state for the topic; that cannot be undone. If each member should get all records, choose its ' +
+      'auto.offset.reset, then give it its own group.id.',
   },
   *find(cluster) {
     const { groups, topics } = cluster;

@@ -17,7 +17,9 @@ export const connectionChurn: Rule = {
   docs: {
     what: 'A host opens connections again and again, and closes each within seconds. Every one costs handshakes, a login and Metadata.',
     routineWhen: 'It runs many short jobs or command-line tools.',
-    action: 'Create one producer, consumer or admin client for each process, and reuse it.',
+    action:
+      'Reuse clients: one producer or admin client can serve a whole process. A Java consumer is not thread-safe, so keep one for ' +
+      'each thread.',
   },
   find(cluster) {
     const churning = shortConnections(cluster, 'done').filter((group) => !hasForeignPort(group[0].server) && isFrequent(group));

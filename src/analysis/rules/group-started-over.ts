@@ -11,7 +11,9 @@ export const groupStartedOver: Rule = {
   docs: {
     what: 'A group rebalanced many times, though no consumer kept leaving and rejoining.',
     routineWhen: 'The application was deployed or scaled at that time.',
-    action: 'If not, look for changing subscriptions. Static membership (group.instance.id) avoids rebalances at restarts.',
+    action:
+      'If the application was not deployed or scaled, look for changing subscriptions. Static membership avoids a rebalance at a ' +
+      'restart within the session timeout. Give each consumer its own group.instance.id for that: those that share one are fenced.',
   },
   *find(cluster) {
     for (const [group, loops] of rejoinLoops(cluster)) {

@@ -20,8 +20,9 @@ export const rebalanceSlow: Rule = {
     what: 'A rebalance waited long for a member that was busy or gone. Meanwhile the partitions to be assigned were not read.',
     routineWhen: 'A consumer was killed once, or takes that long for a poll by design.',
     action:
-      'Close consumers at shutdown, so that they send LeaveGroup. For a busy member, lower max.poll.records. ' +
-      '`summary --rows rebalance` has the account of each rebalance.',
+      'Close consumers at shutdown, so that they send LeaveGroup. Static members, and Kafka Streams with the classic protocol, by ' +
+      'default stay in the group when closed: there the session timeout decides how long the others wait. For a busy member, lower ' +
+      'max.poll.records. `summary --rows rebalance` has the account of each rebalance.',
   },
   causedBy: ['group-unsettled', 'broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {

@@ -34,8 +34,9 @@ export const topicDiffers: Rule = {
       'CreateTopics never alters a topic that exists.',
     routineWhen: "The topic was tuned after its creation, and the client's values are only meant for a first start.",
     action:
-      'Find out which value is right, and who else uses the topic: a shorter retention or another cleanup.policy deletes records, ' +
-      'and more partitions move keys. Then alter the topic, or correct the client. Do not delete the topic: its records would be lost.',
+      'Find out which value is right, and who else uses the topic: a shorter retention or another cleanup.policy deletes records, and ' +
+      'more partitions move keys and can stop Kafka Streams and Connect. Then alter the topic, or correct the client. Do not delete ' +
+      'the topic: its records would be lost.',
   },
   *find(cluster) {
     for (const { writes, differences } of mismatches(cluster)) {

@@ -15,8 +15,8 @@ export const windowLimited: Rule = {
     routineWhen: 'That throughput is enough.',
     action:
       'Raise the buffers to bandwidth times round trip: send.buffer.bytes and receive.buffer.bytes in Java clients, ' +
-      'socket.send.buffer.bytes and socket.receive.buffer.bytes in brokers and librdkafka. Linux caps them at net.core.wmem_max and ' +
-      'rmem_max.',
+      'socket.send.buffer.bytes and socket.receive.buffer.bytes in brokers and librdkafka, and replica.socket.receive.buffer.bytes in ' +
+      'a broker that fetches as a follower. Linux caps them at net.core.wmem_max and rmem_max.',
   },
   *find(cluster) {
     for (const fault of faultsOf(cluster, 'window')) {

@@ -27,6 +27,9 @@ const set = (at: number, key: string, value: string, resource = 'topic:orders') 
 const remove = (at: number, key: string, value = '') => alter(at, 'topic:orders', [[key, DELETE, value]]);
 const retention = (at: number, value: string, source = DEFAULT) => read(at, { 'retention.ms': value }, source);
 const changing = (key: string, from: string, to: string) => [ops(read(1, { [key]: from }, OWN), set(2, key, to))];
+const compactedAgainstDefault = (topic: string) => [
+  ops(read(1, { 'cleanup.policy': 'compact' }, OWN, `topic:${topic}`), set(2, 'log.cleanup.policy', 'delete', 'broker:')),
+];
 const topics = (length: number) => Array.from({ length }, (_, at) => `topic:t${at + 1}`);
 const forwarded = (said: Said): Talk => ({
   client: '10.0.0.2:40003',
@@ -92,6 +95,15 @@ export const configScenes: readonly Scene[] = [
     says: /^notice: "ops" set log.retention.ms of all brokers to 7 days, .* no effect on topic "orders": its own retention.ms of 1 hour/,
     nearMiss: [ops(retention(1, hour, OWN), set(2, 'log.retention.ms', week, 'broker:'), remove(3, 'retention.ms'))],
   },
+  ...['__consumer_offsets', '__transaction_state'].map(
+    (own): Scene => ({
+      code: 'config-overridden',
+      about: `a compacted topic is told to keep its override, and ${own} is not reported`,
+      trigger: compactedAgainstDefault('connect-offsets'),
+      says: /no effect on topic "connect-offsets": its own cleanup.policy of compact overrides it. Keep the override of a compacted topic/,
+      nearMiss: compactedAgainstDefault(own),
+    }),
+  ),
   {
     code: 'config-overridden',
     about: "a broker's dynamic value hides that of all brokers, its static one doesn't",
