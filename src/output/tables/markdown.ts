@@ -4,6 +4,11 @@ import { type Cell, type Table, TablePrinter } from './table.ts';
 
 /** What could become markup or end a cell; links that GitHub's dialect finds by itself included. */
 const MARKUP = /[\\`*_[\]<>&|~@$]|(?<=https?|ftp):|(?<=www)\./gi;
+/**
+ * Marks for which a backslash is not used. cmark-gfm looks for e-mail addresses after it has resolved escapes and entities
+ * (`postprocess_text` in autolink.c), so only another node, here an empty comment, keeps `user@REALM.COM` from becoming a link.
+ */
+const REPLACEMENTS: Readonly<Record<string, string>> = { '<': '&lt;', '&': '&amp;', '@': '@<!-- -->' };
 /** What would begin a heading or a list at the start of a paragraph. */
 const BLOCK_MARK = /^[#+-]|(?<=^\d+)[.)](?= |$)/;
 
@@ -33,5 +38,5 @@ function inline({ text, isCommand }: Omit<Cell, 'style'>): string {
   const shown = unwrapped(safeText(text));
   // Nothing can be escaped in a code span, so only a harmless command gets one.
   if (isCommand && !/[`<[|]/.test(shown)) return `\`${shown}\``;
-  return shown.replace(MARKUP, (mark) => (mark === '<' ? '&lt;' : mark === '&' ? '&amp;' : `\\${mark}`));
+  return shown.replace(MARKUP, (mark) => REPLACEMENTS[mark] ?? `\\${mark}`);
 }
