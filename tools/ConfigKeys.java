@@ -6,6 +6,7 @@ import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -57,6 +58,10 @@ public class ConfigKeys {
 
     /** As `ConfigHelper` finds the synonyms for a DescribeConfigs response. */
     static Object fallbacks(String owner, String name) throws Exception {
+        if (owner.equals("group")) {
+            Object synonyms = find("ALL_GROUP_CONFIG_SYNONYMS", KAFKA + "coordinator.group.GroupConfig");
+            return synonyms == null ? null : ((Optional<?>) ((Map<?, ?>) synonyms).get(name)).orElse(null);
+        }
         if (owner.equals("topic")) {
             Object synonyms = find("TOPIC_CONFIG_SYNONYMS", KAFKA + "server.config.ServerTopicConfigSynonyms");
             name = synonyms == null ? null : (String) ((Map<?, ?>) synonyms).get(name);

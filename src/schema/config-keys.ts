@@ -49,6 +49,16 @@ export function configKey(resourceType: number, name: string): ConfigKey | undef
   return keys?.find(({ owner }) => owner === ownerOfType.get(resourceType));
 }
 
+/**
+ * The broker keys that limit a group's key (`GroupConfig.validateValues`). They are named after its fallback:
+ * `group.streams.num.standby.replicas` is at most `group.streams.max.standby.replicas`.
+ */
+export function brokerBounds({ owner, fallbacks: [fallback] }: ConfigKey): { min?: ConfigKey | undefined; max?: ConfigKey | undefined } {
+  if (owner !== 'group' || fallback === undefined) return {};
+  const bound = (side: string) => configKey(BROKER, fallback.replace(/^(group\.\w+)\.(?:num\.)?/, `$1.${side}.`));
+  return { min: bound('min'), max: bound('max') };
+}
+
 export function isClientKey({ owner }: ConfigKey): boolean {
   return owner === 'producer' || owner === 'consumer' || owner === 'admin';
 }

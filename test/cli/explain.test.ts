@@ -34,6 +34,10 @@ for (const [name, expected] of [
   ['group-unsettled', /^group-unsettled: a finding of summary\n/],
   ['frames-skipped', /^frames-skipped: a diagnostic \(warning\)\n.*already open/s],
   ['NotEnoughReplicasException', /^NOT_ENOUGH_REPLICAS: Kafka error 19\n.*The ISR is smaller/s],
+  ['config-overridden', /Keep the overrides of internal topics: Kafka, Connect, Streams and Schema Registry/],
+  ['records-duplicated', /will not start with retries=0, or with max.in.flight.requests.per.connection above 5/],
+  ['rebalance-slow', /Static members, and Kafka Streams .* session timeout/],
+  ['window-limited', /replica.socket.receive.buffer.bytes/],
   ['error:29', /\n {2}READ on TOPIC: Fetch, .*\n {2}CLUSTER_ACTION on CLUSTER: Fetch \(follower\)/],
   ['UNSUPPORTED_VERSION', /Only in particular APIs.*ApiVersions: .*KIP-511/s],
 ] as const)
@@ -51,6 +55,13 @@ for (const [name, expected] of [
   ['compression.type', /a broker config.*a topic config.*a client config/s],
   ['zookeeper.connect', /removed after 3.9/],
   ['share.isolation.level', /a group config.*read_committed, read_uncommitted\n.*since Kafka 4.1,/s],
+  [
+    'consumer.session.timeout.ms',
+    /at least the broker's group.consumer.min.session.timeout.ms, by default 45000.*at most .*60000.*on +the broker's group.consumer.session/s,
+  ],
+  ['streams.num.standby.replicas', /at least 0\n +at most the broker's group.streams.max.standby.replicas, by default 2\n/],
+  ['group.share.record.lock.duration.ms', /Overridden by +a group's share.record.lock.duration.ms/],
+  ['min.insync.replicas', /for one broker or all; with eligible leader replicas .* only for all/],
   ['listener.name.external.ssl.keystore.password', /for one listener\n +Type +password.*one broker at a time/s],
 ] as const)
   test(`explain ${name} prints the catalogue's facts`, async (t) => t.regex((await explain([name])).stdout, expected));

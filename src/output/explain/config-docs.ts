@@ -1,6 +1,6 @@
 import { grouped } from '../../printed/grouped.ts';
 import { listenerConfig } from '../../schema/broker-configs.ts';
-import { type ConfigKey, configKey, configKeys, isClientKey, type KeyRevision } from '../../schema/config-keys.ts';
+import { brokerBounds, type ConfigKey, configKey, configKeys, isClientKey, type KeyRevision } from '../../schema/config-keys.ts';
 import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../schema/configs/key-table.ts';
 import { BROKER } from '../../schema/enums.ts';
 import { meaningOf } from '../../text/config-values.ts';
@@ -16,6 +16,8 @@ const updateTexts = {
   'cluster-wide': 'without a restart, for one broker or all',
   'dynamic-only': 'without a restart; it cannot be set in server.properties',
 };
+/** `ConfigurationControlManager.validateAlterConfig` */
+const MIN_ISR_UPDATE = 'with eligible leader replicas (Kafka 4.0 and later) only for all, and that value cannot be deleted';
 const clientNames: Readonly<Record<string, string>> = { producer: 'producers', consumer: 'consumers', admin: 'admin clients' };
 
 /** The page of `explain KEY`, with a part for each owner of the key; null for a key that Apache Kafka doesn't define. */
@@ -39,20 +41,39 @@ export function configPage(name: string, width: number | null, theme: Theme): st
 }
 
 function factsOf(key: ConfigKey): Record<string, readonly string[]> {
-  const { name, owner, valid, fallbacks } = key;
-  const followers = [...configKeys().values()].flat().filter((other) => other.owner === 'topic' && other.fallbacks.includes(name));
-  const ownUpdate = isClientKey(key) ? "in the client's own settings; no broker can show or change it" : 'without a restart';
+  const { name, owner, fallbacks } = key;
   const order = fallbacks.length > 1 ? ': the first that is set wins' : '';
+  const fallback = fallbacks.length > 0 ? `the broker's ${fallbacks.join(', ')}${order}` : 'no broker config';
   return {
     Type: overReleases(key, ({ type }) => type.toLowerCase()),
     Default: overReleases(key, (revision) => defaultText(name, revision.default)),
-    'Valid values': valid === null ? [] : [validText(valid)],
-    Changes: overReleases(key, ({ update }) => (update === null ? ownUpdate : updateTexts[update])),
-    'Falls back on': owner !== 'topic' ? [] : [fallbacks.length > 0 ? `the broker's ${fallbacks.join(', ')}${order}` : 'no broker config'],
+    'Valid values': validTexts(key),
+    Changes: updateTextsOf(key),
+    'Falls back on': owner === 'topic' || owner === 'group' ? [fallback] : [],
     Synonyms: owner === 'broker' && fallbacks.length > 0 ? [fallbacks.join(', ') + order] : [],
-    'Overridden by': owner === 'broker' ? followers.map((other) => `a topic's ${other.name}`) : [],
+    'Overridden by': overridingKeys(key).map((other) => `a ${other.owner}'s ${other.name}`),
     Releases: [releasesText(key)],
   };
+}
+
+/** The keys of topics and groups that fall back on a broker's key. */
+function overridingKeys({ name, owner }: ConfigKey): ConfigKey[] {
+  if (owner !== 'broker') return [];
+  return [...configKeys().values()].flat().filter((other) => other.owner !== 'broker' && other.fallbacks.includes(name));
+}
+
+function updateTextsOf(key: ConfigKey): string[] {
+  if (isClientKey(key)) return ["in the client's own settings; no broker can show or change it"];
+  const texts = overReleases(key, ({ update }) => (update === null ? 'without a restart' : updateTexts[update]));
+  return key.owner === 'broker' && key.name === 'min.insync.replicas' ? texts.with(0, `${texts[0]}; ${MIN_ISR_UPDATE}`) : texts;
+}
+
+/** A broker's bound is narrower than that of the key's own validator, and takes its place. */
+function validTexts(key: ConfigKey): string[] {
+  const { min, max } = brokerBounds(key);
+  const boundText = (bound: ConfigKey) => `the broker's ${bound.name}, by default ${defaultText(bound.name, bound.default)}`;
+  const own = key.valid === null ? [] : [validText(key.valid)];
+  return [...(min ? [`at least ${boundText(min)}`] : own), ...(max ? [`at most ${boundText(max)}`] : [])];
 }
 
 /** A fact as it is now, then what it was before: `up to Kafka 2.4: 1000012`. */

@@ -84,10 +84,10 @@ connections.max.idle.ms|producer|1.1|4.4|LONG|540000
 connections.max.idle.ms|consumer|1.1|4.4|LONG|540000
 connections.max.idle.ms|admin|1.1|4.4|LONG|300000
 connections.max.reauth.ms|broker|2.2|4.4|LONG|0|read-only
-consumer.assignment.interval.ms|group|4.3|4.4|INT|1000|||[0,...]
-consumer.assignor.offload.enable|group|4.4|4.4|BOOLEAN|true||internal
-consumer.heartbeat.interval.ms|group|4.0|4.4|INT|5000|||[1,...]
-consumer.session.timeout.ms|group|4.0|4.4|INT|45000|||[1,...]
+consumer.assignment.interval.ms|group|4.3|4.4|INT|1000|||[0,...]|group.consumer.assignment.interval.ms
+consumer.assignor.offload.enable|group|4.4|4.4|BOOLEAN|true||internal||group.consumer.assignor.offload.enable
+consumer.heartbeat.interval.ms|group|4.0|4.4|INT|5000|||[1,...]|group.consumer.heartbeat.interval.ms
+consumer.session.timeout.ms|group|4.0|4.4|INT|45000|||[1,...]|group.consumer.session.timeout.ms
 control.plane.listener.name|broker|2.2|3.9|STRING|null|read-only
 controlled.shutdown.enable|broker|1.1|4.4|BOOLEAN|true|read-only
 controlled.shutdown.max.retries|broker|1.1|3.9|INT|3|read-only
@@ -832,8 +832,8 @@ session.timeout.ms|consumer|3.0|4.4|INT|45000
 session.timeout.ms|consumer|1.1|2.8|INT|10000
 share.acknowledgement.mode|consumer|4.1|4.4|STRING|implicit|||[implicit, explicit]
 share.acquire.mode|consumer|4.2|4.4|STRING|BATCH_OPTIMIZED|||[batch_optimized, record_limit]
-share.assignment.interval.ms|group|4.3|4.4|INT|1000|||[0,...]
-share.assignor.offload.enable|group|4.4|4.4|BOOLEAN|true||internal
+share.assignment.interval.ms|group|4.3|4.4|INT|1000|||[0,...]|group.share.assignment.interval.ms
+share.assignor.offload.enable|group|4.4|4.4|BOOLEAN|true||internal||group.share.assignor.offload.enable
 share.auto.offset.reset|group|4.0|4.4|STRING|latest|||[latest, earliest, by_duration:PnDTnHnMn.nS]
 share.coordinator.append.linger.ms|broker|4.2|4.4|INT|-1|read-only||[-1,...]
 share.coordinator.append.linger.ms|broker|4.1|4.1|INT|5|read-only
@@ -850,15 +850,15 @@ share.coordinator.state.topic.replication.factor|broker|4.0|4.4|SHORT|3|read-onl
 share.coordinator.state.topic.segment.bytes|broker|4.0|4.4|INT|104857600|read-only||[1,...]
 share.coordinator.threads|broker|4.0|4.4|INT|1|read-only||[1,...]
 share.coordinator.write.timeout.ms|broker|4.0|4.4|INT|5000|read-only||[1,...]
-share.delivery.count.limit|group|4.3|4.4|INT|5|||[2,...]
+share.delivery.count.limit|group|4.3|4.4|INT|5|||[2,...]|group.share.delivery.count.limit
 share.fetch.max.fetch.records|broker|4.0|4.0|INT|2147483647|read-only|internal
 share.fetch.purgatory.purge.interval.requests|broker|4.0|4.4|INT|1000|read-only
-share.heartbeat.interval.ms|group|4.0|4.4|INT|5000|||[1,...]
+share.heartbeat.interval.ms|group|4.0|4.4|INT|5000|||[1,...]|group.share.heartbeat.interval.ms
 share.isolation.level|group|4.1|4.4|STRING|read_uncommitted|||[read_committed, read_uncommitted]
-share.partition.max.record.locks|group|4.3|4.4|INT|2000|||[100,...]
-share.record.lock.duration.ms|group|4.0|4.4|INT|30000|||[1000,...]
+share.partition.max.record.locks|group|4.3|4.4|INT|2000|||[100,...]|group.share.partition.max.record.locks
+share.record.lock.duration.ms|group|4.0|4.4|INT|30000|||[1000,...]|group.share.record.lock.duration.ms
 share.renew.acknowledge.enable|group|4.3|4.4|BOOLEAN|true
-share.session.timeout.ms|group|4.0|4.4|INT|45000|||[1,...]
+share.session.timeout.ms|group|4.0|4.4|INT|45000|||[1,...]|group.share.session.timeout.ms
 socket.connection.setup.timeout.max.ms|broker|2.8|4.4|LONG|30000|read-only
 socket.connection.setup.timeout.max.ms|broker|2.7|2.7|LONG|127000|read-only
 socket.connection.setup.timeout.max.ms|producer|2.8|4.4|LONG|30000
@@ -979,17 +979,17 @@ ssl.truststore.type|broker|1.1|4.4|STRING|JKS|per-broker
 ssl.truststore.type|producer|1.1|4.4|STRING|JKS
 ssl.truststore.type|consumer|1.1|4.4|STRING|JKS
 ssl.truststore.type|admin|1.1|4.4|STRING|JKS
-streams.acceptable.recovery.lag|group|4.4|4.4|LONG|10000||internal|[0,...]
-streams.assignment.interval.ms|group|4.3|4.4|INT|1000|||[0,...]
-streams.assignor.name|group|4.4|4.4|STRING|null
-streams.assignor.offload.enable|group|4.4|4.4|BOOLEAN|true||internal
-streams.heartbeat.interval.ms|group|4.1|4.4|INT|5000|||[1,...]
-streams.initial.rebalance.delay.ms|group|4.2|4.4|INT|3000|||[0,...]
-streams.num.standby.replicas|group|4.1|4.4|INT|0|||[0,...]
-streams.num.warmup.replicas|group|4.4|4.4|INT|2||internal|[0,...]
-streams.rack.aware.assignment.tags|group|4.4|4.4|LIST
-streams.session.timeout.ms|group|4.1|4.4|INT|45000|||[1,...]
-streams.task.offset.interval.ms|group|4.4|4.4|INT|60000||internal|[1,...]
+streams.acceptable.recovery.lag|group|4.4|4.4|LONG|10000||internal|[0,...]|group.streams.acceptable.recovery.lag
+streams.assignment.interval.ms|group|4.3|4.4|INT|1000|||[0,...]|group.streams.assignment.interval.ms
+streams.assignor.name|group|4.4|4.4|STRING|null||||group.streams.assignors
+streams.assignor.offload.enable|group|4.4|4.4|BOOLEAN|true||internal||group.streams.assignor.offload.enable
+streams.heartbeat.interval.ms|group|4.1|4.4|INT|5000|||[1,...]|group.streams.heartbeat.interval.ms
+streams.initial.rebalance.delay.ms|group|4.2|4.4|INT|3000|||[0,...]|group.streams.initial.rebalance.delay.ms
+streams.num.standby.replicas|group|4.1|4.4|INT|0|||[0,...]|group.streams.num.standby.replicas
+streams.num.warmup.replicas|group|4.4|4.4|INT|2||internal|[0,...]|group.streams.num.warmup.replicas
+streams.rack.aware.assignment.tags|group|4.4|4.4|LIST|||||group.streams.rack.aware.assignment.tags
+streams.session.timeout.ms|group|4.1|4.4|INT|45000|||[1,...]|group.streams.session.timeout.ms
+streams.task.offset.interval.ms|group|4.4|4.4|INT|60000||internal|[1,...]|group.streams.task.offset.interval.ms
 telemetry.max.bytes|broker|3.7|4.4|INT|1048576|read-only||[1,...]
 transaction.abort.timed.out.transaction.cleanup.interval.ms|broker|2.5|4.4|INT|10000|read-only||[1,...]
 transaction.abort.timed.out.transaction.cleanup.interval.ms|broker|1.1|2.4|INT|60000|read-only
