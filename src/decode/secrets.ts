@@ -1,6 +1,7 @@
-import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE } from '../schema/api-keys.ts';
+import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../schema/api-keys.ts';
 import { TOPIC } from '../schema/enums.ts';
 import { Kind, type PlanNode } from '../schema/plan.ts';
+import { findToken } from '../schema/sasl-tokens.ts';
 import { contentBytes, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { isSecretConfig, isSecretKey, mayBeSecretKey } from './secret-keys.ts';
@@ -47,8 +48,13 @@ export function secretEntries(decoded: Decoded, showSecrets: boolean): ReadonlyS
 
 /** Whether what can't be decoded of an API's messages must not be shown either: a secret may be in it. */
 export function mayHoldSecrets(apiKey: number, showSecrets: boolean): boolean {
-  if (apiKey === SASL_AUTHENTICATE) return true;
+  if (apiKey === SASL_AUTHENTICATE || apiKey === SASL_HANDSHAKE) return true;
   return !showSecrets && (secretFields.has(apiKey) || configApis.has(apiKey));
+}
+
+/** Whether a frame of any API has undecoded bytes and contains a SASL token, as when too large a size makes it include the next frame. */
+export function mayLeaveTokenUndecoded({ bytes, origin, length, error, trailingBytes }: Decoded): boolean {
+  return (error !== null || trailingBytes > 0) && findToken(bytes.subarray(origin, origin + length)) >= 0;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { apiFacts, PRODUCE } from '../schema/api-keys.ts';
 import { hasClientId, requestHeaderVersion } from '../schema/headers.ts';
+import { beginsLikeToken } from '../schema/sasl-tokens.ts';
 import { int16, int32 } from '../wire/bytes.ts';
 
 /** Bytes from the size prefix to the length of the client id. */
@@ -106,6 +107,13 @@ export function isLikelyHead(bytes: Uint8Array, start: number, available: number
 /** The same where nothing else speaks for a request: its client id is text, as far as it is there. */
 export function isPlausibleHead(bytes: Uint8Array, start: number, available: number, size: number): boolean {
   return isLikelyHead(bytes, start, available, size) && hasTextClientId(bytes, start, available);
+}
+
+/** Whether a frame begins like a SASL token, although no SaslHandshake v0 was seen before it. */
+export function isTokenHead(bytes: Uint8Array, start: number, available: number): boolean {
+  // Every request passes here. A token has text where a request has its version.
+  const isSmallVersion = bytes[start + 6] === 0 && (bytes[start + 7] as number) < 0x20;
+  return !isSmallVersion && beginsLikeToken(bytes.subarray(start + 4, start + Math.min(available, FIXED_HEAD_BYTES)));
 }
 
 /** Whether a client id is text; null and empty ones count as such. */

@@ -13,6 +13,7 @@ import {
   FIXED_HEAD_BYTES,
   isPlausibleHead,
   isPossibleHead,
+  isTokenHead,
   isUnanswered,
   PAIRING_HEAD_BYTES,
   readRequestHead,
@@ -117,6 +118,10 @@ export class RequestSide extends ConversationSide {
     this.conversation.counts.requests++;
     if (frame.size < PAIRING_HEAD_BYTES - 4) {
       this.reportFrame('request-header-malformed', frame, `a request of ${frame.size} bytes can't hold a header`);
+      return null;
+    }
+    if (isTokenHead(bytes, start, available)) {
+      this.reportFrame('request-header-malformed', frame, `a frame of ${frame.size} bytes has no request header: it may be a SASL token`);
       return null;
     }
     const { apiKey, apiVersion, correlationId, clientIdLength } = readRequestHead(bytes, start, start + available);

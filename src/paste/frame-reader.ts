@@ -1,9 +1,12 @@
 import { decodeFrame } from '../decode/decode-frame.ts';
 import { ForwardedDecoder } from '../decode/forwarded.ts';
 import { maskEchoedSecrets } from '../decode/secret-echoes.ts';
-import { API_VERSIONS, apiFacts, apiNames, ENVELOPE, PRODUCE } from '../schema/api-keys.ts';
+import { secretEntries } from '../decode/secrets.ts';
+import { auxAt } from '../decode/walk.ts';
+import { API_VERSIONS, apiFacts, apiNames, ENVELOPE, PRODUCE, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../schema/api-keys.ts';
 import { UNSUPPORTED_VERSION } from '../schema/error-codes.ts';
 import { hasClientId } from '../schema/headers.ts';
+import { beginsLikeToken, findToken, MAX_SIGNATURE_BYTES } from '../schema/sasl-tokens.ts';
 import type { MessageSide, Schemas } from '../schema/schemas.ts';
 import { int16, int32 } from '../wire/bytes.ts';
 import { hasTrueSize, isWhole, type PastedFrame, SIZE_BYTES } from './pasted-frame.ts';
@@ -22,6 +25,8 @@ export interface UnknownBytes {
   /** In all pieces together. */
   readonly offset: number;
   readonly length: number;
+  /** They look like a SASL token, or stand where one is expected. */
+  readonly mayBeToken: boolean;
   /** The APIs as whose response they decode. Tries every schema. */
   fittingApis(): string[];
 }
@@ -33,6 +38,9 @@ type Head = Omit<PastedFrame, keyof Extent | 'decoded'>;
 /** API key, version and correlation id; the length of the client id follows. */
 const REQUEST_HEAD_BYTES = 8;
 const CORRELATION_ID_BYTES = 4;
+/** The default of `sasl.server.max.receive.size`. */
+const MAX_TOKEN_BYTES = 512 << 10;
+const MAX_HEADER_TAGS = 8;
 
 /**
  * Cuts pasted bytes into frames. Nothing tells a frame's side, or whether it has a size prefix, so each possibility is decoded and
@@ -44,6 +52,8 @@ export class FrameReader {
   readonly #envelopes: ForwardedDecoder;
   /** By correlation id, oldest first; without their tapes, which take many times the memory of their bytes. */
   readonly #pending = new Map<number, PastedFrame[]>();
+  /** From SaslHandshake v0, or from a token, until the next request. */
+  #expectsTokens = false;
 
   constructor(schemas: Schemas, told: Told) {
     this.#schemas = schemas;
@@ -67,14 +77,53 @@ export class FrameReader {
         const claimed = size > 0 ? offset + SIZE_BYTES + size : end;
         // A frame goes on in further pieces only if it ends with one: else it was cut off, and the next piece is another frame.
         const sized = { bytes: all.subarray(offset, ends.has(claimed) ? claimed : Math.min(claimed, end)), size };
-        const frame = this.#frameIn(sized, bare);
         // The correlation id of a response without a size prefix reads as a small size.
         const isSized = hasTrueSize(sized) && (ends.has(claimed) || isSizeAt(all, claimed));
-        const { length } = (frame ?? (isSized ? sized : bare)).bytes;
-        yield frame ? this.#paired(frame) : { offset, length, fittingApis: () => [sized, bare].flatMap((each) => this.#fittingApis(each)) };
-        offset += length;
+        const found = this.#next(sized, bare, isSized ? sized : bare);
+        yield 'side' in found ? this.#paired(found) : { ...found, offset };
+        offset += 'side' in found ? found.bytes.length : found.length;
       }
     }
+  }
+
+  /** What begins at one offset. `likely` is the extent of bytes that turn out to be no frame. */
+  #next(sized: Extent, bare: Extent, likely: Extent): PastedFrame | Omit<UnknownBytes, 'offset'> {
+    const frame = this.#frameIn(sized, bare);
+    const tokenOffset = frame === undefined || this.#isCertain(frame, likely) ? -1 : exposedTokenOffset(frame, bare.bytes);
+    if (tokenOffset === 0 || this.#mayBeToken(frame, likely.bytes)) {
+      this.#expectsTokens = true;
+      // A server accepts a PLAIN login with an empty token.
+      const length = sized.size === 0 ? Math.min(SIZE_BYTES, bare.bytes.length) : (hasTrueSize(sized) ? sized : bare).bytes.length;
+      return { length, mayBeToken: true, fittingApis: () => [] };
+    }
+    if (tokenOffset > 0) {
+      const cut = ({ bytes, size }: Extent) => ({ bytes: bytes.subarray(0, tokenOffset), size });
+      const before = this.#next(cut(sized), cut(bare), cut(bare));
+      this.#expectsTokens = true;
+      return before;
+    }
+    if (frame?.side === 'request') this.#expectsTokens = frame.apiKey === SASL_HANDSHAKE && frame.apiVersion === 0;
+    const fittingApis = () => [sized, bare].flatMap((each) => this.#fittingApis(each));
+    return frame ?? { length: likely.bytes.length, mayBeToken: false, fittingApis };
+  }
+
+  /** It is whole, ends where the next frame begins, and is not a SaslAuthenticate response read as that of another API. */
+  #isCertain(frame: PastedFrame, likely: Extent): boolean {
+    if (!isWhole(frame) || (frame.size !== null && likely.size === null)) return false;
+    const isApiTold = frame.side === 'response' && !this.#pending.has(frame.correlationId);
+    return !isApiTold || ![frame, likely].some((extent) => this.#fits(SASL_AUTHENTICATE, extent));
+  }
+
+  /** `frame` is the best reading of the same bytes as a Kafka message. Options can force such a reading on any bytes. */
+  #mayBeToken(frame: PastedFrame | undefined, bytes: Uint8Array): boolean {
+    if (frame?.side === 'request' && isWhole(frame)) return false;
+    const mayHaveSize = int32(bytes, 0) >>> 0 <= MAX_TOKEN_BYTES;
+    if (beginsLikeToken(bytes) || (mayHaveSize && beginsLikeToken(bytes.subarray(SIZE_BYTES)))) return true;
+    if (frame === undefined) return this.#expectsTokens;
+    if (isWhole(frame)) return false;
+    if (frame.side === 'request') return this.#expectsTokens && !isNamed(frame);
+    // Nothing identifies the later part of a Kerberos ticket, but it seldom begins as a response does.
+    return !this.#pending.has(frame.correlationId) && (this.#expectsTokens || !beginsLikeResponse(messageOf(frame)));
   }
 
   #frameIn(sized: Extent, bare: Extent): PastedFrame | undefined {
@@ -132,6 +181,7 @@ export class FrameReader {
 
   #beginsFrame(bytes: Uint8Array, before: Head): boolean {
     if (bytes.length <= CORRELATION_ID_BYTES) return false;
+    if (before.apiKey === SASL_HANDSHAKE && [bytes, bytes.subarray(SIZE_BYTES)].some(beginsLikeToken)) return true;
     const [id, next] = [int32(bytes, 0), requestHead(bytes)];
     // A client counts its correlation ids up. The rest of a body in a wrong version seldom reads so.
     const step = (next?.correlationId ?? Number.NaN) - before.correlationId;
@@ -158,11 +208,12 @@ export class FrameReader {
   }
 
   #fittingApis(extent: Extent): string[] {
-    const fits = (apiKey: number) => {
-      const frame = this.#responseTo({ apiKey }, extent);
-      return frame !== undefined && isWhole(frame) && frame.bytes === extent.bytes;
-    };
-    return [...apiNames].flatMap(([apiKey, name]) => (fits(apiKey) ? name : []));
+    return [...apiNames].flatMap(([apiKey, name]) => (this.#fits(apiKey, extent) ? name : []));
+  }
+
+  #fits(apiKey: number, extent: Extent): boolean {
+    const frame = this.#responseTo({ apiKey }, extent);
+    return frame !== undefined && isWhole(frame) && frame.bytes === extent.bytes;
   }
 }
 
@@ -172,6 +223,25 @@ function best(frames: readonly PastedFrame[], isSizeExact = false): PastedFrame 
     4 * Number(isWhole(frame)) + 2 * Number(frame.side === 'request' && isNamed(frame)) + Number(isSizeExact && frame.size !== null);
   const reach = ({ decoded }: PastedFrame) => (decoded === null ? 0 : (decoded.error?.offset ?? decoded.length - decoded.trailingBytes));
   return frames.toSorted((one, other) => evidence(other) - evidence(one) || reach(other) - reach(one))[0];
+}
+
+/**
+ * Where a SASL token begins that printers would show as a part of the frame; else -1. The token may follow a frame that was cut off, or be
+ * in a message that is read as another API's. `piece` begins with the frame, and may go on after it.
+ */
+function exposedTokenOffset({ apiKey, bytes, decoded }: PastedFrame, piece: Uint8Array): number {
+  const offset = findToken(piece.subarray(0, bytes.length + MAX_SIGNATURE_BYTES));
+  if (apiKey !== SASL_AUTHENTICATE) return offset < bytes.length ? offset : -1;
+  if (decoded === null) return -1;
+  // Printers hide the field of the token, and all that wasn't decoded.
+  const [field] = secretEntries(decoded, true) ?? [];
+  return offset < (field === undefined ? (decoded.error?.offset ?? bytes.length) : auxAt(decoded, field)) ? offset : -1;
+}
+
+/** After the correlation id comes the header's number of tagged fields, or the high byte of a throttle time, error code or array length. */
+function beginsLikeResponse(message: Uint8Array): boolean {
+  const first = message[CORRELATION_ID_BYTES] ?? 0;
+  return first <= MAX_HEADER_TAGS || first === 0xff;
 }
 
 function isSizeAt(bytes: Uint8Array, at: number): boolean {

@@ -70,7 +70,9 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
   return isLossy && parsed.strict ? ExitCode.lossy : ExitCode.ok;
 }
 
-function unknownText({ offset, length, fittingApis }: UnknownBytes, side: 'request' | 'response' | undefined): string {
+function unknownText({ offset, length, mayBeToken, fittingApis }: UnknownBytes, side: 'request' | 'response' | undefined): string {
+  const where = `${many(length, 'byte')} at offset ${offset}`;
+  if (mayBeToken) return `${where}: not a Kafka message. This may be a SASL token, so it is not shown.`;
   const apis = fittingApis();
   const causes = {
     request: 'no request header with a known API key',
@@ -78,7 +80,7 @@ function unknownText({ offset, length, fittingApis }: UnknownBytes, side: 'reque
     either: 'not a request, nor a response with the correlation id of an earlier request',
   };
   const lines = [
-    `${many(length, 'byte')} at offset ${offset}: ${causes[side ?? 'either']}`,
+    `${where}: ${causes[side ?? 'either']}`,
     `A response needs its request before it, or --response --api ${apis.length === 1 ? apis[0] : 'NAME'}.`,
     apis.length > 1 && apis.length <= MAX_SUGGESTED_APIS && `These APIs fit: ${apis.join(', ')}.`,
     apis.length === 0 && side === undefined && '--request shows a malformed request as far as it goes.',

@@ -4,6 +4,7 @@ import { PasteError } from '../../paste/paste.ts';
 import { readPaste } from '../../paste/read-paste.ts';
 import { SourceError } from '../../platform/byte-source.ts';
 import { openSource } from '../../platform/open-source.ts';
+import { findToken } from '../../schema/sasl-tokens.ts';
 import { many, sizeText } from '../../text/quantities.ts';
 import type { Streams } from '../io/streams.ts';
 import { type Input, inputNamed, matches } from './input-files.ts';
@@ -49,7 +50,14 @@ export async function readPastes(words: readonly string[], streams: Streams): Pr
 }
 
 function isText({ name, kind }: Input): boolean {
-  return kind === 'missing' && !FILE_NAME.test(name);
+  return kind === 'missing' && (!FILE_NAME.test(name) || spellsToken(name));
+}
+
+/** The error for a missing file repeats its name, and a token in base64 or with escapes can look like one. */
+function spellsToken(word: string): boolean {
+  return (
+    /auth=Bearer |\\(?:x00|u0000|0)/.test(word) || [Buffer.from(word), Buffer.from(word, 'base64')].some((bytes) => findToken(bytes) >= 0)
+  );
 }
 
 async function contentOf(name: string, room: number, streams: Streams): Promise<Uint8Array> {

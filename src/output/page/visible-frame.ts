@@ -1,7 +1,7 @@
 import { decodeFrame } from '../../decode/decode-frame.ts';
 import { type Decoded, Word } from '../../decode/decoded.ts';
 import { isHugeDescription } from '../../decode/folded.ts';
-import { mayHoldSecrets, secretEntries } from '../../decode/secrets.ts';
+import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../decode/secrets.ts';
 import { auxAt } from '../../decode/walk.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Frame } from '../../kafka/exchange.ts';
@@ -92,7 +92,7 @@ function hiddenRanges(decoded: Decoded, forwarded?: Decoded | null): ByteRange[]
   const isOpen = forwarded?.bytes === decoded.bytes && forwarded.error === null;
   const ranges = isOpen ? hiddenRanges(forwarded) : secretRanges(decoded);
   const { apiKey } = decoded.plan;
-  if (!recordApis.has(apiKey) && !mayHoldSecrets(apiKey, false)) return ranges;
+  if (!recordApis.has(apiKey) && !mayHoldSecrets(apiKey, false) && !mayLeaveTokenUndecoded(decoded)) return ranges;
   let start = 0;
   for (const { end, region } of decodedRegions(decoded)) {
     if (region === 'record' || region === 'undecoded') ranges.push([start, end]);

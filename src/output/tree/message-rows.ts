@@ -1,7 +1,7 @@
 import { contentBuffer, redactedText } from '../../decode/content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from '../../decode/decoded.ts';
 import type { MessageContext } from '../../decode/message-context.ts';
-import { mayHoldSecrets, secretTagsOffset } from '../../decode/secrets.ts';
+import { mayHoldSecrets, mayLeaveTokenUndecoded, secretTagsOffset } from '../../decode/secrets.ts';
 import { tagContent } from '../../decode/unknown-tags.ts';
 import { auxAt, bodyEntry, childEntries, nextAt, nodeAt } from '../../decode/walk.ts';
 import { isUtf8 } from '../../platform/node.ts';
@@ -272,7 +272,8 @@ class TapeWalk {
       const { showSecrets = false, showRecords = false } = this.#options.shown ?? {};
       // A length that is too small leaves the rest of a secret or record after the body.
       const isPrivate = mayHoldSecrets(plan.apiKey, showSecrets) || (recordApis.has(plan.apiKey) && !showRecords);
-      row.value = isPrivate ? redactedText(trailingBytes) : this.#content('hex', row.start, length);
+      row.value =
+        isPrivate || mayLeaveTokenUndecoded(this.#decoded) ? redactedText(trailingBytes) : this.#content('hex', row.start, length);
       return row;
     }
     const row = new TreeRow(undecodedField, 1, true, error.offset, Math.max(endOffset, error.offset));

@@ -1,7 +1,7 @@
 import type { Decoded } from '../../decode/decoded.ts';
 import type { Forwarded } from '../../decode/forwarded.ts';
 import type { MessageContext } from '../../decode/message-context.ts';
-import { mayHoldSecrets, secretEntries } from '../../decode/secrets.ts';
+import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../decode/secrets.ts';
 import type { DecodedExchange, SaslFacts } from '../../kafka/decoded-exchange.ts';
 import type { Exchange, Frame } from '../../kafka/exchange.ts';
 import type { PastedFrame } from '../../paste/pasted-frame.ts';
@@ -9,6 +9,7 @@ import { addressOf } from '../../printed/address.ts';
 import { missingReason, reasonText, statusText } from '../../printed/reasons.ts';
 import { apiNames, recordApis } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
+import { findToken } from '../../schema/sasl-tokens.ts';
 import { together } from '../../text/no-break.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { latencyText, waitText } from '../latency.ts';
@@ -128,7 +129,8 @@ export class TreePrinter {
     // Records of Kafka's own topics may hold passwords.
     const isShown = showRecords && (showSecrets || (decoded !== null && context?.holdsOwnRecords(decoded) === false));
     const hideRecords = recordApis.has(exchange.apiKey) && !isShown;
-    const hideUndecoded = mayHoldSecrets(exchange.apiKey, showSecrets) || hideRecords;
+    const hasToken = decoded === null ? findToken(bytes) >= 0 : mayLeaveTokenUndecoded(decoded);
+    const hideUndecoded = mayHoldSecrets(exchange.apiKey, showSecrets) || hideRecords || hasToken;
     for (const line of byteLayout({ bytes, origin, length, decoded, redacted, hideUndecoded, hideRecords }, theme)) this.line(line);
   }
 
