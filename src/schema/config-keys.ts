@@ -49,6 +49,12 @@ export function configKey(resourceType: number, name: string): ConfigKey | undef
   return keys?.find(({ owner }) => owner === ownerOfType.get(resourceType));
 }
 
+/** The keys of topics and groups that fall back on a broker's key. */
+export function overridingKeys({ name, owner }: ConfigKey): ConfigKey[] {
+  if (owner !== 'broker') return [];
+  return [...configKeys().values()].flat().filter((other) => other.owner !== 'broker' && other.fallbacks.includes(name));
+}
+
 /**
  * The broker keys that limit a group's key (`GroupConfig.validateValues`). They are named after its fallback:
  * `group.streams.num.standby.replicas` is at most `group.streams.max.standby.replicas`.

@@ -52,7 +52,10 @@ for (const [name, expected] of [
   ['log.retention.hours', /only with a restart.*Overridden by +a topic's retention.ms/s],
   ['message.max.bytes', /1048588.*up to Kafka 2.4: 1000012.*without a restart, for one broker or all/s],
   ['max.request.size', /a client config \(Java producers\).*no broker can show/s],
-  ['compression.type', /a broker config.*a topic config.*a client config/s],
+  [
+    'compression.type',
+    /a topic config\n {2}The codec in which the broker.*a broker config\n {2}The default for.*a client config.*the producer compresses/s,
+  ],
   ['zookeeper.connect', /removed after 3.9/],
   ['share.isolation.level', /a group config.*read_committed, read_uncommitted\n.*since Kafka 4.1,/s],
   [
@@ -62,9 +65,30 @@ for (const [name, expected] of [
   ['streams.num.standby.replicas', /at least 0\n +at most the broker's group.streams.max.standby.replicas, by default 2\n/],
   ['group.share.record.lock.duration.ms', /Overridden by +a group's share.record.lock.duration.ms/],
   ['min.insync.replicas', /for one broker or all; with eligible leader replicas .* only for all/],
-  ['listener.name.external.ssl.keystore.password', /for one listener\n +Type +password.*one broker at a time/s],
+  ['listener.name.external.ssl.keystore.password', /for one listener\n {2}Opens the file.*Type +password.*one broker at a time/s],
 ] as const)
   test(`explain ${name} prints the catalogue's facts`, async (t) => t.regex((await explain([name])).stdout, expected));
+
+for (const [name, expected] of [
+  [
+    'retention.ms',
+    /^.*\n {2}How long records are kept.*\n\n {2}Depends on +cleanup.policy, segment.ms, .*\n +the broker's log.retention.check/,
+  ],
+  [
+    'log.retention.hours',
+    /^.*\n {2}The default for topics that do not set retention.ms. How long .*\n\n {2}Depends on +the topic's cleanup/,
+  ],
+  ['group.consumer.max.session.timeout.ms', /^.*\n {2}Brokers refuse to set a group's consumer.session.timeout.ms higher than this/],
+  ['linger.ms', /^.*Java producers.*\n {2}How long a batch that is not full waits/],
+  ['acks', /^.*\n {2}When a write counts as done.*\n\n.*\n +the topic's min.insync.replicas/],
+  ['max.poll.interval.ms', /^.*Java consumers.*\n {2}If the application takes longer/],
+  ['client.id', /^.*Java producers, consumers, admin clients.*\n {2}A name that is sent/],
+] as const)
+  test(`explain ${name} says first what the key does`, async (t) => t.regex((await explain([name])).stdout, expected));
+
+test('explain prints only facts for a key that has no description', async (t) => {
+  t.regex((await explain(['metrics.num.samples'])).stdout, /^metrics.num.samples: a broker config\n {2}Type /);
+});
 
 const errors: readonly (readonly [string, readonly string[], RegExp])[] = [
   ['no name', [], /explain needs NAME behind it/],

@@ -169,7 +169,7 @@ EXCHANGE is one of:
     operand: { name: 'NAME' },
     describe: 'Explain an API, a config key, a Kafka error, a finding or a diagnostic',
     about:
-      "Explains an API's versions, bytes, fields and schema, or a config key's type, default and fallbacks. " +
+      "Explains an API's versions, bytes, fields and schema, or what a config key does, with its default and the keys that it depends on. " +
       'For a Kafka error, a finding or a diagnostic, says what it means, when it is routine and what to do.',
     examples: [
       ['$0 explain DescribeConfigs', 'the newest version'],

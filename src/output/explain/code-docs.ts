@@ -8,7 +8,7 @@ import { wrapText } from '../wrap.ts';
 
 const ANY_API = -1;
 /** Longer lines of prose are hard to read. */
-const MAX_COLUMNS = 100;
+export const MAX_COLUMNS = 100;
 
 /** What `explain` and the manual say about a finding, a diagnostic or a Kafka error, in whole sentences. */
 export interface CodeDocs {

@@ -1,12 +1,23 @@
 import { grouped } from '../../printed/grouped.ts';
 import { listenerConfig } from '../../schema/broker-configs.ts';
-import { brokerBounds, type ConfigKey, configKey, configKeys, isClientKey, type KeyRevision } from '../../schema/config-keys.ts';
+import {
+  brokerBounds,
+  type ConfigKey,
+  configKey,
+  configKeys,
+  isClientKey,
+  type KeyRevision,
+  overridingKeys,
+} from '../../schema/config-keys.ts';
 import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../schema/configs/key-table.ts';
 import { BROKER } from '../../schema/enums.ts';
 import { meaningOf } from '../../text/config-values.ts';
 import { paint, type Theme } from '../theme.ts';
 import { wrapText } from '../wrap.ts';
+import { MAX_COLUMNS } from './code-docs.ts';
+import { describeKey } from './key-docs/index.ts';
 
+const INDENT = '  ';
 const LABEL_COLUMNS = 17;
 const MIN_TEXT_COLUMNS = 20;
 
@@ -25,19 +36,30 @@ export function configPage(name: string, width: number | null, theme: Theme): st
   const ofListener = configKey(BROKER, listenerConfig(name) ?? '');
   const keys = ofListener ? [ofListener] : configKeys().get(name);
   if (keys === undefined) return null;
-  const columns = width === null ? Number.POSITIVE_INFINITY : Math.max(width - LABEL_COLUMNS, MIN_TEXT_COLUMNS);
-  const parts = grouped(keys, factsOf).map((alike) => {
+  const columns = width === null ? Number.POSITIVE_INFINITY : Math.max(Math.min(width, MAX_COLUMNS), LABEL_COLUMNS + MIN_TEXT_COLUMNS);
+  // A broker's default is explained by the topic's key, so that comes first.
+  const topicFirst = keys.toSorted((one, other) => Number(other.owner === 'topic') - Number(one.owner === 'topic'));
+  const parts = grouped(topicFirst, (key) => [describeKey(key)?.text, factsOf(key)]).map((alike) => {
     const [key] = alike;
     const clients = alike.map(({ owner }) => clientNames[owner]).join(', ');
     const kind = isClientKey(key) ? `a client config (Java ${clients})` : `a ${key.owner} config${ofListener ? ' for one listener' : ''}`;
-    const facts = Object.entries(factsOf(key)).flatMap(([label, texts]) =>
-      texts
-        .flatMap((text) => wrapText(text, columns))
-        .map((line, index) => paint(theme.type, `  ${index === 0 ? label : ''}`.padEnd(LABEL_COLUMNS)) + line),
-    );
-    return [paint(theme.heading, `${name}: ${kind}`), ...facts, ''].join('\n');
+    const heading = wrapText(`${name}: ${kind}`, columns).map((line) => paint(theme.heading, line));
+    return [...heading, ...descriptionLines(key, columns), ...factLines(key, columns, theme), ''].join('\n');
   });
   return parts.join('\n');
+}
+
+function descriptionLines(key: ConfigKey, columns: number): string[] {
+  const description = describeKey(key);
+  return description === null ? [] : [...wrapText(description.text, columns - INDENT.length).map((line) => INDENT + line), ''];
+}
+
+function factLines(key: ConfigKey, columns: number, theme: Theme): string[] {
+  return Object.entries(factsOf(key)).flatMap(([label, texts]) =>
+    texts
+      .flatMap((text) => wrapText(text, columns - LABEL_COLUMNS))
+      .map((line, index) => paint(theme.type, (INDENT + (index === 0 ? label : '')).padEnd(LABEL_COLUMNS)) + line),
+  );
 }
 
 function factsOf(key: ConfigKey): Record<string, readonly string[]> {
@@ -45,6 +67,7 @@ function factsOf(key: ConfigKey): Record<string, readonly string[]> {
   const order = fallbacks.length > 1 ? ': the first that is set wins' : '';
   const fallback = fallbacks.length > 0 ? `the broker's ${fallbacks.join(', ')}${order}` : 'no broker config';
   return {
+    'Depends on': dependencyTexts(key),
     Type: overReleases(key, ({ type }) => type.toLowerCase()),
     Default: overReleases(key, (revision) => defaultText(name, revision.default)),
     'Valid values': validTexts(key),
@@ -56,10 +79,12 @@ function factsOf(key: ConfigKey): Record<string, readonly string[]> {
   };
 }
 
-/** The keys of topics and groups that fall back on a broker's key. */
-function overridingKeys({ name, owner }: ConfigKey): ConfigKey[] {
-  if (owner !== 'broker') return [];
-  return [...configKeys().values()].flat().filter((other) => other.owner !== 'broker' && other.fallbacks.includes(name));
+/** A line for each owner: `cleanup.policy, segment.ms`, then `the broker's log.retention.check.interval.ms`. */
+function dependencyTexts(key: ConfigKey): string[] {
+  return grouped(describeKey(key)?.dependsOn ?? [], ({ owner }) => owner).map((keys, line) => {
+    const [{ owner }] = keys;
+    return (line === 0 && owner === key.owner ? '' : `the ${owner}'s `) + keys.map(({ name }) => name).join(', ');
+  });
 }
 
 function updateTextsOf(key: ConfigKey): string[] {
