@@ -1,12 +1,25 @@
 import { unwrapped } from '../text/no-break.ts';
 import { columnsOf } from './text.ts';
 
+const CONTINUATION = ' \\';
+
 /**
  * The text in lines of at most `columns` columns, broken between words; inside a word only where it is longer than a whole line, and then
  * behind a dot, dash or the like if there is one. Expects safe text without colours: those are put on each line afterwards, since a colour
  * code has no width and must not be torn.
  */
 export function wrapText(text: string, columns: number): string[] {
+  return wrapWords(text, columns, piecesOf);
+}
+
+/** A command of `commandText` in lines that sh takes as one. A word is never cut, however long it is. */
+export function wrapCommand(command: string, columns: number): string[] {
+  if (columnsOf(unwrapped(command)) <= columns) return [unwrapped(command)];
+  const lines = wrapWords(command, columns - CONTINUATION.length, (word) => [word]);
+  return lines.map((line, index) => (index === lines.length - 1 ? line : line + CONTINUATION));
+}
+
+function wrapWords(text: string, columns: number, cut: typeof piecesOf): string[] {
   if (columnsOf(unwrapped(text)) <= columns) return [unwrapped(text)];
   const lines: string[] = [];
   let line: string | null = null;
@@ -19,7 +32,7 @@ export function wrapText(text: string, columns: number): string[] {
       continue;
     }
     if (line !== null) lines.push(line);
-    const pieces = width <= columns ? [word] : piecesOf(word, columns);
+    const pieces = width <= columns ? [word] : cut(word, columns);
     line = pieces.pop() ?? '';
     left = columns - columnsOf(line);
     for (const piece of pieces) lines.push(piece);

@@ -1,8 +1,33 @@
 import { together } from './no-break.ts';
 
-const PLAIN_WORD = /^[\w@%+=:,./-]+$/;
+// Suggested commands travel in tickets and reports, so we can't know the shell that gets them. Each word must stay one argument in sh, fish,
+// PowerShell and cmd.exe, and these have no escape character in common.
 
-/** A command line that a shell takes as it is meant, whatever names from the capture are in it. */
+/** zsh expands a leading `=`, and PowerShell a leading `@`. */
+const NEEDS_NO_QUOTES = /^[\w./+-][\w@+=:,./-]*$/;
+/** PowerShell also takes typographic quotes for quotes (about_Quoting_Rules). bash expands `!`, and cmd.exe `%`. */
+const ACTIVE_IN_DOUBLE_QUOTES = /["“”„$`!%\p{Cc}]|\\(\\|$)/u;
+/** cmd.exe has no single quotes, so its operators stay active. fish takes a backslash before a backslash or a quote for an escape. */
+const ACTIVE_IN_SINGLE_QUOTES = /['‘’‚‛"&|<>%\p{Cc}]|\\(\\|$)/u;
+/** Only the user writes such a pattern: `exactPattern` escapes these characters in names from a capture. */
+const USER_REGEX = /^([\w-]+[:=])*\/[^'‘’‚‛\p{Cc}]*\/[imsu]*$/u;
+
+/**
+ * A command line for any of those shells. A word that none of their quotes can hold, such as an odd file name, becomes a placeholder.
+ *
+ * An option and its value are never wrapped apart: only sh and fish continue a line after a backslash, and the others would run the value.
+ */
 export function commandText(words: readonly string[]): string {
-  return words.map((word) => (PLAIN_WORD.test(word) ? word : together(`'${word.replaceAll("'", `'\\''`)}'`))).join(' ');
+  let text = '';
+  for (const [at, word] of words.entries()) {
+    const isValue = /^-[\w-]+$/.test(words[at - 1] ?? '') && !word.startsWith('-');
+    text += isValue ? together(` ${quoted(word)}`) : ` ${together(quoted(word))}`;
+  }
+  return text.slice(1);
+}
+
+function quoted(word: string): string {
+  if (NEEDS_NO_QUOTES.test(word)) return word;
+  if (!ACTIVE_IN_DOUBLE_QUOTES.test(word)) return `"${word}"`;
+  return !ACTIVE_IN_SINGLE_QUOTES.test(word) || USER_REGEX.test(word) ? `'${word}'` : 'NAME';
 }

@@ -2,13 +2,10 @@ import { unwrapped } from '../../text/no-break.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
 import { paint, type Theme } from '../theme.ts';
-import { wrapText } from '../wrap.ts';
+import { wrapCommand, wrapText } from '../wrap.ts';
 import { type Cell, GAP, INDENT, type Layout, layoutOf, type Table } from './layout.ts';
 
 export type { Cell, Column, Table } from './layout.ts';
-
-/** Ends a line of a command that goes on in the next. */
-const GOES_ON = ' \\';
 
 /** Prints tables: everything is measured and wrapped as plain text, and coloured last. Nothing is cut. */
 export class TablePrinter {
@@ -73,10 +70,7 @@ function addText(lines: string[], cell: Cell, indent: number, width: number): vo
 }
 
 function linesOf({ text, isCommand }: Cell, width: number): string[] {
-  const lines = wrapText(text, width);
-  if (!isCommand || lines.length === 1) return lines;
-  const shorter = wrapText(text, width - GOES_ON.length);
-  return shorter.map((line, index) => (index === shorter.length - 1 ? line : line + GOES_ON));
+  return isCommand ? wrapCommand(text, width) : wrapText(text, width);
 }
 
 /** Adds the lines of one row. */
