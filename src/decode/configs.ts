@@ -17,6 +17,8 @@ export interface DescribedConfig {
   readonly value: string | null;
   /** Null in version 0. */
   readonly source: number | null;
+  /** The flag that version 0 has instead. Kafka 3.9 leaves it false for all configs, so only `true` says anything. */
+  readonly isDefault?: boolean;
   /** Marked so, or named like a secret. */
   readonly isSensitive: boolean;
 }
@@ -44,6 +46,7 @@ function configAt(response: Decoded, entry: number): DescribedConfig | null {
   let key = NO_ENTRY;
   let value = NO_ENTRY;
   let source: number | null = null;
+  let isDefault = false;
   const until = Math.min(nextAt(response, entry), response.tapeLength);
   for (let member = entry + ENTRY_WORDS; member < until; member = nextAt(response, member)) {
     switch (nodeAt(response, member).jsonName) {
@@ -56,11 +59,15 @@ function configAt(response: Decoded, entry: number): DescribedConfig | null {
       case 'configSource':
         source = auxAt(response, member);
         break;
+      case 'isDefault':
+        isDefault = auxAt(response, member) !== 0;
+        break;
       case 'isSensitive':
         return {
           key: textAt(response, key) ?? '',
           value: textAt(response, value),
           source,
+          isDefault,
           isSensitive: auxAt(response, member) !== 0 || isUnmarkedSecret(response, key, value),
         };
     }

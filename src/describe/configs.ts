@@ -56,23 +56,24 @@ export function writtenText(type: number, all: readonly WrittenConfig[], context
   );
 }
 
-function settingText({ key, value, isSensitive }: DescribedConfig, { say, showSecrets }: Context): string {
-  if (value === null) return `${term(key)}=null`;
+function settingText({ key, value, isSensitive }: DescribedConfig, { say, showSecrets, message }: Context): string {
+  // A broker sends null in place of a sensitive value.
+  if (value === null) return `${term(key)}=${isSensitive && message.plan.side === 'response' ? '(sensitive)' : 'null'}`;
   return `${term(key)}=${isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : say.value('value', value)}`;
 }
 
 /** DescribeConfigs, as far as it was decoded: `topic orders`, `12 topics, all keys`, `broker 1: log.retention.ms`. */
-export function askedConfigsText({ message, say }: Context): string {
+export function askedConfigsPhrase({ message, say }: Context): Phrase {
   const resources = [...resourceEntries(message)];
   const [first] = resources;
-  if (first === undefined) return message.error === null ? 'no resources' : 'not decoded';
+  if (first === undefined) return { text: message.error === null ? 'no resources' : 'not decoded' };
   const [keys = '', other] = new Set(resources.map(({ index }) => keysText(message, index)));
-  if (resources.length === 1) return nameOf(first, say) + (keys === ', all keys' ? '' : keys);
+  if (resources.length === 1) return { text: nameOf(first, say) + (keys === ', all keys' ? '' : keys), brief: nameOf(first, say) };
   const counts = grouped(resources, ({ type }) => type).map((same) => {
     const noun = plainName(resourceTypeName(same[0].type));
     return noun.endsWith('s') ? `${same.length} ${noun}` : counted(same.length, noun);
   });
-  return counts.join(', ') + (other === undefined ? keys : ', different keys');
+  return { text: counts.join(', ') + (other === undefined ? keys : ', different keys'), brief: counts.join(', ') };
 }
 
 function keysText(request: Decoded, resource: number): string {
@@ -105,12 +106,16 @@ export function describedConfigsPhrase(context: Context): Phrase {
     };
   }
   const few = results.flatMap((result) =>
-    Array.from(describedConfigs(message, result.index, leftOut), (config) => {
-      const source = config.source !== null && `(${codeName(configSources, config.source)})`;
-      return named(result, joined(' ', settingText(config, context), source));
-    }),
+    Array.from(describedConfigs(message, result.index, leftOut), (config) => ({
+      setting: named(result, settingText(config, context)),
+      source: config.source !== null && `(${codeName(configSources, config.source)})`,
+    })),
   );
-  return { text: few.join(', ') || text };
+  if (few.length === 0) return { text };
+  return {
+    text: few.map(({ setting, source }) => joined(' ', setting, source)).join(', '),
+    brief: few.map(({ setting }) => setting).join(', '),
+  };
 }
 
 function notableText({ index }: ResourceEntry, leftOut: ReadonlySet<number> | null, context: Context): string {

@@ -8,7 +8,7 @@ import { apiNames, DESCRIBE_CONFIGS, SASL_HANDSHAKE } from '../schema/api-keys.t
 import { codeName } from '../schema/enums.ts';
 import { utf8Text } from '../wire/text.ts';
 import { adminPhrases } from './admin.ts';
-import { askedConfigsText, configPhrases, describedConfigsPhrase } from './configs.ts';
+import { askedConfigsPhrase, configPhrases, describedConfigsPhrase } from './configs.ts';
 import type { Context, Description, Phrase, Phrases, TopicState } from './description.ts';
 import { errorsPhrase, fieldsText } from './fields.ts';
 import { groupPhrases } from './groups.ts';
@@ -100,8 +100,7 @@ export class Describer {
 
 function phraseOf(context: Context): Phrase {
   const { plan, error } = context.message;
-  if (plan.apiKey === DESCRIBE_CONFIGS)
-    return plan.side === 'request' ? { text: askedConfigsText(context) } : describedConfigsPhrase(context);
+  if (plan.apiKey === DESCRIBE_CONFIGS) return plan.side === 'request' ? askedConfigsPhrase(context) : describedConfigsPhrase(context);
   const own = phrases[plan.name as keyof Bodies] as ((body: unknown, context: Context) => Phrase | string) | undefined;
   const phrase = own === undefined || error !== null ? fieldsText(context) : own(viewOf(context.message), context);
   return typeof phrase === 'string' ? { text: phrase } : phrase;

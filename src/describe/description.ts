@@ -9,6 +9,8 @@ export interface Phrase {
   readonly text: string;
   /** What goes first where room is short: timeouts, the broker's error message. */
   readonly detail?: string;
+  /** The text without what a narrow line can spare: the sources of configs, and keys that the response repeats. */
+  readonly brief?: string;
   /** It differs from what an earlier response said. */
   readonly isChange?: boolean;
 }

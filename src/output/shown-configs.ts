@@ -1,9 +1,10 @@
-import { describedConfigs } from '../decode/configs.ts';
+import { asksForAll, describedConfigs, keysAsked } from '../decode/configs.ts';
 import { redactedText, textAt } from '../decode/content.ts';
+import { resourceEntries } from '../decode/resources.ts';
 import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../decode/walk.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
 import { resourceText, resourceTypeName } from '../printed/resource-text.ts';
-import { codeName, configSources } from '../schema/enums.ts';
+import { codeName, configSources, DEFAULT_CONFIG } from '../schema/enums.ts';
 import { errorNames } from '../schema/error-codes.ts';
 
 const NONE = 0;
@@ -14,6 +15,9 @@ export interface ShownResource {
   readonly name: string;
   /** Null where the broker told of the resource. */
   readonly error: string | null;
+  readonly errorMessage: string | null;
+  /** How many configs the response has for it, also those that filters leave out or that weren't decoded. */
+  readonly configCount: number;
   /** `retention.ms=3600000`, `DYNAMIC_TOPIC_CONFIG`; the source is null in version 0. Read while the exchange lasts. */
   readonly configs: Iterable<ShownConfig>;
 }
@@ -23,26 +27,50 @@ export interface ShownConfig {
   readonly value: string | null;
   readonly text: string;
   readonly source: string | null;
+  readonly isDefault: boolean;
+  readonly isSensitive: boolean;
 }
 
 /** What a DescribeConfigs answer says, without what filters leave out; secrets are replaced by their length. */
 export function* shownResources({ response, leftOut }: DecodedExchange, showSecrets: boolean): Generator<ShownResource> {
   if (response === null) return;
   for (const result of childEntries(response, memberEntry(response, bodyEntry(response), 'results'))) {
-    const [type, error] = ['resourceType', 'errorCode'].map((member) => memberEntry(response, result, member)) as [number, number];
+    const member = (name: string) => memberEntry(response, result, name);
+    const [type, error, list] = [member('resourceType'), member('errorCode'), member('configs')];
     const typeCode = type === NO_ENTRY ? 0 : auxAt(response, type);
     const errorCode = error === NO_ENTRY ? NONE : auxAt(response, error);
     yield {
-      name: resourceText(resourceTypeName(typeCode), textAt(response, memberEntry(response, result, 'resourceName')) ?? ''),
+      name: resourceText(resourceTypeName(typeCode), textAt(response, member('resourceName')) ?? ''),
       error: errorCode === NONE ? null : codeName(errorNames, errorCode),
+      errorMessage: textAt(response, member('errorMessage')),
+      configCount: list === NO_ENTRY ? 0 : Math.max(0, auxAt(response, list)),
       configs: configsOf(describedConfigs(response, result, leftOut?.response ?? null), showSecrets),
     };
   }
 }
 
+/** The keys that a DescribeConfigs request names, by {@link ShownResource.name}; null where it asks for all. */
+export function askedKeys({ request }: DecodedExchange): Map<string, readonly string[] | null> {
+  const asked = new Map<string, readonly string[] | null>();
+  if (request === null) return asked;
+  for (const { index, type, name } of resourceEntries(request)) {
+    const resource = resourceText(resourceTypeName(type), name);
+    // A resource that is named twice has two results, and we can't tell which keys each should have.
+    asked.set(resource, asked.has(resource) ? [] : asksForAll(request, index) ? null : (keysAsked(request, index) ?? []));
+  }
+  return asked;
+}
+
 function* configsOf(configs: ReturnType<typeof describedConfigs>, showSecrets: boolean): Generator<ShownConfig> {
-  for (const { key, value, source, isSensitive } of configs) {
+  for (const { key, value, source, isDefault = false, isSensitive } of configs) {
     const text = value !== null && isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : value;
-    yield { key, value: text, text: `${key}=${text}`, source: source === null ? null : codeName(configSources, source) };
+    yield {
+      key,
+      value: text,
+      text: `${key}=${text}`,
+      source: source === null ? null : codeName(configSources, source),
+      isDefault: isDefault || source === DEFAULT_CONFIG,
+      isSensitive,
+    };
   }
 }

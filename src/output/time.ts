@@ -13,6 +13,17 @@ export function timeText(style: TimeStyle, at: Instant, start: Instant | null): 
   return isoTime(at);
 }
 
+/** A time to the millisecond, for a heading: `2026-11-29 17:05:00.123 UTC`, `2026-11-29 18:05:00.123 +01:00`, `+12.345s`. */
+export function readableTime(style: TimeStyle, at: Instant, start: Instant | null): string | null {
+  const millis = timeText(style, at, start)?.replace(/(\.\d{3})\d+/, '$1');
+  return millis?.replace(/T([\d:.]+)(.*)/, (_, clock: string, zone: string) => ` ${clock} ${zone === 'Z' ? 'UTC' : zone}`) ?? null;
+}
+
+/** The time of day to the second, `17:05:00`, or the relative time. */
+export function clockTime(style: TimeStyle, at: Instant, start: Instant | null): string | null {
+  return readableTime(style, at, start)?.replace(/^\S+ ([\d:]+).*/, '$1') ?? null;
+}
+
 /** The local time as ISO 8601 with its distance from UTC: `2026-11-29T18:05:00.123456+01:00`. Null as for {@link isoTime}. */
 export function localTime(at: Instant): string | null {
   if (!(Math.abs(at.seconds) <= MAX_SECONDS - DAY_SECONDS)) return null;

@@ -14,5 +14,5 @@ test('at a client 80 ms away, the broker is timed with and without the round tri
 
 test('show gives the round trip', async (t) => {
   const { stdout } = await runCli(['show', '9', '--api', 'Produce', '-f', 'tree', FAR]);
-  t.regex(stdout, /round trip +80\.\d+ ms.*\n.*from the capture point: 80\.\d+ ms/);
+  t.regex(stdout, /round trip +at least 80\.\d+ ms.*\n.*from the capture point: 80\.\d+ ms/);
 });

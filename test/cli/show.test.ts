@@ -5,7 +5,7 @@ import test from 'ava';
 import type { ExchangeDetailRecord } from '../../src/printed/exchange-detail.ts';
 import type { ExchangeRecord } from '../../src/printed/records.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, runInProcess } from '../helpers/run-cli.ts';
 import { redirectedCapture, sampleFrame } from '../helpers/sample-capture.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
@@ -181,9 +181,44 @@ test('standard input is read once: the packets between are not looked for', asyn
 
 test('the tree comes with its byte layout, in the times asked for', async (t) => {
   const { stdout } = await runCli(['show', '-f', 'tree', '--relative', '953', INCIDENT]);
-  t.regex(stdout, /^\+221\.996700s {2}/);
+  t.regex(stdout, /^#953 {2}\+221\.996s {2}/);
   t.is([...stdout.matchAll(/byte layout \(\d+ bytes/g)].length, 2);
   t.regex(stdout, /request, first byte {3}\+221\.996700s {2}packet 6994/);
+});
+
+test('show begins with the answer, the timing and the Wireshark filter', async (t) => {
+  const { stdout } = await runCli(['show', '-f', 'tree', '166', INCIDENT]);
+  const start = stdout.split('\n').slice(0, 24).join('\n');
+  t.regex(start, /^#166 .*--api.*broker 1: 318 configs.*\nTime\n.*kafka\.correlation_id == 3/s);
+});
+
+test('show --key prints only that config, in every format', async (t) => {
+  for (const format of ['tree', 'configs', 'ndjson']) {
+    const { stdout } = await runCli(['show', '-f', format, '--key', 'log.cleaner.threads', '166', INCIDENT]);
+    t.regex(stdout, /log\.cleaner\.threads/);
+    t.notRegex(stdout, /num\.io\.threads|byte layout/);
+  }
+});
+
+for (const args of [
+  ['-f', 'line', '--api', 'Produce,Fetch', '--since', '+10s'],
+  ['--api', 'all', '--client-id', 'kafka-ui'],
+  ['-f', 'configs', '--topic', 'orders'],
+]) {
+  test(`the list of ${args.join(' ')} ends with the show command of its first exchange`, async (t) => {
+    const sample = 'captures/incident-max-message-bytes.pcap.gz';
+    const list = await runInProcess([...args, '--no-color', '-c', '3', sample], { columns: 200, rows: 24 });
+    const [, command = ''] = /kafka-dissect show (.*)\n$/.exec(list.stdout.toString()) ?? [];
+    const { stdout } = await runCli([...args.slice(args[0] === '-f' ? 2 : 0), '-c', '1', sample]);
+    t.is((await show(...command.split(' ')))[0]?.exchange.id, (JSON.parse(stdout) as ExchangeRecord).id);
+  });
+}
+
+test('a list in a pipe has its show command on stderr, and only where it needs --api', async (t) => {
+  const { stdout, stderr } = await runCli(['-f', 'line', '--api', 'ApiVersions', PLAIN_V2]);
+  t.notRegex(stdout, /kafka-dissect show/);
+  t.regex(stderr, /kafka-dissect show 1 --api ApiVersions captures/);
+  t.notRegex((await runCli(['-f', 'line', PLAIN_V2])).stderr, /kafka-dissect show/);
 });
 
 withTshark('Wireshark finds the packets by either filter', async (t) => {
@@ -202,9 +237,10 @@ withTshark('Wireshark finds the packets by either filter', async (t) => {
 const mistakes: readonly (readonly [words: readonly string[], message: RegExp])[] = [
   [['0', INCIDENT], /show takes an exchange's id, .* not 0/],
   [['orders', INCIDENT], /show takes an exchange's id/],
-  [['5000', INCIDENT], /: no exchange 5000: 953 exchanges were found/],
+  [['5000', INCIDENT], /: no exchange 5000: 953 exchanges were found\. .*--api/],
+  [['1', '--key', 'no.such.key', INCIDENT], /has no config that matches --key no\.such\.key/],
   [['99:1', INCIDENT], /: no exchange with correlation id 1 on stream 99/],
-  [['1', '-f', 'line', INCIDENT], /--format takes tree or ndjson, not line; that is for kafka-dissect without a command/],
+  [['1', '-f', 'line', INCIDENT], /--format takes tree, ndjson or configs, not line; that is for kafka-dissect without a command/],
   [['1'], /no capture given/],
 ];
 

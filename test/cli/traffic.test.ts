@@ -51,25 +51,25 @@ test('--redact leaves no name, id or address, in any format', async (t) => {
 const lines: [Said, string][] = [
   [
     produce(1, { 'orders-0': { records, baseOffset: 120 } }),
-    'Produce orders-0: 5 records (146 B, acks=all, not idempotent) -> offsets 120-124',
+    'Produce orders-0: 5 records (146 B, acks=all, not idempotent) → offsets 120-124',
   ],
   [
     produce(1, { 'orders-0': { records, errorCode: 10 } }),
-    'Produce orders-0: 5 records (146 B, acks=all, not idempotent) -> MESSAGE_TOO_LARGE',
+    'Produce orders-0: 5 records (146 B, acks=all, not idempotent) → MESSAGE_TOO_LARGE',
   ],
   [
     produce(1, { 'a-0': { records }, 'b-1': { records, errorCode: 6 } }),
-    'Produce a-0: 5 records, b-1: 5 records (292 B, acks=all, not idempotent) -> b-1: NOT_LEADER_OR_FOLLOWER',
+    'Produce a-0: 5 records, b-1: 5 records (292 B, acks=all, not idempotent) → b-1: NOT_LEADER_OR_FOLLOWER',
   ],
   [
     produce(1, { 'orders-0': { records } }, { acks: 0, version: 13 }),
-    `Produce ${idOf('orders')}-0: 5 records (146 B, not idempotent) -> acks=0`,
+    `Produce ${idOf('orders')}-0: 5 records (146 B, not idempotent) → acks=0`,
   ],
-  [fetch(1, { 'orders-0': { fetchOffset: 120 } }, { 'orders-0': { records } }), 'Fetch orders-0 @120 -> 5 records @120-124'],
-  [fetch(1, {}, { 'orders-0': { records } }), 'Fetch orders-0 -> 5 records @120-124'],
-  [fetch(1, { 'a-0': {}, 'a-1': {}, 'a-2': {}, 'a-3': {} }, { 'a-0': {} }), 'Fetch a-[0-3] -> no records'],
-  [commit(1, 'billing', { 'orders-0': { committedOffset: 125 } }), 'OffsetCommit group billing orders-0 @125 -> committed'],
-  [metadata(1, [[1, 'kafka', 9092]]), 'Metadata no topics -> broker 1 at kafka:9092'],
+  [fetch(1, { 'orders-0': { fetchOffset: 120 } }, { 'orders-0': { records } }), 'Fetch orders-0 @120 → 5 records @120-124'],
+  [fetch(1, {}, { 'orders-0': { records } }), 'Fetch orders-0 → 5 records @120-124'],
+  [fetch(1, { 'a-0': {}, 'a-1': {}, 'a-2': {}, 'a-3': {} }, { 'a-0': {} }), 'Fetch a-[0-3] → no records'],
+  [commit(1, 'billing', { 'orders-0': { committedOffset: 125 } }), 'OffsetCommit group billing orders-0 @125 → committed'],
+  [metadata(1, [[1, 'kafka', 9092]]), 'Metadata no topics → broker 1 at kafka:9092'],
 ];
 
 for (const [said, line] of lines) {

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { FrameMemo } from '../../src/decode/frame-memo.ts';
 import { MAX_MEMO_BYTES, MAX_REPEAT_BYTES } from '../../src/limits.ts';
-import { Repeats } from '../../src/output/tree/repeats.ts';
+import { Repeats } from '../../src/output/exchanges/repeats.ts';
 import { planOf } from '../helpers/messages.ts';
 import { exchangeOf, responseFrame } from '../output/exchanges.ts';
 
@@ -27,7 +27,7 @@ test('beyond MAX_REPEAT_BYTES a repeated exchange counts as new', (t) => {
   const isRemembered = (index: number) => {
     const exchange = exchangeOf({ response: response(`topic${index}`, 1, value) });
     repeats.add(exchange);
-    return !repeats.add(exchange).isNew;
+    return repeats.add(exchange).kind === 'repeat';
   };
   // A character counts as two bytes.
   const fitting = Math.ceil(MAX_REPEAT_BYTES / (2 * value.length));

@@ -7,9 +7,9 @@ import { ConfigsPrinter } from '../../src/output/line/config-lines.ts';
 import { createTheme } from '../../src/output/theme.ts';
 import { exchangeOf, responseFrame } from './exchanges.ts';
 
-function printed(exchange: DecodedExchange, { width = null as number | null, showSecrets = false, level = 0 as 0 | 1 } = {}): string {
+function printed(exchange: DecodedExchange, { showSecrets = false, level = 0 as 0 | 1 } = {}): string {
   const out = new ByteBuffer();
-  new ConfigsPrinter(out, { width, theme: createTheme(new Chalk({ level })), times: 'utc', showSecrets }).print(exchange);
+  new ConfigsPrinter(out, { theme: createTheme(new Chalk({ level })), times: 'utc', showSecrets }).print(exchange);
   return Buffer.from(out.view()).toString();
 }
 
@@ -53,9 +53,6 @@ test('what was not answered is said', (t) => {
   t.regex(text, /no response: connection reset/);
 });
 
-test('a narrow terminal has the source below, and colours change nothing else', (t) => {
-  const plain = printed(answer, { width: 60 });
-  t.true(plain.startsWith('topic orders  retention.ms=3600000\n    DYNAMIC_TOPIC_CONFIG  adm'));
-  t.true(plain.split('\n').every((line) => line.length <= 60));
-  t.is(stripVTControlCharacters(printed(answer, { width: 60, level: 1 })), plain);
+test('colours change nothing else in the lines of configs', (t) => {
+  t.is(stripVTControlCharacters(printed(answer, { level: 1 })), printed(answer));
 });

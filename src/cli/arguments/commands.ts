@@ -12,7 +12,7 @@ export const DEFAULT_COMMAND = defineCommand({
     'or - for standard input, which is also read where a capture is piped in. Several captures are read as one, ' +
     'and a TLS key log among them is used. A file that is named like a command is given as ./NAME.',
   examples: [
-    ['$0 capture.pcap', 'trees of all DescribeConfigs exchanges'],
+    ['$0 capture.pcap', 'each DescribeConfigs: its answer and its tree'],
     ['$0 capture.pcap | jq .request', 'NDJSON, one exchange per line'],
     ['$0 -f line capture.pcap', 'one line per exchange'],
     ["$0 --topic orders --key '*.ms' a.pcap", 'some configs of one topic'],
@@ -116,7 +116,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
     operand: { name: 'EXCHANGE' },
     inputs: 'CAPTURE..',
     describe: 'Show one exchange in full, its packets, and the Wireshark filter that finds it',
-    about: `Shows one exchange in full: its fields, its bytes, when they passed, its packets, and the Wireshark filter that finds it.
+    about: `Shows one exchange in full: its answer, its timing and the Wireshark filter that finds it, then its fields, bytes and packets.
 
 EXCHANGE is one of:
   17                  its number, as -f line and NDJSON have it
@@ -127,6 +127,7 @@ EXCHANGE is one of:
     examples: [
       ['$0 show 17 capture.pcap', 'the exchange that kafka-dissect capture.pcap numbers 17'],
       ['$0 show 17 --api all capture.pcap', 'the one that --api all numbers so'],
+      ['$0 show 17 --key retention.ms capture.pcap', 'only one of its configs'],
       ['$0 show packet:2010 -f tree capture.pcap > exchange.txt', 'as text, to share'],
     ],
     options: options.showOptions,

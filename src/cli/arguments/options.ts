@@ -124,8 +124,8 @@ const messageOptions = {
 export const dissectOptions = {
   ...formatOptions(
     ['tree', 'ndjson', 'line', 'configs'],
-    'Output format (default: trees without repeats on a terminal, ndjson otherwise). ' +
-      'tree prints every exchange in full, line one line per exchange, configs one per config',
+    'Output format (default: answers and trees, with repeats folded, on a terminal; ndjson otherwise). ' +
+      'tree prints every field of every exchange, line one line per exchange, configs one per config',
   ),
   ...captureOptions,
   ...apiOptions,
@@ -142,7 +142,17 @@ export const dissectOptions = {
 
 const treeOrNdjson = formatOptions(['tree', 'ndjson'], 'Output format (default: tree on a terminal, ndjson otherwise)');
 
-export const showOptions = { ...treeOrNdjson, ...captureOptions, ...apiOptions, ...messageOptions, ...timeOptions };
+export const showOptions = {
+  ...formatOptions(
+    ['tree', 'ndjson', 'configs'],
+    'Output format (default: tree on a terminal, ndjson otherwise). configs prints only the configs',
+  ),
+  ...captureOptions,
+  api: { ...apiOptions.api, describe: 'Number the exchanges of these APIs instead of DescribeConfigs: give the --api of the list' },
+  key: filterOptions.key,
+  ...messageOptions,
+  ...timeOptions,
+};
 
 /** Of every command that answers in rows. */
 export const answerOptions = {

@@ -16,12 +16,18 @@ export type PrintArguments = Parsed<typeof dissectOptions>;
 /** Prints into the run's writer. */
 export interface ExchangePrinter {
   exchange(exchange: DecodedExchange): void;
+  /** To be called after the last exchange. */
+  finish?(): Promise<void>;
   /** With `--events`. */
   readonly events?: DiagnosticSink & { summary(record: SummaryRecord): void };
 }
 
-/** The part of a printer that differs between formats. */
-type PrintExchange = (exchange: DecodedExchange) => void;
+/** A printer of text for people. */
+interface TextPrinter {
+  print(exchange: DecodedExchange): void;
+  /** Prints what it has held back. */
+  finish?(): void;
+}
 
 const printers = { tree: treePrinter, line: linePrinter, configs: configsPrinter } as const;
 
@@ -29,11 +35,20 @@ const printers = { tree: treePrinter, line: linePrinter, configs: configsPrinter
 export async function createPrinter(parsed: PrintArguments, run: Run): Promise<ExchangePrinter> {
   const format = chosenFormat(parsed, run.streams);
   if (format === 'ndjson') return ndjsonPrinter(parsed, run);
-  const print = await printers[format](parsed, run);
+  const printer = await printers[format](parsed, run);
+  const showsNumbers = format === 'line' || (run.streams.terminal !== null && parsed.format !== 'tree');
+  let firstNumber: number | null = null;
   return {
     exchange(exchange) {
-      print(exchange);
+      firstNumber ??= exchange.number;
+      printer.print(exchange);
       run.writer.recordEnded();
+    },
+    async finish() {
+      printer.finish?.();
+      if (firstNumber === null || !showsNumbers) return;
+      const { printShowHint } = await import('./show-hint.ts');
+      await printShowHint(firstNumber, parsed, run);
     },
   };
 }
@@ -90,34 +105,33 @@ export async function treeOptions(parsed: PrintArguments, streams: Streams): Pro
   };
 }
 
-async function treePrinter(parsed: PrintArguments, { writer, streams }: Run): Promise<PrintExchange> {
-  const { TreePrinter } = await import('../../output/tree/tree.ts');
-  const printer = new TreePrinter(writer.buffer, await treeOptions(parsed, streams));
-  if (parsed.format !== undefined || parsed.hex) return (exchange) => printer.print(exchange);
-  const { Repeats } = await import('../../output/tree/repeats.ts');
-  const repeats = new Repeats(parsed.showSecrets ?? false);
-  return (exchange) => printer.print(exchange, repeats.add(exchange));
+async function treePrinter(parsed: PrintArguments, { writer, streams, inputs }: Run): Promise<TextPrinter> {
+  const options = await treeOptions(parsed, streams);
+  if (parsed.format === 'tree') {
+    const { TreePrinter } = await import('../../output/tree/tree.ts');
+    return new TreePrinter(writer.buffer, options);
+  }
+  const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
+  return new TerminalPrinter(writer.buffer, options, inputs.isLive);
 }
 
-async function linePrinter(parsed: PrintArguments, { writer, streams, redactor }: Run): Promise<PrintExchange> {
+async function linePrinter(parsed: PrintArguments, { writer, streams, redactor }: Run): Promise<TextPrinter> {
   const { LinePrinter } = await import('../../output/line/line.ts');
-  const printer = new LinePrinter(writer.buffer, {
+  return new LinePrinter(writer.buffer, {
     width: parsed.full ? null : terminalWidth(streams),
     theme: await createTerminalTheme(parsed, streams),
     times: timeStyle(parsed, 'line'),
     show: redactor?.value,
     showSecrets: parsed.showSecrets ?? false,
   });
-  return (exchange) => printer.print(exchange);
 }
 
-async function configsPrinter(parsed: PrintArguments, { writer, streams }: Run): Promise<PrintExchange> {
-  const { ConfigsPrinter } = await import('../../output/line/config-lines.ts');
-  const printer = new ConfigsPrinter(writer.buffer, {
-    width: terminalWidth(streams),
-    theme: await createTerminalTheme(parsed, streams),
-    times: timeStyle(parsed, 'line'),
-    showSecrets: parsed.showSecrets ?? false,
-  });
-  return (exchange) => printer.print(exchange);
+async function configsPrinter(parsed: PrintArguments, { writer, streams }: Run): Promise<TextPrinter> {
+  const options = await treeOptions(parsed, streams);
+  if (streams.terminal === null) {
+    const { ConfigsPrinter } = await import('../../output/line/config-lines.ts');
+    return new ConfigsPrinter(writer.buffer, { ...options, times: timeStyle(parsed, 'configs') });
+  }
+  const { ConfigTablePrinter } = await import('../../output/exchanges/config-table-printer.ts');
+  return new ConfigTablePrinter(writer.buffer, options);
 }

@@ -1,54 +1,62 @@
 import { findFramePackets, type WantedFrame } from '../../dissection/frame-packets.ts';
 import { RoundTrips } from '../../dissection/round-trips.ts';
+import type { Filter } from '../../filters/filter.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Exchange } from '../../kafka/exchange.ts';
+import { ShowPrinter } from '../../output/exchanges/show-printer.ts';
 import { safeJson } from '../../output/safe-text.ts';
-import { timeText } from '../../output/time.ts';
-import { detailLines } from '../../output/tree/exchange-detail.ts';
-import type { ExchangeDetail, ExchangeTiming, FramePacket, RoundTrip } from '../../printed/exchange-detail.ts';
+import type { ExchangeDetail, FramePacket } from '../../printed/exchange-detail.ts';
 import { exchangeDetailRecord } from '../../printed/exchange-detail-record.ts';
 import { exchangeTiming } from '../../printed/exchange-timing.ts';
+import { filterOf } from '../arguments/filter-options.ts';
 import type { WantedExchange } from '../arguments/wanted-exchange.ts';
-import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
-import { chosenFormat, createPrinter, type ExchangePrinter, type PrintArguments } from './printer.ts';
-import { timeStyle } from './time-style.ts';
+import { chosenFormat, createPrinter, type PrintArguments, treeOptions } from './printer.ts';
+
+const NUMBERING_NOTE = 'For a number from a list made with --api, give show the same --api.';
 
 /** An exchange that was found, without what it borrowed. */
 interface Found {
-  readonly number: number;
-  readonly exchange: Exchange;
-  readonly roundTrip: RoundTrip;
-  readonly timing: ExchangeTiming;
+  readonly detail: ExchangeDetail;
   readonly start: DecodedExchange['start'];
   /** By which its packets are found; the exchange may have pseudonyms. */
   readonly frames: readonly WantedFrame[];
 }
 
-/** Prints the wanted exchange, and once reading is over what else there is to say about it. */
+/** Prints an exchange when it is found, and its packets once they are known too. */
+interface Printer {
+  exchange(decoded: DecodedExchange, detail: ExchangeDetail, note: string | null): void;
+  packets?(detail: ExchangeDetail, start: DecodedExchange['start']): void;
+}
+
+/** Prints the wanted exchange, and once reading is over its packets. */
 export class ShowOutput {
   readonly roundTrips = new RoundTrips();
   readonly #wanted: WantedExchange;
-  readonly #parsed: PrintArguments;
   readonly #run: Run;
-  readonly #printer: ExchangePrinter;
+  readonly #printer: Printer;
+  /** Of `--key`. */
+  readonly #filter: Filter | null;
+  /** The number may be from a list of other APIs, where it meant another exchange. */
+  readonly #isNumberAmbiguous: boolean;
   readonly #found: Found[] = [];
   #exchangeCount = 0;
+  #matchCount = 0;
 
   static async create(wanted: WantedExchange, parsed: PrintArguments, run: Run): Promise<ShowOutput> {
-    const withLayout = { ...parsed, hex: chosenFormat({ ...parsed, hex: false }, run.streams) === 'tree' };
-    return new ShowOutput(wanted, withLayout, run, await createPrinter(withLayout, run));
+    return new ShowOutput(wanted, parsed, run, await printerOf(parsed, run), await filterOf(parsed));
   }
 
-  private constructor(wanted: WantedExchange, parsed: PrintArguments, run: Run, printer: ExchangePrinter) {
+  private constructor(wanted: WantedExchange, parsed: PrintArguments, run: Run, printer: Printer, filter: Filter | null) {
     this.#wanted = wanted;
-    this.#parsed = parsed;
     this.#run = run;
     this.#printer = printer;
+    this.#filter = filter;
+    this.#isNumberAmbiguous = parsed.api === undefined && !wanted.isOfAnyApi;
   }
 
   get isDone(): boolean {
-    return this.#wanted.isUnique && this.#found.length > 0;
+    return this.#wanted.isUnique && this.#matchCount > 0;
   }
 
   get isEmpty(): boolean {
@@ -57,39 +65,35 @@ export class ShowOutput {
 
   /** Why nothing was found. */
   get absence(): string {
-    return this.#wanted.absence(this.#exchangeCount);
+    if (this.#matchCount > 0) return `that exchange has no config that matches --key ${this.#filter?.options.key}`;
+    const absence = this.#wanted.absence(this.#exchangeCount);
+    return this.#isNumberAmbiguous ? `${absence}. ${NUMBERING_NOTE}` : absence;
   }
 
   exchange(decoded: DecodedExchange): void {
+    const { redactor, inputs } = this.#run;
     this.#exchangeCount++;
-    if (!this.#wanted.matches(decoded, this.#run.redactor)) return;
-    const shown = this.#run.redactor?.exchange(decoded) ?? decoded;
-    this.#printer.exchange(shown);
+    if (!this.#wanted.matches(decoded, redactor)) return;
+    this.#matchCount++;
+    const chosen = this.#filter === null ? decoded : this.#filter.apply(decoded);
+    if (chosen === null) return;
+    const shown = redactor?.exchange(chosen) ?? chosen;
     const { number, exchange, start } = shown;
     const roundTrip = this.roundTrips.of(decoded.exchange.connection);
-    this.#found.push({ number, roundTrip, exchange, timing: exchangeTiming(shown), start, frames: framesOf(decoded.exchange) });
+    const timing = exchangeTiming(shown);
+    const detail = { number, exchange, roundTrip, timing, requestPackets: null, responsePackets: null, captures: inputs.names };
+    this.#printer.exchange(shown, detail, this.#isNumberAmbiguous ? NUMBERING_NOTE : null);
+    this.#found.push({ detail, start, frames: framesOf(decoded.exchange) });
   }
 
   /** Prints the rest: reads the captures once more for it, if they are files. */
   async finish(): Promise<void> {
+    if (this.#printer.packets === undefined) return;
     const packets = await this.#packets();
-    for (const [index, found] of this.#found.entries()) {
+    for (const [index, { detail, start }] of this.#found.entries()) {
       const [requestPackets = null, responsePackets = null] = packets[index] ?? [];
-      await this.#printDetail(found, { ...found, requestPackets, responsePackets, captures: this.#run.inputs.names });
+      this.#printer.packets({ ...detail, requestPackets, responsePackets }, start);
     }
-  }
-
-  async #printDetail({ number, start }: Found, detail: ExchangeDetail): Promise<void> {
-    const { streams, writer } = this.#run;
-    if (chosenFormat(this.#parsed, streams) === 'ndjson') {
-      writer.buffer.utf8(`${safeJson(exchangeDetailRecord(detail))}\n`);
-      return;
-    }
-    const theme = await createTerminalTheme(this.#parsed, streams);
-    const style = timeStyle(this.#parsed, 'tree');
-    const heading = this.#found.length > 1 ? [`Exchange ${number}`] : [];
-    const lines = detailLines(detail, theme, terminalWidth(streams), (at) => timeText(style, at, start));
-    for (const line of ['', ...heading, ...lines]) writer.buffer.utf8(`${line}\n`);
   }
 
   /** The packets of each exchange's request and response. */
@@ -101,6 +105,18 @@ export class ShowOutput {
     );
     return this.#found.map(({ frames }) => found.splice(0, frames.length));
   }
+}
+
+async function printerOf(parsed: PrintArguments, run: Run): Promise<Printer> {
+  const { streams, writer } = run;
+  const withoutHex = { ...parsed, hex: false };
+  const format = chosenFormat(withoutHex, streams);
+  // A byte layout can't leave out the configs that --key doesn't choose.
+  const hex = parsed.hex === true || parsed.key === undefined;
+  if (format === 'tree') return new ShowPrinter(writer.buffer, await treeOptions({ ...parsed, hex }, streams));
+  const { exchange } = await createPrinter(withoutHex, run);
+  if (format !== 'ndjson') return { exchange };
+  return { exchange, packets: (detail) => writer.buffer.utf8(`${safeJson(exchangeDetailRecord(detail))}\n`) };
 }
 
 function framesOf({ connection, redirected, request, response }: Exchange): WantedFrame[] {

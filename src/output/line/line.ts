@@ -1,5 +1,6 @@
+import { configApis } from '../../decode/secrets.ts';
 import { Describer, type DescriberOptions } from '../../describe/describer.ts';
-import { askedText, phraseText } from '../../describe/description.ts';
+import { askedText, type Description, phraseText } from '../../describe/description.ts';
 import { joined } from '../../describe/words.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Exchange, KafkaConnection } from '../../kafka/exchange.ts';
@@ -14,6 +15,7 @@ import { columnsOf, fitEnd, fitText, quoteUtf8 } from '../text.ts';
 import { paint, type Style, type Theme } from '../theme.ts';
 import { type TimeStyle, timeText } from '../time.ts';
 import { wrapText } from '../wrap.ts';
+import { type LineCells, uncutLine } from './uncut-line.ts';
 
 /** How overview lines are printed. */
 export interface LinePrinterOptions extends DescriberOptions {
@@ -58,7 +60,9 @@ const SERVER_COLUMNS = 120;
 const SHORT_SERVER_LENGTH = '….255:19092'.length;
 /** What the columns are made for where there is no terminal; longer texts then push the others aside. */
 const UNLIMITED_COLUMNS = 180;
-const ARROW = '-> ';
+const ARROW = '→ ';
+/** In a line about configs, a client id up to this long pushes the other cells aside instead of being cut. */
+const LONGEST_CLIENT_ID = 24;
 const NARROWEST_COLUMNS = 72;
 const ISO_MICROS_LENGTH = '2026-11-29T17:05:00.123456Z'.length;
 const DATE_LENGTH = '2026-11-29T'.length;
@@ -98,8 +102,13 @@ export class LinePrinter {
     const { exchange, number } = decoded;
     const theme = this.#theme;
     const columns = this.#columns;
+    const description = this.#describer.describe(decoded);
+    if (this.#isLimited && configApis.has((decoded.forwarded ?? exchange).apiKey)) {
+      this.#out.utf8(`${uncutLine(this.#cellsOf(decoded), description, theme)}\n`);
+      return;
+    }
     const { id, client, server } = this.#partiesOf(exchange);
-    const [asked, answer] = this.#texts(decoded);
+    const [asked, answer] = this.#texts(decoded, description);
     // A long client id takes what the texts behind it leave.
     const excess = columnsOf(id) - columns.clientId;
     const taken =
@@ -117,6 +126,36 @@ export class LinePrinter {
     this.#out.utf8(`${line}\n`);
   }
 
+  /** The cells of a line about configs, at the columns that they have in every other line. */
+  #cellsOf(decoded: DecodedExchange): LineCells {
+    const { exchange, number } = decoded;
+    const { connection } = exchange;
+    const theme = this.#theme;
+    const columns = this.#columns;
+    let column = 0;
+    const cell = (text: string, width: number, style: Style, isOptional: boolean) => {
+      const placed = { text: width === 0 ? '' : text.trimEnd(), style, column, isOptional };
+      if (width > 0) column += width + 1;
+      return placed;
+    };
+    const { id } = this.#partiesOf(exchange);
+    const lead = [
+      cell(String(number).padStart(columns.number), columns.number, theme.span, false),
+      cell(timeCell(decoded, this.#times, columns.time), columns.time, theme.span, false),
+      cell(`s${connection.stream}`, columns.stream, theme.span, true),
+      cell(fitEnd(clientText(this.#endpoint(connection.client), columns.client), columns.client), columns.client, theme.name, true),
+      cell(this.#names.name(id, Math.max(columns.clientId, LONGEST_CLIENT_ID)), columns.clientId, theme.value, false),
+      cell(fitEnd(this.#endpoint(connection.server), columns.server), columns.server, theme.span, true),
+      cell(`v${exchange.apiVersion}`, columns.version, theme.span, true),
+    ];
+    const latency = latencyCell(exchange, columns.latency);
+    return { lead, askedColumn: column, answerColumn: column + columns.asked + 1, latency, width: lineColumns(columns) };
+  }
+
+  #endpoint(text: string): string {
+    return safeText(this.#show?.('endpoint', text) ?? text);
+  }
+
   #partiesOf({ connection, clientId }: Exchange): Parties {
     const known = this.#parties.get(connection);
     if (known?.clientId === clientId) return known;
@@ -124,20 +163,18 @@ export class LinePrinter {
     const columns = this.#columns;
     const id =
       clientId === null ? '(null)' : (this.#show?.('client', utf8Text(clientId)) ?? quoteUtf8(clientId, 0, clientId.length).slice(1, -1));
-    const endpoint = (text: string) => safeText(this.#show?.('endpoint', text) ?? text);
     const client = joined(
       ' ',
       this.#cell(`s${connection.stream}`, columns.stream, theme.span),
-      this.#endCell(clientText(endpoint(connection.client), columns.client), columns.client, theme.name),
+      this.#endCell(clientText(this.#endpoint(connection.client), columns.client), columns.client, theme.name),
     );
-    const parties = { clientId, id, client, server: this.#endCell(endpoint(connection.server), columns.server, theme.span) };
+    const parties = { clientId, id, client, server: this.#endCell(this.#endpoint(connection.server), columns.server, theme.span) };
     if (id.length <= UNLIMITED_COLUMNS) this.#parties.set(connection, parties);
     return parties;
   }
 
   /** With their details, where there is room. */
-  #texts(decoded: DecodedExchange): [asked: string, answer: Answer] {
-    const description = this.#describer.describe(decoded);
+  #texts(decoded: DecodedExchange, description: Description): [asked: string, answer: Answer] {
     const { request, response, isBad } = description;
     // Requests of other APIs often fill their column, and would run into the response.
     const arrow = decoded.exchange.apiKey === DESCRIBE_CONFIGS ? '' : ARROW;
@@ -151,8 +188,8 @@ export class LinePrinter {
   }
 
   /**
-   * What was asked, what came and the latency: the first two share their room. Config values take the latency's place as well, and an error
-   * that needs more goes on below, since its name is never cut. `taken` columns are the client id's.
+   * What was asked, what came and the latency: the first two share their room. An error that needs more takes the latency's place and goes
+   * on below, since its name is never cut. `taken` columns are the client id's.
    */
   #outcome(asked: string, answer: Answer, latency: string, taken: number): string {
     const theme = this.#theme;
@@ -169,16 +206,16 @@ export class LinePrinter {
       taken === 0 ? columns.asked : Math.min(columns.asked, left),
     );
     const room = both - columnsOf(shown);
-    if (columnsOf(text) > room && (answer.isBad || !text.startsWith(ARROW))) return this.#longOutcome(shown.trimEnd(), text, answer.isBad);
+    if (columnsOf(text) > room && answer.isBad) return this.#longError(shown.trimEnd(), text);
     return `${paint(theme.type, shown)} ${paint(style, padded(this.#names.text(text, room), room))} ${latency.padStart(columns.latency)}`;
   }
 
-  #longOutcome(asked: string, text: string, isBad: boolean): string {
+  #longError(asked: string, text: string): string {
     const theme = this.#theme;
     const columns = this.#columns;
-    const style = isBad ? theme.bad : theme.value;
+    const style = theme.bad;
     const room = columns.asked + columns.answer + 1 + columns.latency - columnsOf(asked);
-    const [first = '', ...others] = isBad ? wrapText(text, room) : [this.#names.text(text, room)];
+    const [first = '', ...others] = wrapText(text, room);
     const below = others.map((line) => `\n${' '.repeat(lineColumns(columns) - room)}${paint(style, line)}`);
     return `${paint(theme.type, asked)} ${paint(style, first)}${below.join('')}`;
   }

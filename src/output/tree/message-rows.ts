@@ -1,22 +1,26 @@
-import { contentBuffer, redactedText } from '../../decode/content.ts';
+import { contentBuffer, contentBytes, redactedText, textAt } from '../../decode/content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from '../../decode/decoded.ts';
 import type { MessageContext } from '../../decode/message-context.ts';
 import { mayHoldSecrets, mayLeaveTokenUndecoded, secretTagsOffset } from '../../decode/secrets.ts';
 import { tagContent } from '../../decode/unknown-tags.ts';
-import { auxAt, bodyEntry, childEntries, nextAt, nodeAt } from '../../decode/walk.ts';
+import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY, nextAt, nodeAt } from '../../decode/walk.ts';
 import { isUtf8 } from '../../platform/node.ts';
 import { recordApis } from '../../schema/api-keys.ts';
+import { codeName, configSources, DEFAULT_CONFIG } from '../../schema/enums.ts';
 import { Kind, type MessagePlan, type PlanNode } from '../../schema/plan.ts';
 import { counted } from '../../text/quantities.ts';
 import { numberText } from '../number-text.ts';
 import { safeText } from '../safe-text.ts';
 import { quoteUtf8 } from '../text.ts';
+import { hasManyConfigs, isWholeConfig } from './folded-configs.ts';
 import { type RecordOptions, RecordRows } from './record-rows.ts';
 import { type Content, type TreeField, TreeRow, treeField, treeFields, UNKNOWN_CODE } from './tree-row.ts';
 
 export interface RowOptions extends RecordOptions {
   /** The message is made up, the smallest legal instance: the texts say "sample". */
   readonly sample: boolean;
+  /** Where a response has many configs, each is one row. */
+  readonly foldsConfigs?: boolean;
 }
 
 /** What else there is to say about a message beside its tape. */
@@ -50,6 +54,7 @@ const lengthFields = {
   varint: treeField('length', 'varint'),
   int32: treeField('length', 'int32'),
 };
+const configField = treeField('', '', { isElement: true, hasValue: false });
 const presenceField = treeField('presence', 'int8', { about: '-1 for null, else the struct follows' });
 const trailingField = treeField('trailing bytes', '', { style: 'bad', about: 'after the end of the body' });
 const undecodedField = treeField('not decoded', '', { style: 'bad', hasValue: false });
@@ -70,6 +75,7 @@ class TapeWalk {
   readonly #leftOut: ReadonlySet<number> | null;
   readonly #context: MessageContext | null;
   readonly #foldDepth: number;
+  readonly #foldsConfigs: boolean;
   readonly #secretTagsOffset: number;
   #elements: RowSink['elements'];
 
@@ -85,6 +91,7 @@ class TapeWalk {
     this.#leftOut = facts.leftOut;
     this.#context = plan.hasContext ? facts.context : null;
     this.#foldDepth = options.depth ?? Number.POSITIVE_INFINITY;
+    this.#foldsConfigs = options.foldsConfigs === true && hasManyConfigs(decoded, facts.leftOut);
   }
 
   message(facts: MessageFacts): void {
@@ -92,7 +99,7 @@ class TapeWalk {
     const { tape, tapeLength } = decoded;
     const sink = this.#sink;
     const isSelfContained = this.#leftOut === null && this.#context === null;
-    if (isSelfContained && this.#redacted === null) this.#elements = sink.elements;
+    if (isSelfContained && this.#redacted === null && !this.#foldsConfigs) this.#elements = sink.elements;
     const row = new TreeRow(this.#fields[tape[0] as number] as TreeField, 0, true, tape[Word.start], decoded.length);
     row.expectedEnd = facts.endOffset;
     row.remark = '';
@@ -129,6 +136,10 @@ class TapeWalk {
     const decoded = this.#decoded;
     const { tape } = decoded;
     const node = nodeAt(decoded, index);
+    if ((this.#foldsConfigs || depth >= this.#foldDepth) && isWholeConfig(decoded, node, index)) {
+      this.#sink.row(this.#foldedConfig(index, depth, isLast, ordinal));
+      return;
+    }
     const row = new TreeRow(this.#fields[node.id] as TreeField, depth, isLast, tape[index + Word.start], tape[index + Word.end]);
     row.index = ordinal;
     this.#value(row, node, index);
@@ -142,6 +153,22 @@ class TapeWalk {
     else if (node.kind === Kind.struct && node.nullable) this.#sink.row(this.#presence(row, index));
     this.children(index, depth + 1, true);
     elements?.printed(decoded, index, depth);
+  }
+
+  /** `[3] retention.ms = "3600000" (DYNAMIC_TOPIC_CONFIG)`. The source of a default is left out, so that the others stand out. */
+  #foldedConfig(index: number, depth: number, isLast: boolean, ordinal: number): TreeRow {
+    const decoded = this.#decoded;
+    const { tape } = decoded;
+    const member = (name: string) => memberEntry(decoded, index, name);
+    const [value, source] = [member('value'), member('configSource')];
+    const row = new TreeRow(configField, depth, isLast, tape[index + Word.start], tape[index + Word.end]);
+    row.index = ordinal;
+    row.key = safeText(textAt(decoded, member('name')) ?? '');
+    if (auxAt(decoded, value) < 0) row.value = auxAt(decoded, member('isSensitive')) === 0 ? 'null' : 'null (sensitive)';
+    else if (this.#redacted?.has(value)) row.value = redactedText(contentBytes(decoded, value));
+    else row.value = this.#content('text', auxAt(decoded, value), tape[value + Word.end] as number);
+    if (source !== NO_ENTRY && auxAt(decoded, source) !== DEFAULT_CONFIG) row.code = codeName(configSources, auxAt(decoded, source));
+    return row;
   }
 
   /** The rows below bytes whose meaning is known. */
@@ -226,7 +253,7 @@ class TapeWalk {
   #number(row: TreeRow, { kind, names, about }: PlanNode, index: number, aux: number): void {
     const isOnTape = (kind <= Kind.int32 && kind !== Kind.bool) || kind === Kind.tags || kind === Kind.varint;
     row.value = isOnTape ? aux : numberText(this.#decoded, index);
-    if (names !== null && aux !== 0) row.code = names.get(aux) ?? UNKNOWN_CODE;
+    if (names !== null && isOnTape) row.code = aux === 0 ? zeroName(names) : (names.get(aux) ?? UNKNOWN_CODE);
     const topic = kind === Kind.uuid ? this.#context?.topicName(this.#decoded, index) : null;
     if (typeof topic === 'string') row.note = ` (${safeText(topic)})`;
     if (this.#options.sample && row.start === 0 && kind === Kind.int32) row.remark = `${about}, patched after encoding`;
@@ -281,6 +308,12 @@ class TapeWalk {
     row.error = `${error.path === '' ? '' : `${error.path}: `}${error.message}${why}`;
     return row;
   }
+}
+
+/** A zero that stands for "no error" or "not set" goes without a name. Others are choices like any other: SET, READ_UNCOMMITTED. */
+function zeroName(names: ReadonlyMap<number, string>): string {
+  const name = names.get(0) ?? '';
+  return name === 'NONE' || name === 'UNKNOWN' ? '' : name;
 }
 
 /** Keys and values are whatever their users put there: most often text. */

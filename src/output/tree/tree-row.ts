@@ -41,6 +41,8 @@ export class TreeRow {
   /** Behind `end` where the message is cut short. */
   expectedEnd: number;
   index = 0;
+  /** The key of a config that is folded into this row. Its value follows it. */
+  key: string | null = null;
   value: number | string | Content = '';
   /** The length prefix of the value, as it is on the wire. */
   length: number | null = null;

@@ -2,31 +2,20 @@ import type { Decoded } from '../../decode/decoded.ts';
 import type { Forwarded } from '../../decode/forwarded.ts';
 import type { MessageContext } from '../../decode/message-context.ts';
 import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../decode/secrets.ts';
-import type { DecodedExchange, SaslFacts } from '../../kafka/decoded-exchange.ts';
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Exchange, Frame } from '../../kafka/exchange.ts';
 import type { PastedFrame } from '../../paste/pasted-frame.ts';
-import { addressOf } from '../../printed/address.ts';
-import { missingReason, reasonText, statusText } from '../../printed/reasons.ts';
+import { missingReason, reasonText } from '../../printed/reasons.ts';
 import { apiNames, recordApis } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
 import { findToken } from '../../schema/sasl-tokens.ts';
-import { together } from '../../text/no-break.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
-import { latencyText, waitText } from '../latency.ts';
-import { safeText } from '../safe-text.ts';
-import { columnsOf, quoteText, quoteUtf8Within } from '../text.ts';
 import { paint, type Theme } from '../theme.ts';
-import { type TimeStyle, timeText } from '../time.ts';
-import { wrapText } from '../wrap.ts';
+import type { TimeStyle } from '../time.ts';
+import { forwardedHeadlines, headlines } from './headline.ts';
 import { byteLayout } from './hex.ts';
 import { MessageTree } from './message-tree.ts';
-import { repeatLines } from './repeat-lines.ts';
-import type { Repeat } from './repeats.ts';
 
-/** Columns of a client id in an exchange's first line. */
-const CLIENT_ID_COLUMNS = 64;
-/** Stands before the other lines of a first line that is too long for the terminal. */
-const HEADLINE_INDENT = '    ';
 /** Bytes of the size prefix. */
 const SIZE_BYTES = 4;
 
@@ -44,6 +33,10 @@ export interface TreeOptions {
   readonly full: boolean;
   /** Print what the fields mean. */
   readonly about: boolean;
+  /** Cut a meaning that has no room, instead of leaving it out; true where not given. */
+  readonly cutsAbout?: boolean;
+  /** Print each config in one line where a response has many. */
+  readonly foldsConfigs?: boolean;
   /** Levels below each message's own line; deeper ones are folded into their first line. Null for all. */
   readonly depth: number | null;
   /** Print the byte layout of each frame after its tree. */
@@ -68,12 +61,14 @@ export class TreePrinter {
   private isFirst = true;
 
   constructor(out: ByteBuffer, options: TreeOptions) {
-    const { full, width, about, depth, theme, showSecrets, showRecords = false } = options;
+    const { full, width, about, depth, theme, showSecrets, showRecords = false, cutsAbout = true, foldsConfigs = false } = options;
     this.out = out;
     this.options = { ...options, width: full ? null : width };
     this.tree = new MessageTree(out, {
       width: this.options.width,
       about,
+      cutsAbout,
+      foldsConfigs,
       depth,
       theme,
       sample: false,
@@ -81,19 +76,19 @@ export class TreePrinter {
     });
   }
 
-  /** With `repeat`, the heading has the exchange's number, and only what is new gets its trees. */
-  print(decoded: DecodedExchange, repeat?: Repeat): void {
+  print(decoded: DecodedExchange): void {
     if (!this.isFirst) this.line('');
     this.isFirst = false;
+    for (const line of headlines(decoded, this.options)) this.line(line);
+    this.messages(decoded);
+  }
+
+  /** The trees of an exchange without its headline. */
+  messages(decoded: DecodedExchange): void {
     const { exchange, request, response, leftOut, forwarded, context } = decoded;
-    for (const line of headlines(decoded, this.options, repeat)) this.line(line);
-    if (repeat !== undefined) {
-      for (const line of repeatLines(decoded, repeat, this.options)) this.line(line);
-      if (!repeat.isNew) return;
-    }
     this.message(exchange, 'Request', exchange.request, request, leftOut?.request ?? null, context);
     if (forwarded !== null) {
-      for (const line of wrappedParts(forwardedParts(forwarded, this.options), this.options)) this.line(line);
+      for (const line of forwardedHeadlines(forwarded, this.options)) this.line(line);
       this.embedded(forwarded, 'Request', forwarded.request, context);
     }
     if (exchange.response === null) this.line(paint(this.options.theme.bad, unanswered(decoded)));
@@ -148,61 +143,6 @@ export class TreePrinter {
     this.out.spill();
     this.out.utf8(`${text}\n`);
   }
-}
-
-/** Who, when, how long: one line, or several where the terminal is too narrow. */
-function headlines({ number, exchange, start, status, reason, sasl }: DecodedExchange, options: TreeOptions, repeat?: Repeat): string[] {
-  const { theme, width, full, times = 'utc' } = options;
-  const { connection, clientId } = exchange;
-  const parts = [
-    timeText(times, exchange.request.first, start) ?? 'time unknown',
-    `${safeText(connection.client)} → ${safeText(connection.server)}`,
-    `${apiName(exchange.apiKey)} v${exchange.apiVersion}`,
-    `correlation ${exchange.correlationId}`,
-    `client ${clientId === null ? 'null' : clientIdText(clientId, full)}`,
-  ];
-  if (connection.proxiedFor !== undefined) parts.splice(2, 0, `for ${safeText(connection.proxiedFor)}`);
-  if (repeat !== undefined) parts.unshift(`#${number}`);
-  if (sasl !== null) parts.push(saslText(sasl));
-  const latency = latencyText(exchange);
-  if (latency !== null) parts.push(latency);
-  const wait = waitText(exchange);
-  if (wait !== null && repeat?.isNew !== false) parts.push(wait);
-  if (status === 'complete') return wrappedParts(parts, options);
-  const problem = paint(theme.bad, statusText(status, reason));
-  if (width === null || columnsOf([...parts, statusText(status, reason)].join('  ')) <= width) {
-    return [`${paint(theme.heading, parts.join('  '))}  ${problem}`];
-  }
-  return [...wrappedParts(parts, options), HEADLINE_INDENT + problem];
-}
-
-/** Parts of a headline, none of them broken that fits into a line. */
-function wrappedParts(parts: readonly string[], { theme, width }: TreeOptions): string[] {
-  const whole = parts.join('  ');
-  if (width === null || columnsOf(whole) <= width) return [paint(theme.heading, whole)];
-  const lines = wrapText(parts.map(together).join('  '), width - HEADLINE_INDENT.length);
-  return lines.map((line, index) => (index === 0 ? '' : HEADLINE_INDENT) + paint(theme.heading, line.trim()));
-}
-
-function clientIdText(clientId: Uint8Array, full: boolean): string {
-  const { text, cutBytes } = quoteUtf8Within(clientId, 0, clientId.length, full ? Number.POSITIVE_INFINITY : CLIENT_ID_COLUMNS);
-  return cutBytes === 0 ? text : `${text}…+${cutBytes}B`;
-}
-
-function forwardedParts(forwarded: Forwarded, { full }: TreeOptions): string[] {
-  const { apiKey, apiVersion, correlationId, clientId, principal, clientAddress } = forwarded;
-  return [
-    `forwarded for ${principal === null ? 'an unknown principal' : safeText(principal)}`,
-    `from ${clientAddress === null ? 'an unknown address' : addressOf(clientAddress)}`,
-    `${apiName(apiKey)} v${apiVersion}`,
-    `correlation ${correlationId}`,
-    `client ${clientId === null ? 'null' : clientIdText(clientId, full)}`,
-  ];
-}
-
-function saslText({ mechanism, user }: SaslFacts): string {
-  const by = mechanism === null ? 'mechanism unknown' : safeText(mechanism);
-  return user === null ? by : `${by} user ${quoteText(user)}`;
 }
 
 function unanswered({ exchange, reason }: DecodedExchange): string {

@@ -1,0 +1,43 @@
+import { safeText } from '../../output/safe-text.ts';
+import { paint } from '../../output/theme.ts';
+import { wrapCommand } from '../../output/wrap.ts';
+import { apiNames, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
+import { commandText } from '../../text/shell.ts';
+import type { Parsed } from '../arguments/command.ts';
+import type { dissectOptions } from '../arguments/options.ts';
+import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
+import type { Run } from '../run/run.ts';
+
+type PrintArguments = Parsed<typeof dissectOptions>;
+
+/** More captures than this aren't named in the command. */
+const MOST_NAMED = 3;
+
+/**
+ * Ends a numbered list with the `show` command for one of its exchanges. Numbers count the exchanges of the chosen APIs, so `show` needs the
+ * same `--api`. A list in a pipe stays as it is: there stderr has the command, and only if `--api` was given.
+ */
+export async function printShowHint(number: number, parsed: PrintArguments, run: Run): Promise<void> {
+  const { streams, inputs, writer } = run;
+  const api = apiWords(parsed.api);
+  if (inputs.isInterface || (streams.terminal === null && api.length === 0)) return;
+  const isNamed = inputs.canReadAgain && inputs.captureWords.length <= MOST_NAMED;
+  const captures = isNamed ? inputs.words : [...inputs.keyLogs.flatMap((name) => ['--keylog', name]), 'CAPTURE'];
+  const command = safeText(
+    commandText(['kafka-dissect', 'show', String(number), ...api, ...(run.redactor ? ['--redact'] : []), ...captures]),
+  );
+  const lead = 'To see one exchange in full:';
+  if (streams.terminal === null) {
+    run.note([[lead, ...wrapCommand(command, Number.POSITIVE_INFINITY)].join(' ')]);
+    return;
+  }
+  const { about } = await createTerminalTheme(parsed, streams);
+  const commandLines = wrapCommand(command, (terminalWidth(streams) ?? Number.POSITIVE_INFINITY) - 2).map((line) => `  ${line}`);
+  writer.buffer.utf8(`\n${[lead, ...commandLines].map((line) => `${paint(about, line)}\n`).join('')}`);
+}
+
+function apiWords(apis: PrintArguments['api']): string[] {
+  if (apis === 'all') return ['--api', 'all'];
+  if (apis === undefined || (apis.size === 1 && apis.has(DESCRIBE_CONFIGS))) return [];
+  return ['--api', Array.from(apis, (key) => apiNames.get(key) ?? key).join()];
+}

@@ -1,0 +1,30 @@
+import { unwrapped } from '../text/no-break.ts';
+import { columnsOf } from './text.ts';
+import { paint, type Style } from './theme.ts';
+
+/** Text that is safe for a terminal, and the column at which it should begin. */
+export interface AlignedCell {
+  readonly text: string;
+  readonly style: Style;
+  readonly column: number;
+}
+
+/**
+ * One line with every cell whole, at least `gap` apart; null if they don't fit into `width`. A long cell pushes the next ones to the right,
+ * and padding is given up from the right where the line needs the room. Empty cells are left out.
+ */
+export function alignedLine(cells: readonly AlignedCell[], gap: number, width: number): string | null {
+  const [first, ...others] = cells.filter(({ text }) => text !== '');
+  if (first === undefined) return '';
+  let end = first.column + columnsOf(first.text);
+  let spare = others.reduce((left, { text }) => left - gap - columnsOf(text), width - end);
+  if (spare < 0) return null;
+  let line = ' '.repeat(first.column) + paint(first.style, unwrapped(first.text));
+  for (const { text, style, column } of others) {
+    const padding = Math.min(spare, Math.max(0, column - end - gap));
+    line += ' '.repeat(gap + padding) + paint(style, unwrapped(text));
+    end += gap + padding + columnsOf(text);
+    spare -= padding;
+  }
+  return line;
+}

@@ -1,0 +1,131 @@
+import { Describer } from '../../describe/describer.ts';
+import { phraseText } from '../../describe/description.ts';
+import { joined } from '../../describe/words.ts';
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import { indexed } from '../../printed/grouped.ts';
+import { DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
+import { countText, many } from '../../text/quantities.ts';
+import { askedKeys, type ShownConfig, type ShownResource, shownResources } from '../shown-configs.ts';
+import { configRow, differenceRow, originOf } from './config-rows.ts';
+import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.ts';
+import type { ConfigDifference } from './repeats.ts';
+import { INDENT, labelledLines, STEP, textLines, type View } from './view.ts';
+
+/** So many configs are listed without a second thought: with the heading, they fit on a screen. */
+const FEW_CONFIGS = 10;
+
+/**
+ * Which configs of a resource are listed, besides those that differ from an earlier response:
+ * - `overrides`: those that were asked for by name; of a response for all keys, those that somebody set;
+ * - `all`: every one, with the overrides marked;
+ * - `differences`: no others.
+ */
+export type Listing = 'overrides' | 'all' | 'differences';
+
+/** What an exchange asked and got: the resources of a DescribeConfigs with their configs or errors, and a few words on any other API. */
+export function answerLines(decoded: DecodedExchange, listing: Listing, differences: readonly ConfigDifference[], view: View): string[] {
+  const resources = decoded.exchange.apiKey === DESCRIBE_CONFIGS ? [...shownResources(decoded, view.showSecrets)] : [];
+  const asked = askedKeys(decoded);
+  const differencesOf = indexed(differences, ({ resource }) => resource);
+  const lines = resources.flatMap((resource) => {
+    if (resource.error !== null) return errorLines(resource, view);
+    const facts = { resource, keys: asked.get(resource.name) ?? null, differences: differencesOf.get(resource.name) ?? [] };
+    return resourceLines(facts, decoded, listing, view);
+  });
+  return resources.length > 0 ? lines : descriptionLines(decoded, view);
+}
+
+function descriptionLines(decoded: DecodedExchange, view: View): string[] {
+  const { theme, showSecrets } = view;
+  const { api, request, response, isBad } = new Describer({ showSecrets }).describe(decoded);
+  const indent = ' '.repeat(INDENT);
+  // The heading has the API, but not the one inside an Envelope.
+  const asked = joined(' ', decoded.forwarded !== null && api, phraseText(request));
+  return [
+    ...(asked === '' ? [] : labelledLines(`${indent}request   `, asked, theme.type, view)),
+    ...labelledLines(`${indent}response  `, phraseText(response) || 'no error', isBad ? theme.bad : theme.value, view),
+  ];
+}
+
+function errorLines({ name, error, errorMessage }: ShownResource, view: View): string[] {
+  return [
+    ...textLines(`${name}: ${error}`, view.theme.bad, view, INDENT),
+    ...(errorMessage ? textLines(errorMessage, view.theme.name, view, INDENT + STEP, INDENT + STEP) : []),
+  ];
+}
+
+interface ResourceFacts {
+  readonly resource: ShownResource;
+  /** Those that the request names; null if it asks for all. */
+  readonly keys: readonly string[] | null;
+  readonly differences: readonly ConfigDifference[];
+}
+
+function resourceLines({ resource, keys, differences }: ResourceFacts, decoded: DecodedExchange, listing: Listing, view: View): string[] {
+  const { theme, full } = view;
+  const configs = [...resource.configs];
+  const isFiltered = decoded.leftOut !== null;
+  if (listing === 'differences' ? differences.length === 0 : isFiltered && configs.length === 0) return [];
+
+  const differing = new Set(differences.map(({ key }) => key));
+  const others = configs.filter(({ key }) => !differing.has(key));
+  const isListed = listingTest(others, listing, keys !== null || isFiltered);
+  const rows = [
+    ...sorted(differences.map((difference) => differenceRow(difference, decoded.exchange.connection.server, full))),
+    ...sorted(others.filter(isListed).map((config) => configRow(config, full))),
+  ];
+  const unlisted = others.filter((config) => !isListed(config));
+  const isWhole = decoded.reason === null && !isFiltered;
+  const notes = [
+    unlisted.length > 0 &&
+      (listing === 'differences' ? `${many(unlisted.length, 'other config')} unchanged` : unlistedText(unlisted, rows)),
+    isWhole && listing !== 'differences' && absentText(keys ?? [], configs),
+    configs.some(({ source, isDefault }) => source === null && !isDefault) && 'DescribeConfigs v0 does not say where a value was set.',
+  ];
+  const count = countOf(resource, configs, keys === null, listing === 'all' ? rows : []);
+  return [
+    ...textLines(resource.name + count, theme.type, view, INDENT),
+    ...configTableLines(rows, INDENT + STEP, listing === 'all', view),
+    ...notes.flatMap((note) => (note ? textLines(note, theme.about, view, INDENT + STEP) : [])),
+  ];
+}
+
+/** A broker's file has dozens of static configs, which would bury the dynamic ones. A topic inherits only a few. */
+function listingTest(configs: readonly ShownConfig[], listing: Listing, areChosen: boolean): (config: ShownConfig) => boolean {
+  if (listing === 'differences') return () => false;
+  if (listing === 'all' || areChosen || configs.length <= FEW_CONFIGS) return () => true;
+  const listsStatic = configs.filter((config) => originOf(config) === 'static').length <= FEW_CONFIGS;
+  return (config) => (originOf(config) === 'static' ? listsStatic : originOf(config) !== 'default');
+}
+
+function sorted(rows: ConfigRow[]): ConfigRow[] {
+  return rows.sort((one, other) => Number(one.key > other.key) - Number(one.key < other.key));
+}
+
+/** What follows a resource's name: `: 36 configs`. */
+function countOf(
+  { configCount }: ShownResource,
+  configs: readonly ShownConfig[],
+  asksForAll: boolean,
+  marked: readonly ConfigRow[],
+): string {
+  const overrides = marked.filter(({ isOverride }) => isOverride).length;
+  if (!asksForAll && configs.length === configCount && configCount > 0 && overrides === 0) return '';
+  const part = configs.length < configCount ? `${countText(configs.length)} of ` : '';
+  return `: ${part}${many(configCount, 'config')}${overrides === 0 ? '' : `, ${many(overrides, 'override')} (${OVERRIDE_MARK})`}`;
+}
+
+function unlistedText(unlisted: readonly ShownConfig[], listed: readonly ConfigRow[]): string {
+  const statics = unlisted.filter((config) => originOf(config) === 'static').length;
+  const defaults = unlisted.length - statics;
+  const counts = [statics > 0 && many(statics, 'static broker config'), defaults > 0 && many(defaults, 'default')];
+  const lead = listed.length > 0 ? 'and ' : statics === 0 ? 'no overrides, ' : '';
+  return `${lead}${counts.filter(Boolean).join(', ')}; -f configs lists them`;
+}
+
+/** A broker ignores a key that it doesn't know, without an error (`ConfigHelper.createResponseConfig`). */
+function absentText(keys: readonly string[], configs: readonly ShownConfig[]): string {
+  const present = new Set(configs.map(({ key }) => key));
+  const absent = keys.filter((key) => !present.has(key));
+  return absent.length === 0 ? '' : `asked for, but not in the response: ${absent.join(', ')}`;
+}

@@ -1,0 +1,76 @@
+import { type AlignedCell, alignedLine } from '../aligned-line.ts';
+import { safeText } from '../safe-text.ts';
+import { columnsOf } from '../text.ts';
+import type { Style } from '../theme.ts';
+import { STEP, textLines, type View } from './view.ts';
+
+/** One config. Its texts may hold bytes from the wire. */
+export interface ConfigRow {
+  readonly key: string;
+  readonly value: string;
+  readonly source: string;
+  /** How it differs from an earlier response; empty if it doesn't. */
+  readonly change: string;
+  /** Somebody set it. */
+  readonly isOverride: boolean;
+}
+
+export const OVERRIDE_MARK = '*';
+const GAP = 2;
+/** A longer value, such as a list of listeners, pushes its source aside instead of widening the column for all rows. */
+const WIDEST_VALUE_COLUMN = 32;
+/** Fits `604800000 (7 d)` and most other values, where the terminal has no room for all. */
+const NARROW_VALUE_COLUMN = 17;
+/** Fits `default` and `static`, the sources of most rows. */
+const NARROW_SOURCE_COLUMN = 11;
+
+/** Key, value and source in columns that begin at `indent`. With `marksOverrides`, the mark stands in the indentation. Nothing is cut. */
+export function configTableLines(given: readonly ConfigRow[], indent: number, marksOverrides: boolean, view: View): string[] {
+  const { theme } = view;
+  const width = view.width ?? Number.POSITIVE_INFINITY;
+  const rows = given.map((row) => ({ ...row, key: safeText(row.key), value: safeText(row.value), change: safeText(row.change) }));
+  const [keyWidth, valueWidth] = columnWidths(rows, width - indent);
+  const valueColumn = indent + keyWidth + GAP;
+  const sourceColumn = valueColumn + valueWidth + GAP;
+  return rows.flatMap(({ key, value, source, change, isOverride }) => {
+    const mark = marksOverrides && isOverride ? `${OVERRIDE_MARK} ` : '';
+    const cell = (text: string, style: Style, column: number): AlignedCell => ({ text, style, column });
+    const cells = [
+      cell(mark + key, mark || change ? theme.heading : theme.name, indent - mark.length),
+      cell(value, change ? theme.code : theme.value, valueColumn),
+      cell(source, isOverride ? theme.code : theme.about, sourceColumn),
+      cell(change, theme.heading, 0),
+    ];
+    return rowLines(cells, indent + STEP, view);
+  });
+}
+
+/** As many cells as fit into the first line, and the others below it. */
+function rowLines(cells: readonly AlignedCell[], hanging: number, view: View): string[] {
+  const [first, ...others] = cells.filter(({ text }) => text !== '');
+  if (first === undefined) return [];
+  const below = (rest: readonly AlignedCell[]) =>
+    rowLines(
+      rest.map((cell) => ({ ...cell, column: hanging })),
+      hanging,
+      view,
+    );
+  for (let count = others.length; count >= 0; count--) {
+    const line = alignedLine([first, ...others.slice(0, count)], GAP, view.width ?? Number.POSITIVE_INFINITY);
+    if (line !== null) return [line, ...below(others.slice(count))];
+  }
+  return [...textLines(first.text, first.style, view, first.column, hanging), ...below(others)];
+}
+
+/** Where the widest cells don't fit side by side, the columns are made for the common rows. */
+function columnWidths(rows: readonly ConfigRow[], room: number): [key: number, value: number] {
+  let [key, value, source] = [0, 0, 0];
+  for (const row of rows) {
+    key = Math.max(key, columnsOf(row.key));
+    if (columnsOf(row.value) <= WIDEST_VALUE_COLUMN) value = Math.max(value, columnsOf(row.value));
+    source = Math.max(source, row.source.length);
+  }
+  if (key + value + source + 2 * GAP <= room) return [key, value];
+  value = Math.min(value, NARROW_VALUE_COLUMN);
+  return [Math.min(key, room - value - NARROW_SOURCE_COLUMN - 2 * GAP), value];
+}

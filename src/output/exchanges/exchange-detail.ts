@@ -1,0 +1,95 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import type { Frame } from '../../kafka/exchange.ts';
+import { captureName } from '../../printed/capture-name.ts';
+import type { ExchangeDetail, FramePacket } from '../../printed/exchange-detail.ts';
+import { exchangeDetailRecord } from '../../printed/exchange-detail-record.ts';
+import { exchangeId } from '../../printed/exchange-id.ts';
+import { counted, exactMillisText } from '../../text/quantities.ts';
+import { commandText } from '../../text/shell.ts';
+import { paint } from '../theme.ts';
+import { timeText } from '../time.ts';
+import { wrapCommand } from '../wrap.ts';
+import { labelledLines, STEP, textLines, type View } from './view.ts';
+
+const LABEL_COLUMNS = 22;
+
+/** When the first and last bytes of both frames passed. `start` is what relative times count from. */
+export function timingLines({ timing, roundTrip }: ExchangeDetail, start: PacketPosition | null, view: View): string[] {
+  const instant = (label: string, at: PacketPosition | null, note: string) =>
+    labelled(label, at === null ? 'not in the capture' : `${timeOfDay(at, start, view)}  packet ${at.number}${note && `  ${note}`}`, view);
+  const { rttMs, rttToServerMs } = roundTrip;
+  return [
+    paint(view.theme.heading, 'Time'),
+    ...instant('request, first byte', timing.requestFirst, ''),
+    ...instant('request, last byte', timing.requestLast, span(timing.requestMs, 'transfer')),
+    ...instant('response, first byte', timing.responseFirst, span(timing.brokerMs, 'broker')),
+    ...instant('response, last byte', timing.responseLast, span(timing.responseMs, 'transfer')),
+    ...labelled('latency', `${millis(timing.latencyMs)}, last request byte to last response byte`, view),
+    ...labelled('throttle time', timing.throttleMs === null ? 'not known' : `${timing.throttleMs} ms, as the response says`, view),
+    ...labelled('round trip', rttMs === null ? 'not known' : `at least ${millis(rttMs)} between client and broker`, view),
+    ...textLines(
+      `The broker's time includes the round trip from the capture point: ${millis(rttToServerMs)}.`,
+      view.theme.name,
+      view,
+      STEP,
+    ),
+  ];
+}
+
+export function wiresharkLines(detail: ExchangeDetail, view: View): string[] {
+  const { displayFilter, decodeAs } = exchangeDetailRecord(detail).wireshark;
+  const keyLog = detail.exchange.connection.tls === undefined ? [] : ['-o', 'tls.keylog_file:KEYLOG'];
+  const command = commandText(['tshark', '-r', 'CAPTURE', ...keyLog, '-d', decodeAs, '-Y', displayFilter]);
+  return [
+    paint(view.theme.heading, 'Wireshark'),
+    ...labelled('display filter', displayFilter, view),
+    ...wrapCommand(command, (view.width ?? Number.POSITIVE_INFINITY) - STEP).map((line) => ' '.repeat(STEP) + line),
+  ];
+}
+
+export function packetLines(detail: ExchangeDetail, start: PacketPosition | null, view: View): string[] {
+  const { number, exchange, captures, requestPackets, responsePackets } = detail;
+  const packetLine = ({ at, bytes, isRepeat }: FramePacket) => {
+    const capture = captures.length > 1 ? `${captureName(captures, at.capture)} ` : '';
+    const text = `${capture}${at.number}  ${timeOfDay(at, start, view)}  ${counted(bytes, 'byte')}${isRepeat ? ', repeated' : ''}`;
+    return textLines(text, view.theme.name, view, 2 * STEP);
+  };
+  const frameLines = (label: string, frame: Frame | null, packets: readonly FramePacket[] | null) => [
+    ...labelled(label, packetsText(frame, packets), view),
+    ...(packets ?? []).flatMap(packetLine),
+  ];
+  return [
+    paint(view.theme.heading, `Packets of #${number}`),
+    ...frameLines('request', exchange.request, requestPackets),
+    ...frameLines('response', exchange.response, responsePackets),
+    ...labelled('Wireshark filter', exchangeDetailRecord(detail).wireshark.frameFilter, view),
+    ...labelled('exchange id', `${exchangeId(exchange)}, the same in every capture`, view),
+  ];
+}
+
+function packetsText(frame: Frame | null, packets: readonly FramePacket[] | null): string {
+  if (frame === null) return 'none seen';
+  if (packets === null) {
+    const last = frame.last === null ? 'its end is not in the capture' : `last ${frame.last.number}`;
+    return `first ${frame.first.number}, ${last}; those between are unknown`;
+  }
+  const repeats = packets.filter(({ isRepeat }) => isRepeat).length;
+  return `${counted(packets.length, 'packet')}${repeats === 0 ? '' : `, ${repeats} of them retransmitted or duplicate`}`;
+}
+
+function labelled(label: string, text: string, view: View): string[] {
+  return labelledLines(' '.repeat(STEP) + label.padEnd(LABEL_COLUMNS), text, view.theme.name, view);
+}
+
+/** At the capture's resolution. The heading has the date and the zone. */
+function timeOfDay(at: PacketPosition, start: PacketPosition | null, { times = 'utc' }: View): string {
+  return timeText(times, at, start)?.replace(/^.*T([\d:.]+).*/, '$1') ?? 'time unknown';
+}
+
+function span(value: number | null, what: string): string {
+  return value === null ? `${what} time unknown` : `${what} ${millis(value)}`;
+}
+
+function millis(value: number | null): string {
+  return value === null ? 'not known' : exactMillisText(value);
+}

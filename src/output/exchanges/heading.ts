@@ -1,0 +1,40 @@
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import { exchangeTiming } from '../../printed/exchange-timing.ts';
+import { statusText } from '../../printed/reasons.ts';
+import { apiNames } from '../../schema/api-keys.ts';
+import { codeName } from '../../schema/enums.ts';
+import { together } from '../../text/no-break.ts';
+import { millisText } from '../../text/quantities.ts';
+import { waitOf } from '../latency.ts';
+import { readableTime } from '../time.ts';
+import { clientIdText, saslText } from '../tree/headline.ts';
+import { INDENT, textLines, type View } from './view.ts';
+
+/** The number, time, API and latency of an exchange; below that who asked whom, and what is missing of it. */
+export function headingLines(decoded: DecodedExchange, view: View): string[] {
+  const { number, exchange, start, status, reason, sasl } = decoded;
+  const { theme, full, times = 'utc' } = view;
+  const { connection, clientId } = exchange;
+  const { latencyMs, throttleMs } = exchangeTiming(decoded);
+  const title = [
+    `#${number}`,
+    readableTime(times, exchange.request.first, start) ?? 'time unknown',
+    `${codeName(apiNames, exchange.apiKey)} v${exchange.apiVersion}`,
+    latencyMs === null ? null : millisText(latencyMs),
+    `correlation ${exchange.correlationId}`,
+  ];
+  const client = clientId === null ? 'client without an id' : `client ${clientIdText(clientId, full)}`;
+  const parties = [
+    `${together(client)} ${together(`at ${connection.client}`)} ${together(`→ ${connection.server}`)}`,
+    connection.proxiedFor && together(`proxied for ${connection.proxiedFor}`),
+    sasl && saslText(sasl),
+  ];
+  const wait = waitOf(exchange);
+  return [
+    ...textLines(title.flatMap((part) => (part === null ? [] : together(part))).join('  '), theme.heading, view, 0, INDENT),
+    ...textLines(parties.filter(Boolean).join(', '), theme.name, view, INDENT, INDENT),
+    ...(wait === null ? [] : textLines(`waited ${millisText(wait.millis)} ${wait.where}`, theme.about, view, INDENT)),
+    ...(throttleMs ? textLines(`throttled for ${millisText(throttleMs)} by a quota`, theme.code, view, INDENT) : []),
+    ...(status === 'complete' ? [] : textLines(statusText(status, reason), theme.bad, view, INDENT)),
+  ];
+}

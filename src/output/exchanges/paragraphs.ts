@@ -1,0 +1,31 @@
+import type { ByteBuffer } from '../byte-buffer.ts';
+
+/** Adds groups of lines to `out`, with an empty line between each two. */
+export class Paragraphs {
+  readonly #out: ByteBuffer;
+  #isFirst = true;
+
+  constructor(out: ByteBuffer) {
+    this.#out = out;
+  }
+
+  add(lines: readonly string[]): void {
+    if (lines.length === 0) return;
+    this.begin();
+    this.extend(lines);
+  }
+
+  /** Adds lines to the last paragraph. */
+  extend(lines: readonly string[]): void {
+    for (const line of lines) {
+      this.#out.spill();
+      this.#out.utf8(`${line}\n`);
+    }
+  }
+
+  /** Begins a paragraph whose lines somebody else adds to `out`. */
+  begin(): void {
+    if (!this.#isFirst) this.#out.utf8('\n');
+    this.#isFirst = false;
+  }
+}

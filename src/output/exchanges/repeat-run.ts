@@ -1,0 +1,80 @@
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import { latencyMillis } from '../../printed/envelope.ts';
+import { countText, many, millisText } from '../../text/quantities.ts';
+import { safeText } from '../safe-text.ts';
+import { columnsOf } from '../text.ts';
+import { clockTime } from '../time.ts';
+import { clientIdText } from '../tree/headline.ts';
+import { INDENT, textLines, type View } from './view.ts';
+
+/** A repeat that took this long is worth a word, even though its response is known. */
+const SLOW_MILLIS = 1000;
+const NAMED_CLIENTS = 3;
+
+/** Consecutive exchanges that repeat earlier ones, counted for one line. */
+export class RepeatRun {
+  readonly #view: View;
+  readonly #first: number;
+  /** The exchange that the first one repeats. */
+  readonly #original: number;
+  /** Holds one more than is named, to know that there are others. */
+  readonly #clients = new Set<string>();
+  #count = 0;
+  #errors = 0;
+  #slowestMillis = 0;
+  #last = 0;
+  #lastTime: string | null = null;
+
+  constructor(first: number, original: number, view: View) {
+    this.#first = first;
+    this.#original = original;
+    this.#view = view;
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  add({ number, exchange, start }: DecodedExchange, hasError: boolean): void {
+    const { clientId, connection } = exchange;
+    this.#count++;
+    if (hasError) this.#errors++;
+    this.#slowestMillis = Math.max(this.#slowestMillis, latencyMillis(exchange) ?? 0);
+    this.#last = number;
+    this.#lastTime = clockTime(this.#view.times ?? 'utc', exchange.request.first, start);
+    if (this.#clients.size <= NAMED_CLIENTS)
+      this.#clients.add(clientId?.length ? clientIdText(clientId, false) : safeText(connection.client));
+  }
+
+  /** `#41 to #480  440 repeats until 18:14:40, no change; from "kafka-ui"`. Clients are named as far as the line has room. */
+  lines(): string[] {
+    const { theme, width } = this.#view;
+    const isSingle = this.#count === 1;
+    const what = isSingle
+      ? `#${this.#first}  repeat of #${this.#original}`
+      : `#${this.#first} to #${this.#last}  ${many(this.#count, 'repeat')}`;
+    const facts = [
+      `${what}${this.#lastTime === null ? '' : ` ${isSingle ? 'at' : 'until'} ${this.#lastTime}`}`,
+      'no change',
+      this.#errors > 0 && (isSingle ? 'the same error' : `${countText(this.#errors)} with errors`),
+      this.#slowestMillis >= SLOW_MILLIS && `${isSingle ? 'took' : 'slowest'} ${millisText(this.#slowestMillis)}`,
+    ];
+    const text = facts.filter(Boolean).join(', ');
+    const fits = (line: string) => columnsOf(line) <= (width ?? Number.POSITIVE_INFINITY);
+    const line =
+      this.#clientLists()
+        .map((clients) => `${text}; from ${clients}`)
+        .find(fits) ?? text;
+    return textLines(line, this.#errors > 0 ? theme.code : theme.about, this.#view, 0, INDENT);
+  }
+
+  /** The longest first. */
+  #clientLists(): string[] {
+    const clients = [...this.#clients];
+    const lists: string[] = [];
+    for (let named = Math.min(clients.length, NAMED_CLIENTS); named > 0; named--) {
+      lists.push(clients.slice(0, named).join(', ') + (named < clients.length ? ' and others' : ''));
+    }
+    return lists;
+  }
+}

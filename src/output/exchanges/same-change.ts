@@ -1,0 +1,31 @@
+import { firstError } from '../../decode/first-error.ts';
+import { NO_ENTRY } from '../../decode/walk.ts';
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { ConfigDifference } from './repeats.ts';
+import { INDENT, textLines, type View } from './view.ts';
+
+// A change of a broker's default reaches every topic. A client that polls the topics one by one then gets it once for each of them.
+
+/** What changed of one resource since the same server last described it. */
+export interface Change {
+  readonly number: number;
+  readonly resource: string;
+  readonly keys: readonly string[];
+  /** Equal for the same old and new values, whatever the resource and the server are. */
+  readonly signature: string;
+}
+
+/** Null where the exchange has more to say than that: an error, several resources, or a difference from another server. */
+export function changeOf({ number, exchange, response }: DecodedExchange, differences: readonly ConfigDifference[]): Change | null {
+  const { server } = exchange.connection;
+  const resource = differences[0]?.resource;
+  if (resource === undefined || response === null || firstError(response) !== NO_ENTRY) return null;
+  if (differences.some((each) => each.resource !== resource || each.since.server !== server)) return null;
+  const signature = JSON.stringify(differences.map(({ before, after }) => [before, after]));
+  return { number, resource, keys: differences.map(({ key }) => key), signature };
+}
+
+/** `#170  topic clicks: max.message.bytes changed as in #169` */
+export function sameChangeLines({ number, resource, keys }: Change, original: Change, view: View): string[] {
+  return textLines(`#${number}  ${resource}: ${keys.join(', ')} changed as in #${original.number}`, view.theme.code, view, 0, INDENT);
+}

@@ -1,0 +1,41 @@
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { ExchangeDetail } from '../../printed/exchange-detail.ts';
+import type { ByteBuffer } from '../byte-buffer.ts';
+import { type TreeOptions, TreePrinter } from '../tree/tree.ts';
+import { answerLines } from './answer.ts';
+import { packetLines, timingLines, wiresharkLines } from './exchange-detail.ts';
+import { headingLines } from './heading.ts';
+import { Paragraphs } from './paragraphs.ts';
+import { INDENT, textLines, type View } from './view.ts';
+
+/** The text of `show`: the answer, the timing and the Wireshark filter, then every field and byte, and last the packets. */
+export class ShowPrinter {
+  readonly #paragraphs: Paragraphs;
+  readonly #view: View;
+  readonly #trees: TreePrinter;
+
+  constructor(out: ByteBuffer, options: TreeOptions) {
+    this.#paragraphs = new Paragraphs(out);
+    this.#view = options;
+    this.#trees = new TreePrinter(out, options);
+  }
+
+  /** `note` stands below the heading. */
+  exchange(decoded: DecodedExchange, detail: ExchangeDetail, note: string | null): void {
+    const view = this.#view;
+    this.#paragraphs.add([
+      ...headingLines(decoded, view),
+      ...(note === null ? [] : textLines(note, view.theme.about, view, INDENT, INDENT)),
+    ]);
+    this.#paragraphs.add(answerLines(decoded, 'overrides', [], view));
+    this.#paragraphs.add(timingLines(detail, decoded.start, view));
+    this.#paragraphs.add(wiresharkLines(detail, view));
+    this.#paragraphs.begin();
+    this.#trees.messages(decoded);
+  }
+
+  /** These are known only after a second reading of the captures. */
+  packets(detail: ExchangeDetail, start: DecodedExchange['start']): void {
+    this.#paragraphs.add(packetLines(detail, start, this.#view));
+  }
+}

@@ -1,0 +1,104 @@
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { ByteBuffer } from '../byte-buffer.ts';
+import { hasManyConfigs } from '../tree/folded-configs.ts';
+import { type TreeOptions, TreePrinter } from '../tree/tree.ts';
+import { answerLines } from './answer.ts';
+import { headingLines } from './heading.ts';
+import { Paragraphs } from './paragraphs.ts';
+import { RepeatRun } from './repeat-run.ts';
+import { type Comparison, Repeats } from './repeats.ts';
+import { type Change, changeOf, sameChangeLines } from './same-change.ts';
+import { INDENT, textLines, type View } from './view.ts';
+
+const FOLDED_CONFIGS_NOTE = 'Each config is one line of the tree below; -f tree shows all its fields.';
+const LIVE_REPEATS_NOTE = 'Further repeats are counted until something changes.';
+
+/**
+ * What a terminal shows without `--format`: for each exchange a heading, the answer, and the trees of its request and response. An exchange
+ * that says little that is new has no trees, and a run of repeats is one line. With `hex`, every exchange is printed in full.
+ */
+export class TerminalPrinter {
+  readonly #paragraphs: Paragraphs;
+  readonly #view: View;
+  readonly #isLive: boolean;
+  readonly #repeats: Repeats | null;
+  /** The fields of an API's version are described in its first trees only. */
+  readonly #trees: { readonly first: TreePrinter; readonly later: TreePrinter };
+  readonly #describedApis = new Set<string>();
+  #hasNotedFolding = false;
+  #run: RepeatRun | null = null;
+  /** Of the last exchange that has a heading. */
+  #lastChange: Change | null = null;
+
+  /** With `isLive`, the first repeat of a run is printed at once, since the run may not end for hours. */
+  constructor(out: ByteBuffer, options: TreeOptions, isLive: boolean) {
+    const treeOptions = { ...options, foldsConfigs: !options.hex, cutsAbout: false };
+    this.#paragraphs = new Paragraphs(out);
+    this.#view = options;
+    this.#isLive = isLive;
+    this.#repeats = options.hex ? null : new Repeats(options.showSecrets);
+    this.#trees = { first: new TreePrinter(out, treeOptions), later: new TreePrinter(out, { ...treeOptions, about: false }) };
+  }
+
+  print(decoded: DecodedExchange): void {
+    const comparison: Comparison = this.#repeats?.add(decoded) ?? { kind: 'new', differences: [] };
+    if (comparison.kind === 'repeat') {
+      this.#addRepeat(decoded, comparison.as, comparison.hasError);
+      return;
+    }
+    const followsRun = this.#run !== null;
+    this.#endRun();
+    const change = comparison.kind === 'changed' ? changeOf(decoded, comparison.differences) : null;
+    if (change !== null && change.signature === this.#lastChange?.signature) {
+      if (followsRun) this.#paragraphs.begin();
+      this.#paragraphs.extend(sameChangeLines(change, this.#lastChange, this.#view));
+      return;
+    }
+    this.#lastChange = change;
+    this.#printExchange(decoded, comparison);
+  }
+
+  /** To be called after the last exchange. */
+  finish(): void {
+    this.#endRun();
+  }
+
+  #endRun(): void {
+    const run = this.#run;
+    this.#run = null;
+    if (run !== null && !(this.#isLive && run.count === 1)) this.#paragraphs.add(run.lines());
+  }
+
+  #addRepeat(decoded: DecodedExchange, original: number, hasError: boolean): void {
+    this.#run ??= new RepeatRun(decoded.number, original, this.#view);
+    this.#run.add(decoded, hasError);
+    if (this.#isLive && this.#run.count === 1) this.#paragraphs.add([...this.#run.lines(), ...this.#note(LIVE_REPEATS_NOTE)]);
+  }
+
+  #printExchange(decoded: DecodedExchange, comparison: Comparison): void {
+    const { kind, differences } = comparison;
+    const heading = headingLines(decoded, this.#view);
+    const answer = answerLines(decoded, kind === 'changed' ? 'differences' : 'overrides', differences, this.#view);
+    if (kind === 'same-request') answer.push(...this.#note(`No tree: it has the same request as #${comparison.as}.`));
+    if (kind === 'same-keys') answer.push(...this.#note(`No tree: it has the same keys as #${comparison.as}.`));
+    this.#paragraphs.add([...heading, ...answer]);
+    if (kind === 'new') this.#printTrees(decoded);
+  }
+
+  #printTrees(decoded: DecodedExchange): void {
+    const { exchange, response, leftOut } = decoded;
+    if (!this.#hasNotedFolding && this.#repeats !== null && response !== null && hasManyConfigs(response, leftOut?.response)) {
+      this.#hasNotedFolding = true;
+      this.#paragraphs.add(this.#note(FOLDED_CONFIGS_NOTE));
+    }
+    const api = `${exchange.apiKey} ${exchange.apiVersion}`;
+    const trees = this.#describedApis.has(api) ? this.#trees.later : this.#trees.first;
+    if (response !== null) this.#describedApis.add(api);
+    this.#paragraphs.begin();
+    trees.messages(decoded);
+  }
+
+  #note(text: string): string[] {
+    return textLines(text, this.#view.theme.about, this.#view, INDENT);
+  }
+}

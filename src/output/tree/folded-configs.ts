@@ -1,0 +1,25 @@
+import { type Decoded, Word } from '../../decode/decoded.ts';
+import { resourceEntries } from '../../decode/resources.ts';
+import { auxAt, memberEntry, NO_ENTRY } from '../../decode/walk.ts';
+import { DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
+import type { PlanNode } from '../../schema/plan.ts';
+
+/** A config takes ten lines of a tree, and five more for each synonym: more configs than this fill a large screen. */
+const FEW_CONFIGS = 4;
+
+/** Whether a message is a DescribeConfigs response with more configs than are readable field by field, beside those that filters leave out. */
+export function hasManyConfigs(message: Decoded, leftOut?: ReadonlySet<number> | null): boolean {
+  if (message.plan.apiKey !== DESCRIBE_CONFIGS || message.plan.side !== 'response') return false;
+  let count = 0;
+  for (const { index } of resourceEntries(message)) {
+    const list = memberEntry(message, index, 'configs');
+    if (list !== NO_ENTRY) count += auxAt(message, list);
+  }
+  return count - (leftOut?.size ?? 0) > FEW_CONFIGS;
+}
+
+/** Whether a tape entry is a config of a DescribeConfigs response, and was decoded to its end. */
+export function isWholeConfig(message: Decoded, node: PlanNode, index: number): boolean {
+  if (node.name !== 'DescribeConfigsResourceResult') return false;
+  return message.error === null || (message.tape[index + Word.end] as number) < message.error.offset;
+}

@@ -1,0 +1,82 @@
+import type { Forwarded } from '../../decode/forwarded.ts';
+import type { DecodedExchange, SaslFacts } from '../../kafka/decoded-exchange.ts';
+import { addressOf } from '../../printed/address.ts';
+import { statusText } from '../../printed/reasons.ts';
+import { apiNames } from '../../schema/api-keys.ts';
+import { codeName } from '../../schema/enums.ts';
+import { together } from '../../text/no-break.ts';
+import { latencyText, waitText } from '../latency.ts';
+import { safeText } from '../safe-text.ts';
+import { columnsOf, quoteText, quoteUtf8Within } from '../text.ts';
+import { paint, type Theme } from '../theme.ts';
+import { type TimeStyle, timeText } from '../time.ts';
+import { wrapText } from '../wrap.ts';
+
+/** Columns of a client id in an exchange's first line. */
+const CLIENT_ID_COLUMNS = 64;
+/** Stands before the other lines of a first line that is too long for the terminal. */
+const HEADLINE_INDENT = '    ';
+
+interface HeadlineOptions {
+  readonly width: number | null;
+  readonly full: boolean;
+  readonly theme: Theme;
+  readonly times?: TimeStyle;
+}
+
+/** Who, when, how long: one line, or several where the terminal is too narrow. */
+export function headlines({ exchange, start, status, reason, sasl }: DecodedExchange, options: HeadlineOptions): string[] {
+  const { theme, width, full, times = 'utc' } = options;
+  const { connection, clientId } = exchange;
+  const parts = [
+    timeText(times, exchange.request.first, start) ?? 'time unknown',
+    `${safeText(connection.client)} → ${safeText(connection.server)}`,
+    `${codeName(apiNames, exchange.apiKey)} v${exchange.apiVersion}`,
+    `correlation ${exchange.correlationId}`,
+    `client ${clientId === null ? 'null' : clientIdText(clientId, full)}`,
+  ];
+  if (connection.proxiedFor !== undefined) parts.splice(2, 0, `for ${safeText(connection.proxiedFor)}`);
+  if (sasl !== null) parts.push(saslText(sasl));
+  const latency = latencyText(exchange);
+  if (latency !== null) parts.push(latency);
+  const wait = waitText(exchange);
+  if (wait !== null) parts.push(wait);
+  if (status === 'complete') return wrappedParts(parts, options);
+  const problem = paint(theme.bad, statusText(status, reason));
+  if (width === null || columnsOf([...parts, statusText(status, reason)].join('  ')) <= width) {
+    return [`${paint(theme.heading, parts.join('  '))}  ${problem}`];
+  }
+  return [...wrappedParts(parts, options), HEADLINE_INDENT + problem];
+}
+
+/** Parts of a headline, none of them broken that fits into a line. */
+function wrappedParts(parts: readonly string[], { theme, width }: HeadlineOptions): string[] {
+  const whole = parts.join('  ');
+  if (width === null || columnsOf(whole) <= width) return [paint(theme.heading, whole)];
+  const lines = wrapText(parts.map(together).join('  '), width - HEADLINE_INDENT.length);
+  return lines.map((line, index) => (index === 0 ? '' : HEADLINE_INDENT) + paint(theme.heading, line.trim()));
+}
+
+/** In quotes, and cut with a mark unless `full`. */
+export function clientIdText(clientId: Uint8Array, full: boolean): string {
+  const { text, cutBytes } = quoteUtf8Within(clientId, 0, clientId.length, full ? Number.POSITIVE_INFINITY : CLIENT_ID_COLUMNS);
+  return cutBytes === 0 ? text : `${text}…+${cutBytes}B`;
+}
+
+/** The headline of the request inside an Envelope. */
+export function forwardedHeadlines(forwarded: Forwarded, options: HeadlineOptions): string[] {
+  const { apiKey, apiVersion, correlationId, clientId, principal, clientAddress } = forwarded;
+  const parts = [
+    `forwarded for ${principal === null ? 'an unknown principal' : safeText(principal)}`,
+    `from ${clientAddress === null ? 'an unknown address' : addressOf(clientAddress)}`,
+    `${codeName(apiNames, apiKey)} v${apiVersion}`,
+    `correlation ${correlationId}`,
+    `client ${clientId === null ? 'null' : clientIdText(clientId, options.full)}`,
+  ];
+  return wrappedParts(parts, options);
+}
+
+export function saslText({ mechanism, user }: SaslFacts): string {
+  const by = mechanism === null ? 'mechanism unknown' : safeText(mechanism);
+  return user === null ? by : `${by} user ${quoteText(user)}`;
+}

@@ -1,0 +1,308 @@
+import { stripVTControlCharacters } from 'node:util';
+import test, { type ExecutionContext } from 'ava';
+import fc from 'fast-check';
+import { MAX_REPEAT_BYTES } from '../../src/limits.ts';
+import { columnsOf } from '../../src/output/text.ts';
+import { type Config, captureOf, describe, type Said, type Talk } from '../analysis/lab.ts';
+import { linuxTest } from '../helpers/linux.ts';
+import { runInProcess } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
+import { onTerminal } from '../helpers/terminal.ts';
+
+const SAMPLE = 'captures/incident-max-message-bytes.pcap.gz';
+const ORDERS = 'captures/incident-orders-retention.pcap.gz';
+const [ON_TOPIC, ON_BROKER, STATIC] = [1, 2, 4];
+
+async function screen(args: readonly string[], columns = 100): Promise<string> {
+  const colour = args.includes('--color') ? [] : ['--no-color'];
+  return (await runInProcess([...args, ...colour], { columns, rows: 24 })).stdout.toString();
+}
+
+function screenOf(t: ExecutionContext, talks: readonly Talk[], args: readonly string[] = [], columns = 100): Promise<string> {
+  return screen([...args, scratchFile(t, 'a.pcap', captureOf(...talks))], columns);
+}
+
+/** The lines from exchange `number` on, without its heading and the closing hint. Trees are one word. */
+function from(number: number, text: string): string[] {
+  const rest = text.slice(text.search(new RegExp(`^#${number} `, 'm'))).replace(/\nTo see one exchange.*/s, '');
+  const lines = rest.replace(/^DescribeConfigsRequest message.*(\n.+)*/gm, 'TREES').split('\n');
+  return lines
+    .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}client /.test(line))
+    .map((line) => line.trim().replace(/ {2,}/g, ' | '));
+}
+
+const set = (key: string, value: string | null, source = ON_TOPIC): Config => ({ key, value, source });
+const defaults = (count: number, source = 5) => Array.from({ length: count }, (_, index) => set(`key${source}.${index}`, 'v', source));
+type More = Parameters<typeof describe>[3];
+const orders = (configs: readonly Config[], more: More = {}) => describe(0, 'topic:orders', configs, more);
+const inTurn = (...says: readonly Said[]) => says.map((said, at) => ({ ...said, at }));
+
+const ONE_LINE_EACH = 'Each config is one line of the tree below; -f tree shows all its fields.';
+const answers: readonly (readonly [string, Said, string[]])[] = [
+  [
+    'keys that were asked for are listed with unit and source',
+    orders([set('retention.ms', '3600000'), set('cleanup.policy', 'delete', 5)], { keys: ['retention.ms', 'cleanup.policy'] }),
+    ['topic orders', 'cleanup.policy | delete | default', 'retention.ms | 3600000 (1 h) | set on the topic'],
+  ],
+  [
+    'a key that the broker left out is named',
+    orders([], { keys: ['retention.mss'] }),
+    ['topic orders: 0 configs', 'asked for, but not in the response: retention.mss'],
+  ],
+  [
+    'of all keys the overrides are listed, and the rest is counted',
+    orders([...defaults(30), set('x', '1'), set('y', '2', STATIC)]),
+    ['topic orders: 32 configs', 'x | 1 | set on the topic', 'y | 2 | static', 'and 30 defaults; -f configs lists them', ONE_LINE_EACH],
+  ],
+  [
+    'many static configs are counted too',
+    describe(0, 'broker:1', [...defaults(30), ...defaults(11, STATIC), set('x', '1', ON_BROKER)]),
+    [
+      'broker 1: 42 configs',
+      'x | 1 | set on the broker',
+      'and 11 static broker configs, 30 defaults; -f configs lists them',
+      ONE_LINE_EACH,
+    ],
+  ],
+  [
+    'a topic without overrides says so',
+    orders(defaults(30)),
+    ['topic orders: 30 configs', 'no overrides, 30 defaults; -f configs lists them', ONE_LINE_EACH],
+  ],
+  [
+    'withheld, missing, empty and padded values can be told apart',
+    orders([{ ...set('a', null), isSensitive: true }, set('b', null), set('c', ''), set('d', 'x ')], { keys: ['a', 'b', 'c', 'd'] }),
+    ['topic orders', ...['a | (sensitive)', 'b | (no value)', 'c | ""', 'd | "x "'].map((text) => `${text} | set on the topic`)],
+  ],
+  [
+    'version 0 claims no source',
+    orders([set('x', '1'), set('y', '2', 5)], { version: 0 }),
+    ['topic orders: 2 configs', 'x | 1', 'y | 2 | default', 'DescribeConfigs v0 does not say where a value was set.'],
+  ],
+  ['an error stands in place of the configs', orders([], { errorCode: 29 }), ['topic orders: TOPIC_AUTHORIZATION_FAILED']],
+  [
+    'a request without a response says what it asked',
+    orders([], { keys: ['x'], response: null }),
+    ['unanswered: connection closed', 'request | topic orders: x', 'response | no response: connection closed'],
+  ],
+];
+
+for (const [title, said, expected] of answers) {
+  test.serial(`answer: ${title}`, async (t) => t.deepEqual(from(1, await screenOf(t, [{ says: [said] }])), [...expected, 'TREES']));
+}
+
+const A = orders([set('x', '1'), set('y', '5')]);
+const B = orders([set('x', '2'), set('y', '5')]);
+const REFUSED = orders([], { errorCode: 29 });
+const onlyX = (more: More = {}) => orders([set('x', '1')], more);
+const secret = (value: string) => orders([{ ...set('x', value), isSensitive: true }]);
+const clicks = (...configs: Config[]) => describe(0, 'topic:clicks', configs);
+const changed = (row: string, since = 1) => `${row} | set on the topic | changed since #${since}`;
+const [TWO, REST] = ['topic orders: 2 configs', '1 other config unchanged'];
+
+const sequences: readonly (readonly [title: string, says: Said[], first: number, expected: string[]])[] = [
+  ['a repeat is one line', [A, A], 2, ['#2 | repeat of #1 at 22:13:21, no change; from "tool"']],
+  [
+    'a run of repeats is one line',
+    [A, A, { ...A, clientId: 'ui' }, A],
+    2,
+    ['#2 to #4 | 3 repeats until 22:13:23, no change; from "tool", "ui"'],
+  ],
+  [
+    'a run counts its errors',
+    [REFUSED, REFUSED, REFUSED],
+    2,
+    ['#2 to #3 | 2 repeats until 22:13:22, no change, 2 with errors; from "tool"'],
+  ],
+  ['a slow repeat is not hidden', [A, { ...A, takes: 12 }], 2, ['#2 | repeat of #1 at 22:13:21, no change, took 12.0 s; from "tool"']],
+  ['a change has its old and new value', [A, B], 2, [TWO, changed('x | 1 → 2'), REST]],
+  ['a change back is no repeat', [A, B, A], 3, [TWO, changed('x | 2 → 1', 2), REST]],
+  ['a change names the last exchange with the old value', [A, A, B], 3, [TWO, changed('x | 1 → 2', 2), REST]],
+  [
+    'a change of source alone is a change',
+    [onlyX(), orders([set('x', '1', 5)])],
+    2,
+    ['topic orders: 1 config', 'x | 1 | set on the topic → default | changed since #1'],
+  ],
+  ['a key that disappears is a change', [A, onlyX()], 2, ['topic orders: 1 config', 'y | 5 → (not listed) | changed since #1', REST]],
+  ['a key that appears is a change', [onlyX(), A], 2, [TWO, changed('y | (not listed) → 5'), REST]],
+  ['asking for fewer keys changes nothing', [A, onlyX({ keys: ['x'] })], 2, ['topic orders', 'x | 1 | set on the topic', 'TREES']],
+  [
+    'a new request has its change and its trees',
+    [onlyX({ keys: ['x'] }), B],
+    2,
+    [TWO, changed('x | 1 → 2'), 'y | 5 | set on the topic', 'TREES'],
+  ],
+  [
+    'the missing source of version 0 is no change',
+    [onlyX(), onlyX({ version: 0 })],
+    2,
+    ['topic orders: 1 config', 'x | 1', 'DescribeConfigs v0 does not say where a value was set.', 'TREES'],
+  ],
+  [
+    'secrets stay hidden in a change',
+    [secret('old'), secret('newer')],
+    2,
+    ['topic orders: 1 config', changed('x | <redacted, 3 bytes> → <redacted, 5 bytes>')],
+  ],
+  ['changed values are escaped', [onlyX(), orders([set('x', '\u001b[2J')])], 2, ['topic orders: 1 config', changed('x | 1 → \\u001b[2J')]],
+  [
+    'the end of an error is no repeat',
+    [onlyX(), REFUSED, onlyX()],
+    3,
+    ['topic orders: 1 config', 'x | 1 | set on the topic', 'No tree: it has the same request as #1.'],
+  ],
+  [
+    "a client's first error is no repeat",
+    [REFUSED, { ...REFUSED, clientId: 'ui' }],
+    2,
+    ['topic orders: TOPIC_AUTHORIZATION_FAILED', 'No tree: it has the same request as #1.'],
+  ],
+  [
+    'the same change of another topic is one line',
+    [onlyX(), clicks(set('x', '1')), orders([set('x', '2')]), clicks(set('x', '2'))],
+    4,
+    ['#4 | topic clicks: x changed as in #3'],
+  ],
+  [
+    'another change of another topic is printed',
+    [onlyX(), clicks(set('x', '1')), orders([set('x', '2')]), clicks(set('x', '3'))],
+    4,
+    ['topic clicks: 1 config', changed('x | 1 → 3', 2)],
+  ],
+  [
+    'a topic with the same long list of keys has no tree',
+    [orders(defaults(30)), clicks(...defaults(30))],
+    2,
+    ['topic clicks: 30 configs', 'no overrides, 30 defaults; -f configs lists them', 'No tree: it has the same keys as #1.'],
+  ],
+];
+
+for (const [title, says, first, expected] of sequences) {
+  test.serial(`polling: ${title}`, async (t) => t.deepEqual(from(first, await screenOf(t, [{ says: inTurn(...says) }])), expected));
+}
+
+test.serial('a change is shown for each listener that tells it', async (t) => {
+  const polls = (...times: number[]) => times.map((at) => ({ ...orders([set('x', at < 2 ? '1' : '2')]), at }));
+  const other = { client: '10.0.0.9:40001', server: '10.0.0.1:9094', says: polls(1, 3) };
+  t.deepEqual(from(3, await screenOf(t, [{ says: polls(0, 2) }, other])), [
+    'topic orders: 1 config',
+    changed('x | 1 → 2'),
+    '#4 | topic orders: x changed as in #3',
+  ]);
+});
+
+test.serial('a throttled response says so, also where its configs are known', async (t) => {
+  const throttled = { ...A, response: { ...A.response, throttleTimeMs: 500 } };
+  t.is(from(2, await screenOf(t, [{ says: inTurn(A, throttled) }]))[0], 'throttled for 500 ms by a quota');
+});
+
+test.serial('brokers that disagree are not called a change, and their repeats fold', async (t) => {
+  const polls = (value: string, ...times: number[]) => times.map((at) => ({ ...orders([set('x', value)]), at }));
+  const other = { client: '10.0.0.9:40001', server: '10.0.0.2:9092', says: polls('2', 1, 3, 5) };
+  t.deepEqual(from(2, await screenOf(t, [{ says: polls('1', 0, 2, 4) }, other])), [
+    'topic orders: 1 config',
+    'x | 2 | set on the topic | differs from #1, where 10.0.0.1:9092 said 1',
+    'topic orders: 1 config',
+    'x | 1 | set on the topic | differs from #2, where 10.0.0.2:9092 said 2',
+    '#4 to #6 | 3 repeats until 22:13:25, no change; from "tool"',
+  ]);
+});
+
+test.serial('beyond MAX_REPEAT_BYTES exchanges are printed in full, and earlier ones still fold', async (t) => {
+  const value = 'v'.repeat(30_000);
+  const topic = (index: number) => describe(0, `topic:t${index}`, [set('x', value)]);
+  // A character counts as two bytes.
+  const count = Math.ceil(MAX_REPEAT_BYTES / (2 * value.length));
+  const topics = Array.from({ length: count }, (_, index) => topic(index));
+  const lines = from(count + 1, await screenOf(t, [{ says: inTurn(...topics, topic(count - 1), topic(0)) }], ['--depth', '0']));
+  t.is(lines.at(-2), 'TREES');
+  t.regex(lines.at(-1) ?? '', /repeat of #1 /);
+});
+
+test.serial('the first screen of the sample has its value, and the polled incident is short', async (t) => {
+  t.regex((await screen([SAMPLE], 80)).split('\n').slice(0, 5).join('\n'), /max\.message\.bytes {2}1048588 \(1 MiB\) {2}default/);
+  const lines = (await screen([ORDERS], 80)).split('\n');
+  t.true(lines.length < 2650, `${lines.length} lines`);
+  t.true(lines.some((line) => /^ +retention\.ms +604800000 \(7 d\) → 3600000 \(1 h\) /.test(line)));
+});
+
+test.serial('many configs are one line each of the tree, with their offsets; -f tree and --hex keep every field', async (t) => {
+  const talks = [{ says: [orders([set('x', '1'), { ...set('p', 'hunter2'), isSensitive: true }, ...defaults(3)])] }];
+  const folded = await screenOf(t, talks);
+  t.regex(
+    folded,
+    /\+-- \[0] x = "1" \(DYNAMIC_TOPIC_CONFIG\) \[0x001a, 11B]\n.*\[1] p = <redacted, 7 bytes> .*\n.*\[2] key5\.0 = "v" \[0x0036, 16B]\n/,
+  );
+  t.notRegex(folded, /ReadOnly|hunter2/);
+  for (const args of [['-f', 'tree'], ['--hex']]) t.is((await screenOf(t, talks, args)).match(/ReadOnly/g)?.length, 5);
+  t.is((await screenOf(t, talks, ['--key', 'x'])).match(/ReadOnly/g)?.length, 1);
+  t.regex(await screenOf(t, talks, ['-f', 'tree', '--depth', '5']), /\[0] x = "1" /);
+});
+
+test.serial('a config that is cut short keeps its fields, and the answer says that it is partial', async (t) => {
+  const text = await screen(['captures/kafka2.8-gap-in-response-v4.pcap', '--status', 'partial']);
+  t.regex(text, /^ {4}partial: packets missing from the capture\n {4}topic payments: 4 of 26 configs$/m);
+  t.regex(text, /not decoded \[0x/);
+});
+
+test.serial('-f configs on a terminal is a sorted table with its overrides marked', async (t) => {
+  const configs = [
+    set('segment.ms', '300000', 5),
+    set('retention.ms', '3600000'),
+    { ...set('a.password', null, STATIC), isSensitive: true },
+  ];
+  t.deepEqual((await screenOf(t, [{ says: [orders(configs)] }], ['-f', 'configs'])).split('\n').slice(2, 6), [
+    '    topic orders: 3 configs, 2 overrides (*)',
+    '    * a.password    (sensitive)     static',
+    '    * retention.ms  3600000 (1 h)   set on the topic',
+    '      segment.ms    300000 (5 min)  default',
+  ]);
+});
+
+test.serial('a very long value is cut with a mark, unless --full is given', async (t) => {
+  const talks = [{ says: [orders([set('x', 'v'.repeat(5000))])] }];
+  t.regex(await screenOf(t, talks, ['-f', 'configs']), /5,000 characters; --full shows all/);
+  t.regex((await screenOf(t, talks, ['-f', 'configs', '--full'])).replace(/\s/g, ''), /v{5000}/);
+});
+
+for (const format of ['line', 'configs', 'default']) {
+  test.serial(`${format}: keys and values are whole, no line is wider than the terminal, and colours change nothing else`, async (t) => {
+    const word = (maxLength: number) => fc.string({ unit: fc.constantFrom(...'abc.-顧'), minLength: 1, maxLength, size: 'max' });
+    const configs = fc.uniqueArray(fc.record({ key: word(30), value: word(30) }), {
+      minLength: 1,
+      maxLength: 3,
+      selector: ({ key }) => key,
+    });
+    const cases = fc.tuple(fc.integer({ min: 80, max: 200 }), word(20), configs);
+    for (const [columns, clientId, listed] of fc.sample(cases, { seed: 1, numRuns: 25 })) {
+      const file = scratchFile(t, 'a.pcap', captureOf({ says: [orders(listed, { clientId, keys: listed.map(({ key }) => key) })] }));
+      const args = [...(format === 'default' ? ['--depth', '0'] : ['-f', format]), file];
+      const plain = await screen(args, columns);
+      t.is(stripVTControlCharacters(await screen([...args, '--color', 'always'], columns)), plain);
+      const text = plain.replace(/\nTo see one exchange.*/s, '');
+      for (const line of text.split('\n')) t.true(columnsOf(line) <= columns, line);
+      const joined = text.replace(/\s/g, '');
+      for (const { key, value } of listed) t.true(joined.includes(format === 'line' ? `${key}=${value}` : key + value), text);
+    }
+  });
+}
+
+test.serial('-f line drops the source before the padding, and keeps who changed what', async (t) => {
+  t.regex(await screen(['-f', 'line', SAMPLE], 80), /^ {4}3 00:20:05 oncall-laptop {3}topic invoices +max\.message\.bytes=2048 +1\.6 ms$/m);
+  t.regex(await screen(['-f', 'line', '--api', '44', ORDERS], 80), /terraform-provider .*\n.*topic orders: retention\.ms=3600000 → done/);
+});
+
+test.serial('a tree names the operation SET, whose code is 0', async (t) => {
+  t.regex(await screen(['--api', 'IncrementalAlterConfigs', '-c', '1', SAMPLE]), /ConfigOperation int8 = 0 \(SET\)/);
+});
+
+linuxTest('a pipe shows each new exchange and the beginning of a run before it ends', async (t) => {
+  const capture = scratchFile(t, 'a.pcap', captureOf({ says: inTurn(A, A, A, B, B) }));
+  const seen = scratchFile(t, 'seen.txt', new Uint8Array());
+  // The writer keeps the pipe open until the last repeat is on the screen.
+  const writer = `cat ${capture}; for i in $(seq 600); do grep -q "#[5]" ${seen} && echo shown >&2 && break; sleep 0.1; done`;
+  const command = `script -qfec '(${writer}) | kafka_dissect -q' ${seen}`;
+  const text = await onTerminal(command, { NO_COLOR: '1' });
+  t.regex(text, /#2 {2}repeat of #1.*Further repeats.*#2 to #3 {2}2 repeats.*changed since #3.*#5 {2}repeat of #4.*shown/s);
+});
