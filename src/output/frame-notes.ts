@@ -13,6 +13,7 @@ export function frameNotes(frame: PastedFrame): string {
   const { error, trailingBytes } = decoded ?? {};
   const versions = fitting && `it fits ${fitting.length === 1 ? 'only ' : ''}${plural(fitting.length, 'version')} ${fitting.join(', ')}`;
   const clauses = [
+    frame.correlationId === null && 'read as a body without its response header, so the correlation id is unknown',
     fitting && (isWhole(frame) ? versions : 'no version fits, and this one decodes furthest'),
     fitting && fitting.length !== 1 && '--api-version chooses another',
     size === null && !isWhole(frame) && 'read as having no size prefix',

@@ -51,7 +51,7 @@ export class FrameReader {
   readonly #told: Told;
   readonly #envelopes: ForwardedDecoder;
   /** By correlation id, oldest first; without their tapes, which take many times the memory of their bytes. */
-  readonly #pending = new Map<number, PastedFrame[]>();
+  readonly #pending = new Map<number | null, PastedFrame[]>();
   /** From SaslHandshake v0, or from a token, until the next request. */
   #expectsTokens = false;
 
@@ -88,7 +88,8 @@ export class FrameReader {
 
   /** What begins at one offset. `likely` is the extent of bytes that turn out to be no frame. */
   #next(sized: Extent, bare: Extent, likely: Extent): PastedFrame | Omit<UnknownBytes, 'offset'> {
-    const frame = this.#frameIn(sized, bare);
+    const framed = this.#frameIn(sized, bare);
+    const frame = framed !== undefined && isWhole(framed) ? framed : (this.#bodyIn(bare) ?? framed);
     const tokenOffset = frame === undefined || this.#isCertain(frame, likely) ? -1 : exposedTokenOffset(frame, bare.bytes);
     if (tokenOffset === 0 || this.#mayBeToken(frame, likely.bytes)) {
       this.#expectsTokens = true;
@@ -131,6 +132,16 @@ export class FrameReader {
     // A size that ends within the piece may be a correlation id, so it is no evidence.
     const isExact = hasTrueSize(sized) && sized.bytes.length >= bare.bytes.length;
     return withSize.find(isWhole) ?? best([...withSize, ...this.#candidates(bare)], isExact);
+  }
+
+  /** A response body without its header, as KafkaJS logs it. Only the user can name its API and version, and it must decode to its last byte. */
+  #bodyIn({ bytes }: Extent): PastedFrame | undefined {
+    const { apiKey, apiVersion } = this.#told;
+    if (apiKey === undefined || apiVersion === undefined) return undefined;
+    const plan = this.#schemas.responseBodyPlan(apiKey, apiVersion);
+    const decoded = plan && decodeFrame(plan, bytes, 0, bytes.length);
+    const body = { side: 'response', apiKey, apiVersion, correlationId: null, clientId: null, bytes, size: null, decoded } as const;
+    return isWhole(body) ? body : undefined;
   }
 
   #candidates(extent: Extent): PastedFrame[] {
@@ -184,7 +195,7 @@ export class FrameReader {
     if (before.apiKey === SASL_HANDSHAKE && [bytes, bytes.subarray(SIZE_BYTES)].some(beginsLikeToken)) return true;
     const [id, next] = [int32(bytes, 0), requestHead(bytes)];
     // A client counts its correlation ids up. The rest of a body in a wrong version seldom reads so.
-    const step = (next?.correlationId ?? Number.NaN) - before.correlationId;
+    const step = (next?.correlationId ?? Number.NaN) - (before.correlationId ?? Number.NaN);
     const isKnown = next !== null && this.#schemas.plan(next.apiKey, next.apiVersion, 'request') !== null;
     const isNext = isKnown && (next.apiKey === PRODUCE ? isNamed(next) && step >= 0 : isNamed(next) || step === 1);
     if (isNext && (before.side === 'request' || this.#pending.has(before.correlationId))) return true;

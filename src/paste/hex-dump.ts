@@ -1,5 +1,5 @@
 import { MAX_PASTE_BYTES } from '../limits.ts';
-import { type Paste, PasteError } from './paste.ts';
+import { INNER_BREAK, type Paste, PasteError } from './paste.ts';
 
 /** An offset and what follows it, in the dumps of xxd, hexdump, od, Wireshark, tcpdump and Netty. */
 const ROW = /^( *)\|?(?:0x)?([\da-f]{4,8})([:|]?)( .{0,300})?$/i;
@@ -7,24 +7,29 @@ const GROUP = / +(?:[\da-f]{8}|[\da-f]{4}|[\da-f]{2})(?= |$)/giy;
 /** Only od and hexdump without -C have offsets of this width. Those of od are octal, and both print 16-bit words little-endian. */
 const OD_DIGITS = 7;
 const ROW_BYTES = 16;
+/** Wireshark's Follow TCP Stream indents the server's side, which has offsets of its own. */
+const SERVER_INDENT = 4;
+/** Where a row may begin after other text, and how far from the end of the line. */
+const OFFSET_WORD = /(?<=[ =])\|?(?:0x)?[\da-f]{4,8}(?=[:| ]|$)/gi;
+const MAX_ROW_CHARACTERS = 312;
 
 interface Row {
   readonly line: number;
-  /** Wireshark's Follow TCP Stream indents the server's side, which has offsets of its own. */
   readonly indent: number;
   readonly offset: string;
   /** Null where the row has something that is neither hex nor the ASCII column. */
   readonly bytes: Buffer | null;
   /** Its first number can't be data, as that of `00000014 0020 0004` is. */
   readonly isSure: boolean;
+  /** Its ASCII column agrees with its bytes. */
+  readonly isChecked: boolean;
   /** After a `*`, which stands for repetitions of the row before it. */
   readonly endsRepeat: boolean;
 }
 
 /** Null where the text is no dump. Offsets are checked, so that a lost line is noticed. */
 export function readHexDump(text: string): Paste | null {
-  const lines = text.split('\n').map((line) => line.trimEnd());
-  const rows = lines.flatMap((line, index) => rowOf(line, index + 1, lines[index - 1]?.trim() === '*') ?? []);
+  const rows = rowsOf(text);
   if (!rows.some((row, index) => row.isSure || isFollowedBy(row, rows[index + 1]))) return null;
   const isOctal = rows[0]?.offset.length === OD_DIGITS && rows.every(({ offset }) => /^[0-7]+$/.test(offset) && offset !== '0000010');
   const offsetOf = (row: Row) => Number.parseInt(row.offset, isOctal ? 8 : 16);
@@ -36,6 +41,7 @@ export function readHexDump(text: string): Paste | null {
     const [previous = row, piece = []] = [rows[index - 1], pieces.at(-1)];
     const before = previous.bytes as Buffer;
     const gap = offsetOf(row) - offsetOf(previous) - before.length;
+    const isOtherSide = Math.abs(row.indent - previous.indent) === SERVER_INDENT;
     if (row.endsRepeat && gap > 0 && gap % before.length === 0) {
       repeatedBytes += gap;
       if (repeatedBytes > MAX_PASTE_BYTES) throw fail('the repeated rows before this one are too many');
@@ -43,12 +49,47 @@ export function readHexDump(text: string): Paste | null {
     }
     // The closing offset shows that the last word was padded.
     else if (gap === -1 && row.bytes.length === 0) piece.splice(-1, 1, before.subarray(0, -1));
-    else if (gap === 0 && row.indent === previous.indent && before.length >= (piece[0]?.length ?? 1)) piece.push(row.bytes);
-    else if (gap === 0 || index === 0 || offsetOf(row) === 0 || row.indent !== previous.indent) pieces.push([row.bytes]);
-    else throw fail(`offset ${row.offset} doesn't follow the ${before.length} bytes at ${previous.offset}: bytes are missing or repeated`);
+    else if (gap === 0 && !isOtherSide && before.length >= (piece[0]?.length ?? 1)) piece.push(row.bytes);
+    else if (gap === 0 || index === 0 || offsetOf(row) === 0 || isOtherSide) pieces.push([row.bytes]);
+    else {
+      const causes = 'bytes are missing or repeated, or the lines of two dumps are mixed';
+      throw fail(`offset ${row.offset} doesn't follow the ${before.length} bytes at ${previous.offset}: ${causes}`);
+    }
   }
-  const stars = rows.filter(({ endsRepeat }) => endsRepeat).length;
-  return { form: 'a hex dump', pieces: pieces.map((parts) => Buffer.concat(parts)), lines: rows.length + stars };
+  const lines = new Set(rows.flatMap(({ line, endsRepeat }) => (endsRepeat ? [line - 1, line] : line))).size;
+  return { form: 'a hex dump', pieces: pieces.map((parts) => Buffer.concat(parts)), lines };
+}
+
+function rowsOf(text: string): Row[] {
+  const rows: Row[] = [];
+  let endsRepeat = false;
+  for (const [index, line] of text.split('\n').entries()) {
+    for (const part of line.split(INNER_BREAK).map((each) => each.trimEnd())) {
+      const row = rowIn(part, index + 1, endsRepeat, rows.at(-1));
+      if (row !== null) rows.push(row);
+      endsRepeat = row === null && (part === '*' || part.endsWith(' *'));
+    }
+  }
+  return rows;
+}
+
+/** The row that a line is, or that it ends with after a prefix of any kind. */
+function rowIn(text: string, line: number, endsRepeat: boolean, previous: Row | undefined): Row | null {
+  const whole = rowOf(text, line, endsRepeat);
+  if (whole?.isChecked) return whole;
+  const tail = text.slice(-MAX_ROW_CHARACTERS);
+  const later = [...tail.matchAll(OFFSET_WORD)].flatMap(({ index }) => rowOf(tail.slice(index), line, endsRepeat) ?? []);
+  if (whole?.bytes) return later.find(({ isChecked, bytes }) => isChecked && !whole.isSure && bytes?.length === ROW_BYTES) ?? whole;
+  return later.find((row) => isRowAfterPrefix(row, previous)) ?? whole;
+}
+
+/** Log lines are full of numbers, so a row without an ASCII column needs a round offset and many bytes, or must go on from the last row. */
+function isRowAfterPrefix({ offset, bytes, isChecked, isSure, endsRepeat }: Row, previous: Row | undefined): boolean {
+  if (offset.length === previous?.offset.length && previous.bytes !== null) {
+    const gaps = [8, 16].map((radix) => Number.parseInt(offset, radix) - Number.parseInt(previous.offset, radix));
+    if (endsRepeat || gaps.includes(previous.bytes.length)) return true;
+  }
+  return /^0.*0$/.test(offset) && (isChecked || isSure || (bytes?.length ?? 0) >= ROW_BYTES / 2);
 }
 
 function isFollowedBy({ offset, bytes }: Row, next: Row | undefined): boolean {
@@ -73,6 +114,7 @@ function rowOf(text: string, line: number, endsRepeat: boolean): Row | null {
     offset,
     bytes,
     endsRepeat,
+    isChecked: checked !== null,
     isSure: checked !== null || isFirst || (mark !== '' && groups.length > 0),
   };
 }

@@ -6,11 +6,13 @@ type Span = [start: number, end: number];
 /** Comments, Java's casts, and the mark by which a log or Node says that it cut the rest off. */
 const NO_DATA = /(?:\/\/|#).*|\/\*[^*]*\*\/|\(byte\)|(?<=<)Buffer|(?:\.{3}|…)(?: \d+ more \w+)?(?=\s*(?:[\]}>]|$))/g;
 /** The innermost brackets; the closing one may be cut off. */
-const LIST = /(?<=[[{(<])[^[\]{}()<>]+(?=[\]})>]|$)/g;
+const LIST = /(?<=[[{(<])[^[\]{}()<>\u2028]+(?=[\]})>]|$)/g;
 /** A dash between digits is .NET's separator, any other a sign. */
 const TOKEN = /(?:(?<!\w)-)?[^\s,;:"'`+-]+/g;
 /** `2026-11-29 18:15:00 DEBUG request: `, `payload=`, `sent `. */
 const LABEL = /^.*(?:: |=)|^[a-z ]*[g-wyz][a-z]{0,20}[ :]/i;
+/** A frame in hex among other words. Its first byte is zero, unlike that of most hashes and ids. */
+const HEX_WORD = /(?<![\w-])(?:0x)?00[\da-f]{14,}(?![\w-])/gi;
 const TIMESTAMP = /\d{4}-\d\d-\d\d|\d:\d\d:\d\d[.,]\d/;
 /** Fewer numbers in brackets or after a label are a count or a list of partitions: the smallest frame is longer. */
 const MIN_BYTES = 6;
@@ -34,10 +36,13 @@ export function readBareNumbers(given: string): Paste | null {
   for (const { 0: line, index } of text.matchAll(/.+/g)) {
     const label = LABEL.exec(line)?.[0].length ?? 0;
     const data = line.slice(label);
-    if (!isData(data) || (label > 0 && !isLongEnough(data))) continue;
+    const isNumbers = isData(data) && (label === 0 || isLongEnough(data));
+    const words = !isNumbers || isProse(data.replaceAll(HEX_WORD, '')) ? [...line.matchAll(HEX_WORD)] : [];
+    for (const word of words) spans.push([index + word.index, index + word.index + word[0].length]);
+    if (words.length > 0 || !isNumbers) continue;
     const last = spans.at(-1);
     // A line that held only a comment is spaces now.
-    if (last !== undefined && label === 0 && !/\S|\n\n/.test(text.slice(last[1], index))) last[1] = index + line.length;
+    if (last !== undefined && label === 0 && !/\S|[\n\u2028]{2}/.test(text.slice(last[1], index))) last[1] = index + line.length;
     else spans.push([index + label, index + line.length]);
   }
   return pasteOf(text, spans);
@@ -57,6 +62,10 @@ function isData(text: string): boolean {
   return digits / characters >= MIN_DIGIT_SHARE && !TIMESTAMP.test(text);
 }
 
+function isProse(text: string): boolean {
+  return /[g-wyz{}]/i.test(text) && !isData(text);
+}
+
 function isLongEnough(text: string): boolean {
   return text.split(TOKEN, MIN_BYTES + 1).length > MIN_BYTES || /^\W*(?:0x)?00[\da-f ]{10}/i.test(text);
 }
@@ -74,7 +83,7 @@ function bytesOf(text: string, [start, end]: Span): { readonly form: string; rea
   const isPadded = /\b0[\da-f]/i.test(span);
   const isHex = isPadded || /\b\d*[a-f]/i.test(span);
   // A stream may be wrapped in the middle of a byte.
-  const isStream = isPadded && /^[\da-f\n]+$/i.test(span.trim());
+  const isStream = isPadded && /^[\da-f]+$/i.test(span.trim().replaceAll(/[\n\u2028] */g, ''));
   const digits = Buffer.allocUnsafe(2 * span.length);
   let count = 0;
   for (const { 0: token, index } of span.matchAll(TOKEN)) {

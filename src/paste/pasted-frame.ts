@@ -9,7 +9,8 @@ export interface PastedFrame {
   readonly side: MessageSide;
   readonly apiKey: number;
   readonly apiVersion: number;
-  readonly correlationId: number;
+  /** Null for a response body without its header. */
+  readonly correlationId: number | null;
   /** Of a response, that of its request. */
   readonly clientId: Uint8Array | null;
   /** As they were given: offsets count from the first. */

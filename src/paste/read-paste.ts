@@ -1,21 +1,23 @@
 import { textOf } from '../capture/foreign-text.ts';
 import { sniff } from '../capture/sniff.ts';
 import { int32 } from '../wire/bytes.ts';
+import { readBase64 } from './base64.ts';
 import { readHexDump } from './hex-dump.ts';
+import { withoutPrefixes, withoutStructure } from './logs.ts';
 import { readBareNumbers, readLists } from './numbers.ts';
 import { countLines, type Paste, PasteError } from './paste.ts';
 import { hasTrueSize } from './pasted-frame.ts';
 import { readStringLiterals } from './string-literals.ts';
 import { tcpPayload } from './tcp-payload.ts';
 
-const NO_BYTES = "no bytes found: give hex digits, a hex dump, a list of numbers, a string like b'\\x00', or raw bytes";
+const NO_BYTES = "no bytes found: give hex digits, a hex dump, a list of numbers, a string like b'\\x00', base64, or raw bytes";
 
 /** The bytes of a file or text in any form that `decode` takes. Throws a {@link PasteError}. */
 export function readPaste(content: Uint8Array): Omit<Paste, 'lines'> & { readonly ignoredLines: number } {
   // Sizes, API keys and lengths have zero bytes, so raw bytes are never text.
   const given = textOf(content);
-  const text = plain(given ?? '');
-  const paste = given === null ? { form: 'raw bytes', pieces: [content], lines: 0 } : readText(text);
+  const text = plain(withoutStructure(given ?? ''));
+  const paste = given === null ? { form: 'raw bytes', pieces: [content], lines: 0 } : readText(withoutPrefixes(text));
   if (paste === null) throw new PasteError(NO_BYTES);
   if (paste.pieces.some(({ buffer, byteOffset, length }) => sniff(new DataView(buffer), byteOffset, byteOffset + length) !== null))
     throw new PasteError('this is a capture or a compressed file, not a frame: kafka-dissect --api all FILE reads captures');
@@ -58,10 +60,4 @@ function plain(text: string): string {
     .replaceAll(/[‘’]/g, "'")
     .replaceAll(/[“”]/g, '"')
     .replaceAll(/[−–]/g, '-');
-}
-
-/** As JSON has bytes. A frame begins with a zero byte, which is `A`; in hex it is `0`. */
-function readBase64(text: string): Paste | null {
-  if (!/^"?A[A-F][\w+/\n-]{10,}={0,2}"?$/.test(text.trim())) return null;
-  return { form: 'base64', pieces: [Buffer.from(text, 'base64')], lines: countLines(text) };
 }

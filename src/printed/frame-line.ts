@@ -17,7 +17,8 @@ export interface FrameLine {
   readonly apiVersion: Integer;
   /** Of a response without its request or `--api-version`: the versions in which it decodes to its last byte. */
   readonly fittingVersions?: readonly Integer[];
-  readonly correlationId: Integer;
+  /** Null for a response body that was given without its header. */
+  readonly correlationId: Integer | null;
   /** Of a response, that of its request. */
   readonly clientId: string | null;
   /** What its size prefix says; null where it has none. */

@@ -1,6 +1,7 @@
 import type { FieldDefinition, MessageDefinition } from './definition.ts';
 import { codedField } from './enums.ts';
 import { errorNames } from './error-codes.ts';
+import { absentHeader } from './headers.ts';
 import { Kind, type MessagePlan, type PlanNode } from './plan.ts';
 import { type Role, roleOf } from './roles.ts';
 import { hasVersion } from './versions.ts';
@@ -206,7 +207,8 @@ export function compileMessage(
   const frame = embedded ? null : frameNode(nodes);
   const tag = nodes.add({ kind: Kind.tag, name: 'tag', type: 'bytes', about: 'unknown tagged field' });
   const side = definition.type === 'request' ? 'request' : 'response';
-  const header = new DefinitionCompiler(nodes, headerDefinition, headerVersion, tag).root(`v${headerVersion}`, `common ${side} header`);
+  const [type, about] = headerDefinition === absentHeader ? ['absent', 'not in the input'] : [`v${headerVersion}`, `common ${side} header`];
+  const header = new DefinitionCompiler(nodes, headerDefinition, headerVersion, tag).root(type, about);
   const compiler = new DefinitionCompiler(nodes, definition, version, tag);
   const body = compiler.root('struct', `message body, version ${version}`);
   const root = nodes.add({

@@ -45,6 +45,9 @@ export const versionPrefix: MessageDefinition = {
 /** What stands before data whose version is told elsewhere: nothing. */
 export const noHeader: MessageDefinition = { type: 'header', name: 'None', validVersions: '0', flexibleVersions: 'none', fields: [] };
 
+/** What stands before a response's body that was logged without its header. */
+export const absentHeader: MessageDefinition = { ...noHeader, name: 'ResponseHeader' };
+
 /** Whether a request's header has a client id: all but that of ControlledShutdown 0 (`ApiMessageTypeGenerator.java`). */
 export function hasClientId(apiKey: number, version: number): boolean {
   return apiKey !== CONTROLLED_SHUTDOWN || version !== 0;

@@ -1,7 +1,7 @@
 import { compileMessage } from './compile.ts';
 import type { MessageDefinition } from './definition.ts';
 import { describeConfigsRequest, describeConfigsResponse } from './describe-configs.ts';
-import { requestHeader, requestHeaderVersion, responseHeader, responseHeaderVersion, versionPrefix } from './headers.ts';
+import { absentHeader, requestHeader, requestHeaderVersion, responseHeader, responseHeaderVersion, versionPrefix } from './headers.ts';
 import type { MessagePlan } from './plan.ts';
 import { hasVersion } from './versions.ts';
 
@@ -40,6 +40,16 @@ export class Schemas {
   /** The same for a message that another one holds, which has no size prefix. */
   embeddedPlan(apiKey: number, version: number, side: MessageSide): MessagePlan | null {
     return this.planOf(apiKey, version, side, true);
+  }
+
+  /** The plan of a response's body alone, as some clients log it; null for an API or version without schema. */
+  responseBodyPlan(apiKey: number, version: number): MessagePlan | null {
+    const definition = this.definition(apiKey, 'response');
+    if (definition === null || !hasVersion(definition.validVersions, version)) return null;
+    const key = `${definition.name} ${version}`;
+    const plan = this.dataPlans.get(key) ?? compileMessage(definition, version, absentHeader, 0, true);
+    this.dataPlans.set(key, plan);
+    return plan;
   }
 
   /** The plan of data in a field of bytes: an int16 with its version, then the data. Null if that isn't known. */

@@ -93,6 +93,14 @@ const cases: readonly (readonly [title: string, words: readonly string[], code: 
   ['a response of a named API', [...alone, RESPONSE], 0, /fits versions 1, 2;/, [{ apiVersion: 2, fittingVersions: [1, 2] }]],
   ['a cut response', [...alone, RESPONSE.slice(0, -4)], 0, /no version fits/, [{ size: 44, fittingVersions: [] }]],
   ['a wrong version', [...alone, '--api-version', '0', RESPONSE], 0, /11 bytes after the end/, [{ trailingBytes: 11 }]],
+  [
+    'a response body without its header',
+    ['--strict', ...alone, '--api-version', '1', RESPONSE.slice(16)],
+    0,
+    /read as a body without its response header/,
+    [{ correlationId: null, size: null, error: undefined, body: { results: [{ configs: [{ name: 'k', value: 'v' }] }] } }],
+  ],
+  ['a response of a named version', [...alone, '--api-version', '1', bare(RESPONSE)], 0, /as hex\n$/, [{ correlationId: 1 }]],
   ['a version without an API', ['--api-version', '0', RESPONSE], 2, /--api-version needs --api/, []],
   [
     'a wrong length',
@@ -136,6 +144,19 @@ for (const [title, words, code, stderr, frames] of cases) {
     for (const [index, frame] of frames.entries()) t.like(ended.frames[index], frame);
   });
 }
+
+test('the body of every response is read without its header, and the tree says that the header is absent', async (t) => {
+  for (const [apiKey, name] of apiNames) {
+    const apiVersion = apiFacts(apiKey)?.lastVersion ?? 0;
+    const plan = schemas.plan(apiKey, apiVersion, 'response');
+    if (plan === null) continue;
+    const body = smallestInstance(plan).subarray(8 + plan.headerVersion);
+    t.like([...new FrameReader(schemas, { side: 'response', apiKey, apiVersion }).read([body])], [{ correlationId: null }], name);
+  }
+  const words = [...alone, '--api-version', '1', RESPONSE.slice(16)];
+  t.regex((await runCli(['decode', '-f', 'tree', ...words])).stdout, /ResponseHeader absent \[0x0000, 0B\]/);
+  t.falsy(firstMistake((await decode(...words)).stdout));
+});
 
 const SECRET = 'ZZZZZZZZ';
 const token = hexOf(`\0u\0${SECRET}`);

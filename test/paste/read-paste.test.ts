@@ -73,9 +73,66 @@ for (const command of ['xxd', 'xxd -a -u -g1', 'xxd -c32 -g4', 'xxd -p', 'xxd -i
   });
 }
 
+const TIME = '2026-03-03T10:00:03.250123456Z';
+const NOISE = 'Connected to broker 1234 at 10.0.0.1:9092, topic id AAAAAAAAAAAAAAAAAAAAAA, correlation 00000007 took 0150 ms';
+const eachLine = (write: (line: string) => string) => (text: string) => text.split('\n').map(write).join('\n');
+const docker = eachLine((line) => JSON.stringify({ log: `${line}\n`, stream: 'stderr', time: TIME }));
+const zap = (text: string) =>
+  JSON.stringify({ level: 'debug', ts: 1772532003.25, trace: '4bf92f3577b34da6a3ce929d0e0e4736', msg: `request\n${text}` });
+const loggers: Readonly<Record<string, (text: string) => string>> = {
+  'kubectl logs --prefix --timestamps': eachLine((line) => `[pod/proxy-7d9c-x2k/proxy] ${TIME} ${line}`),
+  'a CRI log': eachLine((line) => `${TIME} stdout F ${line}`),
+  'docker compose': eachLine((line) => `\u001b[36mproxy-1  | \u001b[0m${line}`),
+  journalctl: eachLine((line) => `Mar 03 10:00:03 node-1 proxy[4100]: ${line}`),
+  "Kafka's log4j": eachLine((line) => `[2026-03-03 10:00:03,250] DEBUG ${line} (kafka.network.Processor)`),
+  logback: eachLine((line) => `10:00:03.250 [nioEventLoopGroup-3-1] DEBUG c.e.Proxy - ${line}`),
+  klog: eachLine((line) => `I0303 10:00:03.250123       1 proxy.go:57] ${line}`),
+  "Go's log": eachLine((line) => `2026/03/03 10:00:03 ${line}`),
+  "Docker's json-file": docker,
+  'a JSON log': zap,
+  'an indented JSON log': (text) => JSON.stringify(JSON.parse(zap(text)), null, 2),
+  "a JSON log in Docker's json-file": (text) => docker(zap(text)),
+  'a JSON log behind a prefix': (text) => `proxy-1  | ${TIME} ${zap(text)}`,
+  logfmt: (text) => `time=${TIME} level=debug msg=${JSON.stringify(text)} peer="10.0.0.8:5000"`,
+};
+const LONG = Buffer.concat([FRAME, Buffer.from('{"a":"b\\"} x="y" |cafe 0010 and more text to fill rows')]);
+const dumps = {
+  "Go's dump": dump(LONG, (offset, hex, ascii) => `0000${offset}  ${hex}  |${ascii}|`),
+  "Wireshark's dump": wireshark(LONG),
+  'a dump without ASCII': dump(LONG, (offset, hex) => `${offset}   ${hex}`),
+  "Netty's dump": forms["Netty's dump"]?.(LONG) ?? '',
+};
+const logged = {
+  ...dumps,
+  'wrapped hex': LONG.toString('hex').replaceAll(/.{60}/g, '$&\n'),
+  'hex in a sentence': `sent 82 bytes ${LONG.toString('hex')} to broker=1`,
+  'wrapped base64': LONG.toString('base64').replaceAll(/.{76}/g, '$&\n'),
+  'base64 in a sentence': `The request was ${LONG.toString('base64')}, I think.`,
+  'a list': `request [${LONG.join(' ')}]`,
+  "Python's bytes": `sending b'${escaped(LONG)}'`,
+};
+for (const [logger, log] of Object.entries(loggers)) {
+  test(`reads each form from ${logger}, among other lines`, (t) => {
+    for (const [form, text] of Object.entries(logged))
+      t.deepEqual(piecesOf([NOISE, text, NOISE].map(log).join('\n')), [LONG.toString('hex')], form);
+  });
+}
+
+test('reads a dump behind an unknown prefix, with other lines between its rows', (t) => {
+  for (const [form, text] of Object.entries(dumps)) {
+    const log = eachLine((line) => `<7>4100 proxy(eu) said ${line}\n<7>4100 proxy(eu) said ${NOISE}`)(text);
+    t.deepEqual(piecesOf(log), [LONG.toString('hex')], form);
+  }
+});
+
 const TCP = `c0002384${'00'.repeat(8)}5018ffff00000000`;
 const texts: readonly (readonly [title: string, text: string, pieces: readonly string[]])[] = [
   ['labelled lines', `request: ${HEX}\nlength: 24\nresponse: 000000010000`, [HEX, '000000010000']],
+  ['base64 in a JSON member', JSON.stringify({ id: 'ABCDEFGHIJKLMNOP', data: FRAME.toString('base64') }), [HEX]],
+  ['hex in a JSON member', JSON.stringify({ data: HEX, pid: '1234', size: 29 }), [HEX]],
+  ['a Buffer in a JSON member', JSON.stringify({ message: 'Response (key: 32)', payload: FRAME }), [HEX]],
+  ['escaped bytes in a JSON member', JSON.stringify({ level: 'debug', data: '\0\x12\0\0' }), ['00120000']],
+  ['repeated rows behind a prefix', `${TIME} 00000000  00 01  |..|\n${TIME} *\n${TIME} 00000006`, ['000100010001']],
   ['fields in groups', '00000000 00 0023\nffff', ['00000000000023ffff']],
   ["Rust's escapes", String.raw`b"\0\012\x01\n"`, ['00003132010a']],
   ["strace's escapes", String.raw`write(3, "\0\22\0001\377\"", 6)`, ['00120031ff22']],
@@ -99,6 +156,11 @@ const mistakes: readonly (readonly [title: string, text: string, message: RegExp
   ['a large number', '[0, 0, 0, 300, 0, 32]', /column 11: this number is not a byte/],
   ['hex that looks decimal', `[0, 0, 0, 10${', 1'.repeat(16)}]`, /size prefix fits only as hex/],
   ['a lost row', wireshark(Buffer.alloc(64)).replace(/0010.*\n/, ''), /^line 2: offset 0020 doesn't follow/],
+  ['a lost row in a log', docker(wireshark(Buffer.alloc(64)).replace(/0010.*\n/, '')), /^line 2: offset 0020 doesn't follow/],
+  ['two dumps at once', eachLine((line) => `a-1 | ${line}\nb-1 | ${line}`)(wireshark(LONG)), /^line 4: .*two dumps are mixed/],
+  ['a lost digit in a JSON log', `\n${JSON.stringify({ data: HEX.slice(1) })}`, /^line 2: an odd number of hex digits/],
+  ['cut base64', `sent ${FRAME.toString('base64').slice(0, 21)}`, /^line 1, column 6: this base64 has a character/],
+  ['a log without bytes', zap(NOISE), /^no bytes found.*base64/],
   ['octal words', '0000000 000000 014400 020000', /od needs -t x1/],
   ['a huge repeat', `00000000  00 00\n*\n${(MAX_PASTE_BYTES + 4).toString(16)}`, /repeated rows .* too many/],
   ['half an escape', String.raw`b'\x00\x1'`, /column 7: the escape \\x is/],
