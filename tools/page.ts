@@ -13,7 +13,6 @@ import { withoutManual } from './without-manual.ts';
 const BUNDLED = [
   'preact/LICENSE',
   'preact-render-to-string/LICENSE',
-  'uplot/LICENSE',
   'pako/LICENSE',
   'dns-packet/LICENSE',
   '@leichtgewicht/ip-codec/LICENSE',
@@ -69,10 +68,7 @@ function hash(text: string): string {
 }
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string };
-const style = ['node_modules/uplot/dist/uPlot.min.css', 'src/page/page.css']
-  .map(textOf)
-  .join('\n')
-  .replaceAll(/^ +|\/\*.*?\*\//gms, '');
+const style = textOf('src/page/page.css').replaceAll(/^ +|\/\*.*?\*\//gms, '');
 const script = await bundled('src/page/main.tsx', 'esm');
 const worker = await bundled('src/page/worker.ts', 'iife');
 if (/<\/script|<!--/i.test(script)) throw new Error('the script would end its own element');

@@ -1,4 +1,4 @@
-import { type ComponentType, createContext } from 'preact';
+import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { MessageView } from '../output/page/message-view.ts';
 import type { ListedExchange, Report } from '../output/page/report.ts';
@@ -7,18 +7,8 @@ import type { MessageSide } from '../schema/schemas.ts';
 import type { TimeAxis } from './time-axis.ts';
 import type { View } from './view.ts';
 
-export interface PlotProps {
-  readonly edges: readonly number[];
-  /** Each has a value for each interval, and the colour of its place in the list. */
-  readonly lines: readonly { readonly values: readonly (number | null)[]; readonly isFaded: boolean }[];
-  readonly leastTop: number;
-  readonly isStacked: boolean;
-  readonly format: (value: number) => string;
-}
-
 /** What only a browser can do. */
 export interface Browser {
-  readonly Plot: ComponentType<PlotProps>;
   setView(change: Partial<View>): void;
   read(files: readonly File[]): void;
   message(exchange: ListedExchange, side: MessageSide): Promise<MessageView>;
@@ -31,6 +21,8 @@ export interface PageState {
   readonly browser: Browser | null;
   readonly axis: TimeAxis;
   readonly selection: TimeSpan | null;
+  /** The part of `axis` that the timeline shows: the selection, or all of it. */
+  readonly zoomed: TimeAxis;
   /** The subjects of the chosen finding, and its span with that of its symptoms. */
   readonly highlight: { readonly span: TimeSpan | null; readonly subjects: ReadonlySet<SubjectKey> };
   /** Whose lines stand out: the subjects of that finding, or of the worst problem while none is chosen. */

@@ -1,19 +1,19 @@
 import type { Report } from '../output/page/report.ts';
 import type { TimeSpan } from '../printed/overview.ts';
 import { unwrapped } from '../text/no-break.ts';
+import { countText } from '../text/quantities.ts';
 import { commandText } from '../text/shell.ts';
 
 const NAMED_FILES = 3;
-const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 const fraction = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 });
 
 export function titleOf({ files }: Report): string {
   return files.length > NAMED_FILES ? `${files[0]} and ${files.length - 1} more files` : files.join(', ');
 }
 
-/** `0.25`, `12.5`, `1.2M` */
+/** `0.25`, `1.3`, `7,180` */
 export function amount(value: number): string {
-  return (value < 10 ? fraction : compact).format(value);
+  return value < 10 ? fraction.format(value) : countText(Math.round(value));
 }
 
 /** `2026-11-29`, in UTC. */

@@ -6,7 +6,6 @@ import { Dissector, unpacked } from './dissector.ts';
 import { titleOf } from './format.ts';
 import { fragmentOf, parseView, type View } from './view.ts';
 import { FileButton } from './views/controls.tsx';
-import { Plot } from './views/plot.tsx';
 import { ReportPage } from './views/report-page.tsx';
 
 /** Safari refuses more than 100 changes of the URL in 10 seconds, which a held key would make. */
@@ -51,7 +50,7 @@ function App({ written }: { readonly written: PageData | null }) {
       {progress !== null ? (
         <progress value={progress} aria-label="Reading the captures" />
       ) : data && message ? (
-        <ReportPage report={data.report} view={view} browser={{ Plot, setView, read, message }} />
+        <ReportPage report={data.report} view={view} browser={{ setView, read, message }} />
       ) : (
         <div id="welcome">
           <h1>What happened in this Kafka cluster?</h1>

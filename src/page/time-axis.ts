@@ -19,6 +19,19 @@ export class TimeAxis implements TimeSpan {
     this.end = edges.at(-1) ?? 0;
   }
 
+  /** `span` begins and ends at edges. */
+  within({ start, end }: TimeSpan): TimeAxis {
+    return new TimeAxis(this.edges.filter((edge) => edge >= start && edge <= end));
+  }
+
+  overlaps({ start, end }: TimeSpan): boolean {
+    return start <= this.end && end >= this.start;
+  }
+
+  includes(time: number): boolean {
+    return this.overlaps({ start: time, end: time });
+  }
+
   /** From 0 to 1. */
   share(time: number): number {
     return Math.min(1, Math.max(0, (time - this.start) / (this.end - this.start)));

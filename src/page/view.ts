@@ -1,5 +1,10 @@
+import type { Chart } from '../printed/overview.ts';
+
+/** For each chart, the name of the one series that it shows. */
+type IsolatedSeries = { readonly [Kind in Chart['kind']]: string };
+
 /** What the reader has chosen. The URL's fragment holds all of it, so that a link shows the same; empty strings are left out there. */
-export interface View {
+export interface View extends IsolatedSeries {
   readonly finding: string;
   /** The selected time, in seconds from the first packet: `12.5-31`. */
   readonly time: string;
@@ -15,6 +20,10 @@ export interface View {
   readonly slowest: string;
   readonly exchange: string;
   readonly side: string;
+  /** Whether a DescribeConfigs response is shown as a tree instead of a table; the table's search and option. */
+  readonly tree: string;
+  readonly configs: string;
+  readonly overrides: string;
 }
 
 const blank: View = {
@@ -29,6 +38,16 @@ const blank: View = {
   slowest: '',
   exchange: '',
   side: '',
+  tree: '',
+  configs: '',
+  overrides: '',
+  produced: '',
+  consumed: '',
+  errors: '',
+  latency: '',
+  lag: '',
+  describes: '',
+  network: '',
 };
 
 /** A fragment without names is the id of an exchange. */

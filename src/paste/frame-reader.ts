@@ -89,7 +89,7 @@ export class FrameReader {
   /** What begins at one offset. `likely` is the extent of bytes that turn out to be no frame. */
   #next(sized: Extent, bare: Extent, likely: Extent): PastedFrame | Omit<UnknownBytes, 'offset'> {
     const framed = this.#frameIn(sized, bare);
-    const frame = framed !== undefined && isWhole(framed) ? framed : (this.#bodyIn(bare) ?? framed);
+    const frame = framed !== undefined && isWhole(framed) ? framed : (this.#bodyIn(sized, bare) ?? framed);
     const tokenOffset = frame === undefined || this.#isCertain(frame, likely) ? -1 : exposedTokenOffset(frame, bare.bytes);
     if (tokenOffset === 0 || this.#mayBeToken(frame, likely.bytes)) {
       this.#expectsTokens = true;
@@ -135,13 +135,14 @@ export class FrameReader {
   }
 
   /** A response body without its header, as KafkaJS logs it. Only the user can name its API and version, and it must decode to its last byte. */
-  #bodyIn({ bytes }: Extent): PastedFrame | undefined {
+  #bodyIn(sized: Extent, { bytes }: Extent): PastedFrame | undefined {
     const { apiKey, apiVersion } = this.#told;
     if (apiKey === undefined || apiVersion === undefined) return undefined;
     const plan = this.#schemas.responseBodyPlan(apiKey, apiVersion);
     const decoded = plan && decodeFrame(plan, bytes, 0, bytes.length);
     const body = { side: 'response', apiKey, apiVersion, correlationId: null, clientId: null, bytes, size: null, decoded } as const;
-    return isWhole(body) ? body : undefined;
+    // The size prefix of a response that was cut off can pass for a throttle time.
+    return isWhole(body) && this.#response(sized)?.decoded?.error?.code !== 'truncated' ? body : undefined;
   }
 
   #candidates(extent: Extent): PastedFrame[] {

@@ -52,6 +52,8 @@ export interface Mark extends Claim {
   readonly time: number | null;
   /** Null where the request isn't in the capture. */
   readonly by: string | null;
+  /** For the timeline, which has little room: a config change begins with its key. */
+  readonly label: string;
   /** Its label is shown before those of others. */
   readonly isHarmful: boolean;
 }
@@ -85,6 +87,8 @@ export interface Series {
 
 /** The values of a topic and of its producers and consumers count records. */
 export interface TopicTraffic extends Series {
+  /** The capture has only its id. */
+  readonly isUnnamed: boolean;
   /** Produced. */
   readonly bytes: Values;
   readonly producers: readonly Series[];

@@ -100,6 +100,13 @@ const cases: readonly (readonly [title: string, words: readonly string[], code: 
     /read as a body without its response header/,
     [{ correlationId: null, size: null, error: undefined, body: { results: [{ configs: [{ name: 'k', value: 'v' }] }] } }],
   ],
+  [
+    'a cut response that is as long as a body',
+    ['--response', '--api', 'Heartbeat', '--api-version', '4', '0000000c000000'],
+    0,
+    /decoding stopped/,
+    [{ side: 'response' }],
+  ],
   ['a response of a named version', [...alone, '--api-version', '1', bare(RESPONSE)], 0, /as hex\n$/, [{ correlationId: 1 }]],
   ['a version without an API', ['--api-version', '0', RESPONSE], 2, /--api-version needs --api/, []],
   [

@@ -28,3 +28,8 @@ test('a fault is red only where it did harm', async (t) => {
   };
   t.deepEqual([await toneOfLoss(120), await toneOfLoss(300)], ['notice', 'down']);
 });
+
+test('the lane of a lossy path says how many segments were retransmitted', async (t) => {
+  const input = scripted([...exchanges(12), ...repeated(5, 1000, (at) => lostSegment(1000 + at, 300))]);
+  t.true((await runCli(['report', '-'], { input })).stdout.includes('>loss: 5 segments retransmitted<'));
+});

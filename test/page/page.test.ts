@@ -128,21 +128,18 @@ inBrowser(`the first screen has the cause, and under it all tracks on one time a
   t.deepEqual(await textsOf(page, '.chart strong'), ['Produced', 'Errors', 'p95 latency', 'Consumer lag']);
   t.deepEqual(await textsOf(page, '.lane .label'), ['max.message.bytes topic "documents"', 'broker 1 ', 'network ']);
   t.is(await page.locator('.chart .mark').count(), 4 * 2);
-  const boxes = await Promise.all((await page.locator('.plot, .u-over').all()).map((plot) => plot.boundingBox()));
+  const boxes = await Promise.all((await page.locator('.plot, .drawing svg').all()).map((plot) => plot.boundingBox()));
   t.is(new Set(boxes.map((box) => `${box?.x} ${box?.width}`)).size, 1);
   t.true(boxes.every((box) => box !== null && box.y + box.height <= 900));
   // The errors' area is filled in the middle third alone.
-  const filled = `[0.2, 0.5, 0.9].map((share) => {
-    const canvas = document.querySelector('.errors canvas');
-    return canvas.getContext('2d').getImageData(canvas.width * share, canvas.height * 0.75, 1, 1).data[3] > 0;
-  })`;
+  const filled = `[200, 500, 900].map((x) => document.querySelector('.errors .bars').isPointInFill(new DOMPoint(x, 750)))`;
   t.deepEqual(await page.evaluate(filled), [false, true, false]);
   t.deepEqual(errors, []);
 });
 
 inBrowser(`a finding highlights its span and subjects, opens its symptoms, and leads to the bytes that prove it${why}`, async (t) => {
   const { page, errors } = await opened(labPath);
-  t.is(await page.locator('.findings .findings, mark, .highlight').count(), 0);
+  t.is(await page.locator('mark, .highlight').count(), 0);
   await page.locator('.problem > .text').click();
   t.deepEqual(await textsOf(page, '#timeline mark'), ['max.message.bytes', 'documents', 'MESSAGE_TOO_LARGE']);
   t.deepEqual(await textsOf(page, '#topics mark'), ['uploader', 'documents']);
@@ -175,6 +172,75 @@ inBrowser(`dragging selects a time, tables and exchanges follow, and the URL kee
   t.is(await page.locator('.problem > .text').getAttribute('aria-expanded'), 'true');
   await page.locator('#topics .chip').click();
   t.deepEqual(await figures(), whole);
+});
+
+inBrowser(`the first finding is open until it is closed${why}`, async (t) => {
+  const { page } = await opened(labPath);
+  const details = page.locator('.advice, .findings .findings');
+  t.is(await details.count(), 2);
+  await page.locator('.problem > .text').click({ clickCount: 2 });
+  t.is(await details.count(), 0);
+});
+
+inBrowser(`dragging zooms all tracks, also a second time, and a button or Escape zooms out${why}`, async (t) => {
+  const { page, errors } = await opened(labPath);
+  const shownNow = async () => ({
+    ticks: await textsOf(page, '.tick'),
+    flags: await textsOf(page, '.flag'),
+    bands: await textsOf(page, '.band'),
+  });
+  const whole = await shownNow();
+  t.regex(whole.flags[0] ?? '', /^max\.message\.bytes from .* to .*, topic "documents", by "terraform"$/);
+  await drag(page, 10.5, 29.5);
+  const zoomed = await shownNow();
+  t.notDeepEqual(zoomed.ticks, whole.ticks);
+  t.deepEqual(zoomed.flags, whole.flags.slice(0, 1));
+  t.is(zoomed.bands.length, whole.bands.length - 1);
+  // The errors begin at second 20, which is now in the middle.
+  const filled = `[400, 600, 950].map((x) => document.querySelector('.errors .bars').isPointInFill(new DOMPoint(x, 750)))`;
+  t.deepEqual(await page.evaluate(filled), [false, true, true]);
+  await drag(page, 31, 59);
+  await page.waitForURL(/time=(19\.9|20)[\d.]*-(29\.9|30)/);
+  await page.getByRole('button', { name: /Zoom out/ }).click();
+  t.deepEqual(await shownNow(), whole);
+  await page.getByLabel('Selected time, start').press('PageUp');
+  t.notDeepEqual(await shownNow(), whole);
+  await page.keyboard.press('Escape');
+  t.deepEqual(await shownNow(), whole);
+  t.deepEqual(errors, []);
+});
+
+inBrowser(`a legend entry isolates its series and rescales the chart, by mouse or keyboard${why}`, async (t) => {
+  const { page } = await opened(labPath);
+  const chart = async () => [await page.locator('.produced .outline').count(), await textOf(page.locator('.produced .top'))];
+  const entry = page.locator('.produced .legend').getByRole('button', { name: /documents/ });
+  const whole = await chart();
+  t.deepEqual(whole, [2, '10/s']);
+  await entry.click();
+  t.deepEqual(await chart(), [1, '2/s']);
+  await page.waitForURL(/produced=documents/);
+  await entry.press('Enter');
+  t.deepEqual(await chart(), whole);
+});
+
+inBrowser(`a DescribeConfigs response opens as a table that can be searched, and its tree is one click away${why}`, async (t) => {
+  const { page, errors } = await opened(`${incidentPath}#search=describeconfigs+broker+318`);
+  const keys = () => textsOf(page, '#configs td:first-child');
+  await page.locator('#configs td').first().waitFor();
+  const all = await keys();
+  t.is(all.length, 318);
+  t.deepEqual(all, all.toSorted());
+  await page.getByLabel('only overrides').check();
+  t.deepEqual(await keys(), await textsOf(page, '#configs .override td:first-child'));
+  t.true((await keys()).includes('node.id'));
+  await page.getByLabel('only overrides').uncheck();
+  await page.locator('#configs [type=search]').fill('SSL.KEY.PASSWORD');
+  t.deepEqual(await textsOf(page, '#configs td'), ['ssl.key.password', '(sensitive)', "Kafka's default"]);
+  await page.locator('#configs [type=search]').fill('log.retention.hours');
+  t.deepEqual(await textsOf(page, '#configs td'), ['log.retention.hours', '168 (7 d)', "Kafka's default"]);
+  await page.getByLabel('as tree and bytes').check();
+  await awaitText(page, '#tree', 'DescribeConfigsResponse');
+  t.deepEqual(errors, []);
 });
 
 inBrowser(`producers, topics and groups are sorted and searched${why}`, async (t) => {
@@ -271,9 +337,14 @@ for (const [colorScheme, width] of [
 ] as const) {
   inBrowser(`axe finds nothing in the way of anybody, ${colorScheme}, ${width} pixels wide${why}`, async (t) => {
     t.timeout(120_000);
-    for (const path of [incidentPath, `${labPath}#finding=f1&time=10-50&failed=1`, emptyPath]) {
+    for (const path of [
+      incidentPath,
+      `${incidentPath}#search=describeconfigs+orders`,
+      `${labPath}#finding=f1&time=10-50&failed=1&produced=clicks`,
+      emptyPath,
+    ]) {
       const { page } = await openPage(browser, path, { colorScheme, viewport: { width, height: 900 } });
-      if (path !== emptyPath) await page.locator('#tree').waitFor();
+      if (path !== emptyPath) await page.locator('#tree, #configs').waitFor();
       await page.evaluate(readFileSync('node_modules/axe-core/axe.min.js', 'utf8'));
       const found = (await page.evaluate('axe.run()')) as { violations: { id: string; nodes: { html: string }[] }[] };
       t.deepEqual(

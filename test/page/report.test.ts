@@ -120,11 +120,45 @@ test('repeats are one mark, and a harmful change keeps its label among others', 
     [false, false, true, false],
   );
   t.regex(report.marks[3]?.text ?? '', /3 times.*nothing changed/);
-  t.regex(html, /class="flag"[^>]*>[^<]* from 9 seconds to 2 seconds</);
+  t.regex(html, /class="flag"[^>]*><bdi>retention\.ms from 9 seconds to 2 seconds, [^<]*, by [^<]*ops[^<]*<\/bdi><\/div>/);
   t.deepEqual(
     report.configs.map(({ name }) => name),
     ['retention.ms'],
   );
+});
+
+test('a change is by a broker only if both the client id and the host are that broker', async (t) => {
+  const change = (at: number) => alter(at, 'topic:a', [['retention.ms', 0, `${at}000`]], { clientId: '1' });
+  const { report } = await pageOfTalks(
+    { client: '10.0.0.1:5000', says: [metadata(0, [[1, '10.0.0.1', 9092]]), change(1)] },
+    { client: '10.0.0.8:5000', says: [change(2)] },
+  );
+  t.deepEqual(
+    report.marks.map(({ by }) => by),
+    ['broker 1', '"1"'],
+  );
+});
+
+test('a topic whose name the capture lacks is marked as an id', async (t) => {
+  const { report, html } = await pageOfTalks(by('app', 1, produce(1, { 'orders-0': { records: [batch(3)] } }, { version: 13 })));
+  t.regex(report.topics[0]?.name ?? '', /^topic id [\w-]{22}$/);
+  t.true(html.includes('are shown by their ids'));
+  t.false((await written).html.includes('topic id '));
+});
+
+test('the config table of a response is sorted, and has units, sources and no secret', async (t) => {
+  const page = await pageOf(RECORDED);
+  const exchange = page.report.exchanges.find(({ api, result }) => api === 'DescribeConfigs' && result.startsWith('318 configs'));
+  const [table] = viewOf(page, exchange, 'response').configs?.tables ?? [];
+  t.deepEqual(
+    table?.rows.filter(({ key }) => /^(node\.id|log\.segment\.bytes|ssl\.key\.password)$/.test(key)),
+    [
+      { key: 'log.segment.bytes', value: '1073741824 (1 GiB)', source: "Kafka's default", isOverride: false },
+      { key: 'node.id', value: '1', source: 'static broker config', isOverride: true },
+      { key: 'ssl.key.password', value: '(sensitive)', source: "Kafka's default", isOverride: false },
+    ],
+  );
+  t.is(viewOf(page, exchange, 'request').configs, null);
 });
 
 test('a broker that nobody asks is not called up or down', async (t) => {

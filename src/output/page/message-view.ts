@@ -4,7 +4,7 @@ import { type Decoded, ENTRY_WORDS } from '../../decode/decoded.ts';
 import { ForwardedDecoder } from '../../decode/forwarded.ts';
 import { MessageContext } from '../../decode/message-context.ts';
 import { auxAt, nodeAt } from '../../decode/walk.ts';
-import { ENVELOPE } from '../../schema/api-keys.ts';
+import { DESCRIBE_CONFIGS, ENVELOPE } from '../../schema/api-keys.ts';
 import { Kind } from '../../schema/plan.ts';
 import type { MessageSide, Schemas } from '../../schema/schemas.ts';
 import { counted } from '../../text/quantities.ts';
@@ -13,6 +13,7 @@ import { quoteUtf8Within } from '../text.ts';
 import { messageRows } from '../tree/message-rows.ts';
 import { decodedRegions, type RegionRun, undecodedRegions } from '../tree/regions.ts';
 import type { TreeRow } from '../tree/tree-row.ts';
+import { type ConfigTable, configTables } from './config-tables.ts';
 import type { ByteRange, FrameFacts, Report } from './report.ts';
 import { restoredBytes, type VisibleFrame } from './visible-frame.ts';
 
@@ -32,6 +33,8 @@ export interface MessageView {
   readonly hidden: readonly ByteRange[];
   readonly regions: readonly RegionRun[];
   readonly rows: readonly FieldRow[];
+  /** Of a DescribeConfigs response that describes a resource. `missing` says why it was not decoded to its end. */
+  readonly configs: { readonly tables: readonly ConfigTable[]; readonly missing: string | null } | null;
   /** Kafka's definition of the message, as JSON with comments; null where none is known. */
   readonly schema: string | null;
 }
@@ -48,7 +51,7 @@ export function messageView(schemas: Schemas, { request, response, correlationId
   const definition = schemas.definition(apiKey, side);
   const schema = definition && schemaJson(definition, version).join('\n');
   const decoded = decode(schemas, facts, side, bytes);
-  if (decoded === null) return { bytes, hidden, regions: [...undecodedRegions(bytes.length)], rows: [], schema };
+  if (decoded === null) return { bytes, hidden, regions: [...undecodedRegions(bytes.length)], rows: [], configs: null, schema };
 
   const rows: FieldRow[] = [];
   // Redaction leaves zeros in fields of bytes, which mean nothing.
@@ -67,7 +70,9 @@ export function messageView(schemas: Schemas, { request, response, correlationId
     const forwarded = isOpen && new ForwardedDecoder(schemas).decode(envelope, response && decoded)?.[side];
     if (forwarded) addRows(forwarded, forwarded.length);
   }
-  return { bytes, hidden, regions: [...decodedRegions(decoded)], rows, schema };
+  const tables = apiKey === DESCRIBE_CONFIGS && side === 'response' ? configTables(decoded) : [];
+  const configs = tables.length === 0 ? null : { tables, missing: missing ?? decoded.error?.message ?? null };
+  return { bytes, hidden, regions: [...decodedRegions(decoded)], rows, configs, schema };
 }
 
 function decode(schemas: Schemas, { apiKey, version, error, length }: FrameFacts, side: MessageSide, bytes: Uint8Array): Decoded | null {

@@ -1,9 +1,10 @@
 import { useMemo } from 'preact/hooks';
 import type { Chart, TimeSpan } from '../../printed/overview.ts';
-import { durationText } from '../../text/quantities.ts';
+import { bytesText, durationText } from '../../text/quantities.ts';
 import { usePage } from '../context.ts';
 import { amount } from '../format.ts';
 import { Name } from './controls.tsx';
+import { Plot } from './plot.tsx';
 import { type Pointed, Track } from './tracks.tsx';
 
 interface ChartStyle {
@@ -12,7 +13,8 @@ interface ChartStyle {
   readonly unit: string;
   readonly about: string;
   readonly legend: 'perSecond' | 'total' | 'peak';
-  /** The axis reaches at least so high, so that the noise of a healthy cluster looks as small as it is. */
+  readonly format?: (value: number) => string;
+  /** The axis reaches at least so high, so that the noise of a healthy cluster looks as small as it is. Not for a series alone. */
   readonly leastTop?: number;
 }
 
@@ -25,7 +27,14 @@ const styles: Readonly<Record<Chart['kind'], ChartStyle>> = {
   },
   consumed: { title: 'Consumed', unit: 'records/s', legend: 'perSecond', about: 'Records that consumers fetched, by topic' },
   errors: { title: 'Errors', unit: 'total', legend: 'total', about: 'Error codes in responses' },
-  latency: { title: 'p95 latency', unit: 'peak', legend: 'peak', leastTop: 40, about: 'By broker, without the wait that a Fetch asks for' },
+  latency: {
+    title: 'p95 latency',
+    unit: 'peak',
+    legend: 'peak',
+    leastTop: 40,
+    format: durationText,
+    about: 'By broker, without the wait that a Fetch asks for',
+  },
   lag: {
     title: 'Consumer lag',
     unit: 'peak, records',
@@ -33,36 +42,51 @@ const styles: Readonly<Record<Chart['kind'], ChartStyle>> = {
     leastTop: 40,
     about: 'High watermark minus committed offset, by group',
   },
-  network: { title: 'Network', unit: 'bytes/s', legend: 'perSecond', about: 'TCP payload in both directions, by client host' },
+  network: {
+    title: 'Network',
+    unit: 'per second',
+    legend: 'perSecond',
+    format: (bytes) => bytesText(Math.round(bytes)),
+    about: 'TCP payload in both directions, by client host',
+  },
   describes: { title: 'DescribeConfigs', unit: 'requests', legend: 'total', about: 'Requests by client id' },
 };
 
-const rate = (value: number) => `${amount(value)}/s`;
-
-/** A chart, and a legend with the figures of `span`. */
+/** A chart, and a legend with the figures of `span`. A click on an entry of the legend shows that series alone. */
 export function ChartTrack({ chart, span, pointed }: Pointed & { readonly chart: Chart; readonly span: TimeSpan }) {
-  const { axis, browser, emphasis } = usePage();
-  const { title, unit, about, legend, leastTop = 0 } = styles[chart.kind];
+  const { axis, zoomed, view, browser, emphasis } = usePage();
+  const { title, unit, about, legend, leastTop = 0, format = amount } = styles[chart.kind];
   const isLevel = legend === 'peak';
-  const format = chart.kind === 'latency' ? durationText : amount;
+  const isolated = chart.series.find(({ name }) => name === view[chart.kind]);
   const lines = useMemo(() => {
-    const hasSubject = chart.kind !== 'describes' && chart.series.some(({ subject }) => emphasis.has(subject));
-    return chart.series.map(({ values, subject }) => ({
-      values: isLevel ? values : axis.intervals.map((interval) => axis.perSecond(values, interval)),
-      isFaded: hasSubject && !emphasis.has(subject),
-    }));
-  }, [chart, axis, emphasis, isLevel]);
+    const hasSubject = !isolated && chart.kind !== 'describes' && chart.series.some(({ subject }) => emphasis.has(subject));
+    return chart.series
+      .map(({ values, subject }, colour) => ({
+        values: zoomed.intervals.map((interval) => axis[isLevel ? 'peak' : 'perSecond'](values, interval)),
+        colour,
+        isFaded: hasSubject && !emphasis.has(subject),
+      }))
+      .filter(({ colour }) => !isolated || chart.series[colour] === isolated);
+  }, [chart, axis, zoomed, emphasis, isLevel, isolated]);
   const label = (
     <>
       <p title={about}>
         <strong>{title}</strong> <span class="soft">{unit}</span>
       </p>
       <ul class="legend">
-        {chart.series.map((series) => {
+        {chart.series.map((series, colour) => {
           const value = axis[legend](series.values, span);
+          const isAlone = series === isolated;
           return (
-            <li key={series}>
-              <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
+            <li key={series} class={`series${colour}${isolated && !isAlone ? ' off' : ''}`}>
+              <button
+                type="button"
+                aria-pressed={isAlone}
+                title={isAlone ? 'Show all series' : 'Show only this series'}
+                onClick={() => browser?.setView({ [chart.kind]: isAlone ? '' : series.name })}
+              >
+                <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
+              </button>
             </li>
           );
         })}
@@ -73,12 +97,12 @@ export function ChartTrack({ chart, span, pointed }: Pointed & { readonly chart:
   return (
     <Track kind={`chart ${chart.kind}`} label={label} pointed={pointed}>
       {browser && (
-        <browser.Plot
-          edges={axis.edges}
+        <Plot
+          axis={zoomed}
           lines={lines}
-          leastTop={leastTop}
+          leastTop={isolated ? 0 : leastTop}
           isStacked={legend === 'total'}
-          format={isLevel ? format : rate}
+          format={(top) => `${format(top)}${isLevel ? '' : '/s'}`}
         />
       )}
     </Track>

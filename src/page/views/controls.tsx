@@ -1,5 +1,5 @@
 import { packetKey } from '../../output/page/report.ts';
-import type { Claim, Series } from '../../printed/overview.ts';
+import type { Claim, Series, TimeSpan } from '../../printed/overview.ts';
 import { usePage } from '../context.ts';
 import { spanText } from '../format.ts';
 import { fragmentOf, type View } from '../view.ts';
@@ -48,12 +48,12 @@ export function Name({ name, subject }: Pick<Series, 'name' | 'subject'>) {
 }
 
 /** The selected time, on a section that follows it, with a button that clears it. */
-export function SelectedTime() {
+export function SelectedTime({ time, action }: { readonly time?: TimeSpan; readonly action?: string }) {
   const { selection, browser } = usePage();
   if (selection === null) return null;
   return (
     <button type="button" class="chip" title="Show the whole capture" onClick={() => browser?.setView({ time: '' })}>
-      {spanText(selection)} <span aria-hidden="true">×</span>
+      {spanText(time ?? selection)} {action ? <strong>{action}</strong> : <span aria-hidden="true">×</span>}
     </button>
   );
 }

@@ -5,6 +5,8 @@ import { endpointsFilter } from '../../printed/wireshark-filter.ts';
 import { exactMillisText, many } from '../../text/quantities.ts';
 import { usePage } from '../context.ts';
 import { clock, commandOf } from '../format.ts';
+import { Configs } from './config-table.tsx';
+import { Checkbox } from './controls.tsx';
 import { Message } from './message.tsx';
 
 const SIZE_BYTES = 4;
@@ -22,6 +24,7 @@ export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange
     // The worker replies in order, so the last reply is that of the last choice.
     read?.(exchange, side).then(setMessage, setMessage);
   }, [read, exchange, side]);
+  const shown = message instanceof Error ? null : message;
   return (
     <>
       <h3>
@@ -55,8 +58,10 @@ export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange
             </button>
           );
         })}
+        {shown?.configs && <Checkbox name="tree" label="as tree and bytes" />}
       </div>
-      {message instanceof Error ? <p class="bad">{message.message}</p> : message && <Message key={message} message={message} />}
+      {message instanceof Error && <p class="bad">{message.message}</p>}
+      {shown?.configs && !view.tree ? <Configs {...shown.configs} /> : shown && <Message key={shown} message={shown} />}
     </>
   );
 }

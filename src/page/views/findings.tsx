@@ -9,6 +9,8 @@ import { Proof } from './controls.tsx';
 
 /** With more, the time axis would leave the first screen. */
 const SHOWN_CAUSES = 3;
+/** The first finding is open until the reader chooses another, or closes it. */
+const NONE = 'none';
 
 const isProblem = ({ severity }: OverviewFinding) => severity === 'problem';
 const isBlindSpot = ({ code }: OverviewFinding) => code === 'capture-incomplete';
@@ -32,7 +34,7 @@ export function Findings() {
           {isComplete ? 'No problems found in this capture.' : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
         </p>
       )}
-      <FindingList findings={shown} />
+      <FindingList findings={shown} opened={view.finding === '' ? shown[0] : undefined} />
       {folded.length > 0 && (
         <details open={isUnfolded || isChosenFolded} onToggle={({ currentTarget }) => setUnfolded(currentTarget.open)}>
           <summary>{foldedText(folded)}</summary>
@@ -49,23 +51,29 @@ function foldedText(findings: readonly OverviewFinding[]): string {
   return `Also ${[problems > 0 && many(problems, 'more problem'), notices > 0 && many(notices, 'notice')].filter(Boolean).join(' and ')}`;
 }
 
-function FindingList({ findings }: { readonly findings: readonly OverviewFinding[] }) {
+interface FindingListProps {
+  readonly findings: readonly OverviewFinding[];
+  /** Shows its advice and symptoms without being chosen. */
+  readonly opened?: OverviewFinding | undefined;
+}
+
+function FindingList({ findings, opened }: FindingListProps) {
   if (findings.length === 0) return null;
   return (
     <ul class="findings">
       {findings.map((finding) => (
-        <Finding key={finding.id} finding={finding} />
+        <Finding key={finding.id} finding={finding} isOpened={finding === opened} />
       ))}
     </ul>
   );
 }
 
-function Finding({ finding }: { readonly finding: OverviewFinding }) {
+function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; readonly isOpened: boolean }) {
   const { report, view, browser, axis, highlight } = usePage();
   const { id, causedBy, severity, text, span, at, see, action } = finding;
   const chain = withSymptoms(finding, report.findings);
   const isChosen = view.finding === id;
-  const isOpen = browser === null || chain.some((each) => each.id === view.finding);
+  const isOpen = browser === null || isOpened || chain.some((each) => each.id === view.finding);
   const command = commandOf(report, see);
   const time = isChosen && highlight.span ? axis.format(axis.covering(highlight.span)) : '';
   return (
@@ -74,7 +82,7 @@ function Finding({ finding }: { readonly finding: OverviewFinding }) {
         type="button"
         class="text"
         aria-expanded={isOpen}
-        onClick={() => browser?.setView({ finding: isChosen ? (causedBy ?? '') : id })}
+        onClick={() => browser?.setView({ finding: isChosen ? (causedBy ?? NONE) : id })}
       >
         <span class="severity">{causedBy === null ? severity : 'symptom'}</span> <bdi>{text}</bdi>
       </button>
@@ -82,9 +90,9 @@ function Finding({ finding }: { readonly finding: OverviewFinding }) {
         {span && <span>{spanText(span)}</span>}
         {chain.length > 1 && <span>{many(chain.length - 1, 'symptom')}</span>}
         <Proof at={at} />
-        {time !== '' && <a href={fragmentOf({ ...view, time })}>Select this time</a>}
+        {time !== '' && <a href={fragmentOf({ ...view, time })}>Zoom to this time</a>}
       </p>
-      {(isChosen || browser === null) && (
+      {(isChosen || isOpened || browser === null) && (
         <p class="advice">
           {action} {command && <code>{command}</code>}
         </p>

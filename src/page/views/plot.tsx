@@ -1,68 +1,53 @@
-import { useLayoutEffect, useRef } from 'preact/hooks';
-import uPlot from 'uplot';
-import type { PlotProps } from '../context.ts';
-import { useMedia } from './use-media.ts';
+import { useMemo } from 'preact/hooks';
+import type { Values } from '../../printed/overview.ts';
+import type { TimeAxis } from '../time-axis.ts';
 
-/** Draws counts as stacked bars, and other values as lines. No text from a capture gets here: the legend is a view of its own. */
-export function Plot({ edges, lines, leastTop, isStacked, format }: PlotProps) {
-  const box = useRef<HTMLDivElement>(null);
-  const isDark = useMedia('(prefers-color-scheme: dark)');
-  // The colours come from the style sheet, and so change with the scheme.
-  useLayoutEffect(() => {
-    const element = box.current as HTMLDivElement;
-    const style = getComputedStyle(element);
-    const variable = (name: string) => style.getPropertyValue(`--${name}`).trim();
-    const size = () => ({ width: element.clientWidth, height: element.clientHeight });
-    // The first line matters most, and is drawn last.
-    const drawn = (isStacked ? stacked(lines) : lines).map((line, index) => ({ ...line, colour: variable(`series${index}`) })).reverse();
-    const top = roundUp(Math.max(leastTop, ...drawn.flatMap(({ values }) => values.map((value) => value ?? 0))));
-    const hasFaded = lines.some(({ isFaded }) => isFaded);
-    const options: uPlot.Options = {
-      ...size(),
-      padding: [12, 0, 7, 0],
-      legend: { show: false },
-      cursor: { show: false },
-      scales: { x: { time: false }, y: { range: [0, top] } },
-      axes: [
-        { show: false },
-        {
-          size: Number.parseInt(variable('gutter'), 10),
-          font: `11px ${style.fontFamily}`,
-          stroke: variable('soft'),
-          ticks: { show: false },
-          grid: { stroke: variable('grid'), width: 1 },
-          splits: [0, top / 2, top],
-          values: ['0', '', format(top)],
-        },
-      ],
-      series: [
-        {},
-        ...drawn.map(({ colour, isFaded }) => ({
-          ...(isStacked
-            ? { width: 0, fill: `color-mix(in srgb, ${colour} ${isFaded ? 35 : 85}%, ${variable('paper')})` }
-            : {
-                width: isFaded ? 1.25 : 2,
-                stroke: colour,
-                alpha: isFaded ? 0.55 : 1,
-                fill: `${colour}${hasFaded && !isFaded ? '30' : '00'}`,
-              }),
-          points: { show: false },
-        })),
-      ],
-    };
-    const times = edges.slice(1).flatMap((end, index) => [edges[index] as number, ((edges[index] as number) + end) / 2, end]);
-    const plot = new uPlot(options, [times, ...drawn.map(({ values }) => pointsOf(values, isStacked))], element);
-    const observer = new ResizeObserver(() => plot.setSize(size()));
-    observer.observe(element);
-    return () => {
-      observer.disconnect();
-      plot.destroy();
-    };
-  }, [edges, lines, leastTop, isStacked, format, isDark]);
-  return <div class="canvas" ref={box} />;
+export interface Line {
+  /** One for each interval of the axis. */
+  readonly values: Values;
+  /** The number of a `--series` colour in the style sheet. */
+  readonly colour: number;
+  readonly isFaded: boolean;
 }
 
-function stacked(lines: PlotProps['lines']): PlotProps['lines'] {
+interface PlotProps {
+  readonly axis: TimeAxis;
+  readonly lines: readonly Line[];
+  readonly leastTop: number;
+  readonly isStacked: boolean;
+  readonly format: (value: number) => string;
+}
+
+/** Width and height of the drawing's own coordinates; it is stretched to its box. */
+const SIZE = 1000;
+
+/** Draws counts as stacked bars, and other values as lines. No text from a capture gets here: the legend is a view of its own. */
+export function Plot({ axis, lines, leastTop, isStacked, format }: PlotProps) {
+  const { top, shapes } = useMemo(() => {
+    // The first line matters most, and is drawn last.
+    const drawn = (isStacked ? stacked(lines) : lines).toReversed();
+    const top = roundUp(Math.max(leastTop, ...drawn.flatMap(({ values }) => values.map((value) => value ?? 0))));
+    return { top, shapes: drawn.map((line) => ({ ...line, ...pathsOf(line.values, axis, top, isStacked) })) };
+  }, [axis, lines, leastTop, isStacked]);
+  const hasFaded = lines.some(({ isFaded }) => isFaded);
+  return (
+    <div class="drawing">
+      <span class="top">{format(top)}</span>
+      <span class="zero">0</span>
+      <svg viewBox={`0 0 ${SIZE} ${SIZE}`} preserveAspectRatio="none" aria-hidden="true">
+        <path class="grid" d={[0, SIZE / 2, SIZE].map((y) => `M0 ${y}H${SIZE}`).join('')} />
+        {shapes.map(({ colour, isFaded, outline, area }) => (
+          <g key={colour} class={`series${colour}${isFaded ? ' faded' : ''}`}>
+            {(isStacked || (hasFaded && !isFaded)) && <path class={isStacked ? 'bars' : 'area'} d={area} />}
+            {!isStacked && <path class="outline" d={outline} />}
+          </g>
+        ))}
+      </svg>
+    </div>
+  );
+}
+
+function stacked(lines: readonly Line[]): Line[] {
   let sums: readonly number[] = [];
   return lines.map((line) => {
     sums = line.values.map((value, index) => (value ?? 0) + (sums[index] ?? 0));
@@ -70,12 +55,19 @@ function stacked(lines: PlotProps['lines']): PlotProps['lines'] {
   });
 }
 
-/** The heights at the start, middle and end of each interval: so a value between two gaps is a short line, not an invisible point. */
-function pointsOf(values: readonly (number | null)[], isStepped: boolean): (number | null)[] {
-  return values.flatMap((value, index) => {
-    if (value === null || isStepped) return [value, value, value];
-    return [((values[index - 1] ?? value) + value) / 2, value, ((values[index + 1] ?? value) + value) / 2];
-  });
+/** Has points at the start, middle and end of each interval: so a value between two gaps is a short line, not an invisible point. */
+function pathsOf(values: Values, axis: TimeAxis, top: number, isStepped: boolean): { outline: string; area: string } {
+  const point = (time: number, value: number) => `${(SIZE * axis.share(time)).toFixed(1)} ${Math.round(SIZE * (1 - value / top))}`;
+  let [outline, area] = ['', ''];
+  for (const [index, { start, end }] of axis.intervals.entries()) {
+    const [before = null, value = null, after = null] = [values[index - 1], values[index], values[index + 1]];
+    if (value === null) continue;
+    const between = (other: number | null) => (isStepped ? value : (value + (other ?? value)) / 2);
+    const points = [point(start, between(before)), point((start + end) / 2, value), point(end, between(after))].join('L');
+    outline += `${before === null ? 'M' : 'L'}${points}`;
+    area += `${before === null ? `M${point(start, 0)}` : ''}L${points}${after === null ? `V${SIZE}Z` : ''}`;
+  }
+  return { outline, area };
 }
 
 /** To a round number at most half as large again. */

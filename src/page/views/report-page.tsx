@@ -16,12 +16,15 @@ import { Topics } from './topics.tsx';
 export function ReportPage({ report, view, browser }: Pick<PageState, 'report' | 'view' | 'browser'>) {
   const axis = useMemo(() => new TimeAxis(report.edges), [report]);
   const selection = useMemo(() => axis.parse(view.time), [axis, view.time]);
+  const zoomed = useMemo(() => (selection === null ? axis : axis.within(selection)), [axis, selection]);
   const highlight = useMemo(() => highlightOf(report, view.finding), [report, view.finding]);
-  const emphasised = view.finding || report.findings.find(({ severity }) => severity === 'problem')?.id;
+  const emphasised = (
+    report.findings.find(({ id }) => id === view.finding) ?? report.findings.find(({ severity }) => severity === 'problem')
+  )?.id;
   const emphasis = useMemo(() => highlightOf(report, emphasised).subjects, [report, emphasised]);
   const hasTracks = [report.marks, report.configs, report.charts, report.brokers, report.network].some(({ length }) => length > 0);
   return (
-    <PageContext.Provider value={{ report, view, browser, axis, selection, highlight, emphasis }}>
+    <PageContext.Provider value={{ report, view, browser, axis, selection, zoomed, highlight, emphasis }}>
       {report.caveats.map((caveat) => (
         <p key={caveat} class="banner">
           {caveat}

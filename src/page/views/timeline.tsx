@@ -8,7 +8,7 @@ import { ChartTrack } from './chart-track.tsx';
 import { SelectedTime } from './controls.tsx';
 import { LaneTrack, MarkTrack } from './tracks.tsx';
 
-/** A shorter drag is a click, which clears the selection. */
+/** A shorter drag is a click, which zooms out. */
 const DRAG_PIXELS = 4;
 const DAY_MILLIS = 86_400_000;
 
@@ -17,19 +17,19 @@ interface Pointer {
   readonly time: number;
 }
 
-/** Marks, lanes and charts over one time axis. */
+/** Marks, lanes and charts over one time axis. Dragging selects a time and zooms to it. */
 export function Timeline() {
-  const { report, axis, selection, browser } = usePage();
+  const { report, axis, zoomed, browser } = usePage();
   const [pointer, setPointer] = useState<Pointer | null>(null);
   const [anchor, setAnchor] = useState<Pointer | null>(null);
   const between = (one: Pointer, other: Pointer) =>
-    axis.covering({ start: Math.min(one.time, other.time), end: Math.max(one.time, other.time) });
+    zoomed.covering({ start: Math.min(one.time, other.time), end: Math.max(one.time, other.time) });
   const pointed = pointer && between(anchor ?? pointer, pointer);
 
   function locate({ currentTarget, target, clientX }: TargetedPointerEvent<HTMLElement>): Pointer | null {
     const plot = anchor === null ? (target as Element).closest('.plot') : currentTarget.querySelector('.plot');
     const box = plot?.getBoundingClientRect();
-    return box ? { x: clientX, time: axis.start + ((clientX - box.left) / box.width) * (axis.end - axis.start) } : null;
+    return box ? { x: clientX, time: zoomed.start + ((clientX - box.left) / box.width) * (zoomed.end - zoomed.start) } : null;
   }
 
   function press(event: TargetedPointerEvent<HTMLElement>): void {
@@ -50,7 +50,7 @@ export function Timeline() {
   }
 
   return (
-    <section id="timeline" aria-label="Timeline">
+    <section id="timeline" aria-label="Timeline" onKeyDown={({ key }) => key === 'Escape' && browser?.setView({ time: '' })}>
       <Ruler pointed={pointed} />
       <div
         class="tracks"
@@ -64,7 +64,7 @@ export function Timeline() {
           <LaneTrack key={lane} lane={lane} pointed={pointed} />
         ))}
         {report.charts.map((chart) => (
-          <ChartTrack key={chart.kind} chart={chart} pointed={pointed} span={pointed ?? selection ?? axis} />
+          <ChartTrack key={chart.kind} chart={chart} pointed={pointed} span={pointed ?? zoomed} />
         ))}
       </div>
     </section>
@@ -72,21 +72,23 @@ export function Timeline() {
 }
 
 function Ruler({ pointed }: { readonly pointed: TimeSpan | null }) {
-  const { axis, selection, browser } = usePage();
-  const { step, times } = axis.ticks();
+  const { axis, zoomed, selection, browser } = usePage();
+  const { step, times } = zoomed.ticks();
   const [, interval = axis] = axis.intervals;
-  const hint = browser ? `UTC, in steps of ${durationText(interval.end - interval.start)} · drag to select` : 'UTC';
+  const hint = browser ? `UTC, in steps of ${durationText(interval.end - interval.start)} · drag to zoom` : 'UTC';
   const label = (time: number) => (time % DAY_MILLIS === 0 ? day(time) : clock(time, step < 1000 ? 3 : 0));
   return (
     <div class="track ruler">
-      <div class="soft">{pointed ? spanText(pointed) : selection ? <SelectedTime /> : hint}</div>
+      <div class="soft">
+        {selection ? <SelectedTime time={pointed ?? selection} action="Zoom out" /> : pointed ? spanText(pointed) : hint}
+      </div>
       <div class="plot">
         <svg aria-hidden="true">
           {times.map((time) => (
-            <svg key={time} x={axis.x(time)} class="tick" aria-hidden="true">
+            <svg key={time} x={zoomed.x(time)} class="tick" aria-hidden="true">
               <line y1="17" y2="100%" />
               <text y="12" text-anchor="middle">
-                {axis.share(time) < 0.95 && label(time)}
+                {zoomed.share(time) < 0.95 && label(time)}
               </text>
             </svg>
           ))}
@@ -102,7 +104,7 @@ function Ruler({ pointed }: { readonly pointed: TimeSpan | null }) {
   );
 }
 
-/** Moves one end of the selection with the keyboard. */
+/** Moves one end of the selection with the keyboard. Its range is the whole capture, also while the timeline is zoomed. */
 function Handle({ edge }: { readonly edge: keyof TimeSpan }) {
   const { axis, selection, browser } = usePage();
   const span = selection ?? { start: axis.start, end: axis.end };

@@ -68,6 +68,8 @@ export function Topics() {
       </section>
       <p class="soft">
         Rates are averages, and lag is in records at the end of the selected time. A dash means that the capture doesn't show it.
+        {report.topics.some(({ isUnnamed }) => isUnnamed) &&
+          ' Topics that the capture never names are shown by their ids: kafka-topics --describe lists both.'}
       </p>
     </section>
   );

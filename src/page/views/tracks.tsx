@@ -22,10 +22,13 @@ interface TrackProps extends Pointed {
   readonly children: ComponentChildren;
 }
 
-/** A row of the timeline, with what goes across all of them: marks, the chosen finding, the selection. */
+/** A row of the timeline, with what goes across all of them: marks, the chosen finding, the pointer. */
 export function Track({ kind, label, children, pointed }: TrackProps) {
-  const { report, axis, selection, highlight } = usePage();
-  const lines = useMemo(() => [...new Set(report.marks.flatMap(({ time }) => (time === null ? [] : axis.x(time))))], [report, axis]);
+  const { report, zoomed: axis, highlight } = usePage();
+  const lines = useMemo(
+    () => [...new Set(report.marks.flatMap(({ time }) => (time !== null && axis.includes(time) ? axis.x(time) : [])))],
+    [report, axis],
+  );
   return (
     <div class={`track ${kind}`}>
       <div class="label">{label}</div>
@@ -33,10 +36,10 @@ export function Track({ kind, label, children, pointed }: TrackProps) {
         {children}
         <svg class="overlay" aria-hidden="true">
           {highlight.span && <rect class="highlight" {...axis.box(highlight.span)} height="100%" />}
-          {highlight.span && <rect class="onset" x={axis.x(highlight.span.start)} width="2" height="100%" />}
+          {highlight.span && axis.includes(highlight.span.start) && (
+            <rect class="onset" x={axis.x(highlight.span.start)} width="2" height="100%" />
+          )}
           {kind !== 'marks' && lines.map((x) => <line key={x} class="mark" x1={x} x2={x} y2="100%" />)}
-          {selection && <rect class="veil" {...axis.box({ start: axis.start, end: selection.start })} height="100%" />}
-          {selection && <rect class="veil" {...axis.box({ start: selection.end, end: axis.end })} height="100%" />}
           {pointed && <rect class="pointed" {...axis.box(pointed)} height="100%" />}
         </svg>
       </div>
@@ -45,7 +48,8 @@ export function Track({ kind, label, children, pointed }: TrackProps) {
 }
 
 export function LaneTrack({ lane, pointed }: Pointed & { readonly lane: Lane }) {
-  const { axis } = usePage();
+  const { zoomed: axis } = usePage();
+  const bands = lane.bands.filter((band) => axis.overlaps(band));
   const label = (
     <>
       <Name {...lane} />{' '}
@@ -56,8 +60,8 @@ export function LaneTrack({ lane, pointed }: Pointed & { readonly lane: Lane }) 
   );
   return (
     <Track kind="lane" label={label} pointed={pointed}>
-      <svg role="img" aria-label={lane.bands.map(({ text, start }) => `${text} from ${clock(start)}`).join(', ')}>
-        {lane.bands.map((band) => (
+      <svg role="img" aria-label={bands.map(({ text, start }) => `${text} from ${clock(start)}`).join(', ')}>
+        {bands.map((band) => (
           <foreignObject key={band} {...axis.box(band)} height="100%">
             <div class={`band ${band.tone}`} title={`${band.text}, ${spanText(band)}`}>
               {band.text}
@@ -71,9 +75,10 @@ export function LaneTrack({ lane, pointed }: Pointed & { readonly lane: Lane }) 
 
 /** Flags take turns in a few rows, and each may reach to the next one of its row. Harmful changes have rows of their own. */
 export function MarkTrack({ pointed }: Pointed) {
-  const { report, axis } = usePage();
+  const { report, zoomed: axis } = usePage();
   const flags = useMemo(() => flagsOf(report.marks, axis), [report, axis]);
-  const rows = Math.min(FLAG_ROWS, flags.length);
+  // Zooming doesn't change the height, which would move the charts under the pointer.
+  const rows = Math.min(FLAG_ROWS, report.marks.length);
   return (
     <Track kind="marks" label="Changes" pointed={pointed}>
       <svg height={rows * FLAG_PIXELS + 2} role="img" aria-label="When the changes in the table below were made">
@@ -86,9 +91,8 @@ export function MarkTrack({ pointed }: Pointed) {
           return (
             <foreignObject key={texts} {...axis.box(room)} y={row * FLAG_PIXELS + 2} height={FLAG_PIXELS}>
               <div class={pointsLeft ? 'flag left' : 'flag'} title={texts.join('\n')}>
-                {texts.length > 1 && <strong>{texts.length} changes: </strong>}
-                {texts[0]}
-                {texts.length > 1 && ', …'}
+                <bdi>{texts[0]}</bdi>
+                {texts.length > 1 && <strong>+{texts.length - 1}</strong>}
               </div>
             </foreignObject>
           );
@@ -100,10 +104,10 @@ export function MarkTrack({ pointed }: Pointed) {
 
 function flagsOf(marks: readonly Mark[], axis: TimeAxis) {
   const flags: { time: number; end: number; row: number; isHarmful: boolean; readonly texts: string[] }[] = [];
-  for (const { time, by, text, isHarmful } of marks) {
-    if (time === null) continue;
+  for (const { time, by, label, isHarmful } of marks) {
+    if (time === null || !axis.includes(time)) continue;
     const last = flags.findLast((flag) => flag.isHarmful === isHarmful);
-    const said = by === null ? text : `${by} ${text}`;
+    const said = by === null ? label : `${label}, by ${by}`;
     if (last !== undefined && axis.share(time) - axis.share(last.time) < FLAG_DISTANCE) last.texts.push(said);
     else flags.push({ time, end: axis.end, row: 0, isHarmful, texts: [said] });
   }

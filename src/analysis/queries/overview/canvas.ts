@@ -51,7 +51,12 @@ export class Canvas {
 
   label(kind: 'topic' | 'group' | 'client' | 'host', value: string | null): Label {
     const name = value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`;
-    return { name, subject: `${kind} ${name}` };
+    return { name: kind === 'topic' && value && this.isUnnamed(value) ? `topic id ${name}` : name, subject: `${kind} ${name}` };
+  }
+
+  /** Whether a topic is known only by its id. */
+  isUnnamed(topic: string): boolean {
+    return this.cluster.traffic.isId(topic) && this.cluster.topics.name(topic) === topic;
   }
 
   /** The node at an address, or another node of its cluster. */

@@ -1,5 +1,6 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
+import { hostOf } from '../../../printed/address.ts';
 import { grouped } from '../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../printed/message.ts';
 import type { Band, Lane, Mark, OverviewFinding } from '../../../printed/overview.ts';
@@ -8,10 +9,12 @@ import {
   batchAction,
   type Changes,
   isBlindDelete,
+  keysMessage,
   repeatsAction,
   repeatsAmong,
   resourcesMessage,
   valueMessage,
+  valuesMessage,
 } from '../../findings/config-changes.ts';
 import { isHarmful } from '../../findings/config-harm.ts';
 import { adminOperations, operationMessage } from '../../findings/operations.ts';
@@ -34,6 +37,7 @@ interface Event {
   readonly by: Origin | null;
   readonly isHarmful: boolean;
   message(): Message;
+  label?(): Message;
 }
 
 /** A creation is an operation, and a change of a default is one change however many resources follow it. */
@@ -55,7 +59,13 @@ export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): M
   };
   const eventOf = (changes: Changes, describe: (changes: Changes) => Message): Event => {
     const [first] = changes;
-    return { at: first.at, by: first.by, isHarmful: harmful.has(first), message: () => describe(changes) };
+    return {
+      at: first.at,
+      by: first.by,
+      isHarmful: harmful.has(first),
+      message: () => describe(changes),
+      label: () => changeLabel(changes),
+    };
   };
   const problems = new Set(findings.flatMap(({ severity, at }) => (severity === 'problem' ? [at?.number] : [])));
   const events: Event[] = [
@@ -78,13 +88,31 @@ export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): M
       'change',
     )
     .sort((one, other) => compareTimes(one.at, other.at))
-    .map(({ at, by, isHarmful, message }) => ({
+    .map(({ at, by, isHarmful, message, label = message }) => ({
       at,
       isHarmful,
       time: millisOf(at),
-      by: by && canvas.text(say.sender(by)),
+      by: by && senderName(canvas, by),
+      label: canvas.text(label()),
       text: canvas.text(message()),
     }));
+}
+
+/** Between brokers and controllers the client id is the node id. Anybody may choose such an id, so the host must be that node's too. */
+function senderName(canvas: Canvas, by: Origin): string {
+  const { id, host, nodeId } = by.client;
+  if (nodeId !== null) return canvas.broker(by.server, nodeId).name;
+  const address = /^\d+$/.test(id ?? '') ? canvas.cluster.brokers.addressOf(Number(id)) : undefined;
+  return address !== undefined && hostOf(address) === host ? canvas.broker(address).name : canvas.text(say.sender(by));
+}
+
+/** `retention.ms from 7 days to 1 hour, topic "orders"` */
+function changeLabel(changes: Changes): Message {
+  const [first] = changes;
+  const isOneKey = changes.every(({ key }) => key === first.key);
+  const values = first.effect === 'none' ? plain(' unchanged') : isOneKey ? valuesMessage(first) : [];
+  const note = first.effect === 'not-applied' ? ', with no effect' : '';
+  return message`${keysMessage(changes)}${values}${note}, ${resourcesMessage(changes)}`;
 }
 
 function changeMessage(alike: Changes): Message {

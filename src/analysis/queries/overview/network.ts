@@ -1,6 +1,7 @@
 import { grouped, sumOf } from '../../../printed/grouped.ts';
 import type { Chart, Lane } from '../../../printed/overview.ts';
 import { faultNames } from '../../../printed/path-row.ts';
+import { many } from '../../../text/quantities.ts';
 import { faultKinds, type PathFault, pathFaults } from '../../findings/path-faults.ts';
 import { bothWays, pathKey, paths } from '../../findings/paths.ts';
 import type { Subject } from '../../findings/rule.ts';
@@ -22,7 +23,7 @@ export function networkLanes(canvas: Canvas, harmful: ReadonlySet<Subject>): Lan
   const ground = band('up', 'no fault seen', start, end);
   const faults = pathFaults(canvas.cluster)
     .toSorted((one, other) => faultKinds.indexOf(one.kind) - faultKinds.indexOf(other.kind))
-    .flatMap((fault) => occurrencesOf(fault).map((each) => ({ ...each, text: faultNames[fault.kind], isHarmful: harmful.has(fault) })));
+    .flatMap((fault) => occurrencesOf(fault).map((each) => ({ ...each, text: faultText(fault), isHarmful: harmful.has(fault) })));
   const silences = serverSilences(canvas.cluster)
     .flat()
     .map((stall) => ({ ...stall, path: paths(canvas.cluster).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
@@ -42,6 +43,15 @@ export function networkLanes(canvas: Canvas, harmful: ReadonlySet<Subject>): Lan
     const gravestLast = own.map(({ layer }) => layer).reverse();
     return { ...canvas.label('host', own[0].path.host), detail: `↔ ${[...servers].join(', ')}`, bands: flattened(gravestLast, ground) };
   });
+}
+
+function faultText({ kind, episodes, paths }: PathFault): string {
+  if (kind !== 'loss') return faultNames[kind];
+  const segments = many(
+    sumOf(episodes, ({ amount }) => amount),
+    'segment',
+  );
+  return `${faultNames[kind]}: ${segments} retransmitted${paths.length > 1 ? ` on ${paths.length} paths` : ''}`;
 }
 
 /** Stalls have times of their own: hours may lie between the resets of one fault. */

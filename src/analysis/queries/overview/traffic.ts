@@ -66,6 +66,7 @@ export function topicTraffic(canvas: Canvas): TopicTraffic[] {
     const consumers = topic.own.filter((item) => !('role' in item) || item.role === 'consumer');
     return {
       ...seriesOf(topic, 'producer'),
+      isUnnamed: topic.own.some((item) => canvas.isUnnamed(item.topic)),
       bytes: axis.sums(volumesOf(producers), 'bytes'),
       producers: canvas.take(ranked(producers, clientLabel), lines, 'producer').map((each) => seriesOf(each, 'producer')),
       consumers: canvas
