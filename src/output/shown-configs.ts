@@ -32,7 +32,10 @@ export interface ShownConfig {
 }
 
 /** What a DescribeConfigs answer says, without what filters leave out; secrets are replaced by their length. */
-export function* shownResources({ response, leftOut }: DecodedExchange, showSecrets: boolean): Generator<ShownResource> {
+export function* shownResources(
+  { response, leftOut }: Pick<DecodedExchange, 'response' | 'leftOut'>,
+  showSecrets: boolean,
+): Generator<ShownResource> {
   if (response === null) return;
   for (const result of childEntries(response, memberEntry(response, bodyEntry(response), 'results'))) {
     const member = (name: string) => memberEntry(response, result, name);

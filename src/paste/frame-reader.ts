@@ -142,7 +142,9 @@ export class FrameReader {
     const decoded = plan && decodeFrame(plan, bytes, 0, bytes.length);
     const body = { side: 'response', apiKey, apiVersion, correlationId: null, clientId: null, bytes, size: null, decoded } as const;
     // The size prefix of a response that was cut off can pass for a throttle time.
-    return isWhole(body) && this.#response(sized)?.decoded?.error?.code !== 'truncated' ? body : undefined;
+    const hasThrottleFirst = plan?.body.fields[0]?.jsonName === 'throttleTimeMs';
+    const isCutResponse = hasThrottleFirst && this.#response(sized)?.decoded?.error?.code === 'truncated';
+    return isWhole(body) && !isCutResponse ? body : undefined;
   }
 
   #candidates(extent: Extent): PastedFrame[] {

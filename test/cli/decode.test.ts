@@ -102,7 +102,7 @@ const cases: readonly (readonly [title: string, words: readonly string[], code: 
   ],
   [
     'a cut response that is as long as a body',
-    ['--response', '--api', 'Heartbeat', '--api-version', '4', '0000000c000000'],
+    ['--response', '--api', 'AllocateProducerIds', '--api-version', '0', `0000001800000007${'00'.repeat(11)}`],
     0,
     /decoding stopped/,
     [{ side: 'response' }],

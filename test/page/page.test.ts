@@ -235,9 +235,9 @@ inBrowser(`a DescribeConfigs response opens as a table that can be searched, and
   t.true((await keys()).includes('node.id'));
   await page.getByLabel('only overrides').uncheck();
   await page.locator('#configs [type=search]').fill('SSL.KEY.PASSWORD');
-  t.deepEqual(await textsOf(page, '#configs td'), ['ssl.key.password', '(sensitive)', "Kafka's default"]);
+  t.deepEqual(await textsOf(page, '#configs td'), ['ssl.key.password', '(sensitive)', 'default']);
   await page.locator('#configs [type=search]').fill('log.retention.hours');
-  t.deepEqual(await textsOf(page, '#configs td'), ['log.retention.hours', '168 (7 d)', "Kafka's default"]);
+  t.deepEqual(await textsOf(page, '#configs td'), ['log.retention.hours', '168 (7 d)', 'default']);
   await page.getByLabel('as tree and bytes').check();
   await awaitText(page, '#tree', 'DescribeConfigsResponse');
   t.deepEqual(errors, []);
