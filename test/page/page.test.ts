@@ -305,7 +305,8 @@ inBrowser(`names stay text, whatever they hold${why}`, async (t) => {
     for (const part of ['.produced .legend', '.lag .legend', '#topics', ...(javaScriptEnabled ? ['#list'] : [])]) {
       t.true((await textOf(page.locator(part))).includes(`${HOSTILE.join('')}\\u202e`), part);
     }
-    t.true((await textOf(page.locator('.advice code').first())).endsWith(`'${capture.replace("'", "'\\''")}'`));
+    // No quotes protect this file name in every shell.
+    t.regex(await textOf(page.locator('.advice code').first()), / NAME$/);
     t.deepEqual(errors, []);
   }
 });

@@ -252,7 +252,7 @@ test('secrets are not in the page: of a login, in an Envelope, in a malformed or
     .slice(-4)
     .map((exchange) => fieldsOf(viewOf(page, exchange, 'request')));
   for (const fields of [direct, forwarded]) t.true(fields?.includes('Value = <redacted, 15 bytes>'));
-  t.deepEqual(broken?.slice(-3), ['Name = "ssl.key.password"', 'ConfigOperation = 0', 'not decoded = ']);
+  t.deepEqual(broken?.slice(-3), ['Name = "ssl.key.password"', 'ConfigOperation = SET', 'not decoded = ']);
   t.deepEqual(undecoded, []);
 });
 
