@@ -142,6 +142,8 @@ function takeOf(connection: ExtractedConnection, segment: Segment, isFromClient:
   if ((flags & TcpFlag.ack) !== 0) other.first ??= segment.ack;
   if (isSyn) return { note: null };
   const offset = own.offsetOf(segment.seq);
+  // For every segment, so that the offset stays right beyond 2 GiB where the capture lacks the other direction.
+  const acknowledged = (flags & TcpFlag.ack) === 0 ? 0 : other.offsetOf(segment.ack);
   const parts = own
     .within(offset, offset + payloadLength)
     .map(({ start, end }) => ({ start: start - offset, end: end - offset, leftOut: own.leftOutBefore(start) }));
@@ -151,7 +153,7 @@ function takeOf(connection: ExtractedConnection, segment: Segment, isFromClient:
     parts.push({ start: payloadLength, end: payloadLength, leftOut: own.leftOutBefore(offset + payloadLength) });
   }
   connection.isOpen = true;
-  const acknowledgedLeftOut = (flags & TcpFlag.ack) === 0 ? 0 : other.leftOutBefore(other.offsetOf(segment.ack));
+  const acknowledgedLeftOut = other.leftOutBefore(acknowledged);
   const [part] = parts;
   const isAll = parts.length === 1 && part?.start === 0 && part.end === payloadLength && part.leftOut === 0 && acknowledgedLeftOut === 0;
   return { note: isAll ? null : { parts, acknowledgedLeftOut } };

@@ -66,3 +66,6 @@ export interface SegmentSink {
 export function acknowledgesFin({ flags, ack }: Segment, next: number): boolean {
   return (flags & TcpFlag.ack) !== 0 && ((ack - next) | 0) === 1;
 }
+
+/** Largest window of TCP (RFC 7323, section 2.3): numbers further ahead belong to another connection, or to none. */
+export const MAX_WINDOW_BYTES = 1 << 30;

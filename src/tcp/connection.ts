@@ -1,12 +1,12 @@
 import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../capture/packet.ts';
 import { MAX_HELD_BYTES } from '../limits.ts';
-import { acknowledgesFin, Checksum, type Segment, TcpFlag } from '../net/segment.ts';
+import { acknowledgesFin, Checksum, MAX_WINDOW_BYTES, type Segment, TcpFlag } from '../net/segment.ts';
 import type { Account } from './account/account.ts';
 import { Delivery } from './delivery.ts';
 import type { EvictedConnection } from './evicted-connections.ts';
 import type { FlowKey } from './flow-table.ts';
 import { GivenUpRanges } from './given-up-ranges.ts';
-import { type HalfStream, MAX_WINDOW_BYTES } from './half-stream.ts';
+import type { HalfStream } from './half-stream.ts';
 import { HeldSegment } from './held-segment.ts';
 import type {
   CloseCause,
@@ -87,8 +87,9 @@ export class Connection implements TcpConnection {
     for (const direction of [0, 1] as const) {
       const half = connection.#delivery.half(direction);
       half.startAt(evicted.first[direction], evicted.opener !== null);
-      half.next = evicted.next[direction];
-      half.sawSeq(half.first, half.next);
+      half.base = evicted.base[direction];
+      half.advanceTo(evicted.next[direction]);
+      half.sawSeq(half.base, half.next);
       half.hasPackets = true;
     }
     if (evicted.sinks !== null) connection.#delivery.openSink();
@@ -113,6 +114,7 @@ export class Connection implements TcpConnection {
       lifetime,
       lastSeconds: this.#lastSeconds,
       first: [a.first, b.first],
+      base: [a.base, b.base],
       next: [a.next, b.next],
       sinks,
     };
@@ -304,7 +306,7 @@ export class Connection implements TcpConnection {
     const beyond = (end - half.next) | 0;
     if (half.ended || half.isBeyond(segment.seq) || beyond <= 0) return;
     this.bytesAfterEnd += beyond;
-    half.next = end;
+    half.advanceTo(end);
   }
 
   /** The end of a connection that nobody looks at makes room for others. */
@@ -423,7 +425,7 @@ export class Connection implements TcpConnection {
   #beginAt(direction: Direction, first: number): void {
     const half = this.#delivery.half(direction);
     if (!half.open) half.startAt(first, true);
-    else if (((half.base - first) | 0) > 0 && !half.beginsWhole) {
+    else if (((half.base - first) | 0) > 0 && !half.beginsWhole && half.isNearBeginning) {
       this.#beginEarlier(half, first, half.base, direction, this.#lastPosition);
       half.beginsWhole = true;
     }
@@ -440,7 +442,7 @@ export class Connection implements TcpConnection {
   /** Whether a number shows that a direction begins before the first bytes that were passed on. One byte is a keep-alive's. */
   #isBeforeBeginning(half: HalfStream, seq: number): boolean {
     const bytes = (half.base - seq) | 0;
-    return bytes > 1 && half.open && !half.beginsWhole && bytes <= MAX_HELD_BYTES;
+    return bytes > 1 && half.open && !half.beginsWhole && bytes <= MAX_HELD_BYTES && half.isNearBeginning;
   }
 
   /** SYN+ACK acknowledges the other side's SYN: it tells where that side begins, should its SYN be missing. */

@@ -154,7 +154,7 @@ export class Delivery {
     this.#settle(direction, position, arrival);
     if (half.skipped.count === MAX_SKIPPED_HOLES) this.#giveUpSkipped(direction, half.skipped);
     const from = half.next;
-    half.next = (from + bytes) | 0;
+    half.advanceTo((from + bytes) | 0);
     half.holeAcked = null;
     half.skipped.add({ from, to: half.next, position: copyPosition(position), arrival });
     this.openSink().skip(direction, bytes);
@@ -203,7 +203,7 @@ export class Delivery {
   /** Passes bytes on without remembering them. */
   passUnwanted(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     const half = this.half(direction);
-    half.next = (half.next + end - start) | 0;
+    half.advanceTo((half.next + end - start) | 0);
     this.openSink().data(direction, bytes, start, end, position);
   }
 
@@ -311,7 +311,7 @@ export class Delivery {
   #passGap(direction: Direction, until: number, cause: GapCause, position: PacketPosition): void {
     const half = this.half(direction);
     const from = half.next;
-    half.next = until;
+    half.advanceTo(until);
     half.holeAcked = null;
     half.givenUp ??= new GivenUpRanges();
     half.givenUp.add(from, until);
@@ -324,7 +324,7 @@ export class Delivery {
     if (half.ended) return;
     const isHeard = half.ackSeen && ((half.acked - half.next) | 0) >= 0;
     half.ended = true;
-    half.next = (half.next + 1) | 0;
+    half.advanceTo((half.next + 1) | 0);
     this.sink?.end(direction, isHeard ? undefined : position);
     if (this.#first.ended && this.#second.ended) this.close('closed');
   }
@@ -477,7 +477,7 @@ export class Delivery {
     const missing = (until - half.next) | 0;
     // One byte may be a FIN that wasn't captured.
     if (missing > 1) this.#passGap(direction, until, 'gap', position);
-    else if (missing === 1) half.next = until;
+    else if (missing === 1) half.advanceTo(until);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Connection } from './connection.ts';
 
-/** Entries taken out before the queue's memory is given back. */
-const GIVE_BACK_AFTER = 1024;
+/** Deleted connections that may stay in the queue, and so in memory, before it is compacted. */
+const MAX_DELETED = 1024;
 
 /**
  * Ended connections that are remembered, in the order of their ends. (A Set would do, but asking for its first element walks over all that
@@ -24,15 +24,14 @@ export class EndedConnections {
     if (!connection.isRemembered) return;
     connection.isRemembered = false;
     this.size--;
+    if (this.#queue.length - this.size <= MAX_DELETED) return;
+    this.#queue = this.#queue.filter(({ isRemembered }) => isRemembered);
+    this.#from = 0;
   }
 
   /** The one that ended first; null where there is none. */
   get oldest(): Connection | null {
     while (this.#queue[this.#from]?.isRemembered === false) this.#from++;
-    if (this.#from >= GIVE_BACK_AFTER) {
-      this.#queue = this.#queue.slice(this.#from);
-      this.#from = 0;
-    }
     return this.#queue[this.#from] ?? null;
   }
 }

@@ -10,8 +10,9 @@ export interface EvictedConnection {
   readonly opener: Direction | null;
   readonly lifetime: Lifetime;
   readonly lastSeconds: number;
-  /** Sequence numbers of the first and the next byte of each direction. */
+  /** Sequence numbers of each direction, as in `HalfStream`. */
   readonly first: readonly [number, number];
+  readonly base: readonly [number, number];
   readonly next: readonly [number, number];
   /** Null where nothing was sent yet. */
   readonly sinks: Suspension | null;

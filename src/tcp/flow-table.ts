@@ -150,7 +150,8 @@ export class FlowTable<Flow extends Chained<Flow>> {
     this.#last = flow;
   }
 
-  remove(flow: Flow): void {
+  /** Returns whether it was in the table. */
+  remove(flow: Flow): boolean {
     if (this.#last === flow) this.#last = null;
     const bucket = this.#bucketOf(flow.key);
     let before: Flow | null = null;
@@ -160,10 +161,11 @@ export class FlowTable<Flow extends Chained<Flow>> {
         else before.chained = at.chained;
         at.chained = null;
         this.#size--;
-        return;
+        return true;
       }
       before = at;
     }
+    return false;
   }
 
   all(): Flow[] {

@@ -15,6 +15,10 @@ export class GivenUpRanges {
     if (this.#ranges.length > REMEMBERED) this.#ranges.shift();
   }
 
+  forgetBefore(seq: number): void {
+    this.#ranges = this.#ranges.filter(({ to }) => ((to - seq) | 0) > 0);
+  }
+
   /** Takes out what lies in `[from, to)`; returns how many bytes that was. */
   take(from: number, to: number): number {
     let taken = 0;

@@ -1,6 +1,6 @@
 import type { PacketPosition } from '../capture/packet.ts';
 import { MAX_HELD_BYTES } from '../limits.ts';
-import { Checksum } from '../net/segment.ts';
+import { Checksum, MAX_WINDOW_BYTES } from '../net/segment.ts';
 import type { GivenUpRanges } from './given-up-ranges.ts';
 import { HeldBytes } from './held-bytes.ts';
 import type { HeldSegment } from './held-segment.ts';
@@ -13,8 +13,11 @@ const CHECKSUMS_TO_LEARN = 8;
 const HELD_OVERHEAD_BYTES = 384;
 /** Held segments on either side of a new one that are searched for an overlap. */
 const NEIGHBOURS_COMPARED = 4;
-/** Largest window of TCP (RFC 7323, section 2.3): numbers further ahead belong to another connection, or to none. */
-export const MAX_WINDOW_BYTES = 1 << 30;
+/**
+ * A difference of sequence numbers changes its sign at 2 GiB. So a remembered number that falls more than a window behind is moved up to this
+ * distance, which is a little less than a window so that it happens only every 64 MiB.
+ */
+const HISTORY_BYTES = MAX_WINDOW_BYTES - (1 << 26);
 
 /**
  * One direction of a connection: where its stream stands, what is held because bytes before it are missing, and what the other side
@@ -26,7 +29,7 @@ export class HalfStream {
   open = false;
   /** FIN was passed on. */
   ended = false;
-  /** Sequence number of the next byte to pass on, once open. */
+  /** Sequence number of the next byte to pass on, once open. Changed by {@link advanceTo}. */
   next = 0;
   /** Memory that held segments take; 0 where none is held. */
   heldBytes = 0;
@@ -48,7 +51,7 @@ export class HalfStream {
   givenUp: GivenUpRanges | null = null;
   /** Sequence number of the first byte that is passed on, once open. */
   first = 0;
-  /** The same, or that of a byte before it that came too late. */
+  /** The same, or that of a byte before it that came too late. In a long stream it follows `next`: see {@link isNearBeginning}. */
   base = 0;
   /** `base` is where the stream begins, not only where the capture joined it. */
   beginsWhole = false;
@@ -109,6 +112,7 @@ export class HalfStream {
       this.ackedBefore = this.acked;
       this.acked = ack;
       this.lowerAcks = 0;
+      if ((ack - this.lowestAck) >>> 0 > MAX_WINDOW_BYTES) this.lowestAck = (ack - HISTORY_BYTES) | 0;
     } else {
       if (((ack - this.ackedBefore) | 0) > 0) this.ackedBefore = ack;
       if (ack !== this.acked) this.lowerAcks++;
@@ -136,6 +140,28 @@ export class HalfStream {
     this.base = seq;
     this.next = seq;
     this.beginsWhole = beginsWhole;
+  }
+
+  /** All before `seq` was delivered, skipped or reported as missing. */
+  advanceTo(seq: number): void {
+    this.next = seq;
+    if ((seq - this.base) >>> 0 > MAX_WINDOW_BYTES) this.#forgetBefore((seq - HISTORY_BYTES) | 0);
+  }
+
+  /** `base` is still the first byte that was seen. */
+  get isNearBeginning(): boolean {
+    return (this.next - this.base) >>> 0 < HISTORY_BYTES;
+  }
+
+  #forgetBefore(oldest: number): void {
+    this.base = oldest;
+    this.lowestSeen = laterOf(this.lowestSeen, oldest);
+    // These stand still while the capture lacks one direction.
+    this.highestSeen = laterOf(this.highestSeen, oldest);
+    this.acked = laterOf(this.acked, oldest);
+    this.ackedBefore = laterOf(this.ackedBefore, oldest);
+    this.givenUp?.forgetBefore(oldest);
+    this.passed?.forgetBefore(oldest);
   }
 
   /** Whether a checksum should be looked at to learn what they are worth here. */
@@ -243,4 +269,8 @@ export class HalfStream {
     for (const segment of this.held) if (!segment.damaged && ((segment.seq - this.next) | 0) > 0) return segment;
     return null;
   }
+}
+
+function laterOf(seq: number, other: number): number {
+  return ((seq - other) | 0) > 0 ? seq : other;
 }

@@ -14,6 +14,12 @@ export class PassedSegments {
     this.#ring[at + 2] = sum;
   }
 
+  /** Gives the older segments a length that no segment has. */
+  forgetBefore(seq: number): void {
+    const ring = this.#ring;
+    for (let at = 0; at < ring.length; at += 3) if ((((ring[at] as number) - seq) | 0) < 0) ring[at + 1] = -1;
+  }
+
   /** Whether a segment of the others is one of these. */
   hasOneOf(others: PassedSegments | null): boolean {
     const ring = others === null ? [] : others.#ring;

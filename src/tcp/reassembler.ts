@@ -62,6 +62,8 @@ export class Reassembler implements SegmentSink {
   readonly #waiting = new Set<Connection>();
   readonly #copies = new Copies();
   readonly #redirects = new Redirects();
+  /** Entries of the table that are only the second address of a redirected connection. */
+  #otherHalves = 0;
   #heldBytes = 0;
   #segments = 0;
 
@@ -179,6 +181,7 @@ export class Reassembler implements SegmentSink {
     half.partOf = connection;
     connection.otherHalf = half;
     this.#table.add(half);
+    this.#otherHalves++;
     this.ledger?.redirected(connection, segment);
     return connection;
   }
@@ -190,7 +193,7 @@ export class Reassembler implements SegmentSink {
 
   /** At the limit, evicts the sixteenth of the connections that was silent for longest: one sort serves many. */
   #makeRoom(): void {
-    if (this.#table.size - this.#ended.size < this.#limits.connections) return;
+    if (this.#table.size - this.#ended.size - this.#otherHalves < this.#limits.connections) return;
     const open = this.#open();
     open.sort((a, b) => a.lastUsed - b.lastUsed);
     for (const connection of open.slice(0, Math.ceil(open.length / 16))) {
@@ -249,7 +252,7 @@ export class Reassembler implements SegmentSink {
   #forget(connection: Connection): void {
     connection.account?.release();
     this.#table.remove(connection);
-    if (connection.otherHalf !== null) this.#table.remove(connection.otherHalf);
+    if (connection.otherHalf !== null && this.#table.remove(connection.otherHalf)) this.#otherHalves--;
     if (connection.rival !== null) connection.rival.rival = null;
     connection.rival = null;
     this.#ended.delete(connection);

@@ -22,3 +22,22 @@ test('a capture that goes on for weeks keeps nothing of what was read', (t) => {
   const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
   t.is(stdout, `${CHUNKS}\n`, stderr.slice(0, 500));
 });
+
+test('connections from ports that are used again and again leave nothing behind', (t) => {
+  const connections = 40_000;
+  const script = `
+    import { dissect } from './dist/src/index.js';
+    import { LongCapture } from './dist/test/helpers/long-capture.js';
+    async function* bytes() {
+      const capture = new LongCapture();
+      for (let i = 0; i < ${connections}; i++) {
+        capture.link(1, 32768 + (i % 256)).open().close();
+        if (i % 100 === 99) yield capture.take();
+      }
+    }
+    const onSummary = ({ connections }) => console.log(connections.other);
+    for await (const _ of dissect(bytes(), { onSummary }));`;
+  const words = [`--max-old-space-size=${HEAP_MIB}`, '--input-type=module', '-e', script];
+  const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+  t.is(stdout, `${connections}\n`, stderr.slice(0, 500));
+});

@@ -75,7 +75,7 @@ export class Account implements StallSink {
   #droppedBytes = 0;
   #firstToAlert: Side | null = null;
   /** The client's end, by tap; null while the reassembler doesn't follow the connection. */
-  #senders: (Sender | undefined)[] | null = [undefined];
+  #senders: Map<Tap, Sender> | null = new Map();
   #clocks: ClockProbes | null = null;
 
   constructor(
@@ -129,11 +129,11 @@ export class Account implements StallSink {
 
   #senderAt(tap: Tap, side: Direction): Sender | null {
     if (this.#senders === null || tap.details.ttl === 0) return null;
-    let client = this.#senders[tap.index];
+    let client = this.#senders.get(tap);
     if (client === undefined) {
       const isKnown = this.#byClient.isHeard || this.#byServer.isHeard;
       client = new Sender(this.path.viewAt(tap.index), tap, this, isKnown ? this.#ledger.millisOf(this.#last) : tap.startedAt);
-      this.#senders[tap.index] = client;
+      this.#senders.set(tap, client);
     }
     return side === CLIENT ? client : client.peer;
   }
@@ -225,7 +225,12 @@ export class Account implements StallSink {
   /** The reassembler gave up `bytes` from `seq` on. */
   gap(direction: Direction, seq: number, bytes: number): void {
     const isOfClient = direction === this.clientDirection;
-    if (this.#senders?.some((client) => (isOfClient ? client : client?.peer)?.isUndelivered(seq))) this.#droppedBytes += bytes;
+    if (this.#clientSenders.some((client) => (isOfClient ? client : client.peer).isUndelivered(seq))) this.#droppedBytes += bytes;
+  }
+
+  /** In the order of their taps. */
+  get #clientSenders(): Sender[] {
+    return [...(this.#senders?.values() ?? [])].sort((one, other) => one.tap.index - other.tap.index);
   }
 
   stalled(stall: StallCore, sender: Side, tap: Tap | null): void {
@@ -235,11 +240,11 @@ export class Account implements StallSink {
 
   /** The stalls that have not ended. */
   openStalls(): TapStall[] {
-    const { now } = this.#senders?.find((sender) => sender !== undefined)?.tap ?? { now: Number.NaN };
+    const clients = this.#clientSenders;
+    const now = clients[0]?.tap.now ?? Number.NaN;
     const unanswered = this.#endedBy === null ? this.turns.stall(this.path.listener, 'open', this.#last, now) : null;
     const stalls: TapStall[] = unanswered === null ? [] : [{ stall: unanswered, sender: 'client', tap: null, account: this }];
-    for (const client of this.#senders ?? []) {
-      if (client === undefined) continue;
+    for (const client of clients) {
       this.#addStall(stalls, client, this.#byServer);
       this.#addStall(stalls, client.peer, this.#byClient);
     }
@@ -269,7 +274,7 @@ export class Account implements StallSink {
   resume(key: FlowKey, segment: Segment): void {
     if (key !== this.key) this.clientDirection = (this.clientDirection ^ this.key.directionOf(segment)) as Direction;
     this.key = key;
-    this.#senders = [undefined];
+    this.#senders = new Map();
   }
 
   facts(): ConnectionFacts {

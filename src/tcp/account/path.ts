@@ -121,7 +121,7 @@ export class Path implements Travel {
   /** The round trip between the taps with which that was measured. */
   #betweenTapsRtt = Number.POSITIVE_INFINITY;
   /** By tap. */
-  readonly #views: (PathView | undefined)[] = [undefined];
+  readonly #views = new Map<number, PathView>();
 
   constructor(client: string, server: string, listener: Listener, keep: Path['keep']) {
     this.client = client;
@@ -132,7 +132,7 @@ export class Path implements Travel {
 
   get toServerMillis(): number {
     let nearest: DirectionSums | null = null;
-    for (const view of this.#views) if (view && (nearest === null || view.toServer.ackMillis < nearest.ackMillis)) nearest = view.toServer;
+    for (const view of this.#views.values()) if (nearest === null || view.toServer.ackMillis < nearest.ackMillis) nearest = view.toServer;
     // An ACK with data includes the server's work.
     return nearest?.isAckBare && nearest.samples >= MIN_RTT_SAMPLES ? nearest.ackMillis : 0;
   }
@@ -147,13 +147,14 @@ export class Path implements Travel {
   }
 
   viewAt(tap: number): PathView {
-    this.#views[tap] ??= new PathView(this);
-    return this.#views[tap];
+    const view = this.#views.get(tap) ?? new PathView(this);
+    this.#views.set(tap, view);
+    return view;
   }
 
   /** By the tap that saw most, so that nothing counts twice. */
   facts(episodes: ReadonlyMap<PathView, readonly Episode[]>): PathFacts {
-    const views = this.#views.filter((view) => view !== undefined);
+    const views = [...this.#views].sort(([one], [other]) => one - other).map(([, view]) => view);
     const [best = new PathView(this)] = views.sort((one, other) => other.events - one.events || other.segments - one.segments);
     const direction = (name: 'toServer' | 'toClient', index: 0 | 1): DirectionFacts => {
       const { lost, needless, samples, ackMillis, isAckBare } = best[name];

@@ -1,4 +1,4 @@
-import type { Segment } from '../../net/segment.ts';
+import { MAX_WINDOW_BYTES, type Segment } from '../../net/segment.ts';
 import { STALL_MILLIS } from '../connection-facts.ts';
 import type { OpenEpisode, SenderState } from './path.ts';
 import type { Recovery } from './recovery.ts';
@@ -38,6 +38,9 @@ export class Repairs {
 
   /** An ACK of new bytes. */
   acknowledged(segment: Segment, sender: SenderState, recovery: Recovery | null, tap: Tap): void {
+    // Sequence numbers repeat after 4 GiB.
+    const oldest = this.#latest[0];
+    if (oldest !== undefined && ((segment.ack - oldest.end) | 0) > MAX_WINDOW_BYTES) this.#latest.shift();
     if (!this.#isPending) return;
     const pending = this.#latest.filter(({ verdict }) => verdict === 'pending');
     const covered = pending.filter(({ seq }) => ((segment.ack - seq) | 0) > 0);

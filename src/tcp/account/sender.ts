@@ -1,5 +1,5 @@
 import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../../capture/packet.ts';
-import { type Segment, TcpFlag } from '../../net/segment.ts';
+import { MAX_WINDOW_BYTES, type Segment, TcpFlag } from '../../net/segment.ts';
 import { type Side, STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
 import type { DirectionSums, PathView } from './path.ts';
 import { Recovery } from './recovery.ts';
@@ -148,10 +148,7 @@ export class Sender {
   #sent(segment: Segment, end: number, isSyn: boolean): void {
     const { seq, payloadLength, packet } = segment;
     const { tap, sums } = this;
-    if (this.#acked !== this.next && this.#recovery === null && tap.now - this.#waitSince > STALL_MILLIS) {
-      // Nobody has complained for so long, so the capture lacks the ACK.
-      this.#restartAt(this.next);
-    }
+    if (this.#isAckMissing) this.#restartAt(this.next);
     if (this.#acked === this.next) this.#beginWait(packet, seq === this.next ? payloadLength : 0, this.#silentMillis);
     if (((seq - this.next) | 0) > 0) this.#unseen ??= { seq: this.next, bytes: (seq - this.next) | 0, at: tap.now };
     this.#rounds.sent(segment, end, isSyn, this, tap);
@@ -162,6 +159,13 @@ export class Sender {
     }
     this.next = end;
     this.sentAt = tap.now;
+  }
+
+  /** The capture lacks an ACK if nobody has complained for long, or if more was sent than any window allows. */
+  get #isAckMissing(): boolean {
+    const unacknowledged = (this.next - this.#acked) | 0;
+    if (unacknowledged > MAX_WINDOW_BYTES) return true;
+    return unacknowledged !== 0 && this.#recovery === null && this.tap.now - this.#waitSince > STALL_MILLIS;
   }
 
   #beginWait(packet: PacketPosition, bytes: number, idleMillis: number): void {

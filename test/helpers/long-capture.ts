@@ -1,0 +1,129 @@
+import type { Direction } from '../../src/tcp/stream-sink.ts';
+import { Flag } from './packets.ts';
+import { PcapngWriter } from './pcapng.ts';
+
+const FIRST_MICROS = 1_700_000_000_000_000;
+/** Ethernet, IPv4 and TCP without options. */
+const HEADER_BYTES = 54;
+const BLOCK_HEAD_BYTES = 28;
+const SEGMENT_BYTES = 65_000;
+const NOTHING = new Uint8Array();
+
+/** An IPv4 address as a number, and a port. */
+type Endpoint = readonly [address: number, port: number];
+
+interface Segment {
+  readonly from: Endpoint;
+  readonly to: Endpoint;
+  readonly seq: number;
+  readonly ack: number;
+  readonly flags: number;
+  readonly payload: Uint8Array;
+  /** Further bytes of payload, which the snapshot length cut off. */
+  readonly cutBytes: number;
+}
+
+/** Writes a pcapng quickly enough for hundreds of thousands of packets. Checksums are 0, as with offloading. */
+export class LongCapture {
+  /** Time of the latest packet since the beginning. Each packet adds one. */
+  micros = 0;
+  readonly #writer = new PcapngWriter();
+  #blocks: Uint8Array[] = [this.#writer.section(), this.#writer.interface()];
+  #connections = 0;
+
+  /** A connection from client host number `host`, whose handshake isn't sent yet. Each has sequence numbers of its own. */
+  link(host = 1, port = 1024 + (this.#connections % 60_000)): Link {
+    const serial = ++this.#connections;
+    return new Link(this, [0x0a010000 + host, port], [serial * 1_000_003, serial * 7_000_003]);
+  }
+
+  segment({ from, to, seq, ack, flags, payload, cutBytes }: Segment): void {
+    const captured = HEADER_BYTES + payload.length;
+    const block = Buffer.allocUnsafe(BLOCK_HEAD_BYTES + ((captured + 3) & ~3) + 4).fill(0);
+    const time = FIRST_MICROS + ++this.micros;
+    let at = 0;
+    for (const word of [6, block.length, 0, Math.floor(time / 2 ** 32), time % 2 ** 32, captured, captured + cutBytes])
+      at = block.writeUInt32LE(word, at);
+    at = block.writeUInt16BE(0x0800, at + 12);
+    const ip = [0x45000000 + captured + cutBytes - 14, 0x4000, 0x40060000, from[0], to[0]];
+    for (const word of [...ip, from[1] * 0x10000 + to[1], seq, ack, 0x5000ffff + flags * 0x10000, 0]) at = block.writeInt32BE(word | 0, at);
+    block.set(payload, at);
+    block.writeUInt32LE(block.length, block.length - 4);
+    this.#blocks.push(block);
+  }
+
+  /** A Decryption Secrets Block. */
+  secrets(keyLog: string): void {
+    const bytes = Buffer.from(keyLog);
+    this.#blocks.push(this.#writer.block(10, [...this.#writer.words(0x544c534b, bytes.length), ...bytes]));
+  }
+
+  /** What was written since the last call. */
+  take(): Buffer {
+    return Buffer.concat(this.#blocks.splice(0));
+  }
+}
+
+/** One connection to 10.0.0.1:9092. Direction 0 is the client's. */
+export class Link {
+  /** The next sequence number of each direction, not wrapped. */
+  readonly next: [number, number];
+  /** The endpoints that each direction's packets name. */
+  readonly routes: [[from: Endpoint, to: Endpoint], [from: Endpoint, to: Endpoint]];
+  /** A direction whose packets the capture lacks. */
+  unseen: Direction | null = null;
+  readonly #capture: LongCapture;
+
+  constructor(capture: LongCapture, client: Endpoint, next: [number, number]) {
+    const server: Endpoint = [0x0a000001, 9092];
+    this.#capture = capture;
+    this.next = next;
+    this.routes = [
+      [client, server],
+      [server, client],
+    ];
+  }
+
+  open(): this {
+    return this.packet(0, Flag.syn).packet(1, Flag.syn | Flag.ack);
+  }
+
+  close(): this {
+    return this.packet(0, Flag.fin | Flag.ack).packet(1, Flag.fin | Flag.ack);
+  }
+
+  send(direction: Direction, bytes: Uint8Array): this {
+    for (let at = 0; at < bytes.length; at += SEGMENT_BYTES) this.packet(direction, Flag.ack, bytes.subarray(at, at + SEGMENT_BYTES));
+    return this;
+  }
+
+  /** Sends bytes of which the capture has only the packet headers: a gigabyte takes 1.5 MB. */
+  sendCut(direction: Direction, length: number): this {
+    for (let left = length; left > 0; left -= SEGMENT_BYTES) this.packet(direction, Flag.ack, NOTHING, Math.min(left, SEGMENT_BYTES));
+    return this;
+  }
+
+  /** Sends bytes at an earlier sequence number. */
+  sendAt(direction: Direction, seq: number, bytes: Uint8Array): this {
+    const next = this.next[direction];
+    this.next[direction] = seq;
+    this.send(direction, bytes);
+    this.next[direction] = next;
+    return this;
+  }
+
+  packet(direction: Direction, flags: number, payload: Uint8Array = NOTHING, cutBytes = 0): this {
+    const [from, to] = this.routes[direction];
+    const [seq, ack] = [this.next[direction], this.next[direction === 0 ? 1 : 0]];
+    if (direction !== this.unseen) this.#capture.segment({ from, to, seq, ack, flags, payload, cutBytes });
+    this.next[direction] += payload.length + cutBytes + Number((flags & (Flag.syn | Flag.fin)) !== 0);
+    return this;
+  }
+}
+
+/** The capture that `write` makes. */
+export function longCapture(write: (capture: LongCapture) => void): Buffer {
+  const capture = new LongCapture();
+  write(capture);
+  return capture.take();
+}

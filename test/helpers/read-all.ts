@@ -1,0 +1,9 @@
+import { type DiagnosticRecord, type DissectSettings, dissect, type ExchangeRecord, type GivenCapture } from '../../src/index.ts';
+
+/** All that `dissect()` gives and reports. */
+export async function readAll(captures: GivenCapture | readonly GivenCapture[], settings: DissectSettings = {}) {
+  const exchanges: ExchangeRecord[] = [];
+  const diagnostics: DiagnosticRecord[] = [];
+  for await (const exchange of dissect(captures, { ...settings, onDiagnostic: (each) => diagnostics.push(each) })) exchanges.push(exchange);
+  return { exchanges, diagnostics, codes: [...new Set(diagnostics.map(({ code }) => code))] };
+}
