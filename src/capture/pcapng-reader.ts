@@ -45,8 +45,8 @@ const SECRETS_DATA_OFFSET = 16;
 
 /** Takes the secrets that captures bring. */
 export interface SecretsSink {
-  /** A capture may hold secrets, before or behind the packets that need them. */
-  mayCome(): void;
+  /** The capture with this index may hold secrets, before or after the packets that need them. */
+  mayCome(capture: number): void;
   /** Bytes of a TLS key log, borrowed until the call returns. */
   keyLog(bytes: Uint8Array): void;
   /** Takes in what it was given, so that a long key log need not be kept. Only between packets. */
@@ -71,7 +71,7 @@ export class PcapngReader extends RecordReader {
   constructor(window: SlidingWindow, packet: Packet, diagnostics: DiagnosticSink, secrets: SecretsSink | null = null) {
     super(window, packet, diagnostics);
     this.#secrets = secrets;
-    secrets?.mayCome();
+    secrets?.mayCome(packet.capture);
   }
 
   protected override walk(): Step | typeof DAMAGED {

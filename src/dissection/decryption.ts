@@ -1,21 +1,26 @@
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { canDecrypt } from '../platform/ciphers.ts';
+import { type CaptureInput, isFile } from '../platform/open-source.ts';
 import type { StreamSinkFactory } from '../tcp/stream-sink.ts';
 import { KeyLog } from '../tls/key-log.ts';
 import { SecretStore } from '../tls/secret-store.ts';
 import type { TlsSink } from '../tls/tls-facts.ts';
 import { TlsStage } from '../tls/tls-stage.ts';
 import { KeyLogFile } from './key-log-file.ts';
+import { SecretsAhead } from './secrets-ahead.ts';
 
 /** Milliseconds between two looks at key logs that may have grown. */
 const POLL_MILLIS = 50;
 
 /** How a run reads encrypted connections. */
 export interface DecryptionOptions {
+  readonly captures: readonly CaptureInput[];
   /** Paths of key logs. */
   readonly keyLogs: readonly string[];
   /** The captures are still being written, and so may the key logs be. */
   isLive(): Promise<boolean>;
+  /** The run was told to end early. */
+  isStopped(): boolean;
   /** Takes what was decrypted. */
   readonly inner: StreamSinkFactory;
   readonly sink: TlsSink;
@@ -29,14 +34,16 @@ export class Decryption {
   readonly stage: TlsStage;
   readonly #secrets = new SecretStore();
   readonly #options: DecryptionOptions;
+  readonly #ahead = new SecretsAhead((bytes) => this.keyLog(bytes));
   /** Those that may still grow. */
   #growing: KeyLogFile[] = [];
   #timer: ReturnType<typeof setInterval> | null = null;
   #isReading = false;
 
-  constructor(options: DecryptionOptions) {
+  /** `requestSettle` asks for a call of {@link settle} before the next packet. */
+  constructor(options: DecryptionOptions, requestSettle: () => void) {
     this.#options = options;
-    this.stage = new TlsStage(this.#secrets, options.inner, options.sink);
+    this.stage = new TlsStage(this.#secrets, options.inner, options.sink, requestSettle);
   }
 
   /** Reads the key logs: to their end, or beside a live capture as far as they have come, and from then on as they grow. */
@@ -48,7 +55,7 @@ export class Decryption {
       if (file === null) continue;
       if (isLive) this.#growing.push(file);
       // A pipe ends when it likes.
-      if (isLive && file.isPipe) void file.read(() => this.#settle());
+      if (isLive && file.isPipe) void file.read(() => this.#resumeArrived());
       else await file.read();
       if (!isLive) await file.close();
     }
@@ -66,11 +73,37 @@ export class Decryption {
     log.end();
   }
 
+  /** A capture may hold secrets after the packets that need them. A file is read ahead for them; in a pipe, records have to wait. */
+  async expectSecretsIn(capture: number): Promise<void> {
+    const input = this.#options.captures[capture];
+    if (!canDecrypt || input === undefined) return;
+    if (await isFile(input)) {
+      this.#ahead.add(input);
+      this.stage.canReadAhead = true;
+    } else this.stage.mayBringSecrets = true;
+  }
+
+  /** Resumes the connections whose secrets came, and reads ahead for those of the others. Between two packets. */
+  async settle(): Promise<void> {
+    const { stage } = this;
+    stage.resumeArrived();
+    while (stage.canReadAhead && stage.isWaiting && !this.#options.isStopped()) {
+      await this.#ahead.read();
+      stage.resumeArrived();
+      if (this.#ahead.isAtEnd) stage.endReadAhead();
+    }
+    stage.limitWaiting();
+  }
+
+  close(): Promise<void> {
+    return this.#ahead.close();
+  }
+
   async end(): Promise<void> {
     if (this.#timer !== null) clearInterval(this.#timer);
     await this.#readOn();
     for (const file of this.#growing.splice(0)) await file.close();
-    this.stage.settle();
+    this.stage.resumeArrived();
     this.stage.end();
   }
 
@@ -79,13 +112,13 @@ export class Decryption {
     this.#isReading = true;
     for (const file of this.#growing) if (!file.isPipe) await file.read();
     this.#isReading = false;
-    this.#settle();
+    this.#resumeArrived();
   }
 
   /** Runs while the next packets are waited for, and never amid one: what awaits runs between them. */
-  #settle(): void {
+  #resumeArrived(): void {
     if (!this.stage.isWaiting) return;
-    this.stage.settle();
+    this.stage.resumeArrived();
     this.#options.resumed();
   }
 }

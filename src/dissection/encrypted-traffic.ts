@@ -15,7 +15,9 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
   #held: HeldStream[] = [];
   /** Key logs out of captures. */
   #keyLogs: Uint8Array[] = [];
-  #mayCome = false;
+  /** Indexes of the captures that may hold secrets, and those of them that the decryption doesn't know yet. */
+  readonly #withSecrets = new Set<number>();
+  #newWithSecrets: number[] = [];
 
   constructor(options: DecryptionOptions) {
     this.#options = options;
@@ -30,8 +32,11 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
     return held;
   }
 
-  mayCome(): void {
-    this.#mayCome = true;
+  mayCome(capture: number): void {
+    if (this.#withSecrets.has(capture)) return;
+    this.#withSecrets.add(capture);
+    this.#newWithSecrets.push(capture);
+    if (this.#decryption !== null) this.isAwaited = true;
   }
 
   keyLog(bytes: Uint8Array): void {
@@ -46,22 +51,29 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
 
   /** Reads what secrets there are, and lets those go on that waited for them. Between two packets. */
   async settle(): Promise<void> {
-    this.isAwaited = false;
     if (this.#decryption === null) {
       const { Decryption } = await import('./decryption.ts');
-      this.#decryption = new Decryption(this.#options);
+      this.#decryption = new Decryption(this.#options, () => {
+        this.isAwaited = true;
+      });
       await this.#decryption.begin();
     }
     const decryption = this.#decryption;
-    if (this.#mayCome) decryption.stage.mayBringSecrets = true;
+    for (const capture of this.#newWithSecrets.splice(0)) await decryption.expectSecretsIn(capture);
     for (const bytes of this.#keyLogs.splice(0)) decryption.keyLog(bytes);
     for (const held of this.#held.splice(0)) held.passTo(decryption.stage);
-    decryption.stage.settle();
+    await decryption.settle();
+    this.isAwaited = false;
   }
 
   /** Nothing more comes: secrets that weren't there until now won't be. */
   async end(): Promise<void> {
     if (this.isAwaited) await this.settle();
     await this.#decryption?.end();
+  }
+
+  /** Closes the file that is being read ahead for secrets. */
+  async close(): Promise<void> {
+    await this.#decryption?.close();
   }
 }

@@ -1,7 +1,7 @@
 import { packetNamed } from '../capture/packet.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { tlsReasonText } from '../printed/tls-words.ts';
-import type { TlsFacts, TlsSink } from '../tls/tls-facts.ts';
+import type { TlsFacts, TlsIdentity, TlsSink } from '../tls/tls-facts.ts';
 import type { TrafficObserver } from './contract.ts';
 
 /** Says what became of TLS connections: to the diagnostics, and to who observes the traffic. */
@@ -27,6 +27,11 @@ export class TlsReporter implements TlsSink {
     }
     if (!decrypted) this.#observer?.notKafka({ stream, client, server, fromStart: true }, 'TLS', describe(facts), first);
     this.#observer?.tls?.(facts);
+  }
+
+  secretCameLate({ stream, client, server }: TlsIdentity): void {
+    const message = 'its TLS secrets came too late to decrypt it: read the capture from a file instead of a pipe';
+    this.#diagnostics.report({ code: 'tls-not-decrypted', message, stream, connection: `${client} → ${server}` });
   }
 }
 

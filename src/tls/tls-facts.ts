@@ -64,7 +64,12 @@ export interface TlsFacts {
   readonly alert: TlsAlert | null;
 }
 
+/** Which connection it is. */
+export type TlsIdentity = Pick<TlsFacts, 'stream' | 'client' | 'server'>;
+
 /** Takes what was seen of TLS connections. */
 export interface TlsSink {
   tls(facts: TlsFacts): void;
+  /** A secret came for a connection that had stopped waiting for it at `MAX_TLS_WAITING_BYTES`. */
+  secretCameLate(connection: TlsIdentity): void;
 }

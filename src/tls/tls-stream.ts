@@ -12,7 +12,7 @@ import { HEAD_BYTES, type RecordKeys } from './record-keys.ts';
 import { ContentType, RecordSplitter } from './record-splitter.ts';
 import { SealedSide } from './sealed-side.ts';
 import { type Epoch, type Sender, type Session, TLS_1_2, TLS_1_3 } from './session.ts';
-import type { CertificateFacts, TlsAlert, TlsFacts, TlsReason } from './tls-facts.ts';
+import type { CertificateFacts, TlsAlert, TlsFacts, TlsIdentity, TlsReason } from './tls-facts.ts';
 
 /** Types of handshake messages that matter here (RFC 8446, section 4). */
 const Message = { clientHello: 1, serverHello: 2, certificate: 11, finished: 20, keyUpdate: 24 } as const;
@@ -39,13 +39,17 @@ export interface TlsContext {
   readonly hasSecrets: boolean;
   /** Numbers of records that may be tried with each of `secrets` secrets; 0 where too many were tried in this run. */
   numbersToTry(): number;
+  /** Files may hold further secrets, which are read before the next packet if a stream waits. */
+  readonly canReadAhead: boolean;
   /** Whether a stream may wait for its secrets, and keep so many bytes meanwhile. */
   mayWait(stream: TlsStream): boolean;
   keeps(stream: TlsStream, bytes: number): void;
 }
 
-/** What a record that waits takes beside its bytes. */
+/** Memory of a waiting record beside its bytes, and of a gap between such records. */
 const KEPT_RECORD_BYTES = 512;
+/** Memory of a waiting stream itself, with its TCP connection: both stay after the connection has ended. */
+const KEPT_STREAM_BYTES = 4096;
 
 /** One TLS connection: follows its handshake, and passes on what its sides sent, decrypted, as a connection of its own. */
 export class TlsStream implements StreamSink {
@@ -95,6 +99,11 @@ export class TlsStream implements StreamSink {
   get names(): readonly string[] {
     const { client, server } = this.#session;
     return [client?.random ?? '', server?.sessionId ?? ''].filter((name) => name !== '');
+  }
+
+  get identity(): TlsIdentity {
+    const client = this.#client ?? this.#tcp.likelyClient ?? 0;
+    return { stream: this.#tcp.stream, client: this.#tcp.endpoint(client), server: this.#tcp.endpoint((1 - client) as Direction) };
   }
 
   wants(): boolean {
@@ -152,7 +161,7 @@ export class TlsStream implements StreamSink {
     for (const go of waiting) go();
   }
 
-  /** No secrets come any more, or not in time. */
+  /** The secrets didn't come in time. */
   giveUpWaiting(): void {
     this.#isPatient = false;
     this.resume();
@@ -168,6 +177,7 @@ export class TlsStream implements StreamSink {
     if (this.#waiting !== null) {
       const at = copyPosition(position);
       this.#waiting.push(() => this.#missing(direction, length, cause, at));
+      this.#context.keeps(this, KEPT_RECORD_BYTES);
       return;
     }
     this.#messages[direction].forget();
@@ -208,6 +218,7 @@ export class TlsStream implements StreamSink {
     }
     if (this.#lacksSecret(direction) && this.#context.mayWait(this)) {
       this.#waiting = [];
+      this.#context.keeps(this, KEPT_STREAM_BYTES);
       this.#keep(this.#waiting, direction, record, carriers);
       return;
     }
@@ -220,7 +231,9 @@ export class TlsStream implements StreamSink {
   #lacksSecret(direction: Direction): boolean {
     const { epoch, keys } = this.#sides[direction];
     const session = this.#session;
-    if (!this.#isPatient || keys !== null || session.suite === null) return false;
+    if (!this.#isPatient || keys !== null) return false;
+    // Without a ServerHello the secret can only be guessed, so nothing would tell when a pipe has brought it.
+    if (session.suite === null) return session.server === null && this.#context.canReadAhead;
     const sender = this.#sender(direction);
     return session.keys(sender, epoch) === null && session.keys(sender, 'application') === null;
   }
@@ -427,11 +440,8 @@ export class TlsStream implements StreamSink {
     if (this.#isTold) return;
     this.#isTold = true;
     const { client, server, suite, version } = this.#session;
-    const clientDirection = this.#client ?? this.#tcp.likelyClient ?? 0;
     this.#context.told({
-      stream: this.#tcp.stream,
-      client: this.#tcp.endpoint(clientDirection),
-      server: this.#tcp.endpoint((1 - clientDirection) as Direction),
+      ...this.identity,
       first: this.#first ?? this.#sides[0].unreadAt,
       serverName: client?.serverName ?? null,
       version: version === null ? null : (versionNames.get(version) ?? `0x${version.toString(16)}`),

@@ -51,12 +51,12 @@ export function decrypt(pieces: Iterable<Piece>, keyLog: string, beginsWhole = t
 }
 
 /** A connection's way through the TLS stage, which passes on to `inner`. */
-export function decryptor(keyLog: string, inner: StreamSink, sink: TlsSink, beginsWhole = true): StreamSink {
+export function decryptor(keyLog: string, inner: StreamSink, sink: Pick<TlsSink, 'tls'>, beginsWhole = true): StreamSink {
   const secrets = new SecretStore();
   const log = new KeyLog(secrets);
   log.read(Buffer.from(keyLog, 'latin1'));
   log.end();
-  return new TlsStage(secrets, { open: () => inner }, sink).open(connection(beginsWhole));
+  return new TlsStage(secrets, { open: () => inner }, { ...sink, secretCameLate() {} }).open(connection(beginsWhole));
 }
 
 /** A TCP connection between two made-up endpoints. */

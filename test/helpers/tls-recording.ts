@@ -33,6 +33,8 @@ export async function recordTls(conversation: Conversation, { client = {}, serve
   const keyLog: string[] = [];
   const serverSocket = new ServerSocket(serverEnd, { isServer: true, ...rsa, ...server });
   const clientSocket = connect({ socket: clientEnd, rejectUnauthorized: false, servername: 'broker.example', ...client });
+  // An error in the middle of the conversation rejects `say`; one after it doesn't matter.
+  for (const socket of [clientSocket, serverSocket]) socket.on('error', () => {});
   clientSocket.on('keylog', (line: Buffer) => keyLog.push(line.toString()));
   try {
     await Promise.all([once(clientSocket, 'secureConnect'), once(serverSocket, 'secure')]);
@@ -53,7 +55,7 @@ async function say(from: TLSSocket, to: TLSSocket, content: Buffer): Promise<voi
     to.on('data', function take(chunk: Buffer) {
       missing -= chunk.length;
       if (missing > 0) return;
-      to.off('data', take);
+      to.off('data', take).off('error', reject);
       resolve();
     });
   });

@@ -199,7 +199,7 @@ test('behind a header TLS is decrypted', async (t) => {
     encrypted: { open: (connection) => tls.open(connection) },
   };
   const kafka = new KafkaStage(options);
-  const tls: TlsStage = new TlsStage(secrets, kafka, { tls() {} });
+  const tls: TlsStage = new TlsStage(secrets, kafka, { tls() {}, secretCameLate() {} });
   const wire = new Wire(new ProxyStage(kafka), 0);
   wire.send(0, line);
   for (const { direction, bytes } of sent) wire.send(direction, bytes);

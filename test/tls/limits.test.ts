@@ -39,7 +39,7 @@ function waitingStage(): { stage: TlsStage; secrets: SecretStore; passed: () => 
     },
     data: (_direction, _bytes, start, end) => (bytes += end - start),
   };
-  const stage = new TlsStage(secrets, { open: () => inner }, { tls: ({ reason }) => reasons.push(reason) });
+  const stage = new TlsStage(secrets, { open: () => inner }, { tls: ({ reason }) => reasons.push(reason), secretCameLate() {} });
   stage.mayBringSecrets = true;
   return { stage, secrets, passed: () => bytes, reasons };
 }
@@ -70,7 +70,7 @@ function send(stage: TlsStage): void {
   const sink = stage.open(connection(true));
   for (const { direction, bytes } of recording.sent) sink.data(direction, bytes, 0, bytes.length, noPosition());
   sink.close('closed');
-  stage.settle();
+  stage.limitWaiting();
 }
 
 test('a connection waits for its secrets, beyond its end too', (t) => {
@@ -78,7 +78,7 @@ test('a connection waits for its secrets, beyond its end too', (t) => {
   send(stage);
   t.deepEqual([passed(), reasons], [0, []]);
   new KeyLog(secrets).read(Buffer.from(recording.keyLog));
-  stage.settle();
+  stage.resumeArrived();
   t.deepEqual([passed(), reasons], [MEGABYTE + 9, [null]]);
 });
 

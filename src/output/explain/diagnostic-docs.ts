@@ -99,9 +99,9 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'For TLS, give a key log with --keylog.',
   },
   'tls-not-decrypted': {
-    what: "Part of a TLS connection could not be decrypted, because its secret isn't in the key log.",
+    what: "Part of a TLS connection could not be decrypted, because its secret isn't in the key log, or came too late in a pipe.",
     routineWhen: null,
-    action: 'Start the key log before the connection opens.',
+    action: 'Start the key log before the connection opens. Read a pcapng with secrets at its end from a file.',
   },
   'tls-alert': {
     what: 'A client or broker ended a TLS connection with an alert.',

@@ -1,0 +1,50 @@
+import { openCaptures } from '../capture/open-captures.ts';
+import { Step } from '../capture/packet.ts';
+import type { SecretsSink } from '../capture/pcapng-reader.ts';
+import type { CaptureReader } from '../capture/record-reader.ts';
+import type { DiagnosticSink } from '../diagnostics.ts';
+import type { CaptureInput } from '../platform/open-source.ts';
+
+/** The main reading reports what is wrong with a file. */
+const silent: DiagnosticSink = { report() {} };
+
+/** A second reading of files, for the TLS secrets that follow their packets. It decodes no packet, and reads each file at most once. */
+export class SecretsAhead {
+  readonly #secrets: SecretsSink;
+  /** Those that weren't opened yet. */
+  readonly #files: CaptureInput[] = [];
+  #reader: CaptureReader | null = null;
+
+  /** The bytes given to `onKeyLog` are borrowed. */
+  constructor(onKeyLog: (bytes: Uint8Array) => void) {
+    this.#secrets = { mayCome() {}, keyLog: onKeyLog };
+  }
+
+  add(file: CaptureInput): void {
+    this.#files.push(file);
+  }
+
+  get isAtEnd(): boolean {
+    return this.#reader === null && this.#files.length === 0;
+  }
+
+  /** Reads one more buffer, or opens the next file. */
+  async read(): Promise<void> {
+    const reader = this.#reader;
+    if (reader === null) {
+      this.#reader = await openCaptures(this.#files.splice(0, 1), silent, undefined, this.#secrets);
+      return;
+    }
+    let step = reader.next();
+    while (step === Step.packet) step = reader.next();
+    if (step === Step.starved) await reader.fill();
+    else await this.close();
+  }
+
+  /** Closes the file that is being read. */
+  async close(): Promise<void> {
+    const reader = this.#reader;
+    this.#reader = null;
+    await reader?.close();
+  }
+}
