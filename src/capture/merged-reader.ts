@@ -16,10 +16,11 @@ export class MergedReader implements CaptureReader {
   #current: MergedCapture | null = null;
   /** The others, the latest first, so that the next one is taken from the end. */
   readonly #waiting: MergedCapture[] = [];
-  /** Readers at their end, to be closed at the next chance to wait for it, and the bytes of all that were closed. */
+  /** Readers at their end, to be closed at the next chance to wait for it. */
   #finished: CaptureReader[] = [];
-  #closedBytesRead = 0;
-  #closedInputBytesRead = 0;
+  /** Of all captures but the current one: they are asked for after every read, and thousands may be open. */
+  #otherBytesRead = 0;
+  #otherInputBytesRead = 0;
   /** The latest capture of each tap. */
   readonly #taps: MergedCapture[] = [];
 
@@ -35,7 +36,6 @@ export class MergedReader implements CaptureReader {
     for (;;) {
       const one = this.#current ?? this.#takeNext();
       if (one === undefined) return Step.ended;
-      this.#current = one;
       const reader = one.reader;
       if (reader === null) return Step.starved;
       if (one.ready) {
@@ -64,17 +64,18 @@ export class MergedReader implements CaptureReader {
 
   async close(): Promise<void> {
     for (const reader of this.#openReaders()) this.#finished.push(reader);
+    this.#countAsOther(this.#current?.reader ?? null, 1);
     this.#current = null;
     this.#waiting.length = 0;
     await this.#closeFinished();
   }
 
   get bytesRead(): number {
-    return this.#openReaders().reduce((sum, reader) => sum + reader.bytesRead, this.#closedBytesRead);
+    return this.#otherBytesRead + (this.#current?.reader?.bytesRead ?? 0);
   }
 
   get inputBytesRead(): number {
-    return this.#openReaders().reduce((sum, reader) => sum + reader.inputBytesRead, this.#closedInputBytesRead);
+    return this.#otherInputBytesRead + (this.#current?.reader?.inputBytesRead ?? 0);
   }
 
   /** Whether another capture may be opened beside those that are. */
@@ -91,11 +92,19 @@ export class MergedReader implements CaptureReader {
     return one.tap;
   }
 
-  /** The earliest capture, or the earliest open one where no other may be opened. */
+  /** Makes the earliest capture the current one, or the earliest open one where no other may be opened. */
   #takeNext(): MergedCapture | undefined {
     const waiting = this.#waiting;
-    const open = waiting.at(-1)?.reader === null ? waiting.findLastIndex(({ reader }) => reader !== null) : -1;
-    return open < 0 || this.mayOpenAnother() ? waiting.pop() : waiting.splice(open, 1)[0];
+    const open = waiting.at(-1)?.reader === null && !this.mayOpenAnother() ? waiting.findLastIndex(({ reader }) => reader !== null) : -1;
+    const one = open < 0 ? waiting.pop() : waiting.splice(open, 1)[0];
+    this.#current = one ?? null;
+    this.#countAsOther(one?.reader ?? null, -1);
+    return one;
+  }
+
+  #countAsOther(reader: CaptureReader | null, sign: 1 | -1): void {
+    this.#otherBytesRead += sign * (reader?.bytesRead ?? 0);
+    this.#otherInputBytesRead += sign * (reader?.inputBytesRead ?? 0);
   }
 
   protected nextOf(reader: CaptureReader): Step {
@@ -122,11 +131,11 @@ export class MergedReader implements CaptureReader {
       else high = middle;
     }
     waiting.splice(low, 0, one);
+    this.#countAsOther(one.reader, 1);
   }
 
   #retire(one: MergedCapture, reader: CaptureReader): void {
-    this.#closedBytesRead += reader.bytesRead;
-    this.#closedInputBytesRead += reader.inputBytesRead;
+    this.#countAsOther(reader, 1);
     this.#finished.push(reader);
     one.reader = null;
     this.#current = null;

@@ -1,6 +1,6 @@
-import { grouped } from '../../printed/grouped.ts';
+import { grouped, lastWhere } from '../../printed/grouped.ts';
 import { type Message, message } from '../../printed/message.ts';
-import { compareTimes, elapsed, isAfter } from '../instants.ts';
+import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Group, Member } from '../model/members.ts';
@@ -46,25 +46,14 @@ export interface Loop {
 /** For each group, the longest first. */
 export const rejoinLoops = derived((cluster) => {
   const { groups } = cluster;
-  const loopsOf = ({ id }: Group) =>
-    grouped(groups.membersOf(id), ({ origin }) => origin.client.host)
-      .flatMap((members) => runsOf(cluster, members))
-      .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_STAYS)
-      .sort((one, other) => other.length - one.length)
-      .map((run) => loopOf(cluster, run));
-  return new Map([...groups.all()].map((group) => [group, groups.rebalancesOf(group.id) > 1 ? loopsOf(group) : []]));
+  return new Map([...groups.all()].map((group) => [group, groups.rebalancesOf(group.id) > 1 ? loopsOf(cluster, group) : []]));
 });
 
 export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => boolean): boolean {
   return rejoins.filter(holds).length * 2 >= rejoins.length;
 }
 
-function loopOf(cluster: Cluster, rejoins: readonly Rejoin[]): Loop {
-  const last = rejoins.at(-1) as Rejoin;
-  // Members that stay do the work of one that fails, and each of its visits interrupts them.
-  const stays = ({ origin, latest }: Member) =>
-    isAfter(last.before.origin.first, origin.first) && isAfter(latest.last, last.after.origin.first);
-  const drains = cluster.groups.membersOf(last.before.group.id).some(stays) ? false : hasDrained(cluster, last);
+function loopOf(rejoins: readonly Rejoin[], drains: boolean | null): Loop {
   const isRun = ({ before, after, isSameProcess }: Rejoin) => {
     const [present, away] = [elapsed(before.origin.first, endOf(before).last), elapsed(endOf(before).last, after.origin.first)];
     if (isSameProcess) return false;
@@ -73,13 +62,51 @@ function loopOf(cluster: Cluster, rejoins: readonly Rejoin[]): Loop {
   return { rejoins, drains, isJob: mostly(rejoins, isRun) };
 }
 
+function loopsOf(cluster: Cluster, { id }: Group): Loop[] {
+  const members = cluster.groups.membersOf(id);
+  const runs = grouped(members, ({ origin }) => origin.client.host)
+    .flatMap((ofHost) => runsOf(cluster, ofHost))
+    .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_STAYS)
+    .sort((one, other) => other.length - one.length);
+  if (runs.length === 0) return [];
+  const lastOf = (run: readonly Rejoin[]) => run.at(-1) as Rejoin;
+  const lags = (lagsByGroup(cluster).get(id) ?? []).filter((lag) => knownSince(lag) !== null);
+  // Members that stay do the work of one that fails, and each of its visits interrupts them.
+  const hasStayingMember = stayingMemberTest(members);
+  const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
+  const verdicts = new Map<Rejoin, boolean | null>();
+  // Consumers of the same generations share the partitions, so they are judged together.
+  for (const together of grouped(alone, ({ before, after }) => `${before.generation} ${after.generation}`)) {
+    const verdict = hasDrained(lags, together);
+    for (const rejoin of together) verdicts.set(rejoin, verdict);
+  }
+  return runs.map((run) => {
+    const verdict = verdicts.get(lastOf(run));
+    return loopOf(run, verdict === undefined ? false : verdict);
+  });
+}
+
+/** Tells by binary search whether some member was there before a rejoin's first stay began, and still after its second began. */
+function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => boolean {
+  const byJoin = members.toSorted((one, other) => compareTimes(one.origin.first, other.origin.first));
+  /** Each join, with the last packet of any member that had joined by then. */
+  const joins: Span[] = [];
+  for (const { origin, latest } of byJoin) {
+    const heard = joins.at(-1)?.last ?? latest.last;
+    joins.push({ first: origin.first, last: isAfter(heard, latest.last) ? heard : latest.last });
+  }
+  return ({ before, after }) => {
+    const earlier = lastWhere(joins, ({ first }) => isAfter(before.origin.first, first));
+    return earlier !== undefined && isAfter(earlier.last, after.origin.first);
+  };
+}
+
 /** The next member's OffsetFetch shows a commit that the capture lost. */
-function hasDrained(cluster: Cluster, { before, after }: Rejoin): boolean | null {
-  const joinedAt = secondsOf(before.origin.first);
-  const lags = (lagsByGroup(cluster).get(before.group.id) ?? []).filter((lag) => knownSince(lag) !== null);
+function hasDrained(lags: readonly Lag[], rejoins: readonly Rejoin[]): boolean | null {
+  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.origin.first, last: after.latest.last })));
   const isDrained = ({ committed, log }: Lag) => {
-    const end = log?.highWatermark.at(joinedAt) ?? 0;
-    return (committed.at(secondsOf(after.latest.last)) ?? end) >= end - MARKERS;
+    const end = log?.highWatermark.at(secondsOf(first)) ?? 0;
+    return (committed.at(secondsOf(last)) ?? end) >= end - MARKERS;
   };
   return lags.length === 0 ? null : lags.every(isDrained);
 }

@@ -1,0 +1,69 @@
+import { writeFileSync } from 'node:fs';
+import { join as joinPath } from 'node:path';
+import { mock } from 'node:test';
+import test from 'ava';
+import { Gauge } from '../../src/analysis/model/series.ts';
+import { RecordReader } from '../../src/capture/record-reader.ts';
+import { summary } from '../../src/index.ts';
+import { by, changed, join, leave, range } from '../analysis/group-lab.ts';
+import { captureOf, describe } from '../analysis/lab.ts';
+import { commit, fetch } from '../analysis/traffic-lab.ts';
+import { scratchFolder } from '../helpers/scratch.ts';
+
+// These count the calls that would grow with the square of the input.
+
+const COUNT = 200;
+
+test.afterEach.always(() => mock.restoreAll());
+
+/** All members run three times, five minutes apart, and each commits so many of the 10 new records of its partition. */
+function batchJob(recordsRead: number): Uint8Array {
+  const stay = (member: number, run: number) => {
+    const [at, memberId, place] = [300 * run + member / 1000, `m${member}-${run}`, `orders-${member}`];
+    const fetched = fetch(at + 1, { [place]: { fetchOffset: recordsRead * run } }, { [place]: { highWatermark: 10 * run + 10 } });
+    const committed = commit(at + 2, 'billing', { [place]: { committedOffset: recordsRead * (run + 1) } });
+    const says = [join(at, run + 1, memberId), fetched, changed(committed, { memberId, generationIdOrMemberEpoch: run + 1 })];
+    return { ...by(`worker-${member}`, 0, says, leave(at + 4, memberId)), client: `10.1.0.${member + 1}:${40_000 + 1000 * run + member}` };
+  };
+  return captureOf(...range(COUNT).flatMap((member) => range(3).map((run) => stay(member, run))));
+}
+
+for (const { recordsRead, isUnsettled } of [
+  { recordsRead: 10, isUnsettled: false },
+  { recordsRead: 1, isUnsettled: true },
+]) {
+  test.serial(
+    `members that rejoin together and read ${recordsRead} of 10 records are judged in one pass over the partitions`,
+    async (t) => {
+      const lookups = mock.method(Gauge.prototype, 'at');
+      const rows = await summary(batchJob(recordsRead));
+      t.is(
+        rows.some((row) => row.type === 'finding' && row.code === 'group-unsettled'),
+        isUnsettled,
+      );
+      t.true(lookups.mock.callCount() < 50 * COUNT, `${lookups.mock.callCount()} lookups`);
+    },
+  );
+}
+
+test.serial('the progress of many overlapping captures is known without asking each of them', async (t) => {
+  const folder = scratchFolder(t);
+  const captures = range(COUNT).map((host) =>
+    captureOf({ client: `10.1.0.${host + 1}:${40_000 + host}`, says: [1, 2].map((at) => describe(at + host / 1000, 'topic:orders', [])) }),
+  );
+  const paths = captures.map((capture, host) => {
+    const path = joinPath(folder, `${host}.pcap`);
+    writeFileSync(path, capture);
+    return path;
+  });
+  const asked = mock.getter(RecordReader.prototype, 'inputBytesRead');
+  const progress: number[] = [];
+  const rows = await summary(paths, { onProgress: ({ inputBytes }) => progress.push(inputBytes) });
+  t.is(rows.filter(({ type }) => type === 'path').length, COUNT);
+  t.deepEqual(
+    progress,
+    progress.toSorted((one, other) => one - other),
+  );
+  t.is(progress.at(-1), Buffer.concat(captures).length);
+  t.true(asked.mock.callCount() < 50 * COUNT, `${asked.mock.callCount()} calls`);
+});
