@@ -32,7 +32,7 @@ export function answerLines(decoded: DecodedExchange, listing: Listing, differen
     const facts = { resource, keys: asked.get(resource.name) ?? null, differences: differencesOf.get(resource.name) ?? [] };
     return resourceLines(facts, decoded, listing, view);
   });
-  return resources.length > 0 ? lines : descriptionLines(decoded, view);
+  return lines.length > 0 ? lines : descriptionLines(decoded, view);
 }
 
 function descriptionLines(decoded: DecodedExchange, view: View): string[] {
@@ -65,7 +65,7 @@ function resourceLines({ resource, keys, differences }: ResourceFacts, decoded: 
   const { theme, full } = view;
   const configs = [...resource.configs];
   const isFiltered = decoded.leftOut !== null;
-  if (listing === 'differences' ? differences.length === 0 : isFiltered && configs.length === 0) return [];
+  if (listing === 'differences' ? differences.length === 0 : isFiltered && configs.length === 0 && resource.configCount > 0) return [];
 
   const differing = new Set(differences.map(({ key }) => key));
   const others = configs.filter(({ key }) => !differing.has(key));
@@ -75,17 +75,18 @@ function resourceLines({ resource, keys, differences }: ResourceFacts, decoded: 
     ...sorted(others.filter(isListed).map((config) => configRow(config, full))),
   ];
   const unlisted = others.filter((config) => !isListed(config));
-  const isWhole = decoded.reason === null && !isFiltered;
+  const isWhole = decoded.reason === null && configs.length === resource.configCount;
+  const absent = isWhole && listing !== 'differences' ? absentText(keys ?? [], configs) : '';
   const notes = [
     unlisted.length > 0 &&
       (listing === 'differences' ? `${many(unlisted.length, 'other config')} unchanged` : unlistedText(unlisted, rows)),
-    isWhole && listing !== 'differences' && absentText(keys ?? [], configs),
     configs.some(({ source, isDefault }) => source === null && !isDefault) && 'DescribeConfigs v0 does not say where a value was set.',
   ];
   const count = countOf(resource, configs, keys === null, listing === 'all' ? rows : []);
   return [
     ...textLines(resource.name + count, theme.type, view, INDENT),
     ...configTableLines(rows, INDENT + STEP, listing === 'all', view),
+    ...(absent === '' ? [] : textLines(absent, theme.code, view, INDENT + STEP)),
     ...notes.flatMap((note) => (note ? textLines(note, theme.about, view, INDENT + STEP) : [])),
   ];
 }

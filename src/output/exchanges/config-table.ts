@@ -21,6 +21,7 @@ const GAP = 2;
 const WIDEST_VALUE_COLUMN = 32;
 /** Fits `604800000 (7 d)` and most other values, where the terminal has no room for all. */
 const NARROW_VALUE_COLUMN = 17;
+const SHORT_VALUE_COLUMN = 11;
 /** Fits `default` and `static`, the sources of most rows. */
 const NARROW_SOURCE_COLUMN = 11;
 
@@ -72,5 +73,7 @@ function columnWidths(rows: readonly ConfigRow[], room: number): [key: number, v
   }
   if (key + value + source + 2 * GAP <= room) return [key, value];
   value = Math.min(value, NARROW_VALUE_COLUMN);
-  return [Math.min(key, room - value - NARROW_SOURCE_COLUMN - 2 * GAP), value];
+  key = Math.min(key, room - value - NARROW_SOURCE_COLUMN - 2 * GAP);
+  // Long sources would be moved left to fit, so all begin there, as far as that leaves room for short values.
+  return [key, Math.min(value, Math.max(SHORT_VALUE_COLUMN, room - key - source - 2 * GAP))];
 }
