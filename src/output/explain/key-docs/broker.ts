@@ -5,17 +5,17 @@ export const brokerKeyDocs: KeyDocsTable = {
   // Identity and controllers
   'node.id': {
     text:
-      'The number by which the cluster, and every list of replicas, knows this broker or controller. It is recorded in the log ' +
-      'directories, and the node does not start if they hold another.',
+      'The number that identifies this broker or controller in the cluster, such as in lists of replicas. It is recorded in the log ' +
+      'directories, and the node does not start if they hold a different number.',
   },
   'broker.id': {
-    text: 'The number by which the cluster knows this broker. With KRaft it is another name for node.id.',
+    text: 'The number that identifies this broker in the cluster. With KRaft it is another name for node.id.',
     dependsOn: ['node.id'],
   },
   'broker.rack': {
     text:
-      'The rack or availability zone of this broker. New partitions get their replicas in different racks; existing ones are not ' +
-      'moved.',
+      'The rack or availability zone of this broker. When Kafka places the replicas of new partitions, it spreads them over the racks; ' +
+      'existing replicas are not moved.',
   },
   'process.roles': {
     text: "Whether this KRaft node serves clients (broker), keeps the cluster's metadata (controller), or does both.",
@@ -58,8 +58,8 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'zookeeper.session.timeout.ms': {
     text:
-      "After this long without contact, ZooKeeper ends a broker's session, and the controller elects other leaders for its " +
-      'partitions. A longer garbage collection has that effect too.',
+      "After this long without contact, ZooKeeper ends a broker's session, and the controller elects other leaders for its partitions. " +
+      'A garbage collection pause of this length is enough to cause that.',
   },
   'inter.broker.protocol.version': {
     text:
@@ -104,8 +104,8 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'max.connections': {
     text:
-      'At this many connections, new ones wait unaccepted until another closes. If there are several listeners, the one between ' +
-      'brokers is exempt, and connections of the others are closed to make room.',
+      'Once the broker has this many connections, it accepts no more until one closes. If there are several listeners, the ' +
+      'inter-broker listener is exempt, and connections of the others are closed to make room for it.',
     dependsOn: ['inter.broker.listener.name'],
   },
   'max.connections.per.ip': {
@@ -115,11 +115,13 @@ export const brokerKeyDocs: KeyDocsTable = {
     dependsOn: ['max.connections.per.ip.overrides'],
   },
   'max.connections.per.ip.overrides': {
-    text: 'Gives single hosts another limit than max.connections.per.ip, as a list of host:count.',
+    text: 'Replaces max.connections.per.ip for individual hosts, as a list of host:count.',
     dependsOn: ['max.connections.per.ip'],
   },
   'max.connection.creation.rate': {
-    text: 'How many new connections a second the broker accepts before it delays the next ones. Clients see slow connects, not an error.',
+    text:
+      'How many new connections per second the broker accepts; further ones are delayed, not refused. If there are several listeners, ' +
+      'the inter-broker listener is exempt.',
   },
   'socket.request.max.bytes': {
     text:
@@ -179,15 +181,17 @@ export const brokerKeyDocs: KeyDocsTable = {
     dependsOn: ['num.partitions', 'default.replication.factor', 'consumer:allow.auto.create.topics'],
   },
   'num.partitions': {
-    text: 'How many partitions a new topic gets if it is created automatically, or without a count. Existing topics do not change.',
+    text:
+      "How many partitions a new topic gets if it is created automatically, or without a count. With KRaft the controller's value " +
+      "applies, except that automatic creation uses the broker's if it is set there.",
   },
   'default.replication.factor': {
     text:
-      'How many replicas each partition of a new topic gets if it is created automatically, or without a factor. Creation fails if ' +
-      'there are fewer brokers, and existing topics do not change.',
+      'How many replicas each partition of a new topic gets if it is created automatically, or without a factor. With KRaft the ' +
+      "controller's value applies, except that automatic creation uses the broker's if it is set there.",
   },
   'delete.topic.enable': {
-    text: 'If false, every attempt to delete a topic fails, whatever the ACLs allow.',
+    text: "If false, every attempt to delete a topic fails, whatever the ACLs allow. It is the active controller's value that counts.",
   },
 
   // Storage: `LogManager`, `LogCleaner`
@@ -204,14 +208,14 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'log.retention.check.interval.ms': {
     text:
-      'How often the broker looks for segments that are past their retention, and deletes them. A lowered retention takes effect at ' +
-      'the next check, at most this long after the change.',
+      'How often the broker looks for local segments that are past their retention, and deletes them. A lowered retention takes effect ' +
+      'only at the next check.',
     dependsOn: ['topic:retention.ms', 'topic:retention.bytes'],
   },
   'log.flush.scheduler.interval.ms': {
     text:
-      'How often the broker looks for partitions that are due for an fsync by their flush.ms. It also serves as that time where ' +
-      'neither the topic nor log.flush.interval.ms sets one.',
+      'How often the broker looks for partitions that are due for an fsync by their flush.ms. It is also the default for flush.ms if ' +
+      'log.flush.interval.ms is not set.',
     dependsOn: ['topic:flush.ms'],
   },
   'log.cleaner.enable': {
@@ -247,19 +251,19 @@ export const brokerKeyDocs: KeyDocsTable = {
   // Replication: `ReplicaManager`, `ReplicaFetcherThread`
   'replica.lag.time.max.ms': {
     text:
-      'A follower that has not caught up with its leader for this long drops out of the ISR; noticing that can take half as long ' +
-      'again. Until then, writes with acks=all wait for it.',
+      'A follower that has not caught up with its leader for this long is removed from the ISR; since the check is periodic, that can ' +
+      'take up to 1.5 times as long. Until then, writes with acks=all wait for the follower.',
     dependsOn: ['replica.fetch.wait.max.ms'],
   },
   'num.replica.fetchers': {
     text:
-      'How many threads, each with its own connection, this broker uses to copy from each other broker. One partition is always ' +
+      'The most threads, each with its own connection, that this broker uses to copy from any one other broker. A partition is always ' +
       'copied by a single thread.',
   },
   'replica.fetch.max.bytes': {
     text:
-      'How much of one partition a follower asks for in each fetch. A larger batch is still delivered, so this limits throughput and ' +
-      'not the size of records.',
+      'How much of one partition a follower asks for in each fetch. A larger batch is still delivered when it is the first of a ' +
+      'response, so this limits throughput and not the size of records.',
     dependsOn: ['replica.fetch.response.max.bytes'],
   },
   'replica.fetch.response.max.bytes': {
@@ -289,8 +293,8 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'replica.socket.receive.buffer.bytes': {
     text:
-      'The TCP receive buffer with which a follower fetches, which limits what each connection copies in one round trip. Between ' +
-      'distant data centres the default is often too small.',
+      'The TCP receive buffer with which a follower fetches, which limits what each connection copies in one round trip. The longer ' +
+      'the round trip to the leader, the larger it must be for the same throughput.',
     dependsOn: ['socket.send.buffer.bytes', 'num.replica.fetchers'],
   },
   'replica.selector.class': {
@@ -301,14 +305,14 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'leader.replication.throttled.rate': {
     text:
-      'The bytes per second that this broker sends as the leader of throttled replicas. Only followers outside the ISR are slowed, ' +
-      'and they never catch up if producers write faster.',
+      'Limits the bytes per second that this broker sends as the leader of throttled replicas. Traffic to all followers counts, but ' +
+      'only those outside the ISR are slowed, so a low limit can keep them from ever catching up.',
     dependsOn: ['topic:leader.replication.throttled.replicas'],
   },
   'follower.replication.throttled.rate': {
     text:
-      'The bytes per second that this broker fetches for throttled replicas. Only those that are catching up are slowed, and they ' +
-      'never finish if producers write faster.',
+      'Limits the bytes per second that this broker fetches for throttled replicas. Traffic for all of them counts, but only those ' +
+      'that lag are slowed, so a low limit can keep them from ever catching up.',
     dependsOn: ['topic:follower.replication.throttled.replicas'],
   },
   'replica.alter.log.dirs.io.max.bytes.per.second': {
@@ -317,14 +321,14 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'auto.leader.rebalance.enable': {
     text:
-      'Whether the controller gives each partition back to the first broker in its list of replicas, once that is in sync. If false, ' +
-      'a restarted broker stays a follower until the next election.',
+      "Whether the controller periodically moves leadership back to the first broker in each partition's list of replicas, if that " +
+      'broker is in sync. If false, a restarted broker stays a follower until the next election.',
     dependsOn: ['leader.imbalance.check.interval.seconds'],
   },
   'leader.imbalance.check.interval.seconds': {
     text:
-      'How often the controller moves leadership back to the preferred replicas. After a restart, a broker can be without leaders for ' +
-      'about this long.',
+      'How often the controller checks whether to move leadership back to the preferred replicas. A restarted broker that has caught ' +
+      'up can wait this long before it leads partitions again.',
     dependsOn: ['auto.leader.rebalance.enable'],
   },
 
@@ -376,8 +380,9 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'offsets.retention.minutes': {
     text:
-      'How long a group keeps its committed offsets after its last member has left; for a topic that it does not subscribe to, the ' +
-      'time counts from the last commit. Consumers that return later begin at auto.offset.reset.',
+      'How long committed offsets are kept once no member of the group subscribes to their topic; consumers that return later begin at ' +
+      'auto.offset.reset. For a classic group that has lost all its members the time counts from that moment, and otherwise from the ' +
+      'last commit.',
     dependsOn: ['offsets.retention.check.interval.ms', 'consumer:auto.offset.reset'],
   },
   'offsets.retention.check.interval.ms': {
@@ -395,7 +400,9 @@ export const brokerKeyDocs: KeyDocsTable = {
       'separates groups from their committed offsets.',
   },
   'offset.metadata.max.bytes': {
-    text: 'A commit whose optional text is longer than this fails with OFFSET_METADATA_TOO_LARGE.',
+    text:
+      'Limits the metadata string that a consumer can attach to a committed offset. With a longer one, the commit for that partition ' +
+      'fails with OFFSET_METADATA_TOO_LARGE.',
   },
 
   // Transactions and idempotence
@@ -412,8 +419,8 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'producer.id.expiration.ms': {
     text:
-      'How long a partition remembers the sequence numbers of an idempotent producer that has stopped writing to it. Many short-lived ' +
-      'producers cost broker memory for this long.',
+      'How long a partition remembers the sequence numbers of an idempotent producer, counted from the timestamp of its last batch ' +
+      'there. Each short-lived producer takes up broker memory until then.',
     dependsOn: ['producer:delivery.timeout.ms'],
   },
   'transaction.state.log.replication.factor': {
@@ -437,8 +444,8 @@ export const brokerKeyDocs: KeyDocsTable = {
   // Security: `ChannelBuilders`, `SslFactory`, `SaslServerAuthenticator`
   'authorizer.class.name': {
     text:
-      "The plugin that checks requests against ACLs; without one, every client may do everything. Kafka's own by default denies " +
-      'whatever no ACL allows, to brokers too, unless the principal is in super.users.',
+      "The plugin that checks requests against ACLs; without one, every client may do everything. By default, Kafka's built-in " +
+      'authorizer denies whatever no ACL allows, even to brokers, unless the principal is in super.users.',
   },
   'sasl.enabled.mechanisms': {
     text:
@@ -454,14 +461,14 @@ export const brokerKeyDocs: KeyDocsTable = {
   },
   'sasl.jaas.config': {
     text:
-      'The login module for one SASL mechanism of one listener, with its options and passwords. A broker reads it only under a name ' +
-      'with both, such as listener.name.external.plain.sasl.jaas.config.',
+      'The login module for one SASL mechanism of one listener, with its options and passwords. A broker reads it only if the key is ' +
+      'prefixed with the listener and the mechanism, as in listener.name.external.plain.sasl.jaas.config.',
     dependsOn: ['sasl.enabled.mechanisms'],
   },
   'connections.max.reauth.ms': {
     text:
-      'How long a SASL login is valid before the client must repeat it; the broker closes the connection at any other request after ' +
-      'that. With 0, an open connection outlives even a revoked password.',
+      'How long a SASL login is valid; after that, the broker closes the connection at any request other than a new login. With 0, ' +
+      "only a token's own expiry ends a login, so an open connection keeps working after its password is revoked.",
   },
   'ssl.client.auth': {
     text:

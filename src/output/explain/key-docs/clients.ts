@@ -5,24 +5,24 @@ export const producerKeyDocs: KeyDocsTable = {
   acks: {
     text:
       'When a write counts as done: with 0 once it is sent, with 1 once the leader has it, and with "all" once every in-sync replica ' +
-      'has it. With 0 or 1, a failing leader can lose records that the producer took for written.',
+      'has it. With 0 or 1, a failing leader can lose records that were reported as written.',
     dependsOn: ['enable.idempotence', 'topic:min.insync.replicas'],
   },
   'enable.idempotence': {
     text:
-      'Numbers the batches, so that the broker drops a retry of one that it already has, and keeps them in order. It needs acks=all, ' +
-      'retries above 0 and at most 5 requests in flight; if it is not set explicitly, other acks or retries=0 turn it off.',
+      'Numbers the batches, so that the broker keeps them in order and drops a retry of one that it already has. It needs acks=all, ' +
+      'retries above 0 and at most 5 requests in flight; unless it is set explicitly, acks=0, acks=1 or retries=0 turns it off.',
     dependsOn: ['acks', 'retries', 'max.in.flight.requests.per.connection'],
   },
   retries: {
     text:
-      'How often a batch is sent again after a retriable error, as long as delivery.timeout.ms has not run out. Without idempotence, ' +
+      'How many times a batch is sent again after a retriable error, as long as delivery.timeout.ms has not run out. Without idempotence, ' +
       'a retry can duplicate or reorder records.',
     dependsOn: ['delivery.timeout.ms', 'retry.backoff.ms', 'enable.idempotence'],
   },
   'delivery.timeout.ms': {
     text:
-      'How long a record may take from send() to its acknowledgment, with all waiting and retries, before it is reported as failed. ' +
+      'How long a batch may take from its creation to its acknowledgment, retries included, before its records are reported as failed. ' +
       'If it is set lower than linger.ms plus request.timeout.ms, the producer does not start.',
     dependsOn: ['linger.ms', 'request.timeout.ms', 'retries'],
   },
@@ -47,7 +47,7 @@ export const producerKeyDocs: KeyDocsTable = {
   'batch.size': {
     text:
       'How many bytes the producer collects for one partition before the batch is full, and is sent without waiting for linger.ms. A ' +
-      'larger record gets a batch of its own.',
+      'record that is larger than this is still sent, in a larger batch.',
     dependsOn: ['linger.ms', 'buffer.memory', 'topic:max.message.bytes'],
   },
   'buffer.memory': {
@@ -96,20 +96,20 @@ export const producerKeyDocs: KeyDocsTable = {
   },
   'partitioner.ignore.keys': {
     text:
-      'If true, records with a key are spread like those without. Records of one key then lose their order, and compaction no longer ' +
-      'finds them in one partition.',
+      'If true, the built-in partitioner spreads records with a key like those without. Records of one key then lose their order, and ' +
+      'compaction no longer finds them in one partition.',
     dependsOn: ['partitioner.class'],
   },
   'partitioner.adaptive.partitioning.enable': {
     text:
-      'If true, records without a key go more often to the partitions with the shortest queues. A slow broker gets less, and ' +
-      'partitions grow unevenly.',
+      'If true, the built-in partitioner sends records without a key more often to the partitions with the shortest queues. A slow ' +
+      'broker gets fewer of them, and partitions can grow unevenly.',
     dependsOn: ['partitioner.class'],
   },
   'transactional.id': {
     text:
-      'Enables transactions, and names the producer across restarts. A producer that starts with it fences any earlier one of that ' +
-      'name, and aborts its open transaction.',
+      'Enables transactions, and identifies the producer across restarts. Calling initTransactions() fences any earlier producer with ' +
+      "the same id, and aborts that producer's open transaction.",
     dependsOn: ['enable.idempotence', 'transaction.timeout.ms'],
   },
   'transaction.timeout.ms': {
@@ -147,7 +147,8 @@ export const consumerKeyDocs: KeyDocsTable = {
   'group.instance.id': {
     text:
       'Makes the consumer a static member, which gets its partitions back without a rebalance if it restarts within the session ' +
-      'timeout; nobody reads them meanwhile. Of two running consumers with the same id, one is refused.',
+      'timeout; nobody reads them meanwhile. With group.protocol=consumer that works only after a clean close: after a crash, it gets ' +
+      'UNRELEASED_INSTANCE_ID until the old session has expired.',
     dependsOn: ['group.id', 'session.timeout.ms'],
   },
   'group.protocol': {
@@ -182,8 +183,9 @@ export const consumerKeyDocs: KeyDocsTable = {
   },
   'max.poll.interval.ms': {
     text:
-      'If the application takes longer than this between two calls of poll(), the consumer drops out of its group, and what it had ' +
-      'not committed is read again. A rebalance may also wait this long for a busy member.',
+      'If the application takes longer than this between two calls of poll(), the consumer drops out of its group (a static member ' +
+      'only after the session timeout), and what it had not committed is read again. A rebalance may also wait this long for a busy ' +
+      'member.',
     dependsOn: ['max.poll.records', 'group.instance.id'],
   },
   'max.poll.records': {
@@ -249,7 +251,9 @@ export const consumerKeyDocs: KeyDocsTable = {
     dependsOn: ['broker:auto.create.topics.enable'],
   },
   'exclude.internal.topics': {
-    text: "Keeps a subscription by pattern from matching Kafka's own topics, such as __consumer_offsets.",
+    text:
+      "Keeps a subscription by a Java Pattern from matching Kafka's own topics, such as __consumer_offsets. It does not apply to a " +
+      'SubscriptionPattern, which the broker evaluates.',
   },
   'check.crcs': {
     text: 'Whether the consumer verifies the checksum of each batch. If false, damaged records can reach the application unnoticed.',
@@ -286,7 +290,7 @@ export const adminKeyDocs: KeyDocsTable = {
     dependsOn: ['request.timeout.ms', 'retries'],
   },
   retries: {
-    text: "How often a request is sent again after a retriable error, as long as the operation's timeout has not run out.",
+    text: "How many times a request is sent again after a retriable error, as long as the operation's timeout has not run out.",
     dependsOn: ['default.api.timeout.ms', 'retry.backoff.ms'],
   },
 };
@@ -306,8 +310,8 @@ export const clientKeyDocs: KeyDocsTable = {
   },
   'client.dns.lookup': {
     text:
-      'How host names become addresses: by default the client tries each address of a name in turn. The other value first replaces ' +
-      'bootstrap names by their canonical ones, which Kerberos needs behind a DNS alias.',
+      'With use_all_dns_ips, the client tries each address of a host name in turn. With resolve_canonical_bootstrap_servers_only, it ' +
+      'also replaces the bootstrap names by their canonical names, which Kerberos needs behind a DNS alias.',
     dependsOn: ['bootstrap.servers'],
   },
   'request.timeout.ms': {
@@ -319,11 +323,11 @@ export const clientKeyDocs: KeyDocsTable = {
   'retry.backoff.ms': {
     text:
       'The pause before a failed request is sent again. In clients that have retry.backoff.max.ms, it doubles with each failure up to ' +
-      'that.',
+      'that limit.',
     dependsOn: ['retry.backoff.max.ms'],
   },
   'retry.backoff.max.ms': {
-    text: 'The longest that the pause between retries of a request can grow, apart from a random variation.',
+    text: 'The limit at which the pause between retries of a request stops growing.',
     dependsOn: ['retry.backoff.ms'],
   },
   'reconnect.backoff.ms': {
@@ -334,8 +338,8 @@ export const clientKeyDocs: KeyDocsTable = {
   },
   'reconnect.backoff.max.ms': {
     text:
-      'The longest that the pause between attempts to reach one broker can grow, apart from a random variation. A broker that is back ' +
-      'can go unused for this long.',
+      'The limit at which the pause between attempts to reach one broker stops growing. A broker that is back can go unused for about ' +
+      'this long.',
     dependsOn: ['reconnect.backoff.ms'],
   },
   'socket.connection.setup.timeout.ms': {
@@ -345,7 +349,7 @@ export const clientKeyDocs: KeyDocsTable = {
     dependsOn: ['socket.connection.setup.timeout.max.ms'],
   },
   'socket.connection.setup.timeout.max.ms': {
-    text: 'The longest that the timeout of a connection attempt can grow after repeated failures, apart from a random variation.',
+    text: 'The limit at which the timeout of a connection attempt stops growing after repeated failures.',
     dependsOn: ['socket.connection.setup.timeout.ms'],
   },
   'connections.max.idle.ms': {
@@ -356,8 +360,8 @@ export const clientKeyDocs: KeyDocsTable = {
   },
   'metadata.max.age.ms': {
     text:
-      "How old the client's view of the cluster may get before it asks again without an error to prompt it. New partitions and topics " +
-      'can go unnoticed for this long.',
+      'How often the client refreshes its metadata when no error makes it do so sooner. New partitions and topics can go unnoticed for ' +
+      'this long.',
   },
   'metadata.recovery.strategy': {
     text:
@@ -389,7 +393,7 @@ export const clientKeyDocs: KeyDocsTable = {
   'sasl.mechanism': {
     text:
       'The method by which the client logs in, such as PLAIN, SCRAM-SHA-512 or GSSAPI (Kerberos). Without TLS, PLAIN sends the ' +
-      'password readable.',
+      'password in clear text.',
     dependsOn: ['security.protocol', 'sasl.jaas.config', 'broker:sasl.enabled.mechanisms'],
   },
   'sasl.jaas.config': {
@@ -405,9 +409,7 @@ export const clientKeyDocs: KeyDocsTable = {
     dependsOn: ['security.protocol', 'ssl.truststore.type', 'ssl.truststore.password'],
   },
   'ssl.keystore.location': {
-    text:
-      "The file with the client's own certificate and private key. It is needed only where the listener asks clients for a " +
-      'certificate.',
+    text: "The file with the client's own certificate and private key. It is used only if the listener asks clients for a certificate.",
     dependsOn: ['ssl.keystore.type', 'ssl.keystore.password', 'ssl.key.password', 'broker:ssl.client.auth'],
   },
   'ssl.endpoint.identification.algorithm': {

@@ -47,8 +47,8 @@ export const groupKeyDocs: KeyDocsTable = {
   },
   'share.partition.max.record.locks': {
     text:
-      'How many records of one partition a share group can have in flight. At the limit its consumers get no new ones, until earlier ' +
-      'ones are acknowledged or their locks expire.',
+      'How many records of one partition a share group can have in flight, counted from the oldest one that it has not finished with. ' +
+      'At the limit its consumers get only redeliveries, so one slow record can hold up the partition.',
     dependsOn: ['share.record.lock.duration.ms'],
   },
   'share.auto.offset.reset': {
@@ -73,7 +73,7 @@ export const groupKeyDocs: KeyDocsTable = {
   },
   'errors.deadletterqueue.copy.record.enable': {
     text:
-      "If true, a share group's dead-letter topic gets the content of each failed record. If false, it gets only headers that " +
+      "If true, a share group's dead-letter topic gets the key and value of each failed record. If false, it gets only headers that " +
       'describe the record.',
     dependsOn: ['errors.deadletterqueue.topic.name'],
   },

@@ -11,14 +11,15 @@ export const topicKeyDocs: KeyDocsTable = {
   },
   'retention.ms': {
     text:
-      'How long records are kept if cleanup.policy includes "delete"; -1 is forever. A segment is deleted only once its newest ' +
-      'timestamp is this old, so its earlier records stay longer, by as much as the segment spans.',
+      'How long records are kept if cleanup.policy includes "delete"; -1 is no time limit, but retention.bytes still applies. A ' +
+      'segment expires only once its newest timestamp is this old, so its earlier records stay longer.',
     dependsOn: ['cleanup.policy', 'segment.ms', 'segment.bytes', 'message.timestamp.type', 'broker:log.retention.check.interval.ms'],
   },
   'retention.bytes': {
     text:
-      'How much each partition keeps, not the whole topic, if cleanup.policy includes "delete"; -1 is no limit. The oldest segment is ' +
-      'deleted only if this much remains without it, so a partition can be a segment larger.',
+      'How much each partition keeps, not the whole topic, if cleanup.policy includes "delete"; -1 is no size limit, but retention.ms ' +
+      'still applies. The oldest segment is deleted for size only if this much remains without it, so a partition can be a segment ' +
+      'larger.',
     dependsOn: ['cleanup.policy', 'segment.bytes', 'broker:log.retention.check.interval.ms'],
   },
   'file.delete.delay.ms': {
@@ -72,8 +73,8 @@ export const topicKeyDocs: KeyDocsTable = {
   },
   'flush.ms': {
     text:
-      'Makes the broker call fsync on a partition whose last flush is this long ago. A periodic task checks that, and by default the ' +
-      'task never repeats.',
+      'Makes the broker call fsync on a partition whose last flush is this long ago. It needs log.flush.scheduler.interval.ms to be ' +
+      'set too, since by default the broker checks only once, shortly after startup.',
     dependsOn: ['broker:log.flush.scheduler.interval.ms'],
   },
 
@@ -107,7 +108,8 @@ export const topicKeyDocs: KeyDocsTable = {
   'min.insync.replicas': {
     text:
       "While a partition's ISR, leader included, is smaller than this, writes with acks=all are refused with NOT_ENOUGH_REPLICAS. " +
-      'Other writes are still accepted, but since Kafka 3.7 consumers do not see them until the ISR has recovered.',
+      'Since Kafka 3.7, consumers do not see other writes either until the ISR has recovered, and a value above the number of replicas ' +
+      'counts as that number.',
     dependsOn: ['producer:acks', 'broker:replica.lag.time.max.ms'],
   },
   'unclean.leader.election.enable': {
@@ -148,15 +150,15 @@ export const topicKeyDocs: KeyDocsTable = {
     dependsOn: ['producer:compression.type'],
   },
   'compression.gzip.level': {
-    text: "How hard the broker compresses when it converts a batch to gzip. Batches that arrive as gzip keep the producer's level.",
+    text: "The level that the broker uses when it converts a batch to gzip. Batches that arrive as gzip keep the producer's level.",
     dependsOn: ['compression.type'],
   },
   'compression.lz4.level': {
-    text: "How hard the broker compresses when it converts a batch to lz4. Batches that arrive as lz4 keep the producer's level.",
+    text: "The level that the broker uses when it converts a batch to lz4. Batches that arrive as lz4 keep the producer's level.",
     dependsOn: ['compression.type'],
   },
   'compression.zstd.level': {
-    text: "How hard the broker compresses when it converts a batch to zstd. Batches that arrive as zstd keep the producer's level.",
+    text: "The level that the broker uses when it converts a batch to zstd. Batches that arrive as zstd keep the producer's level.",
     dependsOn: ['compression.type'],
   },
   'message.timestamp.type': {
@@ -166,20 +168,20 @@ export const topicKeyDocs: KeyDocsTable = {
   },
   'message.timestamp.before.max.ms': {
     text:
-      'The broker refuses a batch with INVALID_TIMESTAMP if a record is dated more than this far in its past. It applies to ' +
-      'CreateTime only.',
+      "The broker refuses a batch with INVALID_TIMESTAMP if a record's timestamp is more than this far behind the broker's clock. It " +
+      'applies to CreateTime only.',
     dependsOn: ['message.timestamp.type'],
   },
   'message.timestamp.after.max.ms': {
     text:
-      'The broker refuses a batch with INVALID_TIMESTAMP if a record is dated more than this far in its future, where it would hold ' +
-      'up retention. It applies to CreateTime only.',
+      "The broker refuses a batch with INVALID_TIMESTAMP if a record's timestamp is more than this far ahead of the broker's clock, " +
+      'which would delay retention. It applies to CreateTime only.',
     dependsOn: ['message.timestamp.type'],
   },
   'message.timestamp.difference.max.ms': {
     text:
-      "The broker refuses a batch with INVALID_TIMESTAMP if a record's CreateTime is further than this from its own clock, in either " +
-      'direction. It was replaced by message.timestamp.before.max.ms and message.timestamp.after.max.ms.',
+      "The broker refuses a batch with INVALID_TIMESTAMP if a record's CreateTime is more than this far ahead of or behind the " +
+      "broker's clock. It was replaced by message.timestamp.before.max.ms and message.timestamp.after.max.ms.",
     dependsOn: ['message.timestamp.type'],
   },
   'message.format.version': {
@@ -202,8 +204,8 @@ export const topicKeyDocs: KeyDocsTable = {
   // Tiered storage: `LogConfig.validate`, `RemoteLogManager`
   'remote.storage.enable': {
     text:
-      "Copies closed segments to remote storage, so that the brokers' disks need to hold only the recent ones; compacted topics " +
-      'cannot use it. Turning it off again deletes the remote records.',
+      "Copies closed segments to remote storage, so that the brokers' disks need to hold only the recent ones; compacted topics cannot " +
+      'use it. Turning it off again needs remote.log.delete.on.disable, and deletes the remote records.',
     dependsOn: [
       'cleanup.policy',
       'local.retention.ms',
@@ -214,14 +216,14 @@ export const topicKeyDocs: KeyDocsTable = {
   },
   'local.retention.ms': {
     text:
-      "With tiered storage, how long a segment stays on the broker's disk; -2 means as long as retention.ms. It is never removed from " +
-      'there before it has been copied, and consumers can still read the copy.',
+      "With tiered storage, how long a segment stays on the broker's disk; -2 means as long as retention.ms. While copying is enabled, " +
+      'this limit removes only segments that have been copied, and consumers can still read the copy.',
     dependsOn: ['remote.storage.enable', 'retention.ms', 'segment.ms', 'segment.bytes'],
   },
   'local.retention.bytes': {
     text:
-      "With tiered storage, how much of each partition stays on the broker's disk; -2 means as much as retention.bytes. Segments that " +
-      'have not been copied yet stay in any case.',
+      "With tiered storage, how much of each partition stays on the broker's disk; -2 means as much as retention.bytes. While copying " +
+      'is enabled, this limit removes only segments that have been copied.',
     dependsOn: ['remote.storage.enable', 'retention.bytes', 'segment.bytes'],
   },
   'remote.log.copy.disable': {
@@ -239,13 +241,13 @@ export const topicKeyDocs: KeyDocsTable = {
   'remote.copy.lag.ms': {
     text:
       'Delays the copy of a closed segment to remote storage until its newest record is this old, unless remote.copy.lag.bytes is ' +
-      'reached first. 0 means no delay, and -1 takes the time from local.retention.ms.',
+      'reached first. If either key is 0 there is no delay, and -1 takes the time from local.retention.ms.',
     dependsOn: ['remote.storage.enable', 'remote.copy.lag.bytes', 'local.retention.ms'],
   },
   'remote.copy.lag.bytes': {
     text:
       'Delays the copy of a closed segment to remote storage until this many bytes have been written after it, unless ' +
-      'remote.copy.lag.ms is reached first. 0 means no delay, and -1 takes the size from local.retention.bytes.',
+      'remote.copy.lag.ms is reached first. If either key is 0 there is no delay, and -1 takes the size from local.retention.bytes.',
     dependsOn: ['remote.storage.enable', 'remote.copy.lag.ms', 'local.retention.bytes'],
   },
 };
