@@ -7,8 +7,8 @@ interface CodeFacts {
   readonly lost: boolean;
 }
 
-const lostError: CodeFacts = { severity: 'error', lost: true };
-const lostWarning: CodeFacts = { severity: 'warning', lost: true };
+const lostError = { severity: 'error', lost: true } as const;
+const lostWarning = { severity: 'warning', lost: true } as const;
 const warning: CodeFacts = { severity: 'warning', lost: false };
 const info: CodeFacts = { severity: 'info', lost: false };
 
@@ -98,6 +98,9 @@ export const diagnosticCodes = {
 
 /** What a diagnostic is about. */
 export type DiagnosticCode = keyof typeof diagnosticCodes;
+
+/** The codes that are tallied as losses. */
+export type LossCode = { [Code in DiagnosticCode]: (typeof diagnosticCodes)[Code]['lost'] extends true ? Code : never }[DiagnosticCode];
 
 /** Why a capture isn't read, or not to its end, so that a job knows what to try again. A closed list. */
 export const captureProblems = ['missing', 'empty', 'cut-off', 'unreadable'] as const;

@@ -1,6 +1,6 @@
 import { type Bodies, viewOf } from '../decode/views.ts';
 import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, patternTypes, TOPIC } from '../schema/enums.ts';
-import { counted } from '../text/quantities.ts';
+import { many } from '../text/quantities.ts';
 import { writtenText } from './configs.ts';
 import type { Context, Phrases } from './description.ts';
 import { fieldsText, subjectText } from './fields.ts';
@@ -34,7 +34,7 @@ export const adminPhrases: Phrases = {
     return { text: done('created', context), detail: isByDefault ? shapeText(first?.numPartitions, first?.replicationFactor) : '' };
   },
   CreatePartitionsRequest: ({ topics }, { say }) =>
-    listed(topics, ({ name, count }) => `topic ${say.topic(name)} to ${counted(count, 'partition')}`),
+    listed(topics, ({ name, count }) => `topic ${say.topic(name)} to ${many(count, 'partition')}`),
   CreatePartitionsResponse: (_, context) => done('done', context),
   ListPartitionReassignmentsResponse: ({ topics }, context) => (topics.length === 0 ? 'none in progress' : fieldsText(context)),
   DeleteTopicsRequest: (_, context) => subjectText(context),
@@ -49,13 +49,13 @@ export const adminPhrases: Phrases = {
   DeleteAclsResponse({ filterResults }, { say }) {
     const acls = filterResults.flatMap(({ matchingAcls }) => matchingAcls);
     const detail = listed(acls, (acl) => aclText(acl, acl.resourceType, acl.resourceName, acl.patternType, say), '; ');
-    return { text: `deleted ${counted(acls.length, 'ACL')}`, detail };
+    return { text: `deleted ${many(acls.length, 'ACL')}`, detail };
   },
   DescribeAclsRequest: aclFilterText,
   DescribeAclsResponse({ resources }, { say }) {
     const acls = resources.flatMap((on) => on.acls.map((acl) => ({ acl, on })));
     const detail = listed(acls, ({ acl, on }) => aclText(acl, on.resourceType, on.resourceName, on.patternType, say), '; ');
-    return { text: counted(acls.length, 'ACL'), detail };
+    return { text: many(acls.length, 'ACL'), detail };
   },
 
   AlterClientQuotasRequest: ({ entries }, { say }) => listed(entries, ({ entity, ops }) => quotaText(entity, ops, say), '; '),
@@ -79,7 +79,7 @@ function done(verb: string, context: Context): string {
 
 /** -1 leaves the choice to the broker (KIP-464). */
 function shapeText(partitions = -1, replicas = -1): string {
-  return clauses(partitions !== -1 && counted(partitions, 'partition'), replicas !== -1 && counted(replicas, 'replica'));
+  return clauses(partitions !== -1 && many(partitions, 'partition'), replicas !== -1 && many(replicas, 'replica'));
 }
 
 function aclFilterText(filter: Bodies['DescribeAclsRequest'], { say }: Context): string {

@@ -1,5 +1,5 @@
 import { type Bodies, entryOf, viewOf } from '../decode/views.ts';
-import { counted, durationText } from '../text/quantities.ts';
+import { durationText, many } from '../text/quantities.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
 import { clauses, joined, listed, partitionsText, term } from './words.ts';
 
@@ -26,7 +26,7 @@ export const groupPhrases: Phrases = {
     };
   },
   JoinGroupResponse: ({ generationId, leader, memberId, members, protocolName }, context) => ({
-    text: `generation ${generationId}, ${leader === memberId ? `leader of ${counted(members.length, 'member')}` : 'follower'}`,
+    text: `generation ${generationId}, ${leader === memberId ? `leader of ${many(members.length, 'member')}` : 'follower'}`,
     detail: viewOf<'JoinGroupRequest'>(context.decoded.request)?.protocols.length === 1 ? '' : assignorText(protocolName ?? '', context),
   }),
   SyncGroupRequest({ groupId, assignments }, context) {
@@ -37,7 +37,7 @@ export const groupPhrases: Phrases = {
   HeartbeatRequest: ({ groupId, generationId }, { say }) => `${say.group(groupId)}, generation ${generationId}`,
   HeartbeatResponse: () => 'no error',
   LeaveGroupRequest: ({ groupId, members = [] }, { say }) => ({
-    text: clauses(say.group(groupId), members.length > 1 && counted(members.length, 'member')),
+    text: clauses(say.group(groupId), members.length > 1 && many(members.length, 'member')),
     detail: say.value('text', members[0]?.reason ?? ''),
   }),
   LeaveGroupResponse: () => 'left',
@@ -58,7 +58,7 @@ export const groupPhrases: Phrases = {
   ConsumerGroupDescribeResponse: statesText,
   ShareGroupDescribeResponse: statesText,
   StreamsGroupDescribeResponse: statesText,
-  ListGroupsResponse: ({ groups }) => counted(groups.length, 'group'),
+  ListGroupsResponse: ({ groups }) => many(groups.length, 'group'),
   DeleteGroupsResponse: () => 'deleted',
 };
 
@@ -69,7 +69,7 @@ function embedded<Name extends keyof Bodies>(entry: number, { decoded, message }
 
 function assignmentText(holder: { assignment: Buffer }, context: Context): string {
   const topics = embedded<'ConsumerProtocolAssignment'>(entryOf(holder, 'assignment'), context)?.assignedPartitions;
-  if (topics === undefined && holder.assignment.length > 0) return `<${counted(holder.assignment.length, 'byte')}>`;
+  if (topics === undefined && holder.assignment.length > 0) return `<${many(holder.assignment.length, 'byte')}>`;
   const filled = topics?.filter(({ partitions }) => partitions.length > 0) ?? [];
   return listed(filled, ({ topic, partitions }) => partitionsText(context.say.topic(topic), partitions)) || 'nothing';
 }
@@ -111,6 +111,6 @@ function ownedText(topics: readonly { topicId: string; partitions: number[] }[],
 
 function statesText({ groups }: { groups: { groupId: string; groupState: string; members: unknown[] }[] }, { say }: Context): string {
   const stateText = ({ groupId, groupState, members }: (typeof groups)[number]) =>
-    joined(': ', groups.length > 1 && say.value('group', groupId), `${term(groupState)}, ${counted(members.length, 'member')}`);
+    joined(': ', groups.length > 1 && say.value('group', groupId), `${term(groupState)}, ${many(members.length, 'member')}`);
   return listed(groups.map(stateText).sort(), String, '; ') || 'no groups';
 }

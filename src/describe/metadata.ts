@@ -1,7 +1,7 @@
 import { Word } from '../decode/decoded.ts';
 import { type Bodies, entryOf } from '../decode/views.ts';
 import { grouped } from '../printed/grouped.ts';
-import { counted, plural } from '../text/quantities.ts';
+import { many, plural } from '../text/quantities.ts';
 import { crc32c } from '../wire/crc32c.ts';
 import type { Context, PartitionState, Phrase, Phrases, TopicState } from './description.ts';
 import { subjectText } from './fields.ts';
@@ -111,7 +111,7 @@ function topicsPhrase(topics: readonly Topic[], cluster: string | null | undefin
     if (before !== undefined) for (const change of changesOf(say.topic(name), before, state)) changes.push(change);
   }
   if (changes.length > 0) return { text: listed(changes, String, '; '), isChange: true };
-  return { text: clauses(topics.length !== 1 && counted(topics.length, 'topic'), stateText(all)) };
+  return { text: clauses(topics.length !== 1 && many(topics.length, 'topic'), stateText(all)) };
 }
 
 function partitionStates({ partitions }: Topic): PartitionState[] {
@@ -137,7 +137,7 @@ function stateText(partitions: readonly PartitionState[]): string {
   const short = partitions.filter(({ isUnderReplicated }) => isUnderReplicated).length;
   const isr = partitions[0]?.isr;
   return clauses(
-    counted(partitions.length, 'partition'),
+    many(partitions.length, 'partition'),
     leaders.size > 0 && `${plural(leaders.size, 'leader')} ${numbersText(leaders)}`,
     isr && partitions.every((each) => each.isr === isr) && `ISR ${isr}`,
     offline > 0 && `${offline} without leader`,

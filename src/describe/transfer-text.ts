@@ -1,5 +1,5 @@
 import { type Group, sumOf } from '../printed/grouped.ts';
-import { bytesText, counted, durationText } from '../text/quantities.ts';
+import { bytesText, durationText, many } from '../text/quantities.ts';
 import type { Phrase } from './description.ts';
 import type { Moved, Transfer } from './transfer.ts';
 import { clauses, dateText, joined, LISTED, listed, partitionsText } from './words.ts';
@@ -16,7 +16,7 @@ export function transferRequest({ kind, group, settings, age, newSessions, parti
       detail: clauses(bytes > 0 && bytesText(bytes), settings, age && ageText(age, isRun)),
     };
   }
-  const detail = clauses(settings, newSessions > (isRun ? 1 : 0) && `asks for ${counted(newSessions, 'new session')}`);
+  const detail = clauses(settings, newSessions > (isRun ? 1 : 0) && `asks for ${many(newSessions, 'new session')}`);
   const hasOffsets = !(isRun && all.some(hasRecords));
   const partText = (part: Part) =>
     joined(' ', nameOf(part), hasOffsets && offsetsText(part, ({ offset }) => (offset < 0 ? '' : `${offset}`)));
@@ -108,8 +108,8 @@ function offsetsText(part: Part, textOf: (moved: Moved) => string): string {
 
 function recordsText(part: Part): string {
   const records = sumOf(part, (each) => each.records);
-  if (part.some(({ isUncounted }) => isUncounted)) return records === 0 ? 'uncounted records' : `at least ${counted(records, 'record')}`;
-  return records === 0 && part[0].bytes > 0 ? 'control batch' : counted(records, 'record');
+  if (part.some(({ isUncounted }) => isUncounted)) return records === 0 ? 'uncounted records' : `at least ${many(records, 'record')}`;
+  return records === 0 && part[0].bytes > 0 ? 'control batch' : many(records, 'record');
 }
 
 function rangeText({ first, next }: Moved): string {

@@ -1,35 +1,33 @@
-import type { Losses, SummaryRecord } from '../printed/records.ts';
+import type { SummaryRecord } from '../printed/records.ts';
 import { counted } from '../text/quantities.ts';
+import { countedLosses, edgeBytes } from './losses.ts';
+
+export interface SummaryStyle {
+  /** The API whose exchanges are counted, where the output is about other APIs too. */
+  readonly countedApi?: string | undefined;
+  /** Scripts read the summary where stderr is not a terminal, so only a terminal is spared the parts that can mislead. */
+  readonly isTerminal?: boolean;
+}
 
 /** The closing summary: a headline, and one indented line for each kind of count. */
-export function summaryLines(summary: SummaryRecord, countedApi?: string): string[] {
+export function summaryLines(summary: SummaryRecord, { countedApi, isTerminal = false }: SummaryStyle = {}): string[] {
   const { connections, frames, firstTime, lastTime } = summary;
   const span = firstTime === null || lastTime === null ? 'no timestamps' : `${firstTime} to ${lastTime}`;
-  const lost = lossTexts(summary.lost);
+  const lost = countedLosses(summary.lost).map(
+    ({ code, count, bytes }) => `${code} ${count}${bytes === 0 ? '' : ` (${counted(bytes, 'byte')})`}`,
+  );
   const edges = edgeBytes(summary.lost);
   if (connections.tls > 0) lost.push(`${counted(connections.tls, 'TLS connection')} not decrypted (see --keylog)`);
+  const exchanges = `  exchanges    ${exchangesText(summary)}${countedApi === undefined ? '' : ` (${countedApi})`}`;
+  const skipped = `  skipped      ${counted(edges, 'byte')} in flight when the capture began or ended${isTerminal ? '' : ' (normal)'}`;
   return [
     `read ${counted(summary.packets, 'packet')}, ${counted(summary.bytes, 'byte')}, ${span}`,
     `  connections  ${connections.kafka} Kafka, ${connections.tls} TLS, ${connections.other} other`,
     `  frames       ${counted(frames.requests, 'request')}, ${counted(frames.responses, 'response')}`,
-    `  exchanges    ${exchangesText(summary)}${countedApi === undefined ? '' : ` (${countedApi})`}`,
-    ...(edges === 0 ? [] : [`  skipped      ${counted(edges, 'byte')} in flight when the capture began or ended (normal)`]),
+    ...(isTerminal && countedApi !== undefined ? [] : [exchanges]),
+    ...(edges === 0 ? [] : [skipped]),
     `  lost         ${lost.join(', ') || (edges === 0 ? 'nothing' : 'nothing else')}`,
   ];
-}
-
-/** `tcp-gap 3 (1448 bytes)` for each code, without what the capture's edges explain. */
-export function lossTexts(lost: Losses): string[] {
-  return Object.entries(lost).flatMap(([code, loss]) => {
-    const count = loss.count - (loss.atEdges?.count ?? 0);
-    const bytes = loss.bytes - (loss.atEdges?.bytes ?? 0);
-    return count === 0 ? [] : [`${code} ${count}${bytes === 0 ? '' : ` (${counted(bytes, 'byte')})`}`];
-  });
-}
-
-/** Bytes of the exchanges that were in flight when the capture began or ended. */
-export function edgeBytes(lost: Losses): number {
-  return Object.values(lost).reduce((sum, { atEdges }) => sum + (atEdges?.bytes ?? 0), 0);
 }
 
 function exchangesText({ exchanges: { complete, partial, unanswered }, filteredOut = 0 }: SummaryRecord): string {

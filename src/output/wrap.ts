@@ -3,6 +3,9 @@ import { columnsOf } from './text.ts';
 
 const CONTINUATION = ' \\';
 
+/** A blank, unless it stands between a number and its unit. */
+const WORD_BREAK = /(?<!\d) | (?!(?:ms|s|min|h|d|hours?|days?|[kMG]?B|[KMGT]iB)(?:[,.;:) ]|$))/;
+
 /**
  * The text in lines of at most `columns` columns, broken between words; inside a word only where it is longer than a whole line, and then
  * behind a dot, dash or the like if there is one. Expects safe text without colours: those are put on each line afterwards, since a colour
@@ -24,7 +27,7 @@ function wrapWords(text: string, columns: number, cut: typeof piecesOf): string[
   const lines: string[] = [];
   let line: string | null = null;
   let left = columns;
-  for (const word of text.split(' ').map(unwrapped)) {
+  for (const word of text.split(WORD_BREAK).map(unwrapped)) {
     const width = columnsOf(word);
     if (line !== null && width < left) {
       line += ` ${word}`;

@@ -9,6 +9,8 @@ const LISTED_BROKERS = 5;
 /** Shorter times are left out. */
 const NOTABLE_MILLIS = 100;
 const MANY_CONNECTIONS = 10;
+/** In the text of each step that states how long a connection stalled. */
+export const STALL_LABEL = 'stall:';
 
 export function clientKey({ clientId, client }: Pick<StepRow, 'clientId' | 'client'>): string {
   return `${hostOf(client)} ${clientId ?? ''}`;
@@ -45,7 +47,9 @@ export function brokersText(steps: readonly StepRow[]): string {
 }
 
 /** From the first request to the last response. Beside a few connects it would read as the time that connecting took. */
-export function spanText({ kind, count, firstTime, lastTime }: StepRow): string {
+export function spanText({ kind, count, apiName, text, firstTime, lastTime }: StepRow): string {
+  // A stall has its duration in its text; the time of its packets would be a second one.
+  if (apiName === null && text.includes(STALL_LABEL)) return '';
   if (kind === 'connection' && count < MANY_CONNECTIONS) return '';
   const millis = Date.parse(lastTime ?? '') - Date.parse(firstTime ?? '');
   return millis >= NOTABLE_MILLIS ? durationText(millis) : '';

@@ -22,7 +22,7 @@ export function plural(count: number, noun: string): string {
   return count === 1 ? noun : `${noun}${noun.endsWith('ch') && !noun.endsWith('epoch') ? 'es' : 's'}`;
 }
 
-/** `1 byte`, `7221 bytes` */
+/** `1 byte`, `7221 bytes`: for diagnostics, which scripts read, and for lengths in a message. */
 export function counted(count: number, noun: string): string {
   return `${count} ${plural(count, noun)}`;
 }
@@ -32,16 +32,18 @@ export function countedWere(count: number, noun: string): string {
   return `${counted(count, noun)} ${count === 1 ? 'was' : 'were'}`;
 }
 
-/** `7,221 packets`: for totals, which nobody searches for. */
+/** `7,221 packets`: for all other counts. */
 export function many(count: number, noun: string): string {
   return `${countText(count)} ${plural(count, noun)}`;
 }
 
-/** An amount of traffic: `2,833 B`, `105 kB`, `2.5 MB`. */
+/** An amount of traffic: `891 B`, `2.8 kB`, `105 kB`, `2.5 MB`. */
 export function bytesText(bytes: number): string {
-  if (bytes < 1e4) return `${countText(bytes)} B`;
-  if (bytes < 1e6) return `${Math.round(bytes / 1e3)} kB`;
-  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
+  // Each bound is where rounding reaches the next form.
+  if (bytes < 999.5) return `${Math.round(bytes)} B`;
+  if (bytes < 9950) return `${(bytes / 1e3).toFixed(1)} kB`;
+  if (bytes < 999_500) return `${Math.round(bytes / 1e3)} kB`;
+  return bytes < 999_950_000 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
 }
 
 /** A limit or a buffer, which people set in powers of two: `1000 bytes`, `50 MiB`. */
@@ -51,10 +53,11 @@ export function sizeText(bytes: number): string {
   return `${tenths(bytes / 1024 ** unit)} ${BINARY_UNITS[unit]}`;
 }
 
-/** A latency, in one unit as far as it goes, so that a column can be compared: `0.33 ms`, `4.1 ms`, `1480 ms`, `12.0 s`. */
+/** A latency, in the units of {@link durationText}, but with trailing zeros so that a column lines up: `0.30 ms`, `4.0 ms`, `640 ms`, `1.5 s`. */
 export function millisText(millis: number): string {
   const distance = Math.abs(millis);
-  if (distance >= 1e4) return `${(millis / 1e3).toFixed(1)} s`;
+  if (millis >= 1e5) return durationText(millis);
+  if (distance >= 999.5) return `${(millis / 1e3).toFixed(1)} s`;
   return `${millis.toFixed(distance < 1 ? 2 : distance < 10 ? 1 : 0)} ms`;
 }
 
@@ -63,7 +66,7 @@ export function exactMillisText(millis: number, decimals = 3): string {
   return `${millis.toFixed(decimals)} ms`;
 }
 
-/** `200 ms`, `68 s`, `1 h`, `27.8 h`; for a sentence, in words: `68 seconds`, `1 hour`. */
+/** `200 ms`, `68 s`, `1 h`, `27.8 h`. Only a config's value in a sentence is spelled out: `7 days`, `1 hour`. */
 export function durationText(millis: number, style: 'symbols' | 'words' = 'symbols'): string {
   // Below two of a unit, a tenth of it is too coarse.
   const unit = TIME_UNITS.find((each) => millis === each.millis || millis >= (each.symbol === 's' ? 1 : 2) * each.millis);

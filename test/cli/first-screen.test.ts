@@ -11,9 +11,9 @@ import { onTerminal } from '../helpers/terminal.ts';
 const CUT = 'captures/incident-max-message-bytes.pcap.gz';
 const LOSSY = 'captures/kafka2.8-gap-in-response-v4.pcap';
 
-test('summary mentions the edges of a capture once, and nothing on stderr', async (t) => {
+test('summary mentions the network and the edges of a capture below the findings, and nothing on stderr', async (t) => {
   const { stdout, stderr } = await runCli(['summary', '-f', 'table', CUT]);
-  t.regex(stdout, /^Capture edges \(normal\): \d+ connections began earlier, 416 B in flight skipped$/m);
+  t.regex(stdout, /^What stands out$.*^Network: .*^\d+ connections began before the capture\.\nSkipped 416 B of messages in flight /ms);
   t.notRegex(stdout, /^Lost/m);
   t.is(stderr, '');
 });
@@ -51,5 +51,5 @@ test('routine rows get a table only with --rows', async (t) => {
 });
 
 linuxTest('diff prints its answer before the warnings of its captures', async (t) => {
-  t.regex(await onTerminal(`kafka_dissect diff ${LOSSY} ${LOSSY}`), /^(?:(?!tcp-gap: ).)*configs differ.*tcp-gap: /s);
+  t.regex(await onTerminal(`kafka_dissect diff ${LOSSY} ${LOSSY} -f table 2>&1 | cat`), /^(?:(?!tcp-gap: ).)*configs differ.*tcp-gap: /s);
 });

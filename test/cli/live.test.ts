@@ -8,6 +8,7 @@ import { pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { ended, runCli, runScript, startCli } from '../helpers/run-cli.ts';
 import { openCapture, sampleCapture, sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
+import { onTerminal } from '../helpers/terminal.ts';
 
 const PCAP_HEADER_BYTES = 24;
 
@@ -75,6 +76,11 @@ linuxTest('--interface runs tcpdump with the filter and reads what it captures',
   t.is(code, 3, stderr);
   t.like(JSON.parse(stdout), { status: 'complete', capture: 'eth7' });
   t.regex(stderr, /eth7: packets-dropped: 2 packets dropped by the kernel or tcpdump/);
+});
+
+linuxTest('--interface says on a terminal that it is listening', async (t) => {
+  const { PATH } = fakeProgram(t, 'tcpdump', '/bin/cat "$capture"');
+  t.regex(await onTerminal(`PATH=${PATH} kafka_dissect -i eth7`), /^kafka-dissect: listening on eth7; press Ctrl-C to stop\n/);
 });
 
 linuxTest('--interface takes dumpcap where there is no tcpdump', async (t) => {

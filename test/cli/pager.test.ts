@@ -11,7 +11,7 @@ const WARNING = 'kafka-dissect: warning: ';
 const PAGED = 'paged: ';
 
 /** Drawn where reading takes long, and wiped off again. */
-const BAR = /[█░]{20} .*?s left/gs;
+const BAR = /[█░]{20} .*? left|Reading: .*? requests?/gs;
 
 /** What a terminal of 24 lines shows at last of a command whose pager marks each line. */
 async function shownLines(command: string, pager = `sed 's/^/${PAGED}/'`): Promise<string[]> {
@@ -29,7 +29,7 @@ for (const command of ['', 'summary ', 'explain DescribeConfigs # ', '--help # '
   });
 }
 
-for (const command of ['timeline', '-f line']) {
+for (const command of ['traffic', '-f line']) {
   linuxTest(`kafka-dissect ${command} prints less than a screen: the answer comes first, then the warnings`, async (t) => {
     const lines = await shownLines(`kafka_dissect ${command} ${CAPTURE}`);
     const end = lines.lastIndexOf('');
@@ -89,7 +89,7 @@ linuxTest('output is paged where the pipe to the pager has no file descriptor, a
 linuxTest('where there is no answer, what goes to stderr is shown all the same', async (t) => {
   t.regex(
     (await shownLines(`kafka_dissect --client-id nobody ${CAPTURE}`)).join('\n'),
-    /^kafka-dissect: [\s\S]*\n {2}exchanges {4}none passes/,
+    /^kafka-dissect: No exchange matches --client-id nobody/,
   );
   t.regex((await shownLines('kafka_dissect no-such.pcap')).join('\n'), /no such file/);
 });

@@ -38,14 +38,14 @@ linuxTest('lines are cut to the terminal, and not with --full', async (t) => {
 });
 
 /** A program that shows the bar of a file for a while, with a line said meanwhile. */
-function progressProgram(path: string): string {
+function progressProgram(path: string, inputBytes = 500_000): string {
   return `
 import { Progress } from '${process.cwd()}/dist/src/cli/run/progress.js';
 import { Inputs } from '${process.cwd()}/dist/src/cli/run/inputs.js';
 import { ProcessStreams } from '${process.cwd()}/dist/src/cli/io/process-streams.js';
 const wait = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 const streams = new ProcessStreams();
-const totals = () => ({ inputBytes: 5000, packets: 1, frames: { requests: 1 } });
+const totals = () => ({ inputBytes: ${inputBytes}, packets: 1, frames: { requests: 1 } });
 const progress = Progress.of(await Inputs.resolve({ inputs: ['${path}'] }, streams), streams, false, totals);
 if (progress === null) process.stderr.write('no bar\\n');
 else {
@@ -58,11 +58,18 @@ else {
 }
 
 linuxTest('a bar says how far reading is, on a terminal that shows nothing else, and leaves nothing behind', async (t) => {
-  const program = scratchFile(t, 'progress.mjs', progressProgram(scratchFile(t, 'x', new Uint8Array(20_000))));
+  const program = scratchFile(t, 'progress.mjs', progressProgram(scratchFile(t, 'x', new Uint8Array(2_000_000))));
   const sent = await onTerminal(`${process.execPath} ${program} | cat`);
-  t.regex(sent, /25% {2}5,000 B of 20 kB {2}1 packet {2}\S+ left/);
+  t.regex(sent, /█{5}░{15} 25% {2}500 kB of 2\.0 MB {2}1 packet {2}\d+ s left/);
   t.regex(sent, /\u001b\[2Ka line\n/);
   t.true(sent.endsWith('\u001b[0Jthe end\n'), JSON.stringify(sent.slice(-80)));
+});
+
+linuxTest('counts replace the bar once the last piece of a file is being read', async (t) => {
+  const program = scratchFile(t, 'progress.mjs', progressProgram(scratchFile(t, 'x', new Uint8Array(20_000)), 20_000));
+  const sent = await onTerminal(`${process.execPath} ${program} | cat`);
+  t.regex(sent, /Reading: 1 packet, 1 request/);
+  t.notRegex(sent, /%|█/);
 });
 
 for (const [title, command] of [

@@ -1,6 +1,7 @@
 import test from 'ava';
+import { wrapText } from '../../src/output/wrap.ts';
 import { configQuantity, meaningOf } from '../../src/text/config-values.ts';
-import { counted, durationText, many } from '../../src/text/quantities.ts';
+import { bytesText, counted, durationText, many, millisText } from '../../src/text/quantities.ts';
 
 for (const [millis, symbols, words] of [
   [0.254, '0.25 ms', '0.25 ms'],
@@ -32,4 +33,22 @@ for (const [key, value, inSentence, inTable] of [
 test('nouns agree with their count', (t) => {
   const texts = [counted(1, 'batch'), counted(2, 'batch'), counted(0, 'epoch'), many(7221, 'packet')];
   t.deepEqual(texts, ['1 batch', '2 batches', '0 epochs', '7,221 packets']);
+});
+
+test('a size changes its unit where rounding would give a fourth digit', (t) => {
+  const texts = [0, 999, 1000, 3146, 9949, 9950, 999_499, 999_500, 999_950_000].map(bytesText);
+  t.deepEqual(texts, ['0 B', '999 B', '1.0 kB', '3.1 kB', '9.9 kB', '10 kB', '999 kB', '1.0 MB', '1.0 GB']);
+});
+
+test('a latency has the unit that a duration of the same length has', (t) => {
+  const millis = [0.33, 4.1, 640, 1500, 9879, 150_000];
+  t.deepEqual(millis.map(millisText), ['0.33 ms', '4.1 ms', '640 ms', '1.5 s', '9.9 s', '2.5 min']);
+  t.deepEqual(
+    millis.map((each) => durationText(each)),
+    millis.map(millisText),
+  );
+});
+
+test('a line is not broken between a number and its unit', (t) => {
+  t.deepEqual(wrapText('waited for 3.1 s, sent 12 samples', 14), ['waited for', '3.1 s, sent 12', 'samples']);
 });

@@ -89,12 +89,17 @@ export function plural(count: number, noun: string): Message {
 
 /** `3 connections` */
 export function counted(count: number, noun: string): Message {
-  return plain(quantities.counted(count, noun));
+  return plain(quantities.many(count, noun));
 }
 
-/** `7 days`, `2.5 hours`, `200 ms` */
+/** `7,221` */
+export function number(count: number): Message {
+  return plain(quantities.countText(count));
+}
+
+/** `2.5 min`, `9.9 s`, `200 ms` */
 export function duration(millis: number): Message {
-  return plain(Number.isNaN(millis) ? 'an unknown time' : quantities.durationText(millis, 'words'));
+  return plain(Number.isNaN(millis) ? 'an unknown time' : quantities.durationText(millis));
 }
 
 /** `50 MiB`, `1000 bytes` */

@@ -1,5 +1,6 @@
 import { sumOf } from '../../printed/grouped.ts';
 import { type Message, message, plain } from '../../printed/message.ts';
+import { bytesText } from '../../text/quantities.ts';
 import type { Finding, Rule } from '../findings/rule.ts';
 import * as say from '../findings/say.ts';
 import { captureLosses } from '../findings/tcp.ts';
@@ -35,7 +36,7 @@ export const captureIncomplete: Rule = {
     const lost = captureLosses(cluster);
     const found = losses.flatMap(([code, what]) => (lost[code] === undefined ? [] : { ...lost[code], what }));
     if (found.length > 0) {
-      const parts = found.map(({ bytes, what }) => message`${what}${bytes === 0 ? '' : message` (${say.bytes(bytes)})`}`);
+      const parts = found.map(({ bytes, what }) => message`${what}${bytes === 0 ? '' : message` (${plain(bytesText(bytes))})`}`);
       yield unseen(
         message`The capture is incomplete, so findings may be missing: ${say.listed(parts)}`,
         sumOf(found, ({ count }) => count),

@@ -36,7 +36,7 @@ export const fetchBusyLoop: Rule = {
       yield {
         message: say.joined(
           ', because ',
-          message`${who} fetched in a busy loop: ${count} empty responses in ${say.duration(elapsed(first, last))}`,
+          message`${who} fetched in a busy loop: ${say.counted(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
           setting,
         ),
         count,

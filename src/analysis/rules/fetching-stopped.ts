@@ -43,7 +43,7 @@ export const fetchingStopped: Rule = {
         topic,
         same.map((each) => each.position),
       );
-      const unread = message`it has not read the ${count} records of the next ${say.duration((to - from) * 1000)}`;
+      const unread = message`it has not read the ${say.counted(count, 'record')} of the next ${say.duration((to - from) * 1000)}`;
       yield {
         message: message`${consumer(cluster, position)} stopped fetching ${where} but stayed connected: ${unread}`,
         doubt: message`the capture cannot tell a hang from a pause or a reassignment`,

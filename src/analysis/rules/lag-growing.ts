@@ -125,6 +125,8 @@ function byProcess(positions: Group<FetchPosition>): Group<FetchPosition>[] {
 function findingOf({ origins, group, topic, partitions }: Reading, { from, peak, end, latest }: Rise, produced: number): Finding {
   const who = group === null ? say.sender(origins[0]) : message`group ${say.group(group)}`;
   const millis = (peak.time - from.time) * 1000;
+  // The tables give the lag at the start and the end of the capture, which differs by what was written since a commit.
+  const measured = group === null ? '' : ' (measured at its commits)';
   const isRecovering = latest.value < (from.value + peak.value) / 2;
   const effect = message`${who} fell ${say.counted(peak.value, 'record')} behind on topic ${say.topic(topic)}`;
   const growthOf = ({ lag }: Reading['partitions'][number]) => maxOf(lag, ({ value }) => value) - (lag[0]?.value ?? 0);
@@ -132,10 +134,10 @@ function findingOf({ origins, group, topic, partitions }: Reading, { from, peak,
   return {
     message: say.joined(
       '; ',
-      message`${who} fell behind on topic ${say.topic(topic)}: its lag grew from ${from.value} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}, while ${produced} were written`,
+      message`${who} fell behind on topic ${say.topic(topic)}: its lag grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}, while ${say.number(produced)} were written`,
       end
         ? message`it caught up ${say.duration((end.time - peak.time) * 1000)} later`
-        : isRecovering && message`it has fallen to ${latest.value} since`,
+        : isRecovering && message`it has fallen to ${say.number(latest.value)} since`,
     ),
     count: peak.value,
     first: instantAt(from.time),

@@ -52,7 +52,7 @@ export const partitionHot: Rule = {
       const certain = flows.filter(({ records }) => records > total - written(hot)).map(({ origin }) => origin);
       const [origin = producer] = certain;
       const from = message`${flows.length === 1 ? 'all' : 'among them those'} from ${say.listed([origin, ...certain].map(say.sender))}`;
-      const share = message`${written(hot)} of the ${total} records written to ${among}, ${from}`;
+      const share = message`${written(hot)} of the ${say.counted(total, 'record')} written to ${among}, ${from}`;
       yield {
         message: mayBeSticky
           ? message`${partitionsIn(topic, [hot])} took ${share}: it is hot, unless they have no key and stick to it for a large batch.size`

@@ -3,7 +3,7 @@ import { clauses, joined, listed } from '../../describe/words.ts';
 import type { Closing, Exchange, KafkaConnection } from '../../kafka/exchange.ts';
 import { API_VERSIONS, apiKeysOf, apiNames, FIND_COORDINATOR, LEAVE_GROUP } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
-import { counted, durationText } from '../../text/quantities.ts';
+import { durationText, many } from '../../text/quantities.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';
 import { SLOW_MILLIS } from './classify.ts';
@@ -65,7 +65,7 @@ export class Use {
 const NO_LEAVE = 'without LeaveGroup';
 
 export function connectionsText(count: number): string {
-  return count === 1 ? 'a connection' : counted(count, 'connection');
+  return count === 1 ? 'a connection' : many(count, 'connection');
 }
 
 export function connectEntry({ client, server, tls }: KafkaConnection, at: PacketPosition, { software }: Use): Entry {

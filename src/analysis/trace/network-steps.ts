@@ -1,7 +1,8 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { clauses, joined } from '../../describe/words.ts';
+import { STALL_LABEL } from '../../printed/step-words.ts';
 import type { ConnectionFacts, Stall } from '../../tcp/connection-facts.ts';
-import { counted, durationText } from '../../text/quantities.ts';
+import { durationText, many } from '../../text/quantities.ts';
 import type { TlsAlert } from '../../tls/tls-facts.ts';
 import { stalls } from '../findings/paths.ts';
 import { carriesKafka, isForKafka, isIgnored, isTls, otherSide, tcpConnections } from '../findings/tcp.ts';
@@ -39,7 +40,11 @@ export function networkEntries(
     ...stalls(cluster).flatMap((stall) => {
       if (stall.kind === 'unanswered' && isRead(stall.stream)) return [];
       const folding = stall.kind === 'unanswered' ? foldings.connect : foldings.fault;
-      return entry(stall, folding, stall.first, stall.last, (count) => times(stallText(stall), count));
+      // Stalls of the same number of whole seconds fold into one step.
+      const foldedText = stallText(stall, `at least ${durationText(Math.floor(stall.millis / 1000) * 1000)}`);
+      const exactText = stallText(stall, `${stall.outcome === 'recovered' ? '' : 'at least '}${durationText(stall.millis)}`);
+      const text = (count: number) => (count === 1 ? exactText : times(foldedText, count));
+      return { ...entry(stall, folding, stall.first, stall.last, text), key: `${stall.outcome === 'recovered'} ${foldedText}` };
     }),
   ]);
 }
@@ -55,7 +60,7 @@ function entry(
 }
 
 function times(text: string, count: number): string {
-  return count === 1 ? text : `${text} (${count} times)`;
+  return count === 1 ? text : `${text} (${many(count, 'time')})`;
 }
 
 function unreadEntries(facts: ConnectionFacts): NetworkEntry[] {
@@ -82,16 +87,14 @@ function unreadEntries(facts: ConnectionFacts): NetworkEntry[] {
   return entries;
 }
 
-function stallText({ kind, sender, millis, outcome, retransmissions, passed, ttls }: Stall): string {
-  // In whole seconds, so that equal waits fold.
-  const time = `${outcome === 'recovered' ? '' : 'at least '}${durationText(Math.floor(millis / 1000) * 1000)}`;
+function stallText({ kind, sender, retransmissions, passed, ttls }: Stall, time: string): string {
   if (kind === 'foreign-reset')
     return `the ${sender} got a reset from something in between${ttls ? ` (TTL ${ttls[0]}, not ${ttls[1]})` : ''}`;
-  if (kind === 'zero-window') return `stall: the ${otherSide(sender)} did not read for ${time} (zero window)`;
+  if (kind === 'zero-window') return `${STALL_LABEL} the ${otherSide(sender)} did not read for ${time} (zero window)`;
   if (kind === 'unanswered') return `the server acknowledged data, and sent none for ${time}`;
   return clauses(
-    `network stall: the ${sender}'s data was not acknowledged for ${time}`,
-    retransmissions > 0 && counted(retransmissions, 'retransmission'),
+    `network ${STALL_LABEL} the ${sender}'s data was not acknowledged for ${time}`,
+    retransmissions > 0 && many(retransmissions, 'retransmission'),
     passed === 'smaller-segments' && 'smaller segments passed',
   );
 }

@@ -5,7 +5,7 @@ import { clauses, joined, listed } from '../../describe/words.ts';
 import { grouped } from '../../printed/grouped.ts';
 import { apiNames } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
-import { counted, durationText } from '../../text/quantities.ts';
+import { countText, durationText, many } from '../../text/quantities.ts';
 import { elapsed } from '../instants.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './rhythm.ts';
 import type { Step } from './step.ts';
@@ -18,7 +18,7 @@ const DRY_MILLIS = 30_000;
 export function stepText(step: Step, hasForeignResets: boolean): string {
   const { entry, count, notes, pauseMillis, isRecurring, maxLatencyMillis } = step;
   const { happening, transfer, description, apiKey, isLate } = entry;
-  const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${count}`);
+  const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${countText(count)}`);
   return joined(
     '; ',
     happening?.text(count, [...notes], hasForeignResets) ?? `${head} ${transfer === null ? requestsText(step) : runText(step, transfer)}`,
@@ -43,7 +43,7 @@ function requestsText({ descriptions, hasVaried }: Step): string {
     return arrow(requests, hasVaried ? `last: ${result}` : result);
   });
   const others = alike.slice(SHOWN_REQUESTS).flat().length;
-  return joined('; ', ...shown, others > 0 && counted(others, 'other request'));
+  return joined('; ', ...shown, others > 0 && many(others, 'other request'));
 }
 
 function runText({ entry, count, first, last, lastRecords, longestGapMillis, isRecurring }: Step, transfer: Transfer): string {

@@ -8,7 +8,7 @@ import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Call, Closing, ConnectionName, KafkaConnection } from '../../kafka/exchange.ts';
 import { MAX_TRACE_BYTES } from '../../limits.ts';
 import { hostOf } from '../../printed/address.ts';
-import { counted } from '../../text/quantities.ts';
+import { many } from '../../text/quantities.ts';
 import type { TlsAlert, TlsFacts } from '../../tls/tls-facts.ts';
 import { utf8Text } from '../../wire/text.ts';
 import { isAfter } from '../instants.ts';
@@ -94,8 +94,7 @@ export class Tracer {
     if (this.stoppedAt !== null) return;
     const client = this.#clientOn(this.#linkOf(connection), connection, clientId, first);
     if (!this.#isInWindow(first) || !this.choosesAllOf(connection, client.clientId)) return;
-    const text = (count: number) =>
-      `${counted(count, 'request')} of the unknown API ${apiKey} → ${response ? 'not decoded' : 'no response'}`;
+    const text = (count: number) => `${many(count, 'request')} of the unknown API ${apiKey} → ${response ? 'not decoded' : 'no response'}`;
     const entry = happeningEntry(text(1), foldings.lookup, { ...connection, first, last: response?.last ?? first }, { text, notes: [] });
     this.#add(client, { ...entry, apiKey });
   }

@@ -1,5 +1,5 @@
 import { type TrafficAnswer, trafficAnswer } from '../../library/traffic.ts';
-import { candidateRows, showAllTraffic, showTraffic } from '../../output/tables/flow-tables.ts';
+import { candidateRows, LOSSES_IN_HEADING, showAllTraffic, showTraffic } from '../../output/tables/flow-tables.ts';
 import type { TrafficRow } from '../../printed/traffic-rows.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { trafficOptions } from '../arguments/options.ts';
@@ -25,9 +25,11 @@ export async function run(parsed: Arguments<typeof trafficOptions>, streams: Str
       if (isScreen) return candidateRows(answer.rows(record), leftOut);
       return !printsTables(parsed, streams) || parsed.rows === 'topic' ? answer.rows(record) : answer.query(record).tableRows();
     };
-    const show: ShowRows<TrafficRow> = isScreen
-      ? (...given) => showTraffic(...given, leftOut, lost)
-      : { inParts: (...given) => showAllTraffic(...given, lost) };
+    const showScreen: ShowRows<TrafficRow> = (shown, printer, cells) => {
+      if (shown.length > 0) run.markReported(LOSSES_IN_HEADING);
+      return showTraffic(shown, printer, cells, leftOut, lost);
+    };
+    const show: ShowRows<TrafficRow> = isScreen ? showScreen : { inParts: (...given) => showAllTraffic(...given, lost) };
     await printAnswer(run, parsed, { ...answer, rows }, show);
   });
 }

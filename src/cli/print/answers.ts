@@ -1,4 +1,5 @@
 import type { Scope } from '../../analysis/scope/scope.ts';
+import { type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import { safeJson } from '../../output/safe-text.ts';
 import { Cells } from '../../output/tables/cells.ts';
 import type { TimeSpan } from '../../output/tables/row-times.ts';
@@ -46,6 +47,7 @@ export class RowPrinter<Row extends object> {
   readonly #type: string | null;
   readonly #sheet: WriteSheet | null;
   #hasMatch = false;
+  #hasLossRow = false;
 
   static async create<Row extends object>(parsed: AnswerArguments, show: ShowRows<Row>, run: Run): Promise<RowPrinter<Row>> {
     const { inputs, redactor, streams } = run;
@@ -116,12 +118,15 @@ export class RowPrinter<Row extends object> {
     if (scope.filter !== null) yield printer.text(cells.notable(filterHeading(scope.filter, scope, this.#run)));
     if ('inParts' in show) yield* show.inParts(joined(read, rest), printer, cells);
     else yield show([...read, ...rest], printer, cells);
+    if (this.#hasLossRow && this.#run.streams.terminal !== null) this.#run.markReported(Object.keys(diagnosticCodes) as DiagnosticCode[]);
   }
 
   *#chosen(found: Iterable<Row>): Generator<Row> {
     for (const row of found) {
       this.#hasMatch ||= isMatch(row);
-      if (this.#type === null || ('type' in row && row.type === this.#type)) yield this.#run.redactor?.row(row) ?? row;
+      if (this.#type !== null && !('type' in row && row.type === this.#type)) continue;
+      this.#hasLossRow ||= describesLosses(row);
+      yield this.#run.redactor?.row(row) ?? row;
     }
   }
 }
@@ -129,6 +134,11 @@ export class RowPrinter<Row extends object> {
 /** Other rows are about the capture or its connections, and stay under a filter that they can't be compared with. */
 function isMatch({ type = '', code }: { readonly type?: string; readonly code?: string }): boolean {
   return code !== 'capture-incomplete' && !['capture', 'unseen', 'tls', 'notKafka', 'exposure', 'path'].includes(type);
+}
+
+/** A table with such a row lists all that was lost or not decrypted. */
+function describesLosses({ type, reason }: { readonly type?: string; readonly reason?: string }): boolean {
+  return type === 'capture' || (type === 'unseen' && (reason === 'lost' || reason === 'encrypted'));
 }
 
 function* joined<Item>(...lists: readonly Iterable<Item>[]): Generator<Item> {

@@ -6,7 +6,7 @@ import { apiNames, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
 import { withOptions } from '../../text/filter-words.ts';
 import { unwrapped } from '../../text/no-break.ts';
-import { countText } from '../../text/quantities.ts';
+import { countText, many } from '../../text/quantities.ts';
 import { commandText } from '../../text/shell.ts';
 import type { Run, RunPass } from '../run/run.ts';
 import { filterHints, filterText, shownOptions } from './filter-notes.ts';
@@ -28,6 +28,18 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
     run.note([headline, ...lines, ...commands.map((words) => `    ${commandOf(words, filter, run)}`)]);
   };
   const everyApi = ['--api', 'all', '-f', 'line'];
+  const { kafka, tls } = totals.connections;
+  if (kafka === 0 && tls > 0 && run.streams.errorTerminal !== null) {
+    const hasKeyLog = run.inputs.keyLogs.length > 0;
+    if (!hasKeyLog) run.markReported(['not-kafka']);
+    const keyLogHint = hasKeyLog ? [] : ['To decrypt TLS, give its secrets with --keylog FILE.'];
+    const summaryHint = 'Without secrets, summary still diagnoses the network and the handshakes. Try:';
+    return note(
+      `No ${what} could be read: ${many(tls, 'connection')} ${tls === 1 ? 'uses' : 'use'} TLS.`,
+      [...keyLogHint, summaryHint],
+      ['summary'],
+    );
+  }
   if (filter === null) {
     if (others.length > 0) note(`No ${what} in this capture.`, [`It has ${otherNames}. Try:`], ['summary'], everyApi);
     return;

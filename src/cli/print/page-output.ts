@@ -7,7 +7,7 @@ import { MAX_PAGE_BYTES } from '../../limits.ts';
 import { ExchangeSample } from '../../output/page/exchange-sample.ts';
 import { pageData } from '../../output/page/page-data.ts';
 import type { PageData } from '../../output/page/report.ts';
-import { counted } from '../../text/quantities.ts';
+import { many } from '../../text/quantities.ts';
 import { emptyPage, fillPage } from '../empty-page.ts';
 import type { OutputFile } from '../io/output-file.ts';
 import type { Run } from '../run/run.ts';
@@ -36,13 +36,23 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
 
   const caveats = [
     // A capture from an interface has no other end.
-    isCut && !inputs.isInterface && `Reading was interrupted: this page covers only the first ${counted(record.packets, 'packet')}.`,
+    isCut && !inputs.isInterface && `Reading was interrupted: this page covers only the first ${many(record.packets, 'packet')}.`,
     !isCut && run.isInterrupted && 'Reading was interrupted: findings and charts are complete, but later exchanges are missing.',
     filter && heading,
   ].filter((caveat) => typeof caveat === 'string');
   const inputArguments = inputs.canReadAgain && redactor === null ? inputs.words : null;
   const facts = { captures: inputs.names, record, caveats, inputArguments, isRedacted: redactor !== null, isFiltered: filter !== null };
   file.write(fittedPage(() => pageData(facts, overview, sample), sample));
+  if (!run.isQuiet && run.streams.errorTerminal !== null) run.conclude(`wrote ${file.name}: ${findingsText(overview.findings)}`);
+}
+
+/** `1 problem, 3 notices` */
+function findingsText(findings: readonly { readonly severity: string }[]): string {
+  const counts = ['problem', 'notice'].flatMap((severity) => {
+    const { length } = findings.filter((finding) => finding.severity === severity);
+    return length === 0 ? [] : many(length, severity);
+  });
+  return counts.join(', ') || 'no findings';
 }
 
 /** Only compressing shows how many exchanges fit. */

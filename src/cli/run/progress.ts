@@ -1,14 +1,14 @@
 import type { WriteStream } from 'node:tty';
 import type { MultiBar, SingleBar } from 'cli-progress';
 import type { Totals } from '../../dissection/contract.ts';
-import { bytesText, many } from '../../text/quantities.ts';
+import { READ_BYTES } from '../../limits.ts';
+import { bytesText, durationText, many } from '../../text/quantities.ts';
 import type { Streams } from '../io/streams.ts';
 import type { Inputs } from './inputs.ts';
 
 /** Between updates, and before the first: a run that is over by then needs no bar. */
 const UPDATE_MILLIS = 500;
-const OF_FILES = '{bar} {percentage}%  {read} of {size}  {packets}  {eta_formatted} left';
-const OF_LIVE_INPUT = 'Reading {live}: {packets}, {requests}. Ctrl-C shows the result.';
+const BAR_COLUMNS = 20;
 
 /** The last line of a terminal's stderr: how far the reading of files has come, or that a live input is being read. */
 export class Progress {
@@ -19,6 +19,7 @@ export class Progress {
   #bars: MultiBar | null = null;
   #bar: SingleBar | null = null;
   #isStopped = false;
+  readonly #startMillis = performance.now();
 
   /** Null without a terminal, and where the output itself shows progress. */
   static of(inputs: Inputs, { terminal, errorTerminal }: Streams, printsAtEnd: boolean, totals: () => Totals): Progress | null {
@@ -46,27 +47,35 @@ export class Progress {
     this.#bars = this.#bar = null;
   }
 
-  async #update({ inputBytes, packets, frames }: Totals): Promise<void> {
-    const { bytes, live, isInterface } = this.#inputs;
+  async #update(totals: Totals): Promise<void> {
     // Until bytes come through a pipe, sudo or ssh may be asking for a password on this terminal.
-    if (inputBytes === 0 && !isInterface) return;
+    if (totals.inputBytes === 0 && !this.#inputs.isInterface) return;
     const { default: progress } = await import('cli-progress');
     if (this.#isStopped) return;
-    const done = Math.min(inputBytes, bytes);
-    const counts = { packets: many(packets, 'packet'), requests: many(frames.requests, 'request') };
-    const texts = { ...counts, live: isInterface ? live : 'a pipe', read: bytesText(done), size: bytesText(bytes) };
-    if (this.#bar !== null) return this.#bar.update(done, texts);
+    const payload = { line: this.#lineOf(totals) };
+    if (this.#bar !== null) return this.#bar.update(payload);
     const options = {
       stream: this.#terminal,
-      format: live === undefined ? OF_FILES : OF_LIVE_INPUT,
+      format: '{line}',
       clearOnComplete: true,
       forceRedraw: true,
       gracefulExit: false,
       linewrap: true,
-      barsize: 20,
-      formatTime: (seconds: number) => (seconds > 0 && Number.isFinite(seconds) ? `${seconds}s` : '?s'),
     };
-    this.#bars = new progress.MultiBar(options, progress.Presets.shades_classic);
-    this.#bar = this.#bars.create(bytes, done, texts);
+    this.#bars = new progress.MultiBar(options);
+    this.#bar = this.#bars.create(1, 0, payload);
+  }
+
+  #lineOf({ inputBytes, packets, frames }: Totals): string {
+    const { bytes, live, isInterface } = this.#inputs;
+    const counts = `${many(packets, 'packet')}, ${many(frames.requests, 'request')}`;
+    if (live !== undefined) return `${isInterface ? `Listening on ${live}` : 'Reading a pipe'}: ${counts}. Ctrl-C shows the result.`;
+    // Files are read ahead, and the last piece of a compressed file may hold most of its packets.
+    if (bytes - inputBytes < READ_BYTES) return `Reading: ${counts}`;
+    const share = inputBytes / bytes;
+    const bar = '█'.repeat(Math.floor(share * BAR_COLUMNS)).padEnd(BAR_COLUMNS, '░');
+    const secondsLeft = Math.ceil(((performance.now() - this.#startMillis) / 1000) * (1 / share - 1));
+    const position = `${Math.floor(100 * share)}%  ${bytesText(inputBytes)} of ${bytesText(bytes)}`;
+    return `${bar} ${position}  ${many(packets, 'packet')}  ${durationText(1000 * secondsLeft)} left`;
   }
 }

@@ -2,11 +2,15 @@ import { type Diagnostic, type DiagnosticCode, type DiagnosticSink, diagnosticCo
 import { DIAGNOSTICS_SHOWN_PER_CODE } from '../../limits.ts';
 import { safeText } from '../../output/safe-text.ts';
 import { captureName } from '../../printed/capture-name.ts';
+import type { ClosingNote } from './closing-note.ts';
 
 /** What the inputs turned out to be, which nobody should learn of only after a long run. */
 const URGENT: ReadonlySet<DiagnosticCode> = new Set(['capture-unreadable', 'key-log-unreadable', 'key-log-found']);
 /** `summary` has rows for these. */
 const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set(['not-kafka', 'sensitive-value-exposed', 'api-versions-fallback']);
+
+/** Warnings whose message says how to correct the command, so that a terminal shows them in full. */
+const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'key-log-damaged']);
 
 /** Settings of a {@link Reporter}. */
 export interface ReporterOptions {
@@ -35,6 +39,8 @@ interface Kind {
 export class Reporter implements DiagnosticSink {
   /** The closing summary; null where the pass didn't come so far. */
   closingLines: readonly string[] | null = null;
+  /** The warnings say why nothing was found, so that a terminal shows them in full. */
+  explainsResult = false;
   readonly #options: ReporterOptions;
   readonly #kinds = new Map<DiagnosticCode, Map<string, Kind>>();
   readonly #notices = new Map<DiagnosticCode, number>();
@@ -75,6 +81,19 @@ export class Reporter implements DiagnosticSink {
     const counts = [...this.#notices].map(([code, count]) => `${code} ${count}`);
     if (counts.length > 0) write(noteText([`hidden notices: ${counts.join(', ')} (--verbose prints each)`]));
     if (verbose || !showsSummary) write(noteText(this.closingLines));
+  }
+
+  /** Instead of {@link close}, for a terminal: prints the errors, and leaves the warnings to the note. Returns the codes that it printed. */
+  closeBriefly(note: ClosingNote): DiagnosticCode[] {
+    for (const code of [...this.#kinds.keys(), ...this.#notices.keys()]) {
+      const { severity, lost } = diagnosticCodes[code];
+      if (severity === 'error' || ACTIONABLE.has(code) || this.explainsResult) continue;
+      this.#kinds.delete(code);
+      if (severity === 'warning' && !lost) note.addWarning(code);
+    }
+    const printed = [...this.#kinds.keys()];
+    this.flush();
+    return printed;
   }
 
   #collect(diagnostic: Diagnostic): void {

@@ -1,4 +1,4 @@
-import type { Diagnostic } from '../../diagnostics.ts';
+import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import type { Totals } from '../../dissection/contract.ts';
 import { type Pass, Reading } from '../../library/reading.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
@@ -12,6 +12,7 @@ import { reportFailure } from '../failure.ts';
 import { StdoutWriter } from '../io/stdout-writer.ts';
 import type { Streams } from '../io/streams.ts';
 import { OutputError } from '../io/write-all.ts';
+import { ClosingNote } from './closing-note.ts';
 import { Inputs } from './inputs.ts';
 import type { InterfaceCapture } from './interface-capture.ts';
 import { Progress } from './progress.ts';
@@ -48,6 +49,9 @@ export class Run {
   readonly #parsed: RunArguments;
   /** They hold their diagnostics back until the output is complete. */
   readonly #reporters: Reporter[] = [];
+  /** Null where warnings and the closing summary are printed in full, or not at all. */
+  readonly #closingNote: ClosingNote | null;
+  #hasNotes = false;
   #conclusion = '';
   #current: { readonly reading: Reading; readonly names: readonly string[]; stop(): void } | null = null;
   #progress: Progress | null = null;
@@ -58,14 +62,16 @@ export class Run {
   static async of(parsed: RunArguments, streams: Streams, work: (run: Run) => Promise<void>): Promise<ExitCode> {
     const run = new Run(parsed, streams, await Inputs.resolve(parsed, streams), await redactorOf(parsed.redact));
     if (!parsed.noPager && !run.inputs.isLive) streams.allowPager();
-    for (const note of run.inputs.notes) run.note([note]);
+    const { notes } = run.inputs;
+    for (const note of run.#closingNote !== null && notes.length > 1 ? [notes.join('; ')] : notes) run.note([note]);
     try {
       await work(run);
       run.writer.flush();
     } catch (error) {
       return run.#fail(error);
     }
-    for (const reporter of run.#reporters) reporter.close();
+    if (run.#closingNote === null) for (const reporter of run.#reporters) reporter.close();
+    else run.#closeBriefly(run.#closingNote);
     streams.stderr(run.#conclusion);
     return run.#signalCode ?? run.#exitCode;
   }
@@ -76,6 +82,7 @@ export class Run {
     this.inputs = inputs;
     this.redactor = redactor;
     this.writer = new StdoutWriter(streams.stdout);
+    this.#closingNote = streams.errorTerminal === null || parsed.verbose || parsed.quiet ? null : new ClosingNote();
   }
 
   get isQuiet(): boolean {
@@ -104,10 +111,11 @@ export class Run {
     // The reporter outlives the pass, and a closure made here would keep the pass's model alive.
     const write = pass.isRepeat ? discard : this.#say.bind(this);
     const reporter = new Reporter({ captures: names, quiet, verbose, isLive: inputs.isLive && !printsAtEnd, showsSummary, write });
-    this.#reporters.push(reporter);
+    if (!pass.isRepeat) this.#reporters.push(reporter);
     const report = (diagnostic: Diagnostic) => {
       pass.diagnostics?.report(diagnostic);
       reporter.report(diagnostic);
+      if (diagnosticCodes[diagnostic.code].severity === 'error') this.#closingNote?.markReported([diagnostic.code]);
     };
     const onWait = () => {
       this.writer.flush();
@@ -133,7 +141,7 @@ export class Run {
     };
     this.#current = { reading, names, stop };
     this.#progress = quiet || display ? null : Progress.of(inputs, this.streams, printsAtEnd, () => reading.totals);
-    if (live && printsAtEnd && !display && this.#progress === null) this.note([`reading ${inputs.live}; Ctrl-C shows the result`]);
+    if (live && !quiet && !display && this.#progress === null) this.#announceCapture(printsAtEnd);
     display?.start(() => reading.record);
     await this.interruptible(inputs.isLive ? stopAfterFlush : stop, async () => {
       await reading.run().finally(() => {
@@ -142,14 +150,21 @@ export class Run {
         stop();
       });
       await live?.report(reading.log);
+    }).finally(() => {
+      // Also after a failure, such as quitting the pager: what was shown may lack something.
+      if (!pass.isRepeat) this.#closingNote?.addPass(reading.record, !printsAtEnd);
     });
 
     const { record, log } = reading;
     if (pass.isRepeat) return record;
     // An analysis reads many APIs, but counts the exchanges of one.
     const countedApi = observer !== undefined && pass.apis === undefined ? 'DescribeConfigs' : undefined;
+    const isTerminal = this.streams.errorTerminal !== null;
     // Where no capture could be opened, the errors say all.
-    if (record.packets > 0 || !log.hasErrors) reporter.closingLines = summaryLines(record, countedApi);
+    if (record.packets > 0 || !log.hasErrors) reporter.closingLines = summaryLines(record, { countedApi, isTerminal });
+    // Where no Kafka traffic was read, the warnings are the explanation. TLS without a key log needs none.
+    const { kafka, tls } = record.connections;
+    reporter.explainsResult = kafka === 0 && (tls === 0 || keyLogs.length > 0);
     if (log.hasErrors) this.#exitCode ||= ExitCode.unreadable;
     if (log.hasLosses && this.#parsed.strict) this.#exitCode ||= ExitCode.lossy;
     return record;
@@ -173,13 +188,36 @@ export class Run {
 
   /** Prints lines on stderr now, unless `--quiet`. */
   note(lines: readonly string[]): void {
-    if (!this.isQuiet) this.#say(noteText(lines));
+    if (this.isQuiet || lines.length === 0) return;
+    this.#hasNotes = true;
+    this.#say(noteText(lines));
+  }
+
+  /** The output or a note has told the user of these diagnostics, so the closing note on a terminal leaves them out. */
+  markReported(codes: Iterable<DiagnosticCode>): void {
+    this.#closingNote?.markReported(codes);
   }
 
   /** Sets the last line on stderr, and the exit code if that line is an error. */
   conclude(line: string, exitCode = this.#exitCode): void {
     this.#conclusion = noteText([line]);
     this.#exitCode = exitCode;
+  }
+
+  #announceCapture(printsAtEnd: boolean): void {
+    const { live } = this.inputs;
+    if (printsAtEnd) this.#say(noteText([`reading ${live}; Ctrl-C shows the result`]));
+    else if (this.streams.errorTerminal !== null) this.#say(noteText([`listening on ${live}; press Ctrl-C to stop`]));
+  }
+
+  /** Errors, then what was lost. A run without either gets one line of status, unless it has a note or a conclusion already. */
+  #closeBriefly(note: ClosingNote, isComplete = true): void {
+    const printed = this.#reporters.flatMap((reporter) => reporter.closeBriefly(note));
+    note.markReported(printed);
+    const losses = note.lossLines();
+    const isStatusWanted = isComplete && printed.length + losses.length === 0 && !this.#hasNotes && this.#conclusion === '';
+    const status = isStatusWanted ? note.statusLine() : null;
+    this.streams.stderr(noteText(status === null ? losses : [status]));
   }
 
   /** What was printed and found until then is still written. */
@@ -189,7 +227,8 @@ export class Run {
     } catch {
       // The first error is the one to tell.
     }
-    for (const reporter of this.#reporters) reporter.flush();
+    if (this.#closingNote === null) for (const reporter of this.#reporters) reporter.flush();
+    else this.#closeBriefly(this.#closingNote, false);
     const at = this.#current?.reading.position;
     const code = reportFailure(error, this.streams, at && `${this.#current?.names[at.capture]} packet ${at.number}`);
     return error instanceof OutputError && error.readerGone ? (this.#signalCode ?? code) : code;

@@ -118,9 +118,12 @@ function headOf(printer: TablePrinter, cells: Cells, lost: Lost): string {
   return [cells.heading(cells.times.span()), ...lossWarnings(lost, cells)].map((cell) => printer.text(cell)).join('');
 }
 
+/** The losses that {@link lossWarnings} reports. */
+export const LOSSES_IN_HEADING = ['tcp-gap', 'tcp-snaplen'] as const;
+
 /** A request that is lost whole belongs to no flow, so no row can show that it is missing. */
 export function lossWarnings(lost: Lost, cells: Cells) {
-  const [gaps, cuts] = [lost['tcp-gap']?.count, lost['tcp-snaplen']?.count];
+  const [gaps, cuts] = LOSSES_IN_HEADING.map((code) => lost[code]?.count);
   return [
     ...(gaps ? [`the capture has ${many(gaps, 'gap')}`] : []),
     ...(cuts ? ['the snapshot length cut packets (use tcpdump -s 0)'] : []),

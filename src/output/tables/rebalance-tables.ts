@@ -1,5 +1,5 @@
 import type { RebalanceMember, RebalanceRow } from '../../printed/rebalance-row.ts';
-import { countText, millisText } from '../../text/quantities.ts';
+import { countText, durationText } from '../../text/quantities.ts';
 import type { Cells } from './cells.ts';
 import type { Table } from './table.ts';
 import { tableOf } from './table-of.ts';
@@ -54,7 +54,7 @@ function countMembers({ members, hasAllMembers }: RebalanceRow): string {
 }
 
 function tookText({ durationMs, generation }: RebalanceRow): string {
-  return durationMs === null ? '?' : `${generation === null ? '>' : ''}${millisText(durationMs)}`;
+  return durationMs === null ? '?' : `${generation === null ? '>' : ''}${durationText(durationMs)}`;
 }
 
 function changesText({ members }: RebalanceRow): string {

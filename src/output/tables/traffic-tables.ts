@@ -1,26 +1,30 @@
 import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../printed/rows.ts';
-import { bytesText, counted, countText, many, millisText } from '../../text/quantities.ts';
-import { edgeBytes, lossTexts } from '../closing-lines.ts';
+import { bytesText, countText, many, millisText } from '../../text/quantities.ts';
+import { edgeBytes, lossTexts } from '../losses.ts';
 import { safeText } from '../safe-text.ts';
 import type { Cells } from './cells.ts';
 import type { Cell, Table } from './table.ts';
 
 /** What was read, and what could not be seen. */
 export function captureTexts(row: CaptureRow, cells: Cells): Cell[] {
-  const { packets, bytes, connections, clusters, withoutBeginning, lost } = row;
+  const { packets, bytes, connections, clusters } = row;
   const kafka = many(connections.kafka, 'Kafka connection');
   const others = connections.other === 0 ? '' : `, ${countText(connections.other)} without Kafka data`;
   const cluster = clusters.length === 0 ? '' : `; cluster ${clusters.map(safeText).join(', ')}`;
-  const edges = [
-    ...(withoutBeginning === 0 ? [] : [`${counted(withoutBeginning, 'connection')} began earlier`]),
-    ...(edgeBytes(lost) === 0 ? [] : [`${bytesText(edgeBytes(lost))} in flight skipped`]),
-  ];
   return [
     cells.heading(`${cells.times.span()}  ${cells.times.isPart ? 'whole capture: ' : ''}${many(packets, 'packet')}, ${bytesText(bytes)}`),
     cells.plain(kafka + others + cluster),
-    ...(edges.length === 0 ? [] : [cells.muted(`Capture edges (normal): ${edges.join(', ')}`)]),
-    ...unseenTexts(row).map((text) => cells.bad(text)),
+    ...unseenTexts(row).map((text) => cells.plain(text)),
   ];
+}
+
+/** What the start and the end of the capture cut off. That is usually harmless, but the bytes may also have been stuck in the network. */
+export function edgeTexts({ withoutBeginning, lost }: CaptureRow, cells: Cells): Cell[] {
+  const bytes = edgeBytes(lost);
+  return [
+    ...(withoutBeginning === 0 ? [] : [`${many(withoutBeginning, 'connection')} began before the capture.`]),
+    ...(bytes === 0 ? [] : [`Skipped ${bytesText(bytes)} of messages in flight when the capture began or ended.`]),
+  ].map((text) => cells.muted(text));
 }
 
 /** What is missing from a summary, apart from the capture's edges. */
@@ -28,7 +32,7 @@ export function unseenTexts({ connections, lost }: CaptureRow): string[] {
   const losses = lossTexts(lost);
   return [
     ...(losses.length === 0 ? [] : [`Lost: ${losses.join(', ')}`]),
-    ...(connections.tls === 0 ? [] : [`Not decrypted: ${counted(connections.tls, 'TLS connection')} (see --keylog)`]),
+    ...(connections.tls === 0 ? [] : [`Not decrypted: ${many(connections.tls, 'TLS connection')} (see --keylog)`]),
   ];
 }
 

@@ -4,7 +4,7 @@ import { resourceText } from '../../printed/resource-text.ts';
 import type { AlterationRow, ChangeMembers, CreatedRow, TopicDeletion } from '../../printed/rows.ts';
 import { configText } from '../../text/config-values.ts';
 import { together } from '../../text/no-break.ts';
-import { counted } from '../../text/quantities.ts';
+import { many } from '../../text/quantities.ts';
 import type { Cells } from './cells.ts';
 import { NAMED_DELETES } from './config-history.ts';
 import { listText, senderText } from './row-words.ts';
@@ -59,7 +59,7 @@ export function createdTable(title: string, rows: readonly CreatedRow[], cells: 
     rows: rows.map((row) => {
       const configs = Object.entries(row.configs).map(([key, value]) => configText(key, value));
       const { partitions, replicationFactor: replicas, deleted } = row;
-      const layout = [partitions !== null && counted(partitions, 'partition'), replicas !== null && counted(replicas, 'replica')];
+      const layout = [partitions !== null && many(partitions, 'partition'), replicas !== null && many(replicas, 'replica')];
       const wanted = [...layout.filter(Boolean), ...configs].join(', ') || 'broker defaults';
       const text = deleted ? `${wanted}; ${deletionText(deleted, cells)}` : wanted;
       return [...writeCells(row, row.topic, cells), outcomeCell(row, text, cells, false)];

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { lossTexts } from '../../output/closing-lines.ts';
+import { lossTexts } from '../../output/losses.ts';
 import type { OverviewFinding } from '../../printed/overview.ts';
 import { many } from '../../text/quantities.ts';
 import { usePage, withSymptoms } from '../context.ts';

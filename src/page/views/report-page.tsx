@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks';
-import { lossTexts } from '../../output/closing-lines.ts';
+import { lossTexts } from '../../output/losses.ts';
 import type { Report } from '../../output/page/report.ts';
 import { bytesText, durationText, many } from '../../text/quantities.ts';
 import { PageContext, type PageState, usePage, withSymptoms } from '../context.ts';

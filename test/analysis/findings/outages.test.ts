@@ -120,6 +120,6 @@ test('an unreadable listener joins the freeze of a readable one', async (t) => {
   const readable = await readPackets(captureOf(...['a', 'b'].map((id) => from(id, [read(1), read(2, 8)]))));
   const copies = readable.map((each) => ({ ...each, bytes: each.bytes.subarray(each.start, each.end) }));
   const [text, ...others] = await freezesIn(copies, silentListener(9093));
-  t.regex(text ?? '', /responded to nothing for 8 seconds/);
+  t.regex(text ?? '', /responded to nothing for 8 s/);
   t.deepEqual(others, []);
 });

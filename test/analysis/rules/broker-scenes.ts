@@ -48,7 +48,7 @@ export const brokerScenes: readonly Scene[] = [
     code: 'broker-stopped',
     about: 'closes all connections and refuses the next, unlike one that goes on accepting',
     trigger: [monitor, ...closedAt(10), refusedAt(12), servedAt(20)],
-    says: /^problem: Broker 3 \(10.0.0.3:9092\) closed all .* 1 connection attempt failed; it was back within 10 seconds$/,
+    says: /^problem: Broker 3 \(10.0.0.3:9092\) closed all .* 1 connection attempt failed; it was back within 10 s$/,
     nearMiss: [monitor, ...closedAt(10), servedAt(12)],
   },
   {
@@ -62,21 +62,21 @@ export const brokerScenes: readonly Scene[] = [
     code: 'broker-stopped',
     about: 'a second and shorter stop does not hide the first, and clients that leave are none',
     trigger: stoppedTwice,
-    says: /^problem: .* it was back within 15 seconds$/,
+    says: /^problem: .* it was back within 15 s$/,
     nearMiss: [monitor, ...closedAt(10, 'client')],
   },
   {
     code: 'broker-stopped',
     about: 'a second and longer stop is reported too',
     trigger: [...stoppedTwice.slice(0, -1), servedAt(55)],
-    says: /^problem: .* it was back within 25 seconds$/,
+    says: /^problem: .* it was back within 25 s$/,
     nearMiss: [monitor, refusedAt(31), servedAt(55)],
   },
   {
     code: 'broker-stopped',
     about: 'a controlled shutdown is a notice',
     trigger: [monitor, heartbeat(true), ...closedAt(10), refusedAt(12), servedAt(20)],
-    says: /^notice: Broker 3 .* controlled shutdown; it was back within 12 seconds$/,
+    says: /^notice: Broker 3 .* controlled shutdown; it was back within 12 s$/,
     nearMiss: [monitor, heartbeat(false)],
   },
   {
@@ -90,14 +90,14 @@ export const brokerScenes: readonly Scene[] = [
     code: 'broker-stopped',
     about: 'seen from its leader, unlike a follower that leaves without holding anything up',
     trigger: [monitor, follower([1, 3, 5], {}), heldBack],
-    says: /^problem: Broker 3 .* stopped fetching as a follower .* Produce of "shop" waited up to 10 seconds/,
+    says: /^problem: Broker 3 .* stopped fetching as a follower .* Produce of "shop" waited up to 10 s/,
     nearMiss: [monitor, follower([1, 3, 5], {}), from('shop', [write(6)])],
   },
   {
     code: 'broker-unresponsive',
     about: 'responds to nothing, unlike a leader that holds back only acks=all',
     trigger: [monitor, heldBack, from('reader', [{ ...poll(6), takes: 10 }])],
-    says: /^problem: Broker 1 .* responded to nothing for 10 seconds.* then it recovered$/,
+    says: /^problem: Broker 1 .* responded to nothing for 10 s.* then it recovered$/,
     nearMiss: [monitor, heldBack, from('other', [write(6, 10)])],
   },
   {
@@ -111,7 +111,7 @@ export const brokerScenes: readonly Scene[] = [
     code: 'broker-unresponsive',
     about: 'a silent follower is blamed, not its leader',
     trigger: [monitor, follower(steadily.filter((at) => at < 6 || at > 24)), heldBack],
-    says: /^problem: Broker 3 .* was silent as a follower for 20 seconds/,
+    says: /^problem: Broker 3 .* was silent as a follower for 20 s/,
     nearMiss: [monitor, follower(steadily), heldBack],
   },
   {
@@ -125,7 +125,7 @@ export const brokerScenes: readonly Scene[] = [
     code: 'isr-shrunk',
     about: 'is a problem where acks=all waited for it',
     trigger: [monitor, heldBack, from('ui', [orders(17, { isrNodes: [1, 2] })])],
-    says: /^problem: Broker 3 left the ISR .*; Produce of "shop" waited up to 10 seconds$/,
+    says: /^problem: Broker 3 left the ISR .*; Produce of "shop" waited up to 10 s$/,
     nearMiss: [monitor, heldBack],
   },
   {
@@ -151,7 +151,7 @@ export const brokerScenes: readonly Scene[] = [
         [1, 4, 7, 10, 13].map((at) => write(at, 2)),
       ),
     ],
-    says: /^notice: 5 responses of 10.0.0.1:9092 to Produce came late, by up to 2 seconds; .* a follower may be/,
+    says: /^notice: 5 responses of 10.0.0.1:9092 to Produce came late, by up to 2 s; .* a follower may be/,
     nearMiss: [
       from(
         'shop',
@@ -161,23 +161,23 @@ export const brokerScenes: readonly Scene[] = [
   },
   {
     code: 'given-up',
-    about: 'after 30 s, unlike at once',
+    about: 'after 30 seconds, unlike at once',
     trigger: [monitor, from('tool', waiting, { closedAt: 32 })],
-    says: /^problem: "tool" gave up waiting for DescribeConfigs from 10.0.0.1:9092 after 30 seconds, once$/,
+    says: /^problem: "tool" gave up waiting for DescribeConfigs from 10.0.0.1:9092 after 30 s, once$/,
     nearMiss: [monitor, from('tool', waiting)],
   },
   {
     code: 'given-up',
     about: 'mid-connection, with the broker on the higher port',
     trigger: [from('tool', waiting, { closedAt: 32, handshake: false, server: '10.0.0.1:60000' })],
-    says: /^problem: "tool" gave up .* after 30 seconds/,
+    says: /^problem: "tool" gave up .* after 30 s/,
     nearMiss: [from('tool', waiting, { closedAt: 32, handshake: false, server: '10.0.0.1:60000', closedBy: 'server' })],
   },
   {
     code: 'answer-overdue',
     about: "unlike a request behind the client's own long poll",
     trigger: [monitor, from('tool', waiting, { closedBy: null })],
-    says: /^problem: 10.0.0.1:9092 had not answered DescribeConfigs of "tool" by the end of the capture, after 58 seconds$/,
+    says: /^problem: 10.0.0.1:9092 had not answered DescribeConfigs of "tool" by the end of the capture, after 58 s$/,
     nearMiss: [monitor, from('tool', [orders(1), unanswered(poll(50, 10_000)), unanswered(orders(51))], { closedBy: null })],
   },
   {

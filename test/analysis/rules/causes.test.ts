@@ -72,7 +72,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
   'a request that was queued before an outage waits for it too': [
     [monitor, ...stopped, shop(write(6, 0, { takes: 3.5 }), write(7, 0, { takes: 14 }))],
-    /^broker-stopped.* waited up to 11.5 seconds/,
+    /^broker-stopped.* waited up to 11.5 s/,
   ],
   "refusals at a stopped broker's other listener are its symptoms": [
     [monitor, ...stopped, from('a', [], { server: '10.0.0.3:9093', syn: 'refused', closedAt: 13 })],
@@ -84,7 +84,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
   'a broker that froze before the capture is silent and leaves the ISR': [[leavesIsr, ...ignored], /^broker-unresponsive: Broker 3/],
   'not if it stays in the ISR': [[monitor, ...ignored], /^answer-overdue/],
-  'a broker that follows again is back': [[monitor, ...stopped, follower(1, 10), follower(30, 60)], /back within 20 seconds$/],
+  'a broker that follows again is back': [[monitor, ...stopped, follower(1, 10), follower(30, 60)], /back within 20 s$/],
   'a broker with a host name is the follower that vanished': [[byName(), ...stopped, follower(1, 10)], /^broker-stopped: Broker 3 /],
   'a broker with a host name is the replica that left the ISR': [
     [byName(orders(20, { host: 'kafka-N', isrNodes: [1, 2] })), ...stopped],

@@ -164,7 +164,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'a cut that is undone, not a raise that is undone',
     trigger: [...changing('retention.ms', week, hour), oncall(set(14, 'retention.ms', week))],
-    says: `problem: "ops" ${CUT}; "oncall" undid it 12 seconds later`,
+    says: `problem: "ops" ${CUT}; "oncall" undid it 12 s later`,
     nearMiss: [...changing('retention.ms', hour, week), oncall(set(14, 'retention.ms', hour))],
   },
   {
@@ -314,7 +314,7 @@ export const configScenes: readonly Scene[] = [
     code: 'change-undone',
     about: 'twice, not once',
     trigger: [oncall(set(1, 'segment.ms', hour), set(11, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
-    says: 'problem: "ops" undoes what "oncall" sets, twice, first after 2 seconds: segment.ms of topic "orders"',
+    says: 'problem: "ops" undoes what "oncall" sets, twice, first after 2 s: segment.ms of topic "orders"',
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
   },
   {
@@ -322,7 +322,7 @@ export const configScenes: readonly Scene[] = [
     about: 'the old value long after, not just after',
     trigger: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(20, week))],
     says:
-      'problem: "ops" set retention.ms of topic "orders": accepted once, but 18 seconds later it was still 7 days ' +
+      'problem: "ops" set retention.ms of topic "orders": accepted once, but 18 s later it was still 7 days ' +
       "(Kafka's default); it had no effect, or a request outside the capture undid it",
     nearMiss: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(3, week))],
   },

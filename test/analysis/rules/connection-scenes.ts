@@ -110,7 +110,7 @@ export const connectionScenes: readonly Scene[] = [
     code: 'never-acknowledged',
     about: 'a request on a connection that was idle',
     trigger: [{ says: [read(1), unanswered(read(301))], closedBy: null, retransmissions: 7 }],
-    says: /^problem: Data from "tool" .* despite 7 retransmissions: .* idle for 5 minutes/,
+    says: /^problem: Data from "tool" .* despite 7 retransmissions: .* idle for 5 min/,
     nearMiss: [{ says: [read(1), unanswered(read(301))], closedBy: null }],
   },
   {

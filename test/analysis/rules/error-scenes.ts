@@ -66,7 +66,7 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'max.message.bytes, unlike segment.bytes',
     trigger: [ops(set(2, 'max.message.bytes', '2048')), from('oncall', [set(7, 'max.message.bytes', null)]), tooLarge],
-    says: /^problem: "ops" set max.message.bytes of topic "orders" to 2 KiB; 4 records of "shop" were refused \(MESSAGE_TOO_LARGE\) for 2 seconds, until "oncall" removed it$/,
+    says: /^problem: "ops" set max.message.bytes of topic "orders" to 2 KiB; 4 records of "shop" were refused \(MESSAGE_TOO_LARGE\) for 2 s, until "oncall" removed it$/,
     nearMiss: [ops(set(2, 'segment.bytes', '2048')), tooLarge],
   },
   {
@@ -122,7 +122,7 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'a producer quota, unlike a consumer quota',
     trigger: [ops(quota(2, 'producer_byte_rate', 1024), quota(6, 'producer_byte_rate', null)), shop(throttledAt(3))],
-    says: /^problem: "ops" set the quota producer_byte_rate of client-id "shop" to 1024; brokers throttled "shop" once, for up to 4 seconds, until "ops" removed it$/,
+    says: /^problem: "ops" set the quota producer_byte_rate of client-id "shop" to 1024; brokers throttled "shop" once, for up to 4 s, until "ops" removed it$/,
     nearMiss: [ops(quota(2, 'consumer_byte_rate', 1024)), shop(throttledAt(3))],
   },
   {
@@ -143,7 +143,7 @@ export const errorScenes: readonly Scene[] = [
     code: 'topic-replaced',
     about: "unlike a client's own trial",
     trigger: [ops(has('retention.ms', '604800000'), deleteTopic(2), createTopic(5, { 'retention.ms': '3600000' }))],
-    says: /^problem: .* created it again 3 seconds later: its records are gone, and retention.ms went from 7 days to 1 hour$/,
+    says: /^problem: .* created it again 3 s later: its records are gone, and retention.ms went from 7 days to 1 hour$/,
     nearMiss: [ops(createTopic(1), deleteTopic(2), createTopic(3))],
   },
   {
@@ -227,7 +227,7 @@ export const errorScenes: readonly Scene[] = [
     code: 'records-refused',
     about: 'retries that go on failing, unlike many that each succeed',
     trigger: [shop(...each(20, (at) => write(at, NOT_LEADER)))],
-    says: /^problem: .* 20 times in 19 seconds/,
+    says: /^problem: .* 20 times in 19 s/,
     nearMiss: [shop(...each(40, (at) => write(at, at % 2 === 0 ? 0 : NOT_LEADER)))],
   },
   {
@@ -304,7 +304,7 @@ export const errorScenes: readonly Scene[] = [
     code: 'throttled',
     about: 'by a quota from before the capture',
     trigger: [shop(throttledAt(1))],
-    says: /^notice: A quota throttled "shop" once, for up to 4 seconds after Produce$/,
+    says: /^notice: A quota throttled "shop" once, for up to 4 s after Produce$/,
     nearMiss: [shop(write(1))],
   },
   {

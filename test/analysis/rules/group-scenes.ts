@@ -45,21 +45,21 @@ export const groupScenes: readonly Scene[] = [
     code: 'rebalance-slow',
     about: 'a killed member is waited for, 10 seconds or more',
     trigger: [by('old', 0, heartbeat(1, 'a')), newcomer(10)],
-    says: 'notice: Group "billing" waited 10 seconds in a rebalance for the session timeout of "old", which had gone without LeaveGroup',
+    says: 'notice: Group "billing" waited 10 s in a rebalance for the session timeout of "old", which had gone without LeaveGroup',
     nearMiss: [by('old', 0, heartbeat(1, 'a')), newcomer(9.9)],
   },
   {
     code: 'rebalance-slow',
     about: 'a busy member rejoins late; not a static member that restarts later',
     trigger: [by('busy', 0, heartbeat(6, 'a', 27), rejoin(65, 'a', { b: 'orders', a: 'orders' })), newcomer(60.001)],
-    says: /^problem: Group "billing" waited (60 seconds|1 minute) in a rebalance for "busy" to rejoin$/,
+    says: /^problem: Group "billing" waited (60 s|1 min) in a rebalance for "busy" to rejoin$/,
     nearMiss: [by('static', 0, rejoin(65, 'a', { b: 'orders', a: 'orders' })), newcomer(1)],
   },
   {
     code: 'rebalance-slow',
     about: 'it is still waiting when the capture ends',
     trigger: [by('hung', 0, heartbeat(15, 'a', 27)), by('other', 1, heartbeat(4, 'b', 27), { ...rejoin(5, 'b', BOTH), response: null })],
-    says: /has been waiting 10 seconds in a rebalance for "hung", which did not rejoin$/,
+    says: /has been waiting 10 s in a rebalance for "hung", which did not rejoin$/,
     nearMiss: [by('hung', 0, heartbeat(14, 'a', 27)), by('other', 1, heartbeat(4, 'b', 27), { ...rejoin(5, 'b', BOTH), response: null })],
   },
   {
@@ -73,7 +73,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'rebalance-slow',
     about: 'the leader never syncs',
     trigger: [by('leader', 0, rejoin(1, 'a', BOTH)), follower(30)],
-    says: /waited 30 seconds in a rebalance for its leader "leader", which never sent SyncGroup$/,
+    says: /waited 30 s in a rebalance for its leader "leader", which never sent SyncGroup$/,
     nearMiss: [by('leader', 0, rejoin(1, 'a', BOTH), synced(2, 'a', {}), heartbeat(40, 'a')), by('follower', 1, rejoin(1, 'b', BOTH))],
   },
   {
@@ -87,7 +87,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'rebalance-slow',
     about: 'KIP-848: a member takes long to revoke',
     trigger: [by('worker', 0, epoch(0, 0, 1, [0, 1]), epoch(5, 1, 1, [0]), epoch(15, 1, 2))],
-    says: /waited 10 seconds in a rebalance for "worker" to revoke partitions$/,
+    says: /waited 10 s in a rebalance for "worker" to revoke partitions$/,
     nearMiss: [by('worker', 0, epoch(0, 0, 1, [0]), epoch(5, 1, 1, [0, 1]), epoch(15, 1, 2))],
   },
   {
@@ -108,14 +108,14 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'a member polls too late, not just once',
     trigger: [by('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120), join(121, 5))],
-    says: 'problem: Group "billing" rebalanced 3 times in 2 minutes: "worker" (10.0.0.9) left and rejoined twice, most likely because it exceeds max.poll.interval.ms',
+    says: 'problem: Group "billing" rebalanced 3 times in 2 min: "worker" (10.0.0.9) left and rejoined twice, most likely because it exceeds max.poll.interval.ms',
     nearMiss: [by('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
   },
   {
     code: 'group-unsettled',
     about: 'a member gives a reason and settles; rejoins hours apart are no loop',
     trigger: [by('worker', 0, join(1, 1), leave(6, 'member-1', 'poll timeout'), join(7, 3), leave(12), join(13, 5), heartbeat(73))],
-    says: /twice, giving the reason "poll timeout"; it has been stable for 1 minute since$/,
+    says: /twice, giving the reason "poll timeout"; it has been stable for 1 min since$/,
     nearMiss: [by('worker', 0, join(1, 1), leave(3600), join(3601, 3), leave(7200), join(7201, 5))],
   },
   {
@@ -143,7 +143,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'KIP-848, from the middle of a connection',
     trigger: [{ ...by('worker', 0, epoch(0, 1, 1), epoch(1, -1, -1), epoch(2, 0, 3), epoch(8, -1, -1), epoch(9, 0, 5)), handshake: false }],
-    says: /rebalanced twice in 7 seconds.*max.poll.interval.ms$/,
+    says: /rebalanced twice in 7 s.*max.poll.interval.ms$/,
     nearMiss: [
       by(
         'worker',
@@ -156,7 +156,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-started-over',
     about: 'a deployment of many members',
     trigger: deployment(6),
-    says: 'notice: Group "billing" rebalanced 6 times in 5 seconds: 6 members joined and 0 left (clients: "worker-0", "worker-1", "worker-2" and 3 more)',
+    says: 'notice: Group "billing" rebalanced 6 times in 5 s: 6 members joined and 0 left (clients: "worker-0", "worker-1", "worker-2" and 3 more)',
     nearMiss: deployment(5),
   },
   {

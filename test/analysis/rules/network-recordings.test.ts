@@ -10,8 +10,8 @@ const recording = (name: string) => `test/data/network/${name}.pcap.gz`;
 
 const cases: readonly (readonly [captures: readonly string[], chain: readonly string[], says: RegExp])[] = [
   [['loss-at-client'], ['packet-loss'], /at least 4.\d % .*"parcels-api".*Produce took up to 337 ms/],
-  [['partition-at-client'], ['never-acknowledged', 'answers-slow'], /14 seconds.*path was cut/],
-  [['idle-reset-at-client'], ['reset-in-transit'], /4 connections .*idle for 8.1 seconds.*TTL 64/],
+  [['partition-at-client'], ['never-acknowledged', 'answers-slow'], /14 s.*path was cut/],
+  [['idle-reset-at-client'], ['reset-in-transit'], /4 connections .*idle for 8.1 s.*TTL 64/],
   [['mtu-produce-at-broker'], ['never-acknowledged'], /MTU black hole.*1 other client host got responses/],
   [['mtu-produce-at-client', 'mtu-produce-at-broker'], ['never-acknowledged', 'answer-overdue'], /MTU black hole/],
 ];
@@ -28,7 +28,7 @@ for (const [captures, chain, says] of cases) {
 
 const UNDECIDED = 'the capture lacks the TCP evidence to tell the broker from the network';
 for (const [capture, code, says] of [
-  [recording('partition-at-client'), 'broker-unresponsive', `was not heard from for 13.4 seconds, with its connections open: ${UNDECIDED}`],
+  [recording('partition-at-client'), 'broker-unresponsive', `was not heard from for 13.4 s, with its connections open: ${UNDECIDED}`],
   [recording('idle-reset-at-client'), 'closed-unanswered', `^4 connections .* ended at .* without a response: ${UNDECIDED}`],
   [recording('mtu-produce-at-client'), 'answer-overdue', `^Produce .* had no response from .*: ${UNDECIDED}`],
   ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', 'closed all its connections at once: it stopped'],

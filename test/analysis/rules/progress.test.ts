@@ -56,7 +56,7 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   'a hang of 14 seconds': [[writer(24), reader(works(10), beats(24))], null],
   'a hang of 15 seconds': [[writer(25), reader(works(10), beats(25))], /^notice: .*too short to tell this from a slow poll or a pause$/],
   'a hang of 59 seconds': [[writer(69), reader(works(10), beats(69))], /^notice: /],
-  'a hang of 60 seconds': [[writer(70), reader(works(10), beats(70))], /^problem: .* \(usually 1 second at most\).* stayed in the group$/],
+  'a hang of 60 seconds': [[writer(70), reader(works(10), beats(70))], /^problem: .* \(usually 1 s at most\).* stayed in the group$/],
   'a hang after three moves': [[writer(70), reader(works(4), beats(70))], /^problem: /],
   'a hang after two moves': [[writer(70), reader(works(3), beats(70))], /^notice: /],
   'a hang that ends after a minute': [[writer(70), reader(works(10), beats(70), commitsAll(70))], /^problem: .* then it resumed$/],
@@ -66,10 +66,10 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   ],
   'a hang, up to the first packet that the capture lost': [
     without('lost', writer(100), numbered(reader(works(10), heartbeat(85, 'lost'), beats(100)))),
-    /^problem: .* for (6\d|70)[.\d]* seconds/,
+    /^problem: .* for (6\d|70)[.\d]* s/,
   ],
   'a slow poll that is late by less than three times': [[writer(175), reader([0, 30, 60, 90].map(commitsAll), beats(175))], null],
-  'a slow poll that is later': [[writer(180), reader([0, 30, 60, 90].map(commitsAll), beats(180))], /^problem: .*usually 30 seconds/],
+  'a slow poll that is later': [[writer(180), reader([0, 30, 60, 90].map(commitsAll), beats(180))], /^problem: .*usually 30 s/],
   'one of two members with one client id': [
     [
       writer(70),
@@ -147,7 +147,7 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   'a service that leaves after a minute': [[writer(130), reader(works(61), leave(61))], /^problem: .* "reader" left the group$/],
   'a transaction of two minutes': [[reader(waitsAt(0, 50), waitsAt(120, 50))], /^notice: .* commits that rarely$/],
   'a longer transaction': [[reader(waitsAt(0, 50), waitsAt(121, 50))], /^problem: A transaction has been open/],
-  'regular long transactions': [[reader(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))], /^notice: .* took 50 seconds$/],
+  'regular long transactions': [[reader(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))], /^notice: .* took 50 s$/],
   'a transaction thrice as long as before': [[reader(waitsAt(0, 9), waitsAt(20, 9), waitsAt(21, 50), waitsAt(82, 50))], /^problem: /],
   'a reset of an empty group': [
     [by('tool', 0, describes, offsetFetch(1, 120), setsOffset(2, 500))],

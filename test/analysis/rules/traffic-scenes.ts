@@ -58,7 +58,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'records-passed-over',
     about: 'records were deleted before a consumer read them; a follower sees to that itself',
     trigger: [reader(outOfRange(2, 100), reads(3, 5000, 1, 6000, { logStartOffset: 5000 }))],
-    says: 'problem: "reader" skipped up to 4900 records of topic "orders" partition 0: they were deleted before it read them, and it went on at the log start offset',
+    says: 'problem: "reader" skipped up to 4,900 records of topic "orders" partition 0: they were deleted before it read them, and it went on at the log start offset',
     nearMiss: [reader(changed(outOfRange(2, 100), { replicaId: 2 }))],
   },
   {
@@ -100,14 +100,14 @@ export const trafficScenes: readonly Scene[] = [
     code: 'lag-growing',
     about: 'half the speed of the producer; not the saw-tooth of rare commits',
     trigger: lagging((n) => 5 * n),
-    says: 'problem: Group "billing" fell behind on topic "orders": its lag grew from 0 to 195 records in 39 seconds, while 390 were written',
+    says: 'problem: Group "billing" fell behind on topic "orders": its lag grew from 0 to 195 records in 39 s (measured at its commits), while 390 were written',
     nearMiss: [writer, reader([0, 12, 24].map(commitsAll))],
   },
   {
     code: 'lag-growing',
     about: 'it catches up again; one pause is no trend',
     trigger: lagging((n) => (n <= 20 ? 5 * n : Math.max(0, 300 - 10 * n))),
-    says: /^notice: .* to 100 records in 20 seconds.*; it caught up 9 seconds later$/,
+    says: /^notice: .* to 100 records in 20 s.*; it caught up 9 s later$/,
     nearMiss: [writer, reader(each(10, commitsAll), commits(30.5, 110), commits(31.5, 200))],
   },
   {
@@ -121,7 +121,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'consumer-stopped',
     about: 'a member hangs; not a coordinator that moves out of the capture',
     trigger: [writer, reader(each(10, commitsAll), each(40, keepsUp), heartbeats)],
-    says: /^notice: Group "billing" did not advance at offset 100 of topic "orders" partition 0 for 29.7 seconds .* 300 records; "reader" stayed/,
+    says: /^notice: Group "billing" did not advance at offset 100 of topic "orders" partition 0 for 29.7 s .* 300 records; "reader" stayed/,
     nearMiss: [writer, reader(each(10, commitsAll), each(40, keepsUp))],
   },
   {
@@ -135,7 +135,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'consumer-stopped',
     about: 'a consumer is killed; a transaction marker is no waiting record',
     trigger: [writer, reader(each(5, commitsAll), each(5, keepsUp))],
-    says: /^notice: .* for 34 seconds.* fell silent without leaving/,
+    says: /^notice: .* for 34 s.* fell silent without leaving/,
     nearMiss: [
       reader(
         each(40, (n) => reads(n, 11, 0, 11)),
@@ -148,14 +148,14 @@ export const trafficScenes: readonly Scene[] = [
     code: 'consumer-stopped',
     about: 'it resumes; not a coordinator that comes back',
     trigger: [writer, reader(pausing(commitsAll), pausing(keepsUp))],
-    says: /^notice: .* for 20.5 seconds.*then it resumed$/,
+    says: /^notice: .* for 20.5 s.*then it resumed$/,
     nearMiss: [writer, reader(pausing(commitsAll), heartbeat(10, 'member-1', 16), each(40, keepsUp))],
   },
   {
     code: 'consumer-stopped',
     about: 'it commits one offset again and again; not a broker that became a follower',
     trigger: [writer, reader(each(8, (n) => commits(5 * n, 0)))],
-    says: /^notice: .* for 35 seconds/,
+    says: /^notice: .* for 35 s/,
     nearMiss: [
       reader(each(5, commitsAll), each(5, keepsUp)),
       {
@@ -177,7 +177,7 @@ export const trafficScenes: readonly Scene[] = [
         each(10, (n) => [reads(n + 1, 7, 20, 51), reads(n + 1.1, 27, 24, 51)]),
       ),
     ],
-    says: 'problem: "reader" of group "billing" is stuck at offset 7 of topic "orders" partition 0: it fetched that offset 10 times in 8.9 seconds, most likely failing on a record; 44 records are waiting',
+    says: 'problem: "reader" of group "billing" is stuck at offset 7 of topic "orders" partition 0: it fetched that offset 10 times in 8.9 s, most likely failing on a record; 44 records are waiting',
     nearMiss: [reader(each(10, (n) => reads(n, 7, 0, 7)))],
   },
   {
@@ -196,7 +196,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'consumer-stuck',
     about: 'it restarts at the committed offset; not processes that each read the topic',
     trigger: range(5).map((n) => by('reader', n, join(3 * n, n + 1), offsetFetch(3 * n + 1, 7), reads(3 * n + 2, 7, 3, 10))),
-    says: / is stuck at offset 7 .* 5 times in 12 seconds/,
+    says: / is stuck at offset 7 .* 5 times in 12 s/,
     nearMiss: range(5).map((n) => by('reader', n, reads(3 * n, 7, 3, 10))),
   },
   {
@@ -207,7 +207,7 @@ export const trafficScenes: readonly Scene[] = [
       importer,
       reader(each(16, (n) => waitsAt(n + 1, 50))),
     ],
-    says: 'problem: Transaction "import-7" of "importer" has been open for at least 15 seconds in topic "orders" partition 0 (last stable offset 50, high watermark 500): with read_committed, "reader" cannot read 450 records',
+    says: 'problem: Transaction "import-7" of "importer" has been open for at least 15 s in topic "orders" partition 0 (last stable offset 50, high watermark 500): with read_committed, "reader" cannot read 450 records',
     nearMiss: [importer, reader(each(16, (n) => waitsAt(n + 1, 50, 0)))],
   },
   {
@@ -219,7 +219,7 @@ export const trafficScenes: readonly Scene[] = [
         each(15, (n) => inSession(n + 1, n + 1)),
       ),
     ],
-    says: /^notice: A transaction has been open for at least 15 seconds.*too short to tell/,
+    says: /^notice: A transaction has been open for at least 15 s.*too short to tell/,
     nearMiss: [
       reader(
         opensSession(waitsAt(0, 50)),
@@ -241,7 +241,7 @@ export const trafficScenes: readonly Scene[] = [
         waitsAt(16, 500),
       ),
     ],
-    says: /^notice: .* was open for at least 14 seconds .* until it ended$/,
+    says: /^notice: .* was open for at least 14 s .* until it ended$/,
     nearMiss: [importer, reader(each(16, (n) => waitsAt(n + 1, 50 + n)))],
   },
   {
@@ -261,7 +261,7 @@ export const trafficScenes: readonly Scene[] = [
         each(4, (n) => reads(4 * port + n, 7, 3, 10)),
       ),
     ),
-    says: /^problem: .* 8 times in 7 seconds/,
+    says: /^problem: .* 8 times in 7 s/,
     nearMiss: range(2).map((port) =>
       by(
         'reader',
@@ -321,7 +321,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'fetching-stopped',
     about: 'for 15 seconds, not 14',
     trigger: [writer, reader(each(24, keepsUp))],
-    says: /^notice: "reader" stopped fetching topic "orders" partition 0 but stayed connected: it has not read the 160 records of the next 15 seconds/,
+    says: /^notice: "reader" stopped fetching topic "orders" partition 0 but stayed connected: it has not read the 160 records of the next 15 s/,
     nearMiss: [writer, reader(each(25, keepsUp))],
   },
   {
@@ -335,7 +335,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'fetching-stopped',
     about: 'its idle connection is closed later; not a job that exits',
     trigger: [writer, { ...reader(each(10, keepsUp)), closedBy: 'server', closedAt: 30 }],
-    says: /the next 20 seconds/,
+    says: /the next 20 s/,
     nearMiss: [writer, { ...reader(each(10, keepsUp)), closedBy: 'client' }],
   },
   {
@@ -443,14 +443,14 @@ export const trafficScenes: readonly Scene[] = [
     code: 'producer-backlog',
     about: 'records wait longer and longer; not a clock that is off',
     trigger: delayed((n) => n / 2, 0.9),
-    says: `problem: "writer" built up a backlog: the time from a record's timestamp to its acknowledgement grew by 9.5 seconds within 19 seconds`,
+    says: `problem: "writer" built up a backlog: the time from a record's timestamp to its acknowledgement grew by 9.5 s within 19 s`,
     nearMiss: delayed(() => 60, 0.9),
   },
   {
     code: 'producer-backlog',
     about: 'it clears; an idle producer that copies event times has none',
     trigger: delayed((n) => (n < 15 ? n / 2 : 0), 0.9),
-    says: /^notice: .*it cleared 1 second later$/,
+    says: /^notice: .*it cleared 1 s later$/,
     nearMiss: delayed((n) => n / 2, 0.002),
   },
 ];
