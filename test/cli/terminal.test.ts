@@ -31,7 +31,7 @@ linuxTest('trees go into a pager in colour where asked', async (t) => {
 linuxTest('lines are cut to the terminal, and not with --full', async (t) => {
   const path = scratchFile(t, 'x.pcap', sampleCapture(1));
   const columns = async (options: string) => {
-    const sent = await onTerminal(`kafka_dissect -q --no-color ${options} ${path}`);
+    const sent = await onTerminal(`kafka_dissect -q --no-color -f tree ${options} ${path}`);
     return sent.split('\n').find((line) => line.includes('client_id'))?.length;
   };
   t.deepEqual([await columns(''), await columns('--full')], [100, 112]);

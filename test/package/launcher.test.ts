@@ -6,8 +6,8 @@ import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 
 const LAUNCHER = join('bin', 'kafka-dissect.js');
 
-function launch(folder: string, before: readonly string[] = []) {
-  return spawnSync(process.execPath, [...before, join(folder, LAUNCHER), '--help'], { encoding: 'utf8' });
+function launch(folder: string, before: readonly string[] = [], words = ['--help']) {
+  return spawnSync(process.execPath, [...before, join(folder, LAUNCHER), ...words], { encoding: 'utf8' });
 }
 
 for (const [version, isSupported] of [
@@ -41,9 +41,9 @@ test('a clone that was not built says what to run', (t) => {
 test('a package that is missing is named', (t) => {
   const folder = scratchFolder(t);
   for (const path of ['package.json', 'bin', 'dist/bundle']) cpSync(path, join(folder, path), { recursive: true });
-  const { status, stderr } = launch(folder);
+  const { status, stderr } = launch(folder, [], ['explain', 'DescribeConfigs']);
   t.is(status, 1);
-  t.is(stderr, "kafka-dissect: error: the package string-width isn't installed: run npm install where kafka-dissect is\n");
+  t.is(stderr, "kafka-dissect: error: the package chalk isn't installed: run npm install where kafka-dissect is\n");
 });
 
 test('what few runs need is not loaded at the start', (t) => {
