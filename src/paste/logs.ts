@@ -1,6 +1,6 @@
 import { INNER_BREAK } from './paste.ts';
 
-// Takes away what loggers add to a message. Lines keep their numbers.
+// Removes what loggers add to a message. Line numbering is preserved, for error messages.
 
 /** A line of Docker's json-file driver, which has one line of the container's output. */
 const DOCKER_LINE = /^\{"log":(".*"),"stream":"std(?:out|err)".*\}$/;
@@ -11,7 +11,7 @@ const HEX_GROUPS = /(?:\b[\da-f]{2,8}[:|]? +){3}/i;
 /** A string, which the log may have cut off, and the colon after it if it is a key. */
 const STRING = /"([^"\\]*(?:\\.[^"\\]*)*)"?( ?: *)?/g;
 
-/** Numbers after a label are read as bytes only if they are many, which keeps out process ids and sizes. */
+/** Put before each member's value. Numbers after a label are read as bytes only if they are many, which keeps out process ids and sizes. */
 const LABEL = `${INNER_BREAK}member: `;
 
 const TIME = String.raw`\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d)?`;
@@ -33,10 +33,13 @@ const PREFIX = new RegExp(`^ *(?:${MARKER})(?: +(?:${MARKER}|${DETAIL})(?= |$)){
 const SUFFIX = / \([a-z]\w*(?:\.[\w$]+)+\)$/gm;
 
 /** Turns each member of a JSON or logfmt line into a labelled line of its own, without escapes. */
-export function withoutStructure(text: string): string {
+export function flattenJsonAndLogfmt(text: string): string {
   return text.replaceAll(/.+/g, (line) => {
     const output = DOCKER_LINE.exec(line)?.[1];
-    if (output !== undefined) return withoutStructure(unescaped(output)?.replace(/\u2028$/, '') ?? line);
+    if (output !== undefined) {
+      const message = unescaped(output);
+      return message === null ? line : flattenJsonAndLogfmt(message.replace(/\u2028$/, ''));
+    }
     const before = BEFORE_FIRST_MEMBER.exec(line)?.[0];
     return before === undefined || HEX_GROUPS.test(before) ? line : labelledMembers(line);
   });
@@ -58,7 +61,7 @@ function labelledMembers(line: string): string {
     }
     const value = unescaped(`"${content}"`);
     // A string with zero bytes is the frame itself, and is read with its escapes.
-    return value === null || value.includes('\0') ? whole : `${withoutStructure(value)}${LABEL}`;
+    return value === null || value.includes('\0') ? whole : `${flattenJsonAndLogfmt(value)}${LABEL}`;
   });
 }
 

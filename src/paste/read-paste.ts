@@ -3,7 +3,7 @@ import { sniff } from '../capture/sniff.ts';
 import { int32 } from '../wire/bytes.ts';
 import { readBase64 } from './base64.ts';
 import { readHexDump } from './hex-dump.ts';
-import { withoutPrefixes, withoutStructure } from './logs.ts';
+import { flattenJsonAndLogfmt, withoutPrefixes } from './logs.ts';
 import { readBareNumbers, readLists } from './numbers.ts';
 import { countLines, type Paste, PasteError } from './paste.ts';
 import { hasTrueSize } from './pasted-frame.ts';
@@ -16,7 +16,7 @@ const NO_BYTES = "no bytes found: give hex digits, a hex dump, a list of numbers
 export function readPaste(content: Uint8Array): Omit<Paste, 'lines'> & { readonly ignoredLines: number } {
   // Sizes, API keys and lengths have zero bytes, so raw bytes are never text.
   const given = textOf(content);
-  const text = plain(withoutStructure(given ?? ''));
+  const text = plain(flattenJsonAndLogfmt(given ?? ''));
   const paste = given === null ? { form: 'raw bytes', pieces: [content], lines: 0 } : readText(withoutPrefixes(text));
   if (paste === null) throw new PasteError(NO_BYTES);
   if (paste.pieces.some(({ buffer, byteOffset, length }) => sniff(new DataView(buffer), byteOffset, byteOffset + length) !== null))

@@ -217,3 +217,9 @@ test('the default command points to decode', async (t) => {
     t.regex((await runCli([input])).stderr, /kafka-dissect decode/);
   }
 });
+
+test('a Docker log line with an escape that JSON does not have is refused like other text', async (t) => {
+  const { code, stderr } = await runCli(['decode', '{"log":"\\q","stream":"stdout"}']);
+  t.is(code, 1, stderr);
+  t.notRegex(stderr, /internal error/);
+});
