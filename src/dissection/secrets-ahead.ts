@@ -8,14 +8,14 @@ import type { CaptureInput } from '../platform/open-source.ts';
 /** The main reading reports what is wrong with a file. */
 const silent: DiagnosticSink = { report() {} };
 
-/** A second reading of files, for the TLS secrets that follow their packets. It decodes no packet, and reads each file at most once. */
+/** A second reading of files, for TLS secrets that are stored later than the packets they decrypt. It decodes no packet, and reads each file at most once. */
 export class SecretsAhead {
   readonly #secrets: SecretsSink;
   /** Those that weren't opened yet. */
   readonly #files: CaptureInput[] = [];
   #reader: CaptureReader | null = null;
 
-  /** The bytes given to `onKeyLog` are borrowed. */
+  /** The bytes given to `onKeyLog` are valid only during that call. */
   constructor(onKeyLog: (bytes: Uint8Array) => void) {
     this.#secrets = { mayCome() {}, keyLog: onKeyLog };
   }

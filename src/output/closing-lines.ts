@@ -19,7 +19,7 @@ export function summaryLines(summary: SummaryRecord, { countedApi, isTerminal = 
   const edges = edgeBytes(summary.lost);
   if (connections.tls > 0) lost.push(`${counted(connections.tls, 'TLS connection')} not decrypted (see --keylog)`);
   const exchanges = `  exchanges    ${exchangesText(summary)}${countedApi === undefined ? '' : ` (${countedApi})`}`;
-  const skipped = `  skipped      ${counted(edges, 'byte')} in flight when the capture began or ended${isTerminal ? '' : ' (normal)'}`;
+  const skipped = `  skipped      ${counted(edges, 'byte')} in flight when the capture began or ended`;
   return [
     `read ${counted(summary.packets, 'packet')}, ${counted(summary.bytes, 'byte')}, ${span}`,
     `  connections  ${connections.kafka} Kafka, ${connections.tls} TLS, ${connections.other} other`,

@@ -61,8 +61,8 @@ function piecesOf(word: string, columns: number): string[] {
   return [...pieces, piece];
 }
 
-/** Where a piece that fills a line is best cut: behind its last punctuation, unless that wastes half of the line. */
+/** Where a piece that fills a line is best cut: behind its last comma or else other punctuation, unless that wastes half of the line. */
 function breakIn(piece: string): number {
-  const end = piece.search(/[-./:,;_&=][^-./:,;_&=]*$/) + 1;
-  return end > piece.length / 2 ? end : piece.length;
+  const ends = [piece.lastIndexOf(',') + 1, piece.search(/[-./:;_&=][^-./:;_&=]*$/) + 1];
+  return ends.find((end) => end > piece.length / 2) ?? piece.length;
 }

@@ -1,15 +1,15 @@
 import { together } from './no-break.ts';
 
-// Suggested commands travel in tickets and reports, so we can't know the shell that gets them. Each word must stay one argument in sh, fish,
-// PowerShell and cmd.exe, and these have no escape character in common.
+// Suggested commands travel in tickets and reports, so we can't know the shell that gets them. No word may start a command in sh, fish,
+// PowerShell or cmd.exe, and these have no escape character in common.
 
 /** zsh expands a leading `=`, and PowerShell a leading `@`. */
 const NEEDS_NO_QUOTES = /^[\w./+-][\w@+=:,./-]*$/;
 /** PowerShell also takes typographic quotes for quotes (about_Quoting_Rules). bash expands `!`, and cmd.exe `%`. */
 const ACTIVE_IN_DOUBLE_QUOTES = /["“”„$`!%\p{Cc}]|\\(\\|$)/u;
-/** cmd.exe has no single quotes, so its operators stay active. fish takes a backslash before a backslash or a quote for an escape. */
+/** cmd.exe has no single quotes, so its operators stay active. In fish, `\\` and `\'` are escapes. */
 const ACTIVE_IN_SINGLE_QUOTES = /['‘’‚‛"&|<>%\p{Cc}]|\\(\\|$)/u;
-/** Only the user writes such a pattern: `exactPattern` escapes these characters in names from a capture. */
+/** A pattern that the user typed is kept, even with `|`: `exactPattern` escapes these characters in names from a capture. */
 const USER_REGEX = /^([\w-]+[:=])*\/[^'‘’‚‛\p{Cc}]*\/[imsu]*$/u;
 
 /**

@@ -237,7 +237,7 @@ withTshark('Wireshark finds the packets by either filter', async (t) => {
 const mistakes: readonly (readonly [words: readonly string[], message: RegExp])[] = [
   [['0', INCIDENT], /show takes an exchange's id, .* not 0/],
   [['orders', INCIDENT], /show takes an exchange's id/],
-  [['5000', INCIDENT], /: no exchange 5000: 953 exchanges were found\. .*--api/],
+  [['5000', INCIDENT], /: no exchange 5000: 953 exchanges were found\..*Only DescribeConfigs.*--api/s],
   [['1', '--key', 'no.such.key', INCIDENT], /has no config that matches --key no\.such\.key/],
   [['99:1', INCIDENT], /: no exchange with correlation id 1 on stream 99/],
   [['1', '-f', 'line', INCIDENT], /--format takes tree, ndjson or configs, not line; that is for kafka-dissect without a command/],

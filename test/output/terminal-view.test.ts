@@ -22,12 +22,12 @@ function screenOf(t: ExecutionContext, talks: readonly Talk[], args: readonly st
   return screen([...args, scratchFile(t, 'a.pcap', captureOf(...talks))], columns);
 }
 
-/** The lines from exchange `number` on, without its heading and the closing hint. Trees are one word. */
+/** The lines from exchange `number` on, without its heading and the hints. Trees are one word. */
 function from(number: number, text: string): string[] {
   const rest = text.slice(text.search(new RegExp(`^#${number} `, 'm'))).replace(/\nTo see one exchange.*/s, '');
   const lines = rest.replace(/^DescribeConfigsRequest message.*(\n.+)*/gm, 'TREES').split('\n');
   return lines
-    .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}client /.test(line))
+    .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}(client |This request only read)/.test(line))
     .map((line) => line.trim().replace(/ {2,}/g, ' | '));
 }
 
@@ -97,24 +97,24 @@ const REFUSED = orders([], { errorCode: 29 });
 const onlyX = (more: More = {}) => orders([set('x', '1')], more);
 const secret = (value: string) => orders([{ ...set('x', value), isSensitive: true }]);
 const clicks = (...configs: Config[]) => describe(0, 'topic:clicks', configs);
-const changed = (row: string, since = 1) => `${row} | set on the topic | changed since #${since}`;
+const changed = (row: string, since = 1) => `${row} | set on the topic | (changed since #${since})`;
 const [TWO, REST] = ['topic orders: 2 configs', '1 other config unchanged'];
 
 const sequences: readonly (readonly [title: string, says: Said[], first: number, expected: string[]])[] = [
-  ['a repeat is one line', [A, A], 2, ['#2 | repeat of #1 at 22:13:21, no change; from "tool"']],
+  ['a repeat is one line', [A, A], 2, ['#2 | repeat of #1 at 22:13:21, same response; from "tool"']],
   [
     'a run of repeats is one line',
     [A, A, { ...A, clientId: 'ui' }, A],
     2,
-    ['#2 to #4 | 3 repeats until 22:13:23, no change; from "tool", "ui"'],
+    ['#2 to #4 | 3 repeats until 22:13:23, same responses; from "tool", "ui"'],
   ],
   [
     'a run counts its errors',
     [REFUSED, REFUSED, REFUSED],
     2,
-    ['#2 to #3 | 2 repeats until 22:13:22, no change, 2 with errors; from "tool"'],
+    ['#2 to #3 | 2 repeats until 22:13:22, same responses, including 2 errors; from "tool"'],
   ],
-  ['a slow repeat is not hidden', [A, { ...A, takes: 12 }], 2, ['#2 | repeat of #1 at 22:13:21, no change, took 12.0 s; from "tool"']],
+  ['a slow repeat is not hidden', [A, { ...A, takes: 12 }], 2, ['#2 | repeat of #1 at 22:13:21, same response, took 12.0 s; from "tool"']],
   ['a change has its old and new value', [A, B], 2, [TWO, changed('x | 1 → 2'), REST]],
   ['a change back is no repeat', [A, B, A], 3, [TWO, changed('x | 2 → 1', 2), REST]],
   ['a change names the last exchange with the old value', [A, A, B], 3, [TWO, changed('x | 1 → 2', 2), REST]],
@@ -122,9 +122,9 @@ const sequences: readonly (readonly [title: string, says: Said[], first: number,
     'a change of source alone is a change',
     [onlyX(), orders([set('x', '1', 5)])],
     2,
-    ['topic orders: 1 config', 'x | 1 | set on the topic → default | changed since #1'],
+    ['topic orders: 1 config', 'x | 1 | default | (changed since #1; was set on the topic)'],
   ],
-  ['a key that disappears is a change', [A, onlyX()], 2, ['topic orders: 1 config', 'y | 5 → (not listed) | changed since #1', REST]],
+  ['a key that disappears is a change', [A, onlyX()], 2, ['topic orders: 1 config', 'y | 5 → (not listed) | (changed since #1)', REST]],
   ['a key that appears is a change', [onlyX(), A], 2, [TWO, changed('y | (not listed) → 5'), REST]],
   ['asking for fewer keys changes nothing', [A, onlyX({ keys: ['x'] })], 2, ['topic orders', 'x | 1 | set on the topic', 'TREES']],
   [
@@ -134,7 +134,7 @@ const sequences: readonly (readonly [title: string, says: Said[], first: number,
     [TWO, changed('x | 1 → 2'), 'y | 5 | set on the topic', 'TREES'],
   ],
   [
-    'the missing source of version 0 is no change',
+    'the missing source of version 0 is same responses',
     [onlyX(), onlyX({ version: 0 })],
     2,
     ['topic orders: 1 config', 'x | 1', 'DescribeConfigs v0 does not say where a value was set.', 'TREES'],
@@ -150,13 +150,13 @@ const sequences: readonly (readonly [title: string, says: Said[], first: number,
     'the end of an error is no repeat',
     [onlyX(), REFUSED, onlyX()],
     3,
-    ['topic orders: 1 config', 'x | 1 | set on the topic', 'No tree: it has the same request as #1.'],
+    ['topic orders: 1 config', 'x | 1 | set on the topic', 'Tree omitted: the same request as #1.'],
   ],
   [
     "a client's first error is no repeat",
     [REFUSED, { ...REFUSED, clientId: 'ui' }],
     2,
-    ['topic orders: TOPIC_AUTHORIZATION_FAILED', 'No tree: it has the same request as #1.'],
+    ['topic orders: TOPIC_AUTHORIZATION_FAILED', 'Tree omitted: the same request as #1.'],
   ],
   [
     'the same change of another topic is one line',
@@ -174,7 +174,7 @@ const sequences: readonly (readonly [title: string, says: Said[], first: number,
     'a topic with the same long list of keys has no tree',
     [orders(defaults(30)), clicks(...defaults(30))],
     2,
-    ['topic clicks: 30 configs', 'no overrides, 30 defaults; -f configs lists them', 'No tree: it has the same keys as #1.'],
+    ['topic clicks: 30 configs', 'no overrides, 30 defaults; -f configs lists them', 'Tree omitted: the same config keys as #1.'],
   ],
 ];
 
@@ -192,6 +192,23 @@ test.serial('a change is shown for each listener that tells it', async (t) => {
   ]);
 });
 
+test.serial('a repeated write is not folded, since it may undo another', async (t) => {
+  const resource = { resourceType: 2, resourceName: 'orders' };
+  const write = (value: string): Said => ({
+    api: 44,
+    version: 1,
+    at: 0,
+    request: { resources: [{ ...resource, configs: [{ name: 'x', configOperation: 0, value }] }], validateOnly: false },
+    response: { throttleTimeMs: 0, responses: [{ ...resource, errorCode: 0, errorMessage: null }] },
+  });
+  const text = await screenOf(t, [{ says: inTurn(write('1'), write('2'), write('1')) }], ['--api', '44']);
+  t.deepEqual(from(3, text), ['request | topic orders: x=1', 'response | done', 'Tree omitted: the same request as #1.']);
+});
+
+test.serial('a change does not blame the client that read it', async (t) => {
+  t.regex(await screenOf(t, [{ says: inTurn(A, B) }]), /changed since #1.*only read the new value/s);
+});
+
 test.serial('a throttled response says so, also where its configs are known', async (t) => {
   const throttled = { ...A, response: { ...A.response, throttleTimeMs: 500 } };
   t.is(from(2, await screenOf(t, [{ says: inTurn(A, throttled) }]))[0], 'throttled for 500 ms by a quota');
@@ -205,7 +222,7 @@ test.serial('brokers that disagree are not called a change, and their repeats fo
     'x | 2 | set on the topic | differs from #1, where 10.0.0.1:9092 said 1',
     'topic orders: 1 config',
     'x | 1 | set on the topic | differs from #2, where 10.0.0.2:9092 said 2',
-    '#4 to #6 | 3 repeats until 22:13:25, no change; from "tool"',
+    '#4 to #6 | 3 repeats until 22:13:25, same responses; from "tool"',
   ]);
 });
 
@@ -253,7 +270,7 @@ test.serial('-f configs on a terminal is a sorted table with its overrides marke
     { ...set('a.password', null, STATIC), isSensitive: true },
   ];
   t.deepEqual((await screenOf(t, [{ says: [orders(configs)] }], ['-f', 'configs'])).split('\n').slice(2, 6), [
-    '    topic orders: 3 configs, 2 overrides (*)',
+    '    topic orders: 3 configs; * marks 1 dynamic and 1 static overrides',
     '    * a.password    (sensitive)     static',
     '    * retention.ms  3600000 (1 h)   set on the topic',
     '      segment.ms    300000 (5 min)  default',

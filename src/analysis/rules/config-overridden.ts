@@ -25,11 +25,11 @@ export const configOverridden: Rule = {
     what:
       'A default was set on the brokers, but some topics or brokers have a value of their own, which wins. ' +
       "Kafka's own topics, such as __consumer_offsets, are not reported.",
-    routineWhen: 'They are meant to differ from the default.',
+    routineWhen: 'The overrides are intentional.',
     action:
       'Keep the overrides of internal topics: Kafka, Connect, Streams and Schema Registry lose their state without compaction or with ' +
       'a shorter retention. For other topics, ask their owner first: a shorter retention or another cleanup.policy deletes records. ' +
-      'Only where the default suits, delete the override or change it too.',
+      'Delete or change an override only if the default suits that topic.',
   },
   *find(cluster) {
     const { servers } = cluster.configs.history;

@@ -13,7 +13,7 @@ import type { WantedExchange } from '../arguments/wanted-exchange.ts';
 import type { Run } from '../run/run.ts';
 import { chosenFormat, createPrinter, type PrintArguments, treeOptions } from './printer.ts';
 
-const NUMBERING_NOTE = 'For a number from a list made with --api, give show the same --api.';
+const NUMBERING_NOTE = 'If you listed exchanges with --api, pass the same --api to show.';
 
 /** An exchange that was found, without what it borrowed. */
 interface Found {
@@ -67,7 +67,7 @@ export class ShowOutput {
   get absence(): string {
     if (this.#matchCount > 0) return `that exchange has no config that matches --key ${this.#filter?.options.key}`;
     const absence = this.#wanted.absence(this.#exchangeCount);
-    return this.#isNumberAmbiguous ? `${absence}. ${NUMBERING_NOTE}` : absence;
+    return this.#isNumberAmbiguous ? `${absence}.\nOnly DescribeConfigs were counted. ${NUMBERING_NOTE}` : absence;
   }
 
   exchange(decoded: DecodedExchange): void {

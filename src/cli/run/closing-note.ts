@@ -16,7 +16,7 @@ export class ClosingNote {
     this.#totals = listsExchanges && record.lost['capture-unreadable'] === undefined ? totalsText(record) : null;
   }
 
-  /** A warning that lost nothing, and was not printed. */
+  /** A warning that was not printed, about something that lost no data. */
   addWarning(code: DiagnosticCode): void {
     this.#warnings.add(code);
   }

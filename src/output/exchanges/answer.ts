@@ -4,15 +4,16 @@ import { joined } from '../../describe/words.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import { indexed } from '../../printed/grouped.ts';
 import { DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
-import { countText, many } from '../../text/quantities.ts';
+import { countText, many, plural } from '../../text/quantities.ts';
 import { askedKeys, type ShownConfig, type ShownResource, shownResources } from '../shown-configs.ts';
 import { configRow, differenceRow, originOf } from './config-rows.ts';
 import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.ts';
 import type { ConfigDifference } from './repeats.ts';
 import { INDENT, labelledLines, STEP, textLines, type View } from './view.ts';
 
-/** So many configs are listed without a second thought: with the heading, they fit on a screen. */
+/** All configs are listed up to this count: with the heading, they fit on a screen. */
 const FEW_CONFIGS = 10;
+const NO_SCHEMA = 'not decoded: no schema for this version';
 
 /**
  * Which configs of a resource are listed, besides those that differ from an earlier response:
@@ -40,7 +41,7 @@ function descriptionLines(decoded: DecodedExchange, view: View): string[] {
   const { api, request, response, isBad } = new Describer({ showSecrets }).describe(decoded);
   const indent = ' '.repeat(INDENT);
   // The heading has the API, but not the one inside an Envelope.
-  const asked = joined(' ', decoded.forwarded !== null && api, phraseText(request));
+  const asked = decoded.request === null ? NO_SCHEMA : joined(' ', decoded.forwarded !== null && api, phraseText(request));
   return [
     ...(asked === '' ? [] : labelledLines(`${indent}request   `, asked, theme.type, view)),
     ...labelledLines(`${indent}response  `, phraseText(response) || 'no error', isBad ? theme.bad : theme.value, view),
@@ -69,7 +70,7 @@ function resourceLines({ resource, keys, differences }: ResourceFacts, decoded: 
 
   const differing = new Set(differences.map(({ key }) => key));
   const others = configs.filter(({ key }) => !differing.has(key));
-  const isListed = listingTest(others, listing, keys !== null || isFiltered);
+  const isListed = listingPredicate(others, listing, keys !== null || isFiltered);
   const rows = [
     ...sorted(differences.map((difference) => differenceRow(difference, decoded.exchange.connection.server, full))),
     ...sorted(others.filter(isListed).map((config) => configRow(config, full))),
@@ -82,7 +83,7 @@ function resourceLines({ resource, keys, differences }: ResourceFacts, decoded: 
       (listing === 'differences' ? `${many(unlisted.length, 'other config')} unchanged` : unlistedText(unlisted, rows)),
     configs.some(({ source, isDefault }) => source === null && !isDefault) && 'DescribeConfigs v0 does not say where a value was set.',
   ];
-  const count = countOf(resource, configs, keys === null, listing === 'all' ? rows : []);
+  const count = countSuffix(resource, configs, keys === null) + (listing === 'all' ? legendSuffix(configs) : '');
   return [
     ...textLines(resource.name + count, theme.type, view, INDENT),
     ...configTableLines(rows, INDENT + STEP, listing === 'all', view),
@@ -92,7 +93,7 @@ function resourceLines({ resource, keys, differences }: ResourceFacts, decoded: 
 }
 
 /** A broker's file has dozens of static configs, which would bury the dynamic ones. A topic inherits only a few. */
-function listingTest(configs: readonly ShownConfig[], listing: Listing, areChosen: boolean): (config: ShownConfig) => boolean {
+function listingPredicate(configs: readonly ShownConfig[], listing: Listing, areChosen: boolean): (config: ShownConfig) => boolean {
   if (listing === 'differences') return () => false;
   if (listing === 'all' || areChosen || configs.length <= FEW_CONFIGS) return () => true;
   const listsStatic = configs.filter((config) => originOf(config) === 'static').length <= FEW_CONFIGS;
@@ -103,17 +104,17 @@ function sorted(rows: ConfigRow[]): ConfigRow[] {
   return rows.sort((one, other) => Number(one.key > other.key) - Number(one.key < other.key));
 }
 
-/** What follows a resource's name: `: 36 configs`. */
-function countOf(
-  { configCount }: ShownResource,
-  configs: readonly ShownConfig[],
-  asksForAll: boolean,
-  marked: readonly ConfigRow[],
-): string {
-  const overrides = marked.filter(({ isOverride }) => isOverride).length;
-  if (!asksForAll && configs.length === configCount && configCount > 0 && overrides === 0) return '';
-  const part = configs.length < configCount ? `${countText(configs.length)} of ` : '';
-  return `: ${part}${many(configCount, 'config')}${overrides === 0 ? '' : `, ${many(overrides, 'override')} (${OVERRIDE_MARK})`}`;
+/** What follows a resource's name: `: 36 configs`. Nothing where the table has exactly the keys that were asked for. */
+function countSuffix({ configCount }: ShownResource, configs: readonly ShownConfig[], asksForAll: boolean): string {
+  if (!asksForAll && configs.length === configCount && configCount > 0) return '';
+  return `: ${configs.length < configCount ? `${countText(configs.length)} of ` : ''}${many(configCount, 'config')}`;
+}
+
+/** `; * marks 11 dynamic and 32 static overrides` */
+function legendSuffix(configs: readonly ShownConfig[]): string {
+  const overrides = configs.map(originOf).filter((origin) => origin === 'dynamic' || origin === 'static');
+  const counts = [...indexed(overrides.sort(), (origin) => origin)].map(([origin, { length }]) => `${countText(length)} ${origin}`);
+  return overrides.length === 0 ? '' : `; ${OVERRIDE_MARK} marks ${counts.join(' and ')} ${plural(overrides.length, 'override')}`;
 }
 
 function unlistedText(unlisted: readonly ShownConfig[], listed: readonly ConfigRow[]): string {

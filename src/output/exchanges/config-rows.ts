@@ -33,11 +33,9 @@ export function differenceRow({ key, before, after, since }: ConfigDifference, s
     const oldText = [old.value, old.source !== row.source && old.source].filter(Boolean).join(', ');
     return { ...row, change: `differs from #${since.number}, where ${since.server} said ${oldText}` };
   }
-  return { ...row, value: became(old.value, row.value), source: became(old.source, row.source), change: `changed since #${since.number}` };
-}
-
-function became(before: string, after: string): string {
-  return before === after || before === '' || after === '' ? after : `${before} → ${after}`;
+  const oldSource = old.source === row.source || old.source === '' || row.source === '' ? '' : `; was ${old.source}`;
+  const value = old.value === row.value ? row.value : `${old.value} → ${row.value}`;
+  return { ...row, value, change: `(changed since #${since.number}${oldSource})` };
 }
 
 function originText(config: ShownConfig): string {

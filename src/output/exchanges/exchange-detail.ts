@@ -22,17 +22,12 @@ export function timingLines({ timing, roundTrip }: ExchangeDetail, start: Packet
     paint(view.theme.heading, 'Time'),
     ...instant('request, first byte', timing.requestFirst, ''),
     ...instant('request, last byte', timing.requestLast, span(timing.requestMs, 'transfer')),
-    ...instant('response, first byte', timing.responseFirst, span(timing.brokerMs, 'broker')),
+    ...instant('response, first byte', timing.responseFirst, span(timing.brokerMs, 'broker time')),
     ...instant('response, last byte', timing.responseLast, span(timing.responseMs, 'transfer')),
     ...labelled('latency', `${millis(timing.latencyMs)}, last request byte to last response byte`, view),
     ...labelled('throttle time', timing.throttleMs === null ? 'not known' : `${timing.throttleMs} ms, as the response says`, view),
     ...labelled('round trip', rttMs === null ? 'not known' : `at least ${millis(rttMs)} between client and broker`, view),
-    ...textLines(
-      `The broker's time includes the round trip from the capture point: ${millis(rttToServerMs)}.`,
-      view.theme.name,
-      view,
-      STEP,
-    ),
+    ...textLines(`Broker time includes the round trip from the capture point: ${millis(rttToServerMs)}.`, view.theme.name, view, STEP),
   ];
 }
 
@@ -87,7 +82,7 @@ function timeOfDay(at: PacketPosition, start: PacketPosition | null, { times = '
 }
 
 function span(value: number | null, what: string): string {
-  return value === null ? `${what} time unknown` : `${what} ${millis(value)}`;
+  return value === null ? `${what} unknown` : `${what} ${millis(value)}`;
 }
 
 function millis(value: number | null): string {

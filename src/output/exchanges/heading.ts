@@ -30,10 +30,11 @@ export function headingLines(decoded: DecodedExchange, view: View): string[] {
     sasl && saslText(sasl),
   ];
   const wait = waitOf(exchange);
+  const waitCause = wait?.behind ? `behind an earlier ${wait.behind} of this connection` : 'because of a quota';
   return [
     ...textLines(title.flatMap((part) => (part === null ? [] : together(part))).join('  '), theme.heading, view, 0, INDENT),
     ...textLines(parties.filter(Boolean).join(', '), theme.name, view, INDENT, INDENT),
-    ...(wait === null ? [] : textLines(`waited ${millisText(wait.millis)} ${wait.where}`, theme.about, view, INDENT)),
+    ...(wait === null ? [] : textLines(`queued ${millisText(wait.millis)} ${waitCause}`, theme.about, view, INDENT)),
     ...(throttleMs ? textLines(`throttled for ${millisText(throttleMs)} by a quota`, theme.code, view, INDENT) : []),
     ...(status === 'complete' ? [] : textLines(statusText(status, reason), theme.bad, view, INDENT)),
   ];

@@ -1,6 +1,6 @@
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import { latencyMillis } from '../../printed/envelope.ts';
-import { countText, many, millisText } from '../../text/quantities.ts';
+import { many, millisText } from '../../text/quantities.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
 import { clockTime } from '../time.ts';
@@ -46,7 +46,7 @@ export class RepeatRun {
       this.#clients.add(clientId?.length ? clientIdText(clientId, false) : safeText(connection.client));
   }
 
-  /** `#41 to #480  440 repeats until 18:14:40, no change; from "kafka-ui"`. Clients are named as far as the line has room. */
+  /** `#41 to #480  440 repeats until 18:14:40, same responses; from "kafka-ui"`. Clients are named as far as the line has room. */
   lines(): string[] {
     const { theme, width } = this.#view;
     const isSingle = this.#count === 1;
@@ -55,8 +55,8 @@ export class RepeatRun {
       : `#${this.#first} to #${this.#last}  ${many(this.#count, 'repeat')}`;
     const facts = [
       `${what}${this.#lastTime === null ? '' : ` ${isSingle ? 'at' : 'until'} ${this.#lastTime}`}`,
-      'no change',
-      this.#errors > 0 && (isSingle ? 'the same error' : `${countText(this.#errors)} with errors`),
+      isSingle ? 'same response' : 'same responses',
+      this.#errors > 0 && (isSingle ? 'an error' : `including ${many(this.#errors, 'error')}`),
       this.#slowestMillis >= SLOW_MILLIS && `${isSingle ? 'took' : 'slowest'} ${millisText(this.#slowestMillis)}`,
     ];
     const text = facts.filter(Boolean).join(', ');

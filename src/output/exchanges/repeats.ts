@@ -6,13 +6,15 @@ import { bodyEntry, NO_ENTRY } from '../../decode/walk.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import { MAX_REPEAT_BYTES } from '../../limits.ts';
 import { sha256 } from '../../platform/digest.ts';
-import { DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
+import { apiNames, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
 import { utf8Text } from '../../wire/text.ts';
 import { askedKeys, type ShownConfig, shownResources } from '../shown-configs.ts';
 import { hasManyConfigs } from '../tree/folded-configs.ts';
 
 /** Memory of a config in both maps, or of another entry, beside its texts. */
 const ENTRY_BYTES = 300;
+/** APIs whose repeats can be folded. A repeated write is news: it may undo another one that came in between. */
+const READS_ONLY = /^(Describe|List|Fetch|Metadata|ApiVersions|FindCoordinator|OffsetFetch)|(Describe|Heartbeat)$/;
 
 /** A config that differs from the same server's last response about its resource, or else from another server's. A null side didn't list it. */
 export interface ConfigDifference {
@@ -28,17 +30,17 @@ interface Sighting {
   readonly server: string;
 }
 
-/** How an exchange compares with those before it. `as` is the number of the first such exchange. */
+/** How an exchange compares with those before it. `firstNumber` is that of the first such exchange. */
 export type Comparison = { readonly differences: readonly ConfigDifference[] } & (
   | { readonly kind: 'new' }
   /** It says nothing new. */
-  | { readonly kind: 'repeat'; readonly as: number; readonly hasError: boolean }
+  | { readonly kind: 'repeat'; readonly firstNumber: number; readonly hasError: boolean }
   /** A known request, whose response is described by the differences alone. */
   | { readonly kind: 'changed' }
   /** A known request, whose response is news for this client, as when an error begins or ends. */
-  | { readonly kind: 'same-request'; readonly as: number }
+  | { readonly kind: 'same-request'; readonly firstNumber: number }
   /** An earlier response had the same long list of keys, as all topics of a cluster do. The answer has what sets this one apart. */
-  | { readonly kind: 'same-keys'; readonly as: number }
+  | { readonly kind: 'same-keys'; readonly firstNumber: number }
 );
 
 interface KnownConfig {
@@ -52,13 +54,13 @@ interface KnownResource {
   allSeen: Sighting | null;
 }
 
-/** Remembers the exchanges printed so far, so that a terminal shows only what is new. What finds no room counts as new each time. */
+/** Remembers the exchanges printed so far, so that a terminal shows only what is new. Past the memory limit, further exchanges always count as new. */
 export class Repeats {
   /** The number of the first exchange with a request, a pair of bodies, a list of keys, or a disagreement between servers. */
   readonly #first = new Map<string, number>();
   /** The digest of the last response, by client id, server and request. */
   readonly #lastResponses = new Map<string, string>();
-  /** What any server said last of a resource, and what each server did. */
+  /** The last description of each resource: from any server, and from each server. */
   readonly #latest = new Map<string, KnownResource>();
   readonly #byServer = new Map<string, KnownResource>();
   readonly #showSecrets: boolean;
@@ -77,27 +79,27 @@ export class Repeats {
     if (status !== 'complete' || requestKey === null || response === null) return { kind: 'new', differences };
 
     const responseKey = bodyDigest(response);
-    const sameRequest = this.#firstWith(requestKey, number);
-    const sameAs = this.#firstWith(requestKey + responseKey, number);
+    const sameRequest = this.#getOrRecordFirst(requestKey, number);
+    const sameAs = this.#getOrRecordFirst(requestKey + responseKey, number);
     const lastResponse = this.#swapLastResponse(`${requestKey} ${connection.server} ${clientId && utf8Text(clientId)}`, responseKey);
     const isAllCompared = apiKey === DESCRIBE_CONFIGS && this.#compare(decoded, differences);
     const areDifferencesKnown = this.#areKnownDisagreements(differences, decoded);
     if (sameAs !== null) {
       const hasError = firstError(response) !== NO_ENTRY;
       const isRepeat = lastResponse === null ? !hasError && differences.length === 0 : lastResponse === responseKey && areDifferencesKnown;
-      if (isRepeat) return { kind: 'repeat', as: sameAs, hasError, differences };
+      if (isRepeat && READS_ONLY.test(apiNames.get(apiKey) ?? '')) return { kind: 'repeat', firstNumber: sameAs, hasError, differences };
     }
     if (sameRequest !== null && isAllCompared && differences.length > 0) return { kind: 'changed', differences };
     // The answer to a DescribeConfigs has its values. Of other APIs only the tree shows what is new.
     if (sameRequest !== null && (apiKey === DESCRIBE_CONFIGS || sameAs !== null))
-      return { kind: 'same-request', as: sameRequest, differences };
+      return { kind: 'same-request', firstNumber: sameRequest, differences };
     const twin = hasManyConfigs(response, decoded.leftOut?.response)
-      ? this.#firstWith(`keys ${apiVersion} ${keysDigest(response)}`, number)
+      ? this.#getOrRecordFirst(`keys ${apiVersion} ${keysDigest(response)}`, number)
       : null;
-    return twin === null ? { kind: 'new', differences } : { kind: 'same-keys', as: twin, differences };
+    return twin === null ? { kind: 'new', differences } : { kind: 'same-keys', firstNumber: twin, differences };
   }
 
-  #firstWith(key: string, number: number): number | null {
+  #getOrRecordFirst(key: string, number: number): number | null {
     const first = this.#first.get(key) ?? null;
     if (first === null && this.#reserve(key)) this.#first.set(key, number);
     return first;
@@ -113,7 +115,8 @@ export class Repeats {
   #areKnownDisagreements(differences: readonly ConfigDifference[], { exchange, number }: DecodedExchange): boolean {
     const { server } = exchange.connection;
     const isKnown = ({ resource, before, after, since }: ConfigDifference) =>
-      since.server !== server && this.#firstWith([resource, since.server, before?.text, server, after?.text].join('\n'), number) !== null;
+      since.server !== server &&
+      this.#getOrRecordFirst([resource, since.server, before?.text, server, after?.text].join('\n'), number) !== null;
     // All of them are noted, also after the first that is new.
     return !differences.map(isKnown).includes(false);
   }

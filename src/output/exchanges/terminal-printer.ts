@@ -11,6 +11,7 @@ import { type Change, changeOf, sameChangeLines } from './same-change.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
 const FOLDED_CONFIGS_NOTE = 'Each config is one line of the tree below; -f tree shows all its fields.';
+const READER_NOTE = 'This request only read the new value. To see who set it, use timeline.';
 const LIVE_REPEATS_NOTE = 'Further repeats are counted until something changes.';
 
 /**
@@ -32,7 +33,7 @@ export class TerminalPrinter {
 
   /** With `isLive`, the first repeat of a run is printed at once, since the run may not end for hours. */
   constructor(out: ByteBuffer, options: TreeOptions, isLive: boolean) {
-    const treeOptions = { ...options, foldsConfigs: !options.hex, cutsAbout: false };
+    const treeOptions = { ...options, foldsConfigs: !options.hex, truncatesAbout: false };
     this.#paragraphs = new Paragraphs(out);
     this.#view = options;
     this.#isLive = isLive;
@@ -43,7 +44,7 @@ export class TerminalPrinter {
   print(decoded: DecodedExchange): void {
     const comparison: Comparison = this.#repeats?.add(decoded) ?? { kind: 'new', differences: [] };
     if (comparison.kind === 'repeat') {
-      this.#addRepeat(decoded, comparison.as, comparison.hasError);
+      this.#addRepeat(decoded, comparison.firstNumber, comparison.hasError);
       return;
     }
     const followsRun = this.#run !== null;
@@ -79,8 +80,9 @@ export class TerminalPrinter {
     const { kind, differences } = comparison;
     const heading = headingLines(decoded, this.#view);
     const answer = answerLines(decoded, kind === 'changed' ? 'differences' : 'overrides', differences, this.#view);
-    if (kind === 'same-request') answer.push(...this.#note(`No tree: it has the same request as #${comparison.as}.`));
-    if (kind === 'same-keys') answer.push(...this.#note(`No tree: it has the same keys as #${comparison.as}.`));
+    if (kind === 'same-request') answer.push(...this.#note(`Tree omitted: the same request as #${comparison.firstNumber}.`));
+    if (kind === 'same-keys') answer.push(...this.#note(`Tree omitted: the same config keys as #${comparison.firstNumber}.`));
+    if (differences.some(({ since }) => since.server === decoded.exchange.connection.server)) answer.push(...this.#note(READER_NOTE));
     this.#paragraphs.add([...heading, ...answer]);
     if (kind === 'new') this.#printTrees(decoded);
   }

@@ -5,7 +5,7 @@ import { columnsOf } from '../text.ts';
 import { paint, type Theme } from '../theme.ts';
 import { wrapText } from '../wrap.ts';
 
-/** Columns before the lines that continue an exchange: enough to leave the numbers alone. */
+/** Columns before the lines that continue an exchange: enough to keep the column of numbers clear. */
 const CONTINUED = 8;
 
 /** What a line of `-f line` has beside its request and response. */
@@ -35,20 +35,20 @@ export function uncutLine({ lead, askedColumn, answerColumn, latency, width }: L
   const detailed = outcome(phraseText({ ...request, text: asked }), phraseText(response));
   const brief = outcome(asked, response.brief ?? response.text);
   const latencyCell = { text: latency, style: theme.name, column: width - latency.length };
-  // Padded to their columns, these cells stay in line with those of other exchanges.
-  const inLine = lead.map((cell, at) => padded(cell, (lead[at + 1]?.column ?? askedColumn) - 1));
+  // Padded to their columns, these cells stay aligned with those of other exchanges.
+  const paddedLead = lead.map((cell, at) => padded(cell, (lead[at + 1]?.column ?? askedColumn) - 1));
   const needed = lead.filter(({ isOptional }) => !isOptional);
   const firstFitting = (...choices: readonly AlignedCell[][]) =>
     choices.reduce<string | null>((line, cells) => line ?? alignedLine(cells, 1, width), null);
   const line = firstFitting(
-    [...inLine, ...detailed, latencyCell],
-    [...inLine, ...brief, latencyCell],
+    [...paddedLead, ...detailed, latencyCell],
+    [...paddedLead, ...brief, latencyCell],
     [...lead, ...brief, latencyCell],
     [...lead, ...brief],
     [...needed, ...brief],
   );
   if (line !== null) return line;
-  const withRequest = firstFitting([...inLine, ...brief.slice(0, 1), latencyCell]);
+  const withRequest = firstFitting([...paddedLead, ...brief.slice(0, 1), latencyCell]);
   const first = withRequest ?? firstFitting([...lead, latencyCell], needed);
   return [first, ...continued(brief.slice(withRequest === null ? 0 : 1), width)].join('\n');
 }

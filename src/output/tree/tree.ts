@@ -34,7 +34,7 @@ export interface TreeOptions {
   /** Print what the fields mean. */
   readonly about: boolean;
   /** Cut a meaning that has no room, instead of leaving it out; true where not given. */
-  readonly cutsAbout?: boolean;
+  readonly truncatesAbout?: boolean;
   /** Print each config in one line where a response has many. */
   readonly foldsConfigs?: boolean;
   /** Levels below each message's own line; deeper ones are folded into their first line. Null for all. */
@@ -61,13 +61,13 @@ export class TreePrinter {
   private isFirst = true;
 
   constructor(out: ByteBuffer, options: TreeOptions) {
-    const { full, width, about, depth, theme, showSecrets, showRecords = false, cutsAbout = true, foldsConfigs = false } = options;
+    const { full, width, about, depth, theme, showSecrets, showRecords = false, truncatesAbout = true, foldsConfigs = false } = options;
     this.out = out;
     this.options = { ...options, width: full ? null : width };
     this.tree = new MessageTree(out, {
       width: this.options.width,
       about,
-      cutsAbout,
+      truncatesAbout,
       foldsConfigs,
       depth,
       theme,
