@@ -22,13 +22,14 @@ function exchange(link: Link, id: number): Link {
   return link.send(0, describe(id, 'orders')).send(1, described(id, 'orders'));
 }
 
-/** Exchanges whose requests (direction 0) or responses add up to so many GiB. */
-function transfer(link: Link, direction: 0 | 1, gibibytes: number): Link {
+/** Exchanges whose requests (direction 0) or responses add up to so many GiB. `received` is called with the receiver of each frame. */
+function transfer(link: Link, direction: 0 | 1, gibibytes: number, received?: (side: 0 | 1) => void): Link {
   for (let id = 1000; id < 1000 + (gibibytes * GIB) / FRAME_BYTES; id++) {
     for (const side of [0, 1] as const) {
       const head = Buffer.from(side === 0 ? request(BULK_API, 0, id) : response(id));
       if (side === direction) head.writeInt32BE(FRAME_BYTES - 4);
       link.send(side, head).sendCut(side, side === direction ? FRAME_BYTES - head.length : 0);
+      received?.(side === 0 ? 1 : 0);
     }
   }
   return link;
@@ -126,6 +127,38 @@ test('retransmissions with the same sequence number count again 4 GiB later', as
     { toServer: { lost: 2 } },
   );
 });
+
+for (const direction of [0, 1] as const) {
+  test(`losses and round trips are counted after 2 GiB of ${direction === 0 ? 'requests' : 'responses'}`, async (t) => {
+    const capture = longCapture((file) => {
+      // Each side takes 20 ms to acknowledge at first, and 2 ms at the end, so the least round trip is one after 2 GiB.
+      const link = file.link();
+      const acknowledge = (side: 0 | 1, millis: number) => {
+        file.micros += millis * 1000 - 1;
+        link.packet(side, Flag.ack);
+      };
+      link.packet(0, Flag.syn);
+      file.micros += 20_000;
+      link.packet(1, Flag.syn | Flag.ack);
+      acknowledge(0, 20);
+      transfer(link, direction, 2.25, (side) => acknowledge(side, 20));
+      for (let id = 1; id <= 6; id++) {
+        for (const side of [0, 1] as const) {
+          const [seq, bytes] = [link.next[side], (side === 0 ? describe : described)(id, 'orders')];
+          link.send(side, bytes);
+          // Without TCP timestamps or duplicate ACKs, it takes a second retransmission to show a loss.
+          for (let again = side === direction && id % 2 === 0 ? 2 : 0; again > 0; again--) {
+            file.micros += SECOND / 4;
+            link.sendAt(side, seq, bytes);
+          }
+          acknowledge(side === 0 ? 1 : 0, 2);
+        }
+      }
+    });
+    const path = (await summary(capture)).find((row) => row.type === 'path');
+    t.deepEqual([path?.rttMs, path?.toServer.lost, path?.toClient.lost], direction === 0 ? [4, 3, 0] : [4, 0, 3]);
+  });
+}
 
 test('an exchange after 4 GiB is extracted with its place in the connection', async (t) => {
   const capture = longCapture((file) => exchange(transfer(exchange(file.link().open(), 1), 1, 4), 2).close());
