@@ -9,7 +9,7 @@ const files = [
   'dist/test/cli/{api,colours,completion,exit-codes,explain,extract}.test.js',
   'dist/test/cli/{filter-notes,filters,first-screen,live,output-file,pager,redact,schema,show,terminal,usage}.test.js',
   'dist/test/analysis/recordings.test.js',
-  'dist/test/{extract/extract,library/answers,printed/body-schema,redact/redact-batches,tcp/ledger,tcp/long-connections}.test.js',
+  'dist/test/{extract/extract,library/answers,printed/body-schema,redact/redact-batches,tcp/tcp-analyzer,tcp/long-connections}.test.js',
   'dist/test/dissection/window.test.js',
   'dist/test/{differential,docs,fuzz,hostile,package,page,property}/**/*.test.js',
   'dist/test/released/{command-lines,library,stored-files}.test.js',

@@ -101,7 +101,7 @@ export interface DirectionFacts {
   readonly segments: number;
   /** Retransmitted segments that the receiver needed, and those that it didn't. */
   readonly lost: number;
-  readonly needless: number;
+  readonly spurious: number;
   /** How often the receiver's window closed. */
   readonly zeroWindows: number;
   /** The least time from a segment to its ACK: from the tap to the receiver and back. */

@@ -1,13 +1,14 @@
 import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../capture/packet.ts';
 import { MAX_HELD_BYTES } from '../limits.ts';
 import { acknowledgesFin, Checksum, MAX_WINDOW_BYTES, type Segment, TcpFlag } from '../net/segment.ts';
-import type { Account } from './account/account.ts';
+import type { TcpAnalysis } from './account/tcp-analysis.ts';
 import { Delivery } from './delivery.ts';
 import type { EvictedConnection } from './evicted-connections.ts';
 import type { FlowKey } from './flow-table.ts';
 import { GivenUpRanges } from './given-up-ranges.ts';
 import type { HalfStream } from './half-stream.ts';
 import { HeldSegment } from './held-segment.ts';
+import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt } from './seq.ts';
 import type {
   CloseCause,
   Direction,
@@ -62,7 +63,7 @@ export class Connection implements TcpConnection {
   /** Bytes that came after the end, and weren't looked at. The reassembler takes them out. */
   bytesAfterEnd = 0;
   /** Null unless connections are watched. */
-  account: Account | null = null;
+  analysis: TcpAnalysis | null = null;
   readonly #delivery: Delivery;
   #isCopy = false;
   /** Packets so far. */
@@ -131,11 +132,11 @@ export class Connection implements TcpConnection {
   /** Whether a segment brings bytes beyond those seen so far. */
   isAdvancedBy(segment: Segment): boolean {
     const half = this.#delivery.half(this.key.directionOf(segment) as Direction);
-    return segment.payloadLength > 0 && (!half.seen || ((segment.seq + segment.payloadLength - half.highestSeen) | 0) > 0);
+    return segment.payloadLength > 0 && (!half.seen || seqGt(seqAdd(segment.seq, segment.payloadLength), half.highestSeen));
   }
 
   get likelyClient(): Direction {
-    return this.account?.clientDirection ?? this.key.likelyClient;
+    return this.analysis?.clientDirection ?? this.key.likelyClient;
   }
 
   get hasData(): boolean {
@@ -166,8 +167,8 @@ export class Connection implements TcpConnection {
     if (second.hasPackets || this.closed || this.otherHalf !== null || this.partOf !== null) return false;
     if ((flags & TcpFlag.ack) === 0 || !first.seen) return false;
     if ((flags & TcpFlag.syn) !== 0) return first.synSeen && first.synNext === ack;
-    const isAckOfFirst = ((ack - first.lowestSeen) | 0) >= 0 && ((ack - first.highestSeen) | 0) <= 0;
-    return isAckOfFirst && second.ackSeen && Math.abs((seq - second.acked) | 0) <= MOST_BETWEEN_HALVES;
+    const isAckOfFirst = seqGe(ack, first.lowestSeen) && seqLe(ack, first.highestSeen);
+    return isAckOfFirst && second.ackSeen && Math.abs(seqDiff(seq, second.acked)) <= MOST_BETWEEN_HALVES;
   }
 
   /**
@@ -203,7 +204,7 @@ export class Connection implements TcpConnection {
   }
 
   seqAt(direction: Direction, streamOffset: number): number {
-    return (this.#delivery.half(direction).first + streamOffset) | 0;
+    return seqAdd(this.#delivery.half(direction).first, streamOffset);
   }
 
   hasPackets(direction: Direction): boolean {
@@ -284,7 +285,7 @@ export class Connection implements TcpConnection {
       half.heldBytes === 0 &&
       segment.end - segment.start === segment.payloadLength &&
       other.open &&
-      ((segment.ack - other.next) | 0) <= 0 &&
+      seqLe(segment.ack, other.next) &&
       (isNext || this.#skipsTo(segment, half, direction))
     ) {
       this.#inOrder(segment, half, other, direction);
@@ -301,9 +302,9 @@ export class Connection implements TcpConnection {
   #afterEnd(segment: Segment, direction: Direction): void {
     const half = this.#delivery.half(direction);
     if (!this.#delivery.mattered || !half.open || segment.end === segment.start) return;
-    const end = (segment.seq + segment.payloadLength) | 0;
+    const end = seqAdd(segment.seq, segment.payloadLength);
     this.bytesAfterEnd += half.givenUp === null ? 0 : half.givenUp.take(segment.seq, end);
-    const beyond = (end - half.next) | 0;
+    const beyond = seqDiff(end, half.next);
     if (half.ended || half.isBeyond(segment.seq) || beyond <= 0) return;
     this.bytesAfterEnd += beyond;
     half.advanceTo(end);
@@ -329,7 +330,7 @@ export class Connection implements TcpConnection {
       if (length > 0) this.#hold(segment, segment.seq, true, direction);
     } else {
       this.#acknowledge(segment, other, half, segment.seq, direction);
-      half.sawSeq(segment.seq, (segment.seq + length) | 0);
+      half.sawSeq(segment.seq, seqAdd(segment.seq, length));
       if (isWanted) delivery.passWanted(direction, segment.bytes, segment.start, segment.end, segment.packet, segment.payloadSum());
       else if (length > 0) delivery.passUnwanted(direction, segment.bytes, segment.start, segment.end, segment.packet);
     }
@@ -342,7 +343,7 @@ export class Connection implements TcpConnection {
    */
   #skipsTo(segment: Segment, half: HalfStream, direction: Direction): boolean {
     const delivery = this.#delivery;
-    const bytes = (segment.seq - half.next) | 0;
+    const bytes = seqDiff(segment.seq, half.next);
     if (bytes <= 0 || segment.payloadLength === 0 || half.learning || !delivery.canSkip(direction, bytes)) return false;
     if (this.#isDamaged(segment, half)) return false;
     delivery.skip(direction, bytes, segment.packet, this.#packets);
@@ -354,13 +355,13 @@ export class Connection implements TcpConnection {
     const other = this.#delivery.half((1 - direction) as Direction);
     if (this.#isOfEarlierConnection(segment, half, other) || this.#isStrayAck(segment, direction)) return;
     const syn = (segment.flags & TcpFlag.syn) !== 0;
-    const seq = syn ? (segment.seq + 1) | 0 : segment.seq;
+    const seq = syn ? seqAdd(segment.seq, 1) : segment.seq;
     const damaged = !this.#isPlainAck(segment, half, other) && this.#isDamaged(segment, half);
     if (!damaged) {
       if (syn) this.#synchronise(segment, seq, direction);
       else if ((segment.flags & CONTROL_FLAGS) !== 0) this.#noteClosing(segment, direction, other);
       if ((segment.flags & TcpFlag.ack) !== 0) this.#acknowledge(segment, other, half, seq, direction);
-      if ((segment.flags & TcpFlag.rst) === 0) half.sawSeq(seq, (seq + segment.payloadLength) | 0);
+      if ((segment.flags & TcpFlag.rst) === 0) half.sawSeq(seq, seqAdd(seq, segment.payloadLength));
       if (segment.payloadLength === 0 && (segment.flags & TcpFlag.rst) === 0 && this.#isBeforeBeginning(half, seq))
         this.#beginEarlier(half, seq, half.base, direction, segment.packet);
       if (syn || segment.payloadLength > 0) half.spokeAt = this.#packets;
@@ -377,7 +378,7 @@ export class Connection implements TcpConnection {
    */
   #isOfEarlierConnection({ flags, payloadLength, ack }: Segment, half: HalfStream, other: HalfStream): boolean {
     if (half.seen || half.synSeen || !other.synSeen || other.highestSeen !== other.synNext) return false;
-    const ahead = (ack - other.synNext) | 0;
+    const ahead = seqDiff(ack, other.synNext);
     return payloadLength === 0 && (flags & (CONTROL_FLAGS | TcpFlag.ack)) === TcpFlag.ack && (ahead < 0 || ahead > 0xffff);
   }
 
@@ -398,7 +399,7 @@ export class Connection implements TcpConnection {
   /** An acknowledgment that can do no harm: its checksum needn't be looked at. */
   #isPlainAck(segment: Segment, half: HalfStream, other: HalfStream): boolean {
     if (segment.payloadLength > 0 || (segment.flags & CONTROL_FLAGS) !== 0 || half.learning) return false;
-    return other.open && ((segment.ack - other.next) | 0) <= 0;
+    return other.open && seqLe(segment.ack, other.next);
   }
 
   #isDamaged(segment: Segment, half: HalfStream): boolean {
@@ -425,7 +426,7 @@ export class Connection implements TcpConnection {
   #beginAt(direction: Direction, first: number): void {
     const half = this.#delivery.half(direction);
     if (!half.open) half.startAt(first, true);
-    else if (((half.base - first) | 0) > 0 && !half.beginsWhole && half.isNearBeginning) {
+    else if (seqGt(half.base, first) && !half.beginsWhole && half.isNearBeginning) {
       this.#beginEarlier(half, first, half.base, direction, this.#lastPosition);
       half.beginsWhole = true;
     }
@@ -436,19 +437,19 @@ export class Connection implements TcpConnection {
     half.base = first;
     half.givenUp ??= new GivenUpRanges();
     half.givenUp.add(first, until);
-    this.#delivery.openSink().suspect(direction, 'missing-beginning', (until - first) | 0, position);
+    this.#delivery.openSink().suspect(direction, 'missing-beginning', seqDiff(until, first), position);
   }
 
   /** Whether a number shows that a direction begins before the first bytes that were passed on. One byte is a keep-alive's. */
   #isBeforeBeginning(half: HalfStream, seq: number): boolean {
-    const bytes = (half.base - seq) | 0;
+    const bytes = seqDiff(half.base, seq);
     return bytes > 1 && half.open && !half.beginsWhole && bytes <= MAX_HELD_BYTES && half.isNearBeginning;
   }
 
   /** SYN+ACK acknowledges the other side's SYN: it tells where that side begins, should its SYN be missing. */
   #synchroniseOther(ack: number, direction: Direction): void {
     const other = this.#delivery.half((1 - direction) as Direction);
-    if (!other.seen || ((other.lowestSeen - ack) | 0) >= 0) this.#beginAt((1 - direction) as Direction, ack);
+    if (!other.seen || seqGe(other.lowestSeen, ack)) this.#beginAt((1 - direction) as Direction, ack);
   }
 
   /**
@@ -466,7 +467,7 @@ export class Connection implements TcpConnection {
     if (this.#strangeNumbers(segment, direction, MAX_HELD_BYTES) === 2) return true;
     if (!this.isSilentAt(segment.packet)) return false;
     if (this.#strangeNumbers(segment, direction, MAX_WINDOW_BYTES) > 0) return true;
-    return half.open && ((segment.seq - half.next) | 0) < 0 && this.#isLongSince(segment.packet, COPY_SECONDS);
+    return half.open && seqLt(segment.seq, half.next) && this.#isLongSince(segment.packet, COPY_SECONDS);
   }
 
   /** How many of a segment's two numbers can't be this connection's, where no more than `most` bytes of a direction were missed. */
@@ -480,7 +481,7 @@ export class Connection implements TcpConnection {
   /** After a handshake that came again: data that the connection didn't have, so that it is another one with the same numbers, as of a program that sets them. */
   #differsFromCopy(segment: Segment, half: HalfStream): boolean {
     if (this.repeatedAs === null) return false;
-    if (half.ended && ((segment.seq + segment.payloadLength - half.next) | 0) > 0) return true;
+    if (half.ended && seqGt(seqAdd(segment.seq, segment.payloadLength), half.next)) return true;
     const sum = half.passed?.recall(segment.seq, segment.payloadLength) ?? -1;
     return sum >= 0 && sum !== segment.payloadSum();
   }
@@ -491,7 +492,7 @@ export class Connection implements TcpConnection {
 
   /** Whether a SYN belongs to this connection, rather than opening the next one between the same endpoints. */
   accepts(segment: Segment, direction: Direction): boolean {
-    const first = (segment.seq + 1) | 0;
+    const first = seqAdd(segment.seq, 1);
     const half = this.#delivery.half(direction);
     // A damaged one changes nothing, whatever its number.
     if (half.checksumsMatter && segment.checksum() === Checksum.wrong) return true;
@@ -504,7 +505,7 @@ export class Connection implements TcpConnection {
     }
     if (half.seen) return half.lowestSeen === first || (half.open && half.base === first) || (half.ackSeen && half.lowestAck === first);
     const other = this.#delivery.half((1 - direction) as Direction);
-    if (isAnswer) return !other.synSeen || other.synNext === segment.ack || ((other.next - segment.ack) | 0) >= 0;
+    if (isAnswer) return !other.synSeen || other.synNext === segment.ack || seqGe(other.next, segment.ack);
     return !other.seen || !half.ackSeen || half.lowestAck === first;
   }
 
@@ -519,11 +520,11 @@ export class Connection implements TcpConnection {
   /** Time runs forward where an acknowledgment comes after the data it covers, or data after the acknowledgment of all before it. */
   #showsForward({ ack, payloadLength }: Segment, acknowledged: HalfStream, half: HalfStream, seq: number): boolean {
     const lowestHeld = acknowledged.held[0];
-    if (lowestHeld !== undefined && ((ack - lowestHeld.seq) | 0) > 0) return true;
+    if (lowestHeld !== undefined && seqGt(ack, lowestHeld.seq)) return true;
     if (payloadLength === 0) return false;
-    if (half.ackSeen && ((half.acked - seq) | 0) <= 0) return true;
+    if (half.ackSeen && seqLe(half.acked, seq)) return true;
     const alone = !acknowledged.seen;
-    if (alone && half.dataSeen && ((seq - half.lastSeq) | 0) > 0 && ((ack - half.lastAck) | 0) > 0) return true;
+    if (alone && half.dataSeen && seqGt(seq, half.lastSeq) && seqGt(ack, half.lastAck)) return true;
     half.lastSeq = seq;
     half.lastAck = ack;
     half.dataSeen = true;
@@ -537,13 +538,13 @@ export class Connection implements TcpConnection {
     const isFin = (segment.flags & TcpFlag.fin) !== 0;
     const isRst = (segment.flags & TcpFlag.rst) !== 0;
     if (isRst && !damaged && this.#resetsAtOnce(segment, seq, direction)) return;
-    const end = (seq + length) | 0;
-    if (half.isBeyond(seq) || (half.ended && ((end - half.next) | 0) > 0)) {
+    const end = seqAdd(seq, length);
+    if (half.isBeyond(seq) || (half.ended && seqGt(end, half.next))) {
       this.#delivery.openSink().suspect(direction, 'stray', length, segment.packet);
       return;
     }
-    if (half.open && ((seq - half.next) | 0) < 0) this.#compareWithPassed(segment, seq, damaged, direction);
-    const behind = half.open ? (end - half.next) | 0 : 1;
+    if (half.open && seqLt(seq, half.next)) this.#compareWithPassed(segment, seq, damaged, direction);
+    const behind = half.open ? seqDiff(end, half.next) : 1;
     if (behind > 0 || (behind === 0 && !damaged && (isRst || (isFin && !half.ended)))) this.#hold(segment, seq, damaged, direction);
   }
 
@@ -558,11 +559,11 @@ export class Connection implements TcpConnection {
     // The answer of an endpoint that refuses the connection.
     const refuses = !half.open && acks && other.synSeen && segment.ack === other.synNext;
     if (!refuses) {
-      if (!half.open || ((seq - half.next) | 0) > 0) return false;
+      if (!half.open || seqGt(seq, half.next)) return false;
       // Of a connection before this one.
-      if (half.beginsWhole && ((seq - half.base) | 0) < -1) return true;
-      if (half.ackSeen && ((seq - half.acked) | 0) < 0) return true;
-      if (seq === half.next && acks && other.open && ((segment.ack - other.next) | 0) > 0) return false;
+      if (half.beginsWhole && seqDiff(seq, half.base) < -1) return true;
+      if (half.ackSeen && seqLt(seq, half.acked)) return true;
+      if (seq === half.next && acks && other.open && seqGt(segment.ack, other.next)) return false;
     }
     this.flush('reset', segment.packet);
     return true;
@@ -572,9 +573,9 @@ export class Connection implements TcpConnection {
   #compareWithPassed(segment: Segment, seq: number, damaged: boolean, direction: Direction): void {
     const half = this.#delivery.half(direction);
     const length = segment.payloadLength;
-    const end = (seq + length) | 0;
+    const end = seqAdd(seq, length);
     const captured = segment.end - segment.start;
-    const until = ((seq + captured - half.next) | 0) < 0 ? (seq + captured) | 0 : half.next;
+    const until = seqLt(seqAdd(seq, captured), half.next) ? seqAdd(seq, captured) : half.next;
     const late = damaged
       ? 0
       : this.#beforeBeginning(segment, seq, until, direction) + (half.givenUp === null ? 0 : half.givenUp.take(seq, until));
@@ -582,7 +583,7 @@ export class Connection implements TcpConnection {
       this.#delivery.expectsLateCopies = true;
       this.#delivery.openSink().suspect(direction, 'late', late, segment.packet);
     }
-    if (damaged && ((end - half.next) | 0) <= 0) this.#delivery.openSink().suspect(direction, 'damaged-copy', length, segment.packet);
+    if (damaged && seqLe(end, half.next)) this.#delivery.openSink().suspect(direction, 'damaged-copy', length, segment.packet);
     if (!damaged && half.skipped !== null) half.skipped.fill(seq, until);
     // One byte before the next one is a keep-alive's (RFC 9293, section 3.8.4), of any value.
     if (damaged || length === 1 || captured !== length || half.passed === null) return;
@@ -596,10 +597,10 @@ export class Connection implements TcpConnection {
     const half = this.#delivery.half(direction);
     const { base } = half;
     if (!this.#isBeforeBeginning(half, seq)) return 0;
-    const hole = (base - until) | 0;
+    const hole = seqDiff(base, until);
     if (hole > 0) this.#beginEarlier(half, until, base, direction, segment.packet);
     half.base = seq;
-    return ((base - seq) | 0) - Math.max(0, hole);
+    return seqDiff(base, seq) - Math.max(0, hole);
   }
 
   #hold(segment: Segment, seq: number, damaged: boolean, direction: Direction): void {

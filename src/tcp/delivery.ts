@@ -1,15 +1,16 @@
 import { copyPosition, nanosBetween, type PacketPosition } from '../capture/packet.ts';
 import { MAX_SKIPPED_HOLES, WAIT_NANOS, WAIT_NANOS_ALONE, WAIT_NANOS_UNSEEN, WAIT_PACKETS, WAIT_PACKETS_ALONE } from '../limits.ts';
 import { internetSum } from '../wire/checksum.ts';
-import type { Account } from './account/account.ts';
+import type { TcpAnalysis } from './account/tcp-analysis.ts';
 import { GivenUpRanges } from './given-up-ranges.ts';
 import { HalfStream } from './half-stream.ts';
 import type { HeldSegment } from './held-segment.ts';
 import { PassedSegments } from './passed-segments.ts';
+import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt, seqMin } from './seq.ts';
 import { SkippedHoles } from './skipped-holes.ts';
 import type { CloseCause, Direction, GapCause, PositionTest, StreamSink, StreamSinkFactory, TcpConnection } from './stream-sink.ts';
 
-type Connection = TcpConnection & { readonly account: Account | null };
+type Connection = TcpConnection & { readonly analysis: TcpAnalysis | null };
 
 /** Acknowledgments that make one before them, which is higher, unlikely: reordering alone gives fewer. */
 const LOWER_ACKS_TO_DOUBT = 16;
@@ -144,7 +145,7 @@ export class Delivery {
     const { sink } = this;
     if (sink === null || sink.wants(direction, bytes)) return false;
     const half = this.half(direction);
-    return !sink.wants(direction, bytes + 1) || (half.ackSeen && ((half.acked - half.next - bytes) | 0) >= 0);
+    return !sink.wants(direction, bytes + 1) || (half.ackSeen && seqGe(half.acked, seqAdd(half.next, bytes)));
   }
 
   /** Passes over the next `bytes` bytes, which aren't there. See {@link canSkip}. */
@@ -154,7 +155,7 @@ export class Delivery {
     this.#settle(direction, position, arrival);
     if (half.skipped.count === MAX_SKIPPED_HOLES) this.#giveUpSkipped(direction, half.skipped);
     const from = half.next;
-    half.advanceTo((from + bytes) | 0);
+    half.advanceTo(seqAdd(from, bytes));
     half.holeAcked = null;
     half.skipped.add({ from, to: half.next, position: copyPosition(position), arrival });
     this.openSink().skip(direction, bytes);
@@ -174,7 +175,7 @@ export class Delivery {
     for (let hole = skipped.oldest; hole !== null; hole = skipped.oldest) {
       if (now !== null) {
         // As with a hole that is waited for: what wasn't acknowledged will be sent again.
-        const isAcked = half.ackSeen && ((half.acked - hole.to) | 0) >= 0;
+        const isAcked = half.ackSeen && seqGe(half.acked, hole.to);
         if ((!isAcked && this.#maySendAgain(direction)) || !this.#isLong(hole.position, hole.arrival, now, arrival)) return;
       }
       this.#giveUpSkipped(direction, skipped);
@@ -188,8 +189,8 @@ export class Delivery {
     skipped.dropOldest();
     half.givenUp ??= new GivenUpRanges();
     half.givenUp.add(hole.from, hole.to);
-    this.#connection.account?.gap(direction, hole.from, (hole.to - hole.from) | 0);
-    this.openSink().missing(direction, (hole.to - hole.from) | 0, (half.next - hole.from) | 0, hole.position);
+    this.#connection.analysis?.gap(direction, hole.from, seqDiff(hole.to, hole.from));
+    this.openSink().missing(direction, seqDiff(hole.to, hole.from), seqDiff(half.next, hole.from), hole.position);
   }
 
   /** Passes bytes on that the sink wants, and remembers them by their sum. */
@@ -203,7 +204,7 @@ export class Delivery {
   /** Passes bytes on without remembering them. */
   passUnwanted(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     const half = this.half(direction);
-    half.advanceTo((half.next + end - start) | 0);
+    half.advanceTo(seqAdd(half.next, end - start));
     this.openSink().data(direction, bytes, start, end, position);
   }
 
@@ -227,7 +228,7 @@ export class Delivery {
   #skipHeld(half: HalfStream, direction: Direction): boolean {
     const ahead = half.firstIntactAhead;
     if (ahead === null) return false;
-    const bytes = (ahead.seq - half.next) | 0;
+    const bytes = seqDiff(ahead.seq, half.next);
     if (!this.canSkip(direction, bytes)) return false;
     this.skip(direction, bytes, ahead.position, ahead.arrival);
     return true;
@@ -245,7 +246,7 @@ export class Delivery {
     const first = firstIntact(half);
     if (first === null) return false;
     if (!this.#beginsAcknowledged(half)) {
-      if (!this.isForward || (half.ackSeen && ((half.acked - first.seq) | 0) < 0)) return false;
+      if (!this.isForward || (half.ackSeen && seqLt(half.acked, first.seq))) return false;
     }
     this.#startAt(half, first.seq);
     return true;
@@ -263,9 +264,9 @@ export class Delivery {
   /** Where a direction begins: at `first`, or where the handshake or an earlier packet shows that there was more. */
   #beginOf(half: HalfStream, first: number): number {
     let begin = first;
-    if (this.#beginsAcknowledged(half) && ((half.lowestAck - begin) | 0) < 0) begin = half.lowestAck;
+    if (this.#beginsAcknowledged(half) && seqLt(half.lowestAck, begin)) begin = half.lowestAck;
     // One byte before is a keep-alive's.
-    return half.seen && ((half.lowestSeen - begin) | 0) < -1 ? half.lowestSeen : begin;
+    return half.seen && seqDiff(half.lowestSeen, begin) < -1 ? half.lowestSeen : begin;
   }
 
   /** All that the sender had received when it sent this was passed on. */
@@ -273,19 +274,19 @@ export class Delivery {
     const other = this.half((1 - direction) as Direction);
     if (ack === null || other.isBeyond(ack)) return true;
     const next = other.open ? other.next : this.#beginOf(other, firstIntact(other)?.seq ?? ack);
-    return ((ack - next) | 0) <= 0;
+    return seqLe(ack, next);
   }
 
   /** Passes on what a held segment has behind `next`, up to `until`. */
   #pass(segment: HeldSegment, direction: Direction, until: number): void {
     const half = this.half(direction);
-    const skip = (half.next - segment.seq) | 0;
-    const captured = Math.min(segment.bytes.length, (until - segment.seq) | 0);
+    const skip = seqDiff(half.next, segment.seq);
+    const captured = Math.min(segment.bytes.length, seqDiff(until, segment.seq));
     if (captured > skip) this.#passPart(segment, direction, skip, captured);
     if (this.closed) return;
     if (half.next !== until && !this.#hasCopy(half)) {
       const ahead = half.firstIntactAhead;
-      const cut = ahead !== null && ((ahead.seq - until) | 0) < 0 ? ahead.seq : until;
+      const cut = ahead !== null && seqLt(ahead.seq, until) ? ahead.seq : until;
       this.#passGap(direction, cut, 'snaplen', segment.position);
     }
     if (half.next !== segment.end) return;
@@ -315,16 +316,16 @@ export class Delivery {
     half.holeAcked = null;
     half.givenUp ??= new GivenUpRanges();
     half.givenUp.add(from, until);
-    if (cause === 'gap') this.#connection.account?.gap(direction, from, (until - from) | 0);
-    this.openSink().gap(direction, (until - from) | 0, cause, position);
+    if (cause === 'gap') this.#connection.analysis?.gap(direction, from, seqDiff(until, from));
+    this.openSink().gap(direction, seqDiff(until, from), cause, position);
   }
 
   #finish(direction: Direction, position: PacketPosition): void {
     const half = this.half(direction);
     if (half.ended) return;
-    const isHeard = half.ackSeen && ((half.acked - half.next) | 0) >= 0;
+    const isHeard = half.ackSeen && seqGe(half.acked, half.next);
     half.ended = true;
-    half.advanceTo((half.next + 1) | 0);
+    half.advanceTo(seqAdd(half.next, 1));
     this.sink?.end(direction, isHeard ? undefined : position);
     if (this.#first.ended && this.#second.ended) this.close('closed');
   }
@@ -366,8 +367,8 @@ export class Delivery {
   /** It acknowledges bytes that the other direction hasn't come to yet, as far as the capture shows. */
   #answersUnseen({ ack }: HeldSegment, direction: Direction): boolean {
     const other = this.half((1 - direction) as Direction);
-    if (ack === null || other.isBeyond(ack) || (other.ackSeen && ((ack - this.#believedAck(other)) | 0) > 0)) return false;
-    return !other.seen || ((ack - other.highestSeen) | 0) > 0;
+    if (ack === null || other.isBeyond(ack) || (other.ackSeen && seqGt(ack, this.#believedAck(other)))) return false;
+    return !other.seen || seqGt(ack, other.highestSeen);
   }
 
   /** What wasn't acknowledged will be sent again; not after a reset, nor where acknowledgments aren't in the capture. */
@@ -414,7 +415,7 @@ export class Delivery {
       return;
     }
     const proven = this.#missingUntil(half, isForced || !this.#maySendAgain(direction));
-    const until = this.#upToCause(direction, head.damaged && ((head.seq - proven) | 0) < 0 ? head.seq : proven);
+    const until = this.#upToCause(direction, head.damaged && seqLt(head.seq, proven) ? head.seq : proven);
     if (until !== half.next) this.#passGap(direction, until, 'gap', head.position);
     else {
       half.discard(head);
@@ -429,7 +430,7 @@ export class Delivery {
     const half = this.half(direction);
     const ack = this.half((1 - direction) as Direction).take(false)?.ack ?? null;
     if (ack === null) return until;
-    return ((ack - half.next) | 0) > 0 && ((ack - until) | 0) < 0 ? ack : until;
+    return seqGt(ack, half.next) && seqLt(ack, until) ? ack : until;
   }
 
   /**
@@ -440,15 +441,15 @@ export class Delivery {
     const ahead = half.firstIntactAhead;
     const acked = half.isAcked ? half.acked : half.next;
     if (ahead === null) return acked;
-    return isForced || ((ahead.seq - acked) | 0) < 0 ? ahead.seq : acked;
+    return isForced || seqLt(ahead.seq, acked) ? ahead.seq : acked;
   }
 
   #passDamaged(segment: HeldSegment, direction: Direction): void {
     const half = this.half(direction);
     const ahead = half.firstIntactAhead;
-    const until = ahead !== null && ((ahead.seq - segment.end) | 0) < 0 ? ahead.seq : segment.end;
+    const until = ahead !== null && seqLt(ahead.seq, segment.end) ? ahead.seq : segment.end;
     segment.isUsed = true;
-    this.openSink().suspect(direction, 'damaged', (until - half.next) | 0, segment.position);
+    this.openSink().suspect(direction, 'damaged', seqDiff(until, half.next), segment.position);
     this.#pass(segment, direction, until);
   }
 
@@ -457,7 +458,7 @@ export class Delivery {
     const half = this.half(direction);
     if (!half.open) this.#startAt(half, ack);
     const believed = this.#believedAck(half);
-    this.#missing(direction, ((ack - believed) | 0) < 0 ? ack : believed, position);
+    this.#missing(direction, seqMin(ack, believed), position);
   }
 
   /** The highest acknowledgment; not where it stands alone, those after it being lower and the file's order that of time. */
@@ -474,7 +475,7 @@ export class Delivery {
 
   #missing(direction: Direction, until: number, position: PacketPosition): void {
     const half = this.half(direction);
-    const missing = (until - half.next) | 0;
+    const missing = seqDiff(until, half.next);
     // One byte may be a FIN that wasn't captured.
     if (missing > 1) this.#passGap(direction, until, 'gap', position);
     else if (missing === 1) half.advanceTo(until);

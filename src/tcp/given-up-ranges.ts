@@ -1,3 +1,5 @@
+import { seqDiff, seqGt, seqLe, seqMax, seqMin } from './seq.ts';
+
 /** Ranges remembered, whole or what late bytes left of them; beyond it the oldest is forgotten. */
 const REMEMBERED = 16;
 
@@ -16,7 +18,7 @@ export class GivenUpRanges {
   }
 
   forgetBefore(seq: number): void {
-    this.#ranges = this.#ranges.filter(({ to }) => ((to - seq) | 0) > 0);
+    this.#ranges = this.#ranges.filter(({ to }) => seqGt(to, seq));
   }
 
   /** Takes out what lies in `[from, to)`; returns how many bytes that was. */
@@ -24,13 +26,13 @@ export class GivenUpRanges {
     let taken = 0;
     const left: Range[] = [];
     for (const range of this.#ranges) {
-      const start = ((from - range.from) | 0) > 0 ? from : range.from;
-      const end = ((to - range.to) | 0) < 0 ? to : range.to;
-      if (((end - start) | 0) <= 0) {
+      const start = seqMax(from, range.from);
+      const end = seqMin(to, range.to);
+      if (seqLe(end, start)) {
         left.push(range);
         continue;
       }
-      taken += (end - start) | 0;
+      taken += seqDiff(end, start);
       if (start !== range.from) left.push({ from: range.from, to: start });
       if (end !== range.to) left.push({ from: end, to: range.to });
     }

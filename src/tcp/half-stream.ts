@@ -5,6 +5,7 @@ import type { GivenUpRanges } from './given-up-ranges.ts';
 import { HeldBytes } from './held-bytes.ts';
 import type { HeldSegment } from './held-segment.ts';
 import type { PassedSegments } from './passed-segments.ts';
+import { seqAdd, seqDiff, seqGt, seqLt, seqMax } from './seq.ts';
 import type { SkippedHoles } from './skipped-holes.ts';
 
 /** Checksums looked at before a direction's are believed to say something, or nothing. */
@@ -78,8 +79,8 @@ export class HalfStream {
 
   /** Notes that a packet of this direction with that sequence number, and data up to `end`, was seen. */
   sawSeq(seq: number, end: number): void {
-    if (!this.seen || ((seq - this.lowestSeen) | 0) < 0) this.lowestSeen = seq;
-    if (!this.seen || ((end - this.highestSeen) | 0) > 0) this.highestSeen = end;
+    if (!this.seen || seqLt(seq, this.lowestSeen)) this.lowestSeen = seq;
+    if (!this.seen || seqGt(end, this.highestSeen)) this.highestSeen = end;
     this.seen = true;
   }
 
@@ -89,15 +90,15 @@ export class HalfStream {
    */
   isOutside(seq: number, most: number, isOver: boolean): boolean {
     if (!this.open && !this.ackSeen) return this.seen && this.distanceTo(seq) > most;
-    if (!this.open) return ((seq - this.lowestAck) | 0) < -MAX_HELD_BYTES || ((seq - this.acked) | 0) > most;
-    if (((seq - this.base) | 0) < (this.beginsWhole ? -1 : -MAX_HELD_BYTES)) return true;
-    return ((seq - this.next) | 0) > (isOver ? 0 : most);
+    if (!this.open) return seqDiff(seq, this.lowestAck) < -MAX_HELD_BYTES || seqDiff(seq, this.acked) > most;
+    if (seqDiff(seq, this.base) < (this.beginsWhole ? -1 : -MAX_HELD_BYTES)) return true;
+    return seqDiff(seq, this.next) > (isOver ? 0 : most);
   }
 
   /** How far a number is from where this direction stands; -1 where that isn't known. */
   distanceTo(seq: number): number {
     if (!this.seen && !this.ackSeen) return -1;
-    return Math.abs((seq - (this.seen ? this.highestSeen : this.acked)) | 0);
+    return Math.abs(seqDiff(seq, this.seen ? this.highestSeen : this.acked));
   }
 
   /** Takes an acknowledgment of this direction; one of bytes that can't have been sent is passed over. */
@@ -108,15 +109,15 @@ export class HalfStream {
       this.acked = ack;
       this.ackedBefore = ack;
       this.lowestAck = ack;
-    } else if (((ack - this.acked) | 0) > 0) {
+    } else if (seqGt(ack, this.acked)) {
       this.ackedBefore = this.acked;
       this.acked = ack;
       this.lowerAcks = 0;
-      if ((ack - this.lowestAck) >>> 0 > MAX_WINDOW_BYTES) this.lowestAck = (ack - HISTORY_BYTES) | 0;
+      if ((ack - this.lowestAck) >>> 0 > MAX_WINDOW_BYTES) this.lowestAck = seqAdd(ack, -HISTORY_BYTES);
     } else {
-      if (((ack - this.ackedBefore) | 0) > 0) this.ackedBefore = ack;
+      if (seqGt(ack, this.ackedBefore)) this.ackedBefore = ack;
       if (ack !== this.acked) this.lowerAcks++;
-      if (((ack - this.lowestAck) | 0) < 0) this.lowestAck = ack;
+      if (seqLt(ack, this.lowestAck)) this.lowestAck = ack;
     }
     if (this.heldBytes > 0 && this.holeAcked === null && this.open && this.isAcked) {
       this.holeAcked = { ...packet };
@@ -126,12 +127,12 @@ export class HalfStream {
 
   /** A sequence number that no window reaches. */
   isBeyond(seq: number): boolean {
-    return this.open && ((seq - this.next) | 0) > MAX_WINDOW_BYTES;
+    return this.open && seqDiff(seq, this.next) > MAX_WINDOW_BYTES;
   }
 
   /** The next byte was acknowledged, and so received. */
   get isAcked(): boolean {
-    return this.ackSeen && ((this.acked - this.next) | 0) > 0;
+    return this.ackSeen && seqGt(this.acked, this.next);
   }
 
   startAt(seq: number, beginsWhole: boolean): void {
@@ -145,7 +146,7 @@ export class HalfStream {
   /** All before `seq` was delivered, skipped or reported as missing. */
   advanceTo(seq: number): void {
     this.next = seq;
-    if ((seq - this.base) >>> 0 > MAX_WINDOW_BYTES) this.#forgetBefore((seq - HISTORY_BYTES) | 0);
+    if ((seq - this.base) >>> 0 > MAX_WINDOW_BYTES) this.#forgetBefore(seqAdd(seq, -HISTORY_BYTES));
   }
 
   /** `base` is still the first byte that was seen. */
@@ -201,7 +202,7 @@ export class HalfStream {
     let high = this.held.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((((this.held[middle] as HeldSegment).seq - seq) | 0) > 0) high = middle;
+      if (seqGt((this.held[middle] as HeldSegment).seq, seq)) high = middle;
       else low = middle + 1;
     }
     return low;
@@ -211,7 +212,7 @@ export class HalfStream {
   take(damagedToo: boolean): HeldSegment | null {
     let best: HeldSegment | null = null;
     for (const segment of this.held) {
-      if (((segment.seq - this.next) | 0) > 0) break;
+      if (seqGt(segment.seq, this.next)) break;
       if (this.isOver(segment) || (segment.damaged && !damagedToo)) continue;
       if (best === null || this.#isBetter(segment, best)) best = segment;
     }
@@ -226,7 +227,7 @@ export class HalfStream {
 
   /** Nothing of it is left to pass on. */
   isOver(segment: HeldSegment): boolean {
-    const left = (segment.end - this.next) | 0;
+    const left = seqDiff(segment.end, this.next);
     return left < 0 || (left === 0 && !segment.rst && (!segment.fin || this.ended));
   }
 
@@ -234,7 +235,7 @@ export class HalfStream {
   dropOver(): HeldSegment | null {
     for (let i = 0; i < this.held.length; i++) {
       const segment = this.held[i] as HeldSegment;
-      if (((segment.seq - this.next) | 0) > 0) return null;
+      if (seqGt(segment.seq, this.next)) return null;
       if (this.isOver(segment)) return this.#dropAt(i);
     }
     return null;
@@ -266,11 +267,11 @@ export class HalfStream {
 
   /** The first intact segment held behind `next`; null where there is none. */
   get firstIntactAhead(): HeldSegment | null {
-    for (const segment of this.held) if (!segment.damaged && ((segment.seq - this.next) | 0) > 0) return segment;
+    for (const segment of this.held) if (!segment.damaged && seqGt(segment.seq, this.next)) return segment;
     return null;
   }
 }
 
 function laterOf(seq: number, other: number): number {
-  return ((seq - other) | 0) > 0 ? seq : other;
+  return seqMax(seq, other);
 }

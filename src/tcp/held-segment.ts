@@ -1,5 +1,6 @@
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
+import { seqAdd, seqDiff, seqLe } from './seq.ts';
 
 /** A segment that can't be passed on yet: the only bytes that this stage copies. FIN and RST are held like a byte of their own. */
 export class HeldSegment {
@@ -24,7 +25,7 @@ export class HeldSegment {
   /** `bytes`: its own copy of the segment's. */
   constructor(segment: Segment, seq: number, bytes: Uint8Array, damaged: boolean, arrival: number) {
     this.seq = seq;
-    this.end = (seq + segment.payloadLength) | 0;
+    this.end = seqAdd(seq, segment.payloadLength);
     this.ack = (segment.flags & TcpFlag.ack) === 0 || damaged ? null : segment.ack;
     this.bytes = bytes;
     this.sum = segment.payloadSum();
@@ -42,19 +43,19 @@ export class HeldSegment {
 
   /** It has the byte with that sequence number. */
   holds(seq: number): boolean {
-    const at = (seq - this.seq) | 0;
+    const at = seqDiff(seq, this.seq);
     return at >= 0 && at < this.bytes.length;
   }
 
   /** All that the other one could bring is in this one. */
   covers(other: HeldSegment): boolean {
-    const from = (other.seq - this.seq) | 0;
-    return from >= 0 && from + other.bytes.length <= this.bytes.length && ((other.end - this.end) | 0) <= 0 && !other.isLast;
+    const from = seqDiff(other.seq, this.seq);
+    return from >= 0 && from + other.bytes.length <= this.bytes.length && seqLe(other.end, this.end) && !other.isLast;
   }
 
   /** The two have different bytes where they overlap. */
   differs(other: HeldSegment): boolean {
-    const shift = (other.seq - this.seq) | 0;
+    const shift = seqDiff(other.seq, this.seq);
     const until = Math.min(this.bytes.length, shift + other.bytes.length);
     for (let i = Math.max(0, shift); i < until; i++) if (this.bytes[i] !== other.bytes[i - shift]) return true;
     return false;

@@ -1,3 +1,5 @@
+import { seqLt } from './seq.ts';
+
 /** Segments remembered. */
 const REMEMBERED = 16;
 
@@ -17,7 +19,7 @@ export class PassedSegments {
   /** Gives the older segments a length that no segment has. */
   forgetBefore(seq: number): void {
     const ring = this.#ring;
-    for (let at = 0; at < ring.length; at += 3) if ((((ring[at] as number) - seq) | 0) < 0) ring[at + 1] = -1;
+    for (let at = 0; at < ring.length; at += 3) if (seqLt(ring[at] as number, seq)) ring[at + 1] = -1;
   }
 
   /** Whether a segment of the others is one of these. */

@@ -10,7 +10,7 @@ import {
 } from '../limits.ts';
 import { type Segment, type SegmentSink, TcpFlag } from '../net/segment.ts';
 import { counted } from '../text/quantities.ts';
-import type { Ledger } from './account/ledger.ts';
+import type { TcpAnalyzer } from './account/tcp-analyzer.ts';
 import { Connection } from './connection.ts';
 import { Copies } from './copies.ts';
 import { EndedConnections } from './ended-connections.ts';
@@ -48,8 +48,8 @@ const defaultLimits: ReassemblerLimits = {
 export class Reassembler implements SegmentSink {
   /** Connections so far. */
   connections = 0;
-  /** Set before the first segment, it gives each connection an account. */
-  ledger: Ledger | null = null;
+  /** Set before the first segment, it gives each connection an analysis. */
+  analyzer: TcpAnalyzer | null = null;
   /** Wireshark counts a late copy of an ended connection as another one: so do stream numbers. */
   #nextStream = 0;
   readonly #sinks: StreamSinkFactory;
@@ -98,9 +98,9 @@ export class Reassembler implements SegmentSink {
       if (connection === null) connection = this.#openConnection(segment);
       else direction = 1;
     }
-    if (this.ledger !== null) {
-      if (connection.lastUsed === 0) connection.account = this.ledger.open(connection, segment, found?.account ?? null);
-      connection.account?.segment(segment, direction);
+    if (this.analyzer !== null) {
+      if (connection.lastUsed === 0) connection.analysis = this.analyzer.open(connection, segment, found?.analysis ?? null);
+      connection.analysis?.segment(segment, direction);
     }
     connection.lastUsed = ++this.#segments;
     if (connection.repeatedAs !== null) this.#copies.count(segment.packet);
@@ -182,7 +182,7 @@ export class Reassembler implements SegmentSink {
     connection.otherHalf = half;
     this.#table.add(half);
     this.#otherHalves++;
-    this.ledger?.redirected(connection, segment);
+    this.analyzer?.redirected(connection, segment);
     return connection;
   }
 
@@ -202,7 +202,7 @@ export class Reassembler implements SegmentSink {
       if (evicted !== null) this.#evicted.add(evicted);
       if (matters && !evicted?.sinks?.isIdle) this.#reportEviction(connection);
       connection.flush('evicted');
-      this.ledger?.evicted(connection);
+      this.analyzer?.evicted(connection);
       this.#forget(connection);
     }
     for (const forgotten of this.#evicted.takeExcess()) if (forgotten.sinks?.isIdle) this.#reportEviction(forgotten);
@@ -242,7 +242,7 @@ export class Reassembler implements SegmentSink {
   }
 
   #remember(connection: Connection): void {
-    connection.account?.release();
+    connection.analysis?.release();
     this.#ended.add(connection);
     if (this.#ended.size <= this.#limits.endedConnections) return;
     const { oldest } = this.#ended;
@@ -250,7 +250,7 @@ export class Reassembler implements SegmentSink {
   }
 
   #forget(connection: Connection): void {
-    connection.account?.release();
+    connection.analysis?.release();
     this.#table.remove(connection);
     if (connection.otherHalf !== null && this.#table.remove(connection.otherHalf)) this.#otherHalves--;
     if (connection.rival !== null) connection.rival.rival = null;

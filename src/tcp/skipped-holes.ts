@@ -1,4 +1,5 @@
 import type { PacketPosition } from '../capture/packet.ts';
+import { seqGt, seqLe, seqLt, seqMax, seqMin } from './seq.ts';
 
 /** Bytes `[from, to)` that aren't there yet. */
 export interface SkippedHole {
@@ -34,13 +35,13 @@ export class SkippedHoles {
 
   /** The bytes `[from, to)` came. */
   fill(from: number, to: number): void {
-    if (!this.#holes.some((hole) => ((hole.from - to) | 0) < 0 && ((hole.to - from) | 0) > 0)) return;
+    if (!this.#holes.some((hole) => seqLt(hole.from, to) && seqGt(hole.to, from))) return;
     const left: SkippedHole[] = [];
     for (const hole of this.#holes) {
       const { position, arrival } = hole;
-      const start = ((from - hole.from) | 0) > 0 ? from : hole.from;
-      const end = ((to - hole.to) | 0) < 0 ? to : hole.to;
-      if (((end - start) | 0) <= 0) {
+      const start = seqMax(from, hole.from);
+      const end = seqMin(to, hole.to);
+      if (seqLe(end, start)) {
         left.push(hole);
         continue;
       }

@@ -1,6 +1,6 @@
 import type { Diagnostic } from '../../src/diagnostics.ts';
 import { Checksum, type Segment, TcpFlag } from '../../src/net/segment.ts';
-import type { Ledger } from '../../src/tcp/account/ledger.ts';
+import type { TcpAnalyzer } from '../../src/tcp/account/tcp-analyzer.ts';
 import { Reassembler, type ReassemblerLimits } from '../../src/tcp/reassembler.ts';
 import type { StreamSink, TcpConnection } from '../../src/tcp/stream-sink.ts';
 import { internetSum } from '../../src/wire/checksum.ts';
@@ -8,7 +8,7 @@ import { packetOf } from './packets.ts';
 
 /** Initial sequence numbers of the two sides; rows count from them. */
 export interface TableOptions {
-  ledger?: Ledger;
+  analyzer?: TcpAnalyzer;
   clientIsn?: number;
   serverIsn?: number;
   limits?: Partial<ReassemblerLimits>;
@@ -45,7 +45,7 @@ export function run(rows: readonly string[], options: TableOptions = {}) {
     { report: (diagnostic) => diagnostics.push(diagnostic) },
     options.limits,
   );
-  reassembler.ledger = options.ledger ?? null;
+  reassembler.analyzer = options.analyzer ?? null;
   const parser = new RowParser(options);
   for (const row of rows) {
     const segment = parser.parse(row);

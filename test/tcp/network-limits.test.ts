@@ -1,7 +1,7 @@
 import test from 'ava';
 import { MAX_NETWORK_EVENTS, MAX_PATHS } from '../../src/limits.ts';
 import { PacketDecoder } from '../../src/net/packet-decoder.ts';
-import { Ledger } from '../../src/tcp/account/ledger.ts';
+import { TcpAnalyzer } from '../../src/tcp/account/tcp-analyzer.ts';
 import { Reassembler, type ReassemblerLimits } from '../../src/tcp/reassembler.ts';
 import type { StreamSink } from '../../src/tcp/stream-sink.ts';
 import { packetOf } from '../helpers/packets.ts';
@@ -23,31 +23,31 @@ const ignoring: StreamSink = {
 };
 
 function read(rows: readonly string[], limits: Partial<ReassemblerLimits> = {}) {
-  const ledger = new Ledger();
-  const reassembler = Object.assign(new Reassembler({ open: () => ignoring }, { report: no }, limits), { ledger });
+  const analyzer = new TcpAnalyzer();
+  const reassembler = Object.assign(new Reassembler({ open: () => ignoring }, { report: no }, limits), { analyzer });
   const decoder = new PacketDecoder(reassembler, { report: no });
   for (const { bytes, ...time } of scriptedPackets(rows)) decoder.packet(packetOf(bytes, time));
   const reported: unknown[] = [];
-  ledger.report({ report: ({ count }) => reported.push(count) });
-  return { ledger, reported };
+  analyzer.report({ report: ({ count }) => reported.push(count) });
+  return { analyzer, reported };
 }
 
 test('beyond MAX_PATHS, further paths are reported', (t) => {
-  const { ledger, reported } = read(repeated(MAX_PATHS + 1, 1, (index) => [`${index} > 0 SYN host=${index + 2}`]));
-  t.deepEqual([ledger.paths().length, reported], [MAX_PATHS, [1]]);
+  const { analyzer, reported } = read(repeated(MAX_PATHS + 1, 1, (index) => [`${index} > 0 SYN host=${index + 2}`]));
+  t.deepEqual([analyzer.paths().length, reported], [MAX_PATHS, [1]]);
 });
 
 test('beyond MAX_NETWORK_EVENTS, the shortest stalls are dropped and reported', (t) => {
-  const { ledger, reported } = read([
+  const { analyzer, reported } = read([
     '0 < 9 win=0',
     ...repeated(MAX_NETWORK_EVENTS + 1, 4000, (at) => [`${at + 8000} < 0 win=0`, `${at + 8001} < 9 win=0`]),
   ]);
-  t.deepEqual([Math.round(ledger.stalls()[0]?.millis ?? 0), reported], [8001, [MAX_NETWORK_EVENTS / 4]]);
+  t.deepEqual([Math.round(analyzer.stalls()[0]?.millis ?? 0), reported], [8001, [MAX_NETWORK_EVENTS / 4]]);
 });
 
-test('an evicted connection keeps its account, whichever side resumes it', (t) => {
+test('an evicted connection keeps its analysis, whichever side resumes it', (t) => {
   const others = repeated(3, 1, (index) => on(`port=${40_001 + index}`, exchange(100 + 10 * index)));
-  const { ledger } = read(['0 > 100', '5 < 50', '6 > 0', ...others, '9000 < 0', ...timeouts(70_000, 5)], { connections: 2 });
-  t.like(ledger.paths(), [{ connections: 4 }]);
-  t.like(ledger.stalls(), [{ client: '10.0.0.9:40000', sender: 'client', idleMillis: 61_000 }]);
+  const { analyzer } = read(['0 > 100', '5 < 50', '6 > 0', ...others, '9000 < 0', ...timeouts(70_000, 5)], { connections: 2 });
+  t.like(analyzer.paths(), [{ connections: 4 }]);
+  t.like(analyzer.stalls(), [{ client: '10.0.0.9:40000', sender: 'client', idleMillis: 61_000 }]);
 });

@@ -108,8 +108,8 @@ function whyUnacknowledged(stalls: Group<Stall>, path: Path): PathFault['kind'] 
 function isFault({ kind, first, last, events, amount, chances, confirmed, revoked, millis }: Episode, path: Path): boolean {
   if (kind === 'nagle') return events >= MIN_HELD_ROUNDS && events >= chances / 2;
   if (kind === 'window') return events >= MIN_HELD_ROUNDS && millis >= STALL_MILLIS;
-  // Where the capture lacks some D-SACKs, a few of many needless retransmissions look needed.
-  const isProven = confirmed > 0 || bothWays(path, 'lost') > bothWays(path, 'needless');
+  // Where the capture lacks some D-SACKs, a few of many spurious retransmissions look needed.
+  const isProven = confirmed > 0 || bothWays(path, 'lost') > bothWays(path, 'spurious');
   // A receiver reports only some of the duplicates that reordering causes.
   return isProven && elapsed(first, last) >= MIN_LOSS_MILLIS && amount >= Math.max(2 * revoked, MIN_LOST_SEGMENTS, MIN_LOSS * chances);
 }

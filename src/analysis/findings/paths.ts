@@ -82,7 +82,7 @@ function sum(parts: readonly DirectionFacts[]): PathDirection {
     bytes: sumOf(parts, ({ bytes }) => bytes),
     segments: sumOf(parts, ({ segments }) => segments),
     lost: sumOf(parts, ({ lost }) => lost),
-    needless: sumOf(parts, ({ needless }) => needless),
+    spurious: sumOf(parts, ({ spurious }) => spurious),
     zeroWindows: sumOf(parts, ({ zeroWindows }) => zeroWindows),
     ackMillis: fastest?.ackMillis ?? null,
     isAckBare: fastest?.isAckBare ?? false,
@@ -91,7 +91,7 @@ function sum(parts: readonly DirectionFacts[]): PathDirection {
 }
 
 /** A count of both directions. */
-export function bothWays({ toServer, toClient }: Path, count: 'bytes' | 'segments' | 'lost' | 'needless' | 'zeroWindows'): number {
+export function bothWays({ toServer, toClient }: Path, count: 'bytes' | 'segments' | 'lost' | 'spurious' | 'zeroWindows'): number {
   return toServer[count] + toClient[count];
 }
 

@@ -1,5 +1,6 @@
 import { MAX_WINDOW_BYTES, type Segment } from '../../net/segment.ts';
 import type { ClockOffset } from '../connection-facts.ts';
+import { seqDiff, seqLt } from '../seq.ts';
 import type { Direction } from '../stream-sink.ts';
 import type { Path } from './path.ts';
 import type { Tap } from './tap.ts';
@@ -26,9 +27,9 @@ export class ClockProbes {
     const probe = this.#probes[side];
     // A retransmission has another timestamp or IP ID.
     const identity = details.hasTimestamps ? details.tsValue : details.ipId;
-    const isStale = !probe || ((seq - probe.seq) | 0) > MAX_WINDOW_BYTES;
+    const isStale = !probe || seqDiff(seq, probe.seq) > MAX_WINDOW_BYTES;
     if (isStale && isNew) this.#probes[side] = { seq, identity, tap, capture: packet.capture, at: now };
-    if (isStale || probe.tap === tap || ((seq - probe.seq) | 0) < 0) return;
+    if (isStale || probe.tap === tap || seqLt(seq, probe.seq)) return;
     this.#probes[side] = null;
     if (seq !== probe.seq || identity !== probe.identity) return;
     const here = { tap, capture: packet.capture, at: now };

@@ -16,7 +16,7 @@ export type OpenEpisode = { -readonly [Key in keyof Episode]: Episode[Key] } & {
 export class Listener {
   /** A SYN showed that it is a server. */
   isCertain = false;
-  spokeAt = Number.NEGATIVE_INFINITY;
+  lastSentMillis = Number.NEGATIVE_INFINITY;
   /** Its latest long silence. */
   silentFrom = 0;
   silentUntil = 0;
@@ -27,7 +27,7 @@ export class DirectionSums {
   readonly sender: Side;
   segments = 0;
   lost = 0;
-  needless = 0;
+  spurious = 0;
   zeroWindows = 0;
   delayedAcks = 0;
   mss = DEFAULT_MSS;
@@ -40,8 +40,8 @@ export class DirectionSums {
   maxTtl = 0;
   /** The size of the latest segment that timed out, and when a smaller one and one as large were last acknowledged. */
   stuckBytes = 0;
-  smallerPassedAt = Number.NEGATIVE_INFINITY;
-  equalPassedAt = Number.NEGATIVE_INFINITY;
+  smallerDeliveredAt = Number.NEGATIVE_INFINITY;
+  equalDeliveredAt = Number.NEGATIVE_INFINITY;
 
   constructor(sender: Side) {
     this.sender = sender;
@@ -157,7 +157,7 @@ export class Path implements Travel {
     const views = [...this.#views].sort(([one], [other]) => one - other).map(([, view]) => view);
     const [best = new PathView(this)] = views.sort((one, other) => other.events - one.events || other.segments - one.segments);
     const direction = (name: 'toServer' | 'toClient', index: 0 | 1): DirectionFacts => {
-      const { lost, needless, samples, ackMillis, isAckBare } = best[name];
+      const { lost, spurious, samples, ackMillis, isAckBare } = best[name];
       const most = (count: 'segments' | 'zeroWindows') => Math.max(0, ...views.map((view) => view[name][count]));
       const counts = {
         isSeen: best[name].maxTtl > 0,
@@ -165,7 +165,7 @@ export class Path implements Travel {
         segments: most('segments'),
         zeroWindows: most('zeroWindows'),
         lost,
-        needless,
+        spurious,
       };
       return { ...counts, ackMillis: samples >= MIN_RTT_SAMPLES ? ackMillis : null, isAckBare, meter: this.meters?.[index] ?? null };
     };

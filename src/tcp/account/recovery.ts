@@ -28,8 +28,8 @@ export class Recovery {
   #lastAt: number;
   #bytes = 0;
   /** What the path had delivered by the latest retransmission, and by the latest that is known to have failed. */
-  #passed: Stall['passed'] = 'nothing';
-  #passedBefore: Stall['passed'] = 'nothing';
+  #deliveredMeanwhile: Stall['passed'] = 'nothing';
+  #deliveredBefore: Stall['passed'] = 'nothing';
 
   constructor(first: PacketPosition, since: number, idleMillis: number) {
     this.first = copyPosition(first);
@@ -45,8 +45,9 @@ export class Recovery {
     sums.stuckBytes = Math.max(FULL_SIZE_BYTES, payloadLength);
     const from = this.since + IN_FLIGHT_MILLIS;
     const onlySmaller = payloadLength >= FULL_SIZE_BYTES ? 'smaller-segments' : 'other-connections';
-    this.#passedBefore = this.#passed;
-    this.#passed = sums.equalPassedAt > from ? 'other-connections' : sums.smallerPassedAt > from ? onlySmaller : 'nothing';
+    this.#deliveredBefore = this.#deliveredMeanwhile;
+    this.#deliveredMeanwhile =
+      sums.equalDeliveredAt > from ? 'other-connections' : sums.smallerDeliveredAt > from ? onlySmaller : 'nothing';
   }
 
   holeReported({ packet }: Segment, bytes: number, { now }: Tap): void {
@@ -71,7 +72,7 @@ export class Recovery {
     const isHopeless = !isRecovered && retransmissions >= HOPELESS_RETRANSMISSIONS && proven >= STALL_MILLIS / 3;
     if (!(isHopeless || isHoleLasting || (retransmissions > 1 && millis >= STALL_MILLIS))) return null;
     const hasLastFailed = outcome === 'open' && now - this.#lastAt > IN_FLIGHT_MILLIS;
-    const elsewhere = hasLastFailed ? this.#passed : this.#passedBefore;
+    const elsewhere = hasLastFailed ? this.#deliveredMeanwhile : this.#deliveredBefore;
     const passed = isHoleLasting && this.#bytes >= FULL_SIZE_BYTES ? 'smaller-segments' : elsewhere;
     const last = copyPosition(end !== null && millis === now - this.since ? end : this.#last);
     // A connection that delivered later bytes was not forgotten.

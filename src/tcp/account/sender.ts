@@ -1,10 +1,11 @@
 import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../../capture/packet.ts';
 import { MAX_WINDOW_BYTES, type Segment, TcpFlag } from '../../net/segment.ts';
 import { type Side, STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
+import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt } from '../seq.ts';
 import type { DirectionSums, PathView } from './path.ts';
 import { Recovery } from './recovery.ts';
-import { Repairs } from './repairs.ts';
-import { Rounds } from './rounds.ts';
+import { Retransmissions } from './retransmissions.ts';
+import { RttSampler } from './rtt-sampler.ts';
 import type { Tap } from './tap.ts';
 
 /** A sequence number farther from the expected one is damaged, or another connection's. */
@@ -33,7 +34,7 @@ export class Sender {
   sentAt = Number.NEGATIVE_INFINITY;
   #isHeard = false;
   readonly #sink: StallSink;
-  readonly #rounds = new Rounds();
+  readonly #rttSampler = new RttSampler();
   #hasNumbers = false;
   #acked = 0;
   /** Of its newest packet. */
@@ -51,7 +52,7 @@ export class Sender {
   /** The first unacknowledged bytes that didn't pass the tap, and when that showed. */
   #unseen: { readonly seq: number; readonly bytes: number; readonly at: number } | null = null;
   #recovery: Recovery | null = null;
-  #repairs: Repairs | null = null;
+  #retransmissions: Retransmissions | null = null;
   /** While the peer advertises a zero window. */
   #blocked: { readonly first: PacketPosition; readonly since: number; last: PacketPosition; lastAt: number } | null = null;
 
@@ -72,24 +73,24 @@ export class Sender {
 
   /** Whether nothing shows that bytes which didn't pass the tap arrived, though their receiver has spoken since. */
   isUndelivered(seq: number): boolean {
-    const isLeftOpen = this.#unseen !== null && this.peer.#heardAt > this.#unseen.at && ((seq - this.#acked) | 0) >= 0;
+    const isLeftOpen = this.#unseen !== null && this.peer.#heardAt > this.#unseen.at && seqGe(seq, this.#acked);
     return isLeftOpen || this.#isReportedMissing(seq);
   }
 
   /** Whether the receiver says that it lacks bytes at or before `seq`. */
   #isReportedMissing(seq: number): boolean {
-    return this.#recovery !== null && this.#recovery.holeAt !== null && ((seq - this.#acked) | 0) >= 0;
+    return this.#recovery !== null && this.#recovery.holeAt !== null && seqGe(seq, this.#acked);
   }
 
   /** Any segment of this end but a reset. */
   segment(segment: Segment): void {
     const { seq, flags, payloadLength } = segment;
     const isSyn = (flags & TcpFlag.syn) !== 0;
-    const end = (seq + payloadLength + (isSyn || (flags & TcpFlag.fin) !== 0 ? 1 : 0)) | 0;
-    if (!this.#hasNumbers || Math.abs((seq - this.next) | 0) > MAX_JUMP_BYTES) this.#restartAt(seq);
-    const isNew = end !== seq && ((end - this.next) | 0) > 0;
+    const end = seqAdd(seq, payloadLength + (isSyn || (flags & TcpFlag.fin) !== 0 ? 1 : 0));
+    if (!this.#hasNumbers || Math.abs(seqDiff(seq, this.next)) > MAX_JUMP_BYTES) this.#restartAt(seq);
+    const isNew = end !== seq && seqGt(end, this.next);
     const order = isNew ? 1 : this.#order();
-    if (((seq - this.next) | 0) < 0 && end !== seq && order >= 0) this.#sentAgain(segment, order > 0);
+    if (seqLt(seq, this.next) && end !== seq && order >= 0) this.#sentAgain(segment, order > 0);
     if ((flags & TcpFlag.ack) !== 0) this.peer.#acknowledged(segment, order);
     if (isNew) this.#sent(segment, end, isSyn);
     if (order >= 0) this.#advertised(segment, isSyn);
@@ -130,16 +131,16 @@ export class Sender {
     this.next = seq;
     this.#acked = seq;
     this.#recovery = null;
-    this.#repairs = null;
+    this.#retransmissions = null;
     this.#unseen = null;
-    this.#rounds.cancel();
+    this.#rttSampler.cancel();
   }
 
   /** Positive if the packet was sent after all before it; negative for a copy, or one that was overtaken; 0 if the headers don't tell. */
   #order(): number {
     const { details, now } = this.tap;
     if (!this.#isHeard) return 1;
-    if (details.hasTimestamps && details.tsValue !== this.#tsValue) return (details.tsValue - this.#tsValue) | 0;
+    if (details.hasTimestamps && details.tsValue !== this.#tsValue) return seqDiff(details.tsValue, this.#tsValue);
     if (!details.hasTimestamps && now - this.#heardAt > TIMEOUT_MILLIS) return 1;
     if (details.ipId === 0 || this.#ipId === 0) return 0;
     return (details.ipId - this.#ipId) << 16 > 0 ? 1 : -1;
@@ -150,11 +151,11 @@ export class Sender {
     const { tap, sums } = this;
     if (this.#isAckMissing) this.#restartAt(this.next);
     if (this.#acked === this.next) this.#beginWait(packet, seq === this.next ? payloadLength : 0, this.#silentMillis);
-    if (((seq - this.next) | 0) > 0) this.#unseen ??= { seq: this.next, bytes: (seq - this.next) | 0, at: tap.now };
-    this.#rounds.sent(segment, end, isSyn, this, tap);
+    if (seqGt(seq, this.next)) this.#unseen ??= { seq: this.next, bytes: seqDiff(seq, this.next), at: tap.now };
+    this.#rttSampler.sent(segment, end, isSyn, this, tap);
     if (payloadLength > 0) {
       sums.segments += sums.wireSegments(payloadLength);
-      this.peer.#rounds.isAnswered = true;
+      this.peer.#rttSampler.isAnswered = true;
       if (this.peer.#blocked !== null && sums.sender === 'server') this.peer.#readOn(packet);
     }
     this.next = end;
@@ -163,7 +164,7 @@ export class Sender {
 
   /** The capture lacks an ACK if nobody has complained for long, or if more was sent than any window allows. */
   get #isAckMissing(): boolean {
-    const unacknowledged = (this.next - this.#acked) | 0;
+    const unacknowledged = seqDiff(this.next, this.#acked);
     if (unacknowledged > MAX_WINDOW_BYTES) return true;
     return unacknowledged !== 0 && this.#recovery === null && this.tap.now - this.#waitSince > STALL_MILLIS;
   }
@@ -187,14 +188,14 @@ export class Sender {
     // Without an order, only this is neither a copy nor a late original: the tap saw it before, and the receiver asks for it.
     if (!isNewer && !(hasHole && seq === this.#acked && this.#unseen === null && this.#recovery?.retransmissions === 0)) return;
     if (!hasHole && tap.now - this.sentAt < COPY_MILLIS) return;
-    this.#rounds.cancel();
+    this.#rttSampler.cancel();
     // Keep-alives and window probes have one byte at most.
     if (payloadLength <= 1) return;
     sums.segments += sums.wireSegments(payloadLength);
-    if (((seq + payloadLength - this.#acked) | 0) <= 0 || this.#blocked !== null) return;
-    this.#repairs ??= new Repairs();
-    this.#repairs.retransmitted(segment, this, tap);
-    if (((seq - this.#acked) | 0) <= 0) this.#recovering().retransmitted(segment, sums, tap);
+    if (seqLe(seqAdd(seq, payloadLength), this.#acked) || this.#blocked !== null) return;
+    this.#retransmissions ??= new Retransmissions();
+    this.#retransmissions.retransmitted(segment, this, tap);
+    if (seqLe(seq, this.#acked)) this.#recovering().retransmitted(segment, sums, tap);
   }
 
   /** A segment of the peer. */
@@ -202,8 +203,8 @@ export class Sender {
     const { ack } = segment;
     const { tap } = this;
     if (!this.#hasNumbers) this.#restartAt(ack);
-    if (this.#repairs !== null && tap.details.hasDsack(ack)) this.#repairs.arrivedTwice(this, tap);
-    const advance = (ack - this.#acked) | 0;
+    if (this.#retransmissions !== null && tap.details.hasDsack(ack)) this.#retransmissions.arrivedTwice(this, tap);
+    const advance = seqDiff(ack, this.#acked);
     if (advance > 0) this.#advanced(segment);
     if (advance < 0 || ack === this.next || order < 0 || this.#blocked !== null) return;
     if (tap.details.sackEdges > 0) {
@@ -223,23 +224,23 @@ export class Sender {
   #advanced(segment: Segment): void {
     const { ack, packet } = segment;
     const { tap, sums } = this;
-    this.#rounds.acknowledged(segment, this, tap);
-    this.#repairs?.acknowledged(segment, this, this.#recovery, tap);
+    this.#rttSampler.acknowledged(segment, this, tap);
+    this.#retransmissions?.acknowledged(segment, this, this.#recovery, tap);
     if (this.#recovery !== null) this.#recovered(packet);
     this.#recovery = null;
     if (sums.stuckBytes > 0 && this.#waitBytes > 0) {
-      if (this.#waitBytes < sums.stuckBytes) sums.smallerPassedAt = tap.now;
-      else sums.equalPassedAt = tap.now;
+      if (this.#waitBytes < sums.stuckBytes) sums.smallerDeliveredAt = tap.now;
+      else sums.equalDeliveredAt = tap.now;
     }
-    if (this.#unseen !== null && ((ack - this.#unseen.seq) | 0) > 0) this.#unseen = null;
+    if (this.#unseen !== null && seqGt(ack, this.#unseen.seq)) this.#unseen = null;
     this.#acked = ack;
     this.#duplicateAcks = 0;
     this.#waitBytes = 0;
-    if (((ack - this.next) | 0) < 0) this.#beginWait(packet, 0, 0);
+    if (seqLt(ack, this.next)) this.#beginWait(packet, 0, 0);
     else if (ack !== this.next) {
       // It arrived, and only the capture lacks it.
       this.next = ack;
-      this.peer.#rounds.isAnswered = true;
+      this.peer.#rttSampler.isAnswered = true;
     }
   }
 
@@ -282,6 +283,6 @@ export class Sender {
     this.#blocked.lastAt = now;
     // What a full receiver drops is not the network's loss.
     this.#recovery = null;
-    this.#repairs = null;
+    this.#retransmissions = null;
   }
 }

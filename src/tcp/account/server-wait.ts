@@ -1,9 +1,10 @@
 import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../../capture/packet.ts';
 import { STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
+import { seqLt } from '../seq.ts';
 import type { Listener } from './path.ts';
 
 /** Who spoke last on a connection. It is the server's turn from when its kernel acknowledges the client's data until it sends some. */
-export class Turns {
+export class ServerWait {
   /** How often the server sent data after the client had. */
   responses = 0;
   /** The length of two long waits in a row that were alike; else 0. */
@@ -22,7 +23,7 @@ export class Turns {
 
   /** An ACK of the server without data. */
   acknowledged(ack: number, packet: PacketPosition, now: number): void {
-    if (this.#state !== 'requested' || ((ack - this.#requestEnd) | 0) < 0) return;
+    if (this.#state !== 'requested' || seqLt(ack, this.#requestEnd)) return;
     this.#state = 'received';
     this.#since = now;
     this.#first ??= noPosition();
@@ -33,7 +34,7 @@ export class Turns {
   missed(listener: Listener, now: number): void {
     if (this.#state !== 'idle') this.responses++;
     this.#state = 'idle';
-    listener.spokeAt = Math.max(listener.spokeAt, now);
+    listener.lastSentMillis = Math.max(listener.lastSentMillis, now);
   }
 
   /** The server sent data. Returns the stall that this ends, if any. */
@@ -47,18 +48,23 @@ export class Turns {
     }
     if (this.#state !== 'idle') this.responses++;
     this.#state = 'idle';
-    if (now - listener.spokeAt >= STALL_MILLIS) {
-      listener.silentFrom = listener.spokeAt;
+    if (now - listener.lastSentMillis >= STALL_MILLIS) {
+      listener.silentFrom = listener.lastSentMillis;
       listener.silentUntil = now;
     }
-    if (now > listener.spokeAt) listener.spokeAt = now;
+    if (now > listener.lastSentMillis) listener.lastSentMillis = now;
     return stall;
   }
 
   /** A long poll is the server's turn too, so only that part of a wait counts in which the server sent nothing to anybody. */
-  stall({ spokeAt, silentFrom, silentUntil }: Listener, outcome: Stall['outcome'], last: PacketPosition, now: number): StallCore | null {
+  stall(
+    { lastSentMillis, silentFrom, silentUntil }: Listener,
+    outcome: Stall['outcome'],
+    last: PacketPosition,
+    now: number,
+  ): StallCore | null {
     if (this.#state !== 'received' || this.#first === null) return null;
-    const millis = Math.max(now - Math.max(spokeAt, this.#since), silentUntil - Math.max(silentFrom, this.#since));
+    const millis = Math.max(now - Math.max(lastSentMillis, this.#since), silentUntil - Math.max(silentFrom, this.#since));
     if (millis >= STALL_MILLIS) return { kind: 'unanswered', first: copyPosition(this.#first), last: copyPosition(last), millis, outcome };
     return null;
   }

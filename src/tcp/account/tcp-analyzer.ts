@@ -6,21 +6,21 @@ import type { Connection } from '../connection.ts';
 import type { ClockOffset, ConnectionFacts, PathFacts, Stall, Travel, WatchedConnections } from '../connection-facts.ts';
 import { FlowTable } from '../flow-table.ts';
 import type { Direction } from '../stream-sink.ts';
-import { Account, type AccountKeeper, type TapStall } from './account.ts';
 import { Listener, type OpenEpisode, Path, type PathView } from './path.ts';
 import { Tap } from './tap.ts';
+import { type AnalysisOwner, type TapStall, TcpAnalysis } from './tcp-analysis.ts';
 
-/** The accounts of a run's connections, which outlive those of the reassembler, with their paths, stalls and episodes. */
-export class Ledger implements WatchedConnections, AccountKeeper {
+/** The analyses of a run's connections, which outlive those of the reassembler, with their paths, stalls and episodes. */
+export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
   dropped = 0;
   openMeter: WatchedConnections['openMeter'] = null;
   hasSeveralTaps = false;
   readonly offsets = new Map<string, ClockOffset>();
-  #accounts: Account[] = [];
+  #analyses: TcpAnalysis[] = [];
   #stalls: TapStall[] = [];
   #episodes: OpenEpisode[] = [];
   /** Idle connections are evicted first, and are those that a firewall forgets. */
-  readonly #evicted = new FlowTable<Account>();
+  readonly #evicted = new FlowTable<TcpAnalysis>();
   readonly #paths = new Map<string, Path>();
   readonly #listeners = new Map<string, Listener>();
   readonly #taps: (Tap | undefined)[] = [];
@@ -30,10 +30,10 @@ export class Ledger implements WatchedConnections, AccountKeeper {
   #pathless = 0;
 
   /**
-   * The account of a connection that the reassembler opens or resumes; `before` had the same endpoints. Null for the second sight of a
+   * The analysis of a connection that the reassembler opens or resumes; `before` had the same endpoints. Null for the second sight of a
    * connection whose addresses or sequence numbers a host translates.
    */
-  open(connection: Connection, segment: Segment, before: Account | null): Account | null {
+  open(connection: Connection, segment: Segment, before: TcpAnalysis | null): TcpAnalysis | null {
     const { key, openedBefore } = connection;
     const { flags, packet, seq } = segment;
     const isSyn = (flags & TcpFlag.syn) !== 0;
@@ -47,15 +47,15 @@ export class Ledger implements WatchedConnections, AccountKeeper {
     }
     // Programs that write captures begin all connections with the same small number.
     const isTranslated = openedBefore !== null && (openedBefore.key.sourcePort === key.sourcePort || Math.abs(seq) > 0xffff);
-    if ((isTranslated ? openedBefore.account : before)?.isOpeningAt(packet)) return null;
-    if (this.#accounts.length >= MAX_WATCHED_CONNECTIONS) this.#makeRoom();
+    if ((isTranslated ? openedBefore.analysis : before)?.isOpeningAt(packet)) return null;
+    if (this.#analyses.length >= MAX_WATCHED_CONNECTIONS) this.#makeRoom();
     const ends = [key.endpoint(0), key.endpoint(1)] as const;
     const direction = isSyn ? (isOpening ? 0 : 1) : (this.#clientOf(ends) ?? key.likelyClient);
     const path = this.#join(ends[direction], ends[1 - direction] as string);
     path.listener.isCertain ||= isSyn;
-    const account = new Account(this, connection, direction, ends[direction], path, segment);
-    this.#accounts.push(account);
-    return account;
+    const analysis = new TcpAnalysis(this, connection, direction, ends[direction], path, segment);
+    this.#analyses.push(analysis);
+    return analysis;
   }
 
   #clientOf(ends: readonly [string, string]): Direction | null {
@@ -63,12 +63,12 @@ export class Ledger implements WatchedConnections, AccountKeeper {
   }
 
   #makeRoom(): void {
-    const [kept, dropped] = withoutQuarter(this.#accounts, ({ interest }) => interest);
-    for (const account of dropped) {
-      account.isKept = false;
-      this.#evicted.remove(account);
+    const [kept, dropped] = withoutQuarter(this.#analyses, ({ interest }) => interest);
+    for (const analysis of dropped) {
+      analysis.isKept = false;
+      this.#evicted.remove(analysis);
     }
-    this.#accounts = kept;
+    this.#analyses = kept;
     this.dropped += dropped.size;
   }
 
@@ -90,18 +90,18 @@ export class Ledger implements WatchedConnections, AccountKeeper {
 
   /** The other half of a redirected connection showed the address by which it is known from now on. */
   redirected(connection: Connection, segment: Segment): void {
-    const { account } = connection;
-    if (account === null) return;
-    const { path, clientDirection } = account;
+    const { analysis } = connection;
+    if (analysis === null) return;
+    const { path, clientDirection } = analysis;
     path.connections--;
-    account.client = connection.endpoint(clientDirection);
-    account.path = this.#join(account.client, connection.endpoint((1 - clientDirection) as Direction));
-    account.path.listener.isCertain ||= path.listener.isCertain;
-    account.resume(account.key, segment);
+    analysis.client = connection.endpoint(clientDirection);
+    analysis.path = this.#join(analysis.client, connection.endpoint((1 - clientDirection) as Direction));
+    analysis.path.listener.isCertain ||= path.listener.isCertain;
+    analysis.resume(analysis.key, segment);
   }
 
-  evicted({ account }: Connection): void {
-    if (account?.isKept) this.#evicted.add(account);
+  evicted({ analysis }: Connection): void {
+    if (analysis?.isKept) this.#evicted.add(analysis);
   }
 
   /** The tap of a segment, set to its time and headers. */
@@ -146,7 +146,7 @@ export class Ledger implements WatchedConnections, AccountKeeper {
   }
 
   facts(): ConnectionFacts[] {
-    return this.#accounts.map((account) => account.facts());
+    return this.#analyses.map((analysis) => analysis.facts());
   }
 
   paths(): PathFacts[] {
@@ -156,16 +156,17 @@ export class Ledger implements WatchedConnections, AccountKeeper {
   }
 
   stalls(): Stall[] {
-    const all = [...this.#stalls, ...this.#accounts.flatMap((account) => account.openStalls())];
+    const all = [...this.#stalls, ...this.#analyses.flatMap((analysis) => analysis.openStalls())];
     // Of several taps, the one before the fault sees the retransmissions.
-    const keyOf = ({ account, sender, stall }: TapStall) => `${account.stream} ${sender} ${stall.kind}`;
+    const keyOf = ({ analysis, sender, stall }: TapStall) => `${analysis.stream} ${sender} ${stall.kind}`;
     const byEvidence = all.toSorted((one, other) => (one.stall.retransmissions ?? 0) - (other.stall.retransmissions ?? 0));
     const bestTaps = new Map(byEvidence.map((each) => [keyOf(each), each.tap]));
-    const isLongPoll = ({ stall, account }: TapStall) => stall.kind === 'unanswered' && stall.millis < 1.1 * account.turns.longPollMillis;
+    const isLongPoll = ({ stall, analysis }: TapStall) =>
+      stall.kind === 'unanswered' && stall.millis < 1.1 * analysis.serverWait.longPollMillis;
     return all
       .filter(({ stall }) => stall.kind !== 'unanswered' || !this.#hasExtract)
       .filter((each) => bestTaps.get(keyOf(each)) === each.tap && !isLongPoll(each))
-      .map(({ stall, sender, account: { stream, client, path } }) => ({
+      .map(({ stall, sender, analysis: { stream, client, path } }) => ({
         ...NO_DETAILS,
         ...stall,
         sender,

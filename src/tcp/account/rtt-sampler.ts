@@ -1,6 +1,7 @@
 import { assignPosition, noPosition } from '../../capture/packet.ts';
 import type { Segment } from '../../net/segment.ts';
 import { STALL_MILLIS } from '../connection-facts.ts';
+import { seqDiff, seqGe, seqLt } from '../seq.ts';
 import type { SenderState } from './path.ts';
 import { MIN_RTT_SAMPLES } from './path.ts';
 import type { Tap } from './tap.ts';
@@ -16,7 +17,7 @@ const MIN_LIMITED_RTT_MILLIS = 5;
  * Times one segment of a sender at a time, up to its ACK, and on to the first data sent in knowledge of that ACK. A sender that goes on
  * just then was held: by Nagle's algorithm if little was in flight, by a window or buffer if as much as in the round before.
  */
-export class Rounds {
+export class RttSampler {
   /** The peer sent data in this round, which is reason enough for the sender to go on. */
   isAnswered = false;
   #state: 'none' | 'sent' | 'acknowledged' = 'none';
@@ -60,12 +61,12 @@ export class Rounds {
   }
 
   acknowledged({ ack, payloadLength }: Segment, { sums }: SenderState, { now, details }: Tap): void {
-    if (this.#state !== 'sent' || ((ack - this.#end) | 0) < 0) return;
+    if (this.#state !== 'sent' || seqLt(ack, this.#end)) return;
     this.#state = 'acknowledged';
     this.#ackedAt = now;
     const millis = now - this.#startedAt;
     // An older echo may be that of an original which the capture lacks.
-    const isValid = millis >= 0 && (!details.hasTimestamps || ((details.tsEcho - this.#tsValue) | 0) >= 0);
+    const isValid = millis >= 0 && (!details.hasTimestamps || seqGe(details.tsEcho, this.#tsValue));
     if (!isValid) return;
     // No ACK of a SYN is delayed.
     sums.samples += this.#isSyn && payloadLength === 0 ? MIN_RTT_SAMPLES : 1;
@@ -76,7 +77,7 @@ export class Rounds {
 
   #judge({ seq, packet }: Segment, { sums, peer, view, next, sentAt }: SenderState, now: number): void {
     const { rttMillis } = view;
-    const flight = (seq - this.#seq) | 0;
+    const flight = seqDiff(seq, this.#seq);
     const isSteady = Math.abs(flight - this.#flightBefore) < flight / 4;
     const reaction = now - this.#ackedAt - peer.sums.ackMillis;
     this.#flightBefore = flight;

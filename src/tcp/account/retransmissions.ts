@@ -1,5 +1,6 @@
 import { MAX_WINDOW_BYTES, type Segment } from '../../net/segment.ts';
 import { STALL_MILLIS } from '../connection-facts.ts';
+import { seqAdd, seqDiff, seqGt, seqLt } from '../seq.ts';
 import type { OpenEpisode, SenderState } from './path.ts';
 import type { Recovery } from './recovery.ts';
 import type { Tap } from './tap.ts';
@@ -12,17 +13,17 @@ interface Retransmission {
   readonly end: number;
   readonly tsValue: number;
   readonly segments: number;
-  verdict: 'pending' | 'lost' | 'needless';
+  verdict: 'pending' | 'lost' | 'spurious';
   episode: OpenEpisode | null;
 }
 
 /** A sender's retransmissions. They count as loss only if the receiver shows that it needed them. */
-export class Repairs {
+export class Retransmissions {
   readonly #latest: Retransmission[] = [];
   #isPending = false;
 
   retransmitted({ seq, payloadLength }: Segment, { sums }: SenderState, { details }: Tap): void {
-    const end = (seq + payloadLength) | 0;
+    const end = seqAdd(seq, payloadLength);
     if (this.#latest.some((each) => overlaps(each, seq, end))) return;
     if (this.#latest.length === REMEMBERED) this.#latest.shift();
     this.#latest.push({
@@ -40,10 +41,10 @@ export class Repairs {
   acknowledged(segment: Segment, sender: SenderState, recovery: Recovery | null, tap: Tap): void {
     // Sequence numbers repeat after 4 GiB.
     const oldest = this.#latest[0];
-    if (oldest !== undefined && ((segment.ack - oldest.end) | 0) > MAX_WINDOW_BYTES) this.#latest.shift();
+    if (oldest !== undefined && seqDiff(segment.ack, oldest.end) > MAX_WINDOW_BYTES) this.#latest.shift();
     if (!this.#isPending) return;
     const pending = this.#latest.filter(({ verdict }) => verdict === 'pending');
-    const covered = pending.filter(({ seq }) => ((segment.ack - seq) | 0) > 0);
+    const covered = pending.filter(({ seq }) => seqGt(segment.ack, seq));
     this.#isPending = covered.length < pending.length;
     if (covered.length > 0) judge(covered, segment, sender, recovery, tap);
   }
@@ -52,20 +53,20 @@ export class Repairs {
   arrivedTwice({ sums }: SenderState, { details }: Tap): void {
     const [left = 0, right = 0] = details.sacks;
     for (const each of this.#latest) {
-      if (each.verdict === 'needless' || !overlaps(each, left, right)) continue;
+      if (each.verdict === 'spurious' || !overlaps(each, left, right)) continue;
       if (each.verdict === 'lost') sums.lost -= each.segments;
       if (each.episode !== null) {
         each.episode.amount -= each.segments;
         each.episode.revoked += each.segments;
       }
-      each.verdict = 'needless';
-      sums.needless += each.segments;
+      each.verdict = 'spurious';
+      sums.spurious += each.segments;
     }
   }
 }
 
 function overlaps({ seq, end }: Retransmission, left: number, right: number): boolean {
-  return ((right - seq) | 0) > 0 && ((left - end) | 0) < 0;
+  return seqGt(right, seq) && seqLt(left, end);
 }
 
 function judge(
@@ -81,9 +82,9 @@ function judge(
   const isOutage = recovery !== null && tap.now - recovery.since >= STALL_MILLIS;
   let episode: OpenEpisode | null = null;
   for (const each of covered) {
-    each.verdict = isNeeded(each, isAskedFor, tap) ? 'lost' : 'needless';
+    each.verdict = isNeeded(each, isAskedFor, tap) ? 'lost' : 'spurious';
     sums[each.verdict] += each.segments;
-    if (each.verdict === 'needless' || isOutage) continue;
+    if (each.verdict === 'spurious' || isOutage) continue;
     episode ??= view.note('loss', null, recovery?.first ?? packet, packet, view.segments);
     episode.amount += each.segments;
     each.episode = episode;
@@ -93,6 +94,6 @@ function judge(
 
 /** The receiver echoes the timestamp of the copy that filled its hole (RFC 3522). */
 function isNeeded({ tsValue }: Retransmission, isAskedFor: boolean, { details }: Tap): boolean {
-  const echo = details.hasTimestamps ? (details.tsEcho - tsValue) | 0 : 1;
+  const echo = details.hasTimestamps ? seqDiff(details.tsEcho, tsValue) : 1;
   return echo === 0 || (echo > 0 && isAskedFor);
 }

@@ -1,12 +1,12 @@
 import test from 'ava';
 import { MAX_WATCHED_CONNECTIONS } from '../../src/limits.ts';
-import { Ledger } from '../../src/tcp/account/ledger.ts';
+import { TcpAnalyzer } from '../../src/tcp/account/tcp-analyzer.ts';
 import { run } from '../helpers/segment-table.ts';
 
-function ledgerOf(rows: readonly string[]): Ledger {
-  const ledger = new Ledger();
-  run(rows, { ledger });
-  return ledger;
+function analyzerOf(rows: readonly string[]): TcpAnalyzer {
+  const analyzer = new TcpAnalyzer();
+  run(rows, { analyzer });
+  return analyzer;
 }
 
 test('beyond MAX_WATCHED_CONNECTIONS, early and late failures are kept, and the drop is reported', (t) => {
@@ -14,20 +14,20 @@ test('beyond MAX_WATCHED_CONNECTIONS, early and late failures are kept, and the 
     const isRefused = i === 0 || i === MAX_WATCHED_CONNECTIONS;
     return (isRefused ? ['> 0 SYN', '< 0 RST ack=1'] : [`< ${i} abc`]).map((row) => `${row} port=${10_000 + i}`);
   }).flat();
-  const ledger = ledgerOf(rows);
-  const facts = ledger.facts();
-  t.is(facts.length + ledger.dropped, MAX_WATCHED_CONNECTIONS + 1);
+  const analyzer = analyzerOf(rows);
+  const facts = analyzer.facts();
+  t.is(facts.length + analyzer.dropped, MAX_WATCHED_CONNECTIONS + 1);
   t.deepEqual([facts[0]?.answer, facts.at(-1)?.answer], ['refused', 'refused']);
   const reported: unknown[] = [];
-  ledger.report({ report: ({ code, count }) => reported.push([code, count]) });
+  analyzer.report({ report: ({ code, count }) => reported.push([code, count]) });
   t.deepEqual(reported, [['answer-limited', MAX_WATCHED_CONNECTIONS / 4]]);
 });
 
 test('a connection that the capture has before and after a translation of addresses is told once', (t) => {
   const rows = ['> 0 SYN', '> 0 SYN host=3', '< 0 RST ack=1 host=3', '< 0 RST ack=1', '> 0 SYN host=3 isn=70000'];
-  const ledger = ledgerOf(rows);
+  const analyzer = analyzerOf(rows);
   t.deepEqual(
-    ledger.facts().map(({ server, answer }) => [server, answer]),
+    analyzer.facts().map(({ server, answer }) => [server, answer]),
     [
       ['0.0.0.2:9092', 'refused'],
       ['0.0.0.3:9092', null],
@@ -47,8 +47,8 @@ const running: readonly (readonly [title: string, rows: readonly string[], told:
 
 for (const [title, rows, told] of running) {
   test(`a connection that was there before the capture: ${title}`, (t) => {
-    const ledger = ledgerOf(rows);
-    const [facts] = ledger.facts();
+    const analyzer = analyzerOf(rows);
+    const [facts] = analyzer.facts();
     t.like(facts, { attempts: 0, clientBegins: new Uint8Array(0), serverBegins: new Uint8Array(0), ...told });
   });
 }

@@ -2,13 +2,14 @@ import { assignPosition, copyPosition, nanosBetween, type PacketPosition } from 
 import { acknowledgesFin, type Segment, TcpFlag } from '../../net/segment.ts';
 import type { ClockOffset, ConnectionFacts, Side, Stall, StallCore } from '../connection-facts.ts';
 import type { FlowKey } from '../flow-table.ts';
+import { seqAdd, seqDiff } from '../seq.ts';
 import type { Direction } from '../stream-sink.ts';
 import { ClockProbes } from './clocks.ts';
 import type { Path } from './path.ts';
 import { HOPELESS_RETRANSMISSIONS } from './recovery.ts';
 import { MAX_JUMP_BYTES, Sender, type StallSink, TIMEOUT_MILLIS } from './sender.ts';
+import { ServerWait } from './server-wait.ts';
 import type { Tap } from './tap.ts';
-import { Turns } from './turns.ts';
 
 /** Bytes kept of what each side says first. */
 const FIRST_BYTES = 24;
@@ -23,11 +24,11 @@ export interface TapStall {
   readonly sender: Side;
   /** Null for what is judged over all taps. */
   readonly tap: Tap | null;
-  readonly account: Account;
+  readonly analysis: TcpAnalysis;
 }
 
-/** What an account needs of the `Ledger`. */
-export interface AccountKeeper {
+/** What an analysis needs of the `TcpAnalyzer`. */
+export interface AnalysisOwner {
   readonly hasSeveralTaps: boolean;
   readonly offsets: Map<string, ClockOffset>;
   read(segment: Segment): Tap;
@@ -45,19 +46,19 @@ class Sent {
   begins: Uint8Array = NOTHING;
 }
 
-/** The account of one connection, from its headers: how it began and ended, and through a pair of senders for each tap, how it fared. */
-export class Account implements StallSink {
+/** The analysis of one connection, from its headers: how it began and ended, and through a pair of senders for each tap, how it fared. */
+export class TcpAnalysis implements StallSink {
   readonly stream: number;
   key: FlowKey;
-  chained: Account | null = null;
+  chained: TcpAnalysis | null = null;
   /** Which of the key's endpoints the client is. */
   clientDirection: Direction;
   client: string;
   path: Path;
-  /** False once the ledger has dropped it. It still adds to its path. */
+  /** False once the analyzer has dropped it. It still adds to its path. */
   isKept = true;
-  readonly turns = new Turns();
-  readonly #ledger: AccountKeeper;
+  readonly serverWait = new ServerWait();
+  readonly #analyzer: AnalysisOwner;
   readonly #first: PacketPosition;
   readonly #last: PacketPosition;
   readonly #byClient = new Sent();
@@ -79,14 +80,14 @@ export class Account implements StallSink {
   #clocks: ClockProbes | null = null;
 
   constructor(
-    ledger: AccountKeeper,
-    { key, stream }: Pick<Account, 'key' | 'stream'>,
+    analyzer: AnalysisOwner,
+    { key, stream }: Pick<TcpAnalysis, 'key' | 'stream'>,
     clientDirection: Direction,
     client: string,
     path: Path,
     segment: Segment,
   ) {
-    this.#ledger = ledger;
+    this.#analyzer = analyzer;
     this.stream = stream;
     this.key = key;
     this.clientDirection = clientDirection;
@@ -115,7 +116,7 @@ export class Account implements StallSink {
   segment(segment: Segment, direction: Direction): void {
     const { flags, packet } = segment;
     const side = (direction ^ this.clientDirection) as Direction;
-    const tap = this.#ledger.read(segment);
+    const tap = this.#analyzer.read(segment);
     const sender = this.#senderAt(tap, side);
     if ((flags & TcpFlag.rst) === 0) {
       sender?.segment(segment);
@@ -132,7 +133,7 @@ export class Account implements StallSink {
     let client = this.#senders.get(tap);
     if (client === undefined) {
       const isKnown = this.#byClient.isHeard || this.#byServer.isHeard;
-      client = new Sender(this.path.viewAt(tap.index), tap, this, isKnown ? this.#ledger.millisOf(this.#last) : tap.startedAt);
+      client = new Sender(this.path.viewAt(tap.index), tap, this, isKnown ? this.#analyzer.millisOf(this.#last) : tap.startedAt);
       this.#senders.set(tap, client);
     }
     return side === CLIENT ? client : client.peer;
@@ -141,41 +142,41 @@ export class Account implements StallSink {
   #count(segment: Segment, side: Direction, tap: Tap): void {
     const { payloadLength, packet, flags, ack } = segment;
     const sent = side === CLIENT ? this.#byClient : this.#byServer;
-    const seq = (flags & TcpFlag.syn) === 0 ? segment.seq : (segment.seq + 1) | 0;
-    if (!(sent.isHeard || sent.hasStart) || Math.abs((seq - sent.next) | 0) > MAX_JUMP_BYTES) sent.next = seq;
+    const seq = (flags & TcpFlag.syn) === 0 ? segment.seq : seqAdd(segment.seq, 1);
+    if (!(sent.isHeard || sent.hasStart) || Math.abs(seqDiff(seq, sent.next)) > MAX_JUMP_BYTES) sent.next = seq;
     sent.isHeard = true;
     if (side === SERVER) this.#serverReached(seq, packet, tap);
     else if ((flags & TcpFlag.ack) !== 0 && this.#byServer.isHeard) this.#serverReached(ack, packet, tap);
     if (payloadLength === 0) {
-      if (side === SERVER) this.turns.acknowledged(ack, packet, tap.now);
+      if (side === SERVER) this.serverWait.acknowledged(ack, packet, tap.now);
       return;
     }
-    const bytes = (seq + payloadLength - sent.next) | 0;
+    const bytes = seqDiff(seqAdd(seq, payloadLength), sent.next);
     if (sent.hasStart && sent.begins === NOTHING && bytes + sent.bytes === payloadLength) sent.begins = firstBytes(segment);
-    if (this.#ledger.hasSeveralTaps) {
+    if (this.#analyzer.hasSeveralTaps) {
       this.#clocks ??= new ClockProbes();
-      this.#clocks.segment(segment, side, bytes > 0, tap, this.path, this.#ledger.offsets);
+      this.#clocks.segment(segment, side, bytes > 0, tap, this.path, this.#analyzer.offsets);
     }
     if (bytes <= 0) return;
     this.#add(sent, side, bytes, packet);
     if (bytes > MAX_ALERT_BYTES) this.#firstToAlert = null;
     else this.#firstToAlert ??= side === CLIENT ? 'client' : 'server';
     if (side === SERVER) {
-      const stall = this.turns.responded(this.path.listener, packet, tap.now);
+      const stall = this.serverWait.responded(this.path.listener, packet, tap.now);
       if (stall !== null && this.#endedBy === null) this.stalled(stall, 'client', null);
-    } else if (bytes > 1) this.turns.requested(sent.next);
+    } else if (bytes > 1) this.serverWait.requested(sent.next);
   }
 
   #serverReached(seq: number, packet: PacketPosition, { now }: Tap): void {
-    const missed = (seq - this.#byServer.next) | 0;
+    const missed = seqDiff(seq, this.#byServer.next);
     // One may be a FIN.
     if (missed <= 1 || missed > MAX_JUMP_BYTES) return;
     this.#add(this.#byServer, SERVER, missed, packet);
-    this.turns.missed(this.path.listener, now);
+    this.serverWait.missed(this.path.listener, now);
   }
 
   #add(sent: Sent, side: Direction, bytes: number, packet: PacketPosition): void {
-    sent.next = (sent.next + bytes) | 0;
+    sent.next = seqAdd(sent.next, bytes);
     sent.bytes += bytes;
     this.path.bytes[side] += bytes;
     this.path.meters?.[side].add(packet, bytes);
@@ -194,7 +195,7 @@ export class Account implements StallSink {
     if (isReset && side === SERVER && this.#answer !== 'accepted' && this.#attempts > 0) this.#answer = 'refused';
     else if (this.#endedBy === null) {
       const foreign = isReset ? sender?.foreignReset(segment) : null;
-      const unanswered = this.turns.stall(this.path.listener, 'closed', packet, tap.now);
+      const unanswered = this.serverWait.stall(this.path.listener, 'closed', packet, tap.now);
       if (foreign) this.stalled(foreign, side === CLIENT ? 'server' : 'client', tap);
       if (unanswered) this.stalled(unanswered, 'client', null);
       const peer = side === CLIENT ? this.#byServer : this.#byClient;
@@ -218,7 +219,7 @@ export class Account implements StallSink {
   #attempted({ seq, ack, packet }: Segment, side: Direction, { index }: Tap): void {
     if (this.#attempts > 0 && (index !== this.#synTap || nanosBetween(this.#last, packet) < TIMEOUT_MILLIS * 1e6)) return;
     this.#attempts++;
-    this.#syn = side === CLIENT ? seq : (ack - 1) | 0;
+    this.#syn = side === CLIENT ? seq : seqAdd(ack, -1);
     this.#synTap = index;
   }
 
@@ -235,15 +236,15 @@ export class Account implements StallSink {
 
   stalled(stall: StallCore, sender: Side, tap: Tap | null): void {
     this.#hasStalled = true;
-    this.#ledger.keepStall({ stall, sender, tap, account: this });
+    this.#analyzer.keepStall({ stall, sender, tap, analysis: this });
   }
 
   /** The stalls that have not ended. */
   openStalls(): TapStall[] {
     const clients = this.#clientSenders;
     const now = clients[0]?.tap.now ?? Number.NaN;
-    const unanswered = this.#endedBy === null ? this.turns.stall(this.path.listener, 'open', this.#last, now) : null;
-    const stalls: TapStall[] = unanswered === null ? [] : [{ stall: unanswered, sender: 'client', tap: null, account: this }];
+    const unanswered = this.#endedBy === null ? this.serverWait.stall(this.path.listener, 'open', this.#last, now) : null;
+    const stalls: TapStall[] = unanswered === null ? [] : [{ stall: unanswered, sender: 'client', tap: null, analysis: this }];
     for (const client of clients) {
       this.#addStall(stalls, client, this.#byServer);
       this.#addStall(stalls, client.peer, this.#byClient);
@@ -260,7 +261,7 @@ export class Account implements StallSink {
     if (isOneWay && (receiver.isHeard || (stall.retransmissions ?? 0) < HOPELESS_RETRANSMISSIONS)) return;
     // Nobody waits for what is sent after the close.
     if (this.#ended !== null && nanosBetween(this.#ended, stall.first) >= 0) return;
-    stalls.push({ stall, sender: sender.sums.sender, tap: sender.tap, account: this });
+    stalls.push({ stall, sender: sender.sums.sender, tap: sender.tap, analysis: this });
   }
 
   /** The reassembler stops following the connection: frees all but its facts. */
@@ -290,7 +291,7 @@ export class Account implements StallSink {
       serverBytes: this.#byServer.bytes,
       clientBegins: this.#byClient.begins,
       serverBegins: this.#byServer.begins,
-      responses: this.turns.responses,
+      responses: this.serverWait.responses,
       endedBy: this.#endedBy,
       ended: this.#ended,
       isReset: this.#isReset,
