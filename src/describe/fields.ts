@@ -52,7 +52,7 @@ function partsText(parts: readonly Part[], say: Say): string {
 export function fieldsText(context: Context): string {
   const { message, decoded, say } = context;
   const subject = subjectText(context);
-  const fields = tellingFields(message, say).join(' ');
+  const fields = informativeFields(message, say).join(' ');
   if (message.plan.side === 'request') return clauses(subject, fields);
   const request = decoded.forwarded?.request ?? decoded.request;
   const isEcho = subject !== '' && request !== null && subjectText({ ...context, message: request }).includes(subject);
@@ -60,7 +60,7 @@ export function fieldsText(context: Context): string {
 }
 
 /** In wire order, and of an array of structs the first element only, which `…` then marks. */
-function tellingFields(message: Decoded, say: Say): string[] {
+function informativeFields(message: Decoded, say: Say): string[] {
   const fields: string[] = [];
   let hasMore = false;
   const visit = (struct: number): void => {

@@ -3,7 +3,7 @@ import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
 import { latencyMillis } from '../printed/envelope.ts';
 import { FETCH } from '../schema/api-keys.ts';
 import { Recent } from './recent.ts';
-import type { Moved, Transfer } from './transfer.ts';
+import type { PartitionTransfer, Transfer } from './transfer.ts';
 
 /** The client's side of a connection. */
 export interface Peer {
@@ -24,7 +24,7 @@ interface Delivered {
   latest: number;
 }
 
-interface Sent extends Pick<Moved, 'topic' | 'partition' | 'bytes'> {
+interface Sent extends Pick<PartitionTransfer, 'topic' | 'partition' | 'bytes'> {
   readonly peer: Peer;
   /** -1 for none. */
   readonly offset: number;
@@ -86,7 +86,7 @@ export class Repeats {
   }
 
   /** A connection continues another of its client only if that one has been silent since: consumers may share host and id. */
-  #deliveredTo(peer: Peer, stream: number, { topic, partition }: Moved): Delivered {
+  #deliveredTo(peer: Peer, stream: number, { topic, partition }: PartitionTransfer): Delivered {
     const key = `${stream} ${partition} ${topic}`;
     const own = this.#delivered.get(key);
     if (own?.peer === peer) return own;
@@ -102,7 +102,7 @@ export class Repeats {
   }
 
   /** After a timeout, the retry on a new connection may be answered before the first attempt. */
-  #sent({ topic, partition, first, checksum, bytes }: Moved, { reason, exchange }: DecodedExchange, peer: Peer): string {
+  #sent({ topic, partition, first, checksum, bytes }: PartitionTransfer, { reason, exchange }: DecodedExchange, peer: Peer): string {
     if (bytes === 0 || reason === 'no-answer-asked') return '';
     const isInDoubt = first < 0 || (latencyMillis(exchange) ?? 0) >= PATIENCE_MILLIS;
     const isEarly = peer.produces <= MAX_IN_FLIGHT;
@@ -115,7 +115,7 @@ export class Repeats {
     return other.offset < 0 || other.offset === first ? 'batch sent again' : `same batch as ${topic}-${partition} @${other.offset}`;
   }
 
-  #committed({ topic, partition, offset }: Moved, group: string): string {
+  #committed({ topic, partition, offset }: PartitionTransfer, group: string): string {
     const key = `${group} ${partition} ${topic}`;
     const before = this.#commits.get(key) ?? offset;
     this.#commits.set(key, offset);

@@ -1,7 +1,7 @@
-import { type Group, sumOf } from '../printed/grouped.ts';
+import { type NonEmpty, sumOf } from '../printed/grouped.ts';
 import { bytesText, durationText, many } from '../text/quantities.ts';
 import type { Phrase } from './description.ts';
-import type { Moved, Transfer } from './transfer.ts';
+import type { PartitionTransfer, Transfer } from './transfer.ts';
 import { clauses, dateText, joined, LISTED, listed, partitionsText } from './words.ts';
 
 const DAY_MILLIS = 86_400_000;
@@ -55,15 +55,15 @@ function transferResult({ kind, partitions: { all } }: Transfer, isRun: boolean)
   return `${part.length > 1 || part[0].next > part[0].first + 1 ? 'offsets' : 'offset'} ${listed(part, rangeText)}`;
 }
 
-export function hasRecords({ bytes, isUncounted }: Moved): boolean {
+export function hasRecords({ bytes, isUncounted }: PartitionTransfer): boolean {
   return bytes > 0 || isUncounted;
 }
 
 /** Partitions of one topic, in ascending order. */
-type Part = Group<Moved>;
+type Part = NonEmpty<PartitionTransfer>;
 
 /** The few partitions of one exchange stand alone; all others by topic. */
-function partsOf(all: readonly Moved[], isRun: boolean): Part[] {
+function partsOf(all: readonly PartitionTransfer[], isRun: boolean): Part[] {
   const isByTopic = isRun || all.length > LISTED;
   const parts: Part[] = [];
   let part: Part | null = null;
@@ -77,7 +77,7 @@ function partsOf(all: readonly Moved[], isRun: boolean): Part[] {
   return parts;
 }
 
-function compare(one: Moved, other: Moved): number {
+function compare(one: PartitionTransfer, other: PartitionTransfer): number {
   if (one.topic === other.topic) return one.partition - other.partition;
   return one.topic < other.topic ? -1 : 1;
 }
@@ -95,7 +95,7 @@ function nameOf(part: Part): string {
 }
 
 /** `@5, 7` in the order of the partitions; empty for many, or if one is unknown. */
-function offsetsText(part: Part, textOf: (moved: Moved) => string): string {
+function offsetsText(part: Part, textOf: (moved: PartitionTransfer) => string): string {
   if (part.length > LISTED) return '';
   let all = '';
   for (const moved of part) {
@@ -112,7 +112,7 @@ function recordsText(part: Part): string {
   return records === 0 && part[0].bytes > 0 ? 'control batch' : many(records, 'record');
 }
 
-function rangeText({ first, next }: Moved): string {
+function rangeText({ first, next }: PartitionTransfer): string {
   if (first < 0) return '';
   return next > first + 1 ? `${first}-${next - 1}` : `${first}`;
 }

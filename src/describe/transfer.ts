@@ -33,7 +33,7 @@ export interface Transfer {
 }
 
 /** An offset that isn't known is -1. */
-export interface Moved {
+export interface PartitionTransfer {
   readonly topic: string;
   readonly partition: number;
   /** Fetched from, or committed. */
@@ -63,10 +63,10 @@ const SCANNED_PARTITIONS = 8;
 
 /** In order of their first mention. Few are searched, many are indexed. */
 export class Partitions {
-  readonly all: Moved[] = [];
-  #index: Map<string, Moved> | null = null;
+  readonly all: PartitionTransfer[] = [];
+  #index: Map<string, PartitionTransfer> | null = null;
 
-  find(topic: string, partition: number): Moved | undefined {
+  find(topic: string, partition: number): PartitionTransfer | undefined {
     const { all } = this;
     if (all.length > SCANNED_PARTITIONS) {
       this.#index ??= new Map(all.map((each) => [`${each.partition} ${each.topic}`, each]));
@@ -76,7 +76,7 @@ export class Partitions {
     return undefined;
   }
 
-  ensure(topic: string, partition: number): Moved {
+  ensure(topic: string, partition: number): PartitionTransfer {
     const known = this.find(topic, partition);
     if (known !== undefined) return known;
     const moved = { topic, partition, offset: -1, records: 0, isUncounted: false, bytes: 0, first: -1, next: -1, checksum: -1 };
@@ -114,7 +114,12 @@ export function addTransfer(run: Transfer, later: Transfer): void {
   }
 }
 
-function eachPartition(outline: Outline | null, into: Partitions, say: Say, read: (moved: Moved, said: PartitionOutline) => void): void {
+function eachPartition(
+  outline: Outline | null,
+  into: Partitions,
+  say: Say,
+  read: (moved: PartitionTransfer, said: PartitionOutline) => void,
+): void {
   if (outline === null) return;
   for (const { topic, isId, partitions } of outline.topics) {
     const name = say.topic(topic, isId);

@@ -1,9 +1,9 @@
 import { Activity } from '../analysis/model/activity.ts';
 import { overviewOf } from '../analysis/queries/overview/overview.ts';
 import { activityReader } from '../analysis/read/activity.ts';
+import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
 import { listeners, stepReader } from '../analysis/read/steps.ts';
-import { allTallies } from '../analysis/read/tallies.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { pageSteps } from '../analysis/trace/page-steps.ts';
 import { Tracer } from '../analysis/trace/tracer.ts';
@@ -61,7 +61,7 @@ async function analyse({ captures, filter = null, redactor, read, onAnalysed }: 
   // Charts count the chosen exchanges, as tables do.
   const charts = activityReader(activity);
   const readers = tracer ? [...allReaders, stepReader(tracer)] : allReaders;
-  const { observer, report } = observation(scope, filter ? readers : [...readers, charts], { ...allTallies, requests: [charts] });
+  const { observer, report } = observation(scope, filter ? readers : [...readers, charts], { ...allCountReaders, requests: [charts] });
   const record = await read({ ...pass, filter, observer, report });
   const show = (text: Message) => redactor?.row(withMessages({ text: '' }, { text })).text ?? messageText(text);
   const overview = overviewOf(observer.snapshot(record), activity, { captures, scope, show });

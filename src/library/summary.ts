@@ -1,9 +1,9 @@
 import { PacketNames } from '../analysis/instants.ts';
 import type { Client } from '../analysis/model/clients.ts';
 import { summaryRows } from '../analysis/queries/summary.ts';
+import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
 import { leadReader } from '../analysis/read/leads.ts';
-import { allTallies } from '../analysis/read/tallies.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { Filter } from '../filters/filter.ts';
 import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
@@ -33,8 +33,8 @@ export function summaryAnswer(
   const scope = new Scope(Filter.of(options));
   const leads = new Map<Client, Lead>();
   const reader = leadReader(leads);
-  const tallies = { ...allTallies, requests: [...allTallies.requests, reader] };
-  const pass = observation(scope, scope.filter ? allReaders : [...allReaders, reader], tallies);
+  const filteredCounts = { ...allCountReaders, requests: [...allCountReaders.requests, reader] };
+  const pass = observation(scope, scope.filter ? allReaders : [...allReaders, reader], filteredCounts);
   return {
     ...pass,
     leads: () => [...leads.values()],

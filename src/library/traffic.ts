@@ -3,11 +3,11 @@ import { itemsOf } from '../analysis/model/small-index.ts';
 import { TrafficQuery } from '../analysis/queries/traffic.ts';
 import { commits } from '../analysis/read/commits.ts';
 import { fetchedVolumes } from '../analysis/read/fetch.ts';
+import { trafficCountReaders } from '../analysis/read/filtered-counts.ts';
 import { groupMembers } from '../analysis/read/groups.ts';
 import { partitionStates } from '../analysis/read/metadata.ts';
 import { produces } from '../analysis/read/produce.ts';
 import type { Reader } from '../analysis/read/reader.ts';
-import { trafficTallies } from '../analysis/read/tallies.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { unjudgedExchanges, unnamedTopics } from '../decode/unnamed-topics.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
@@ -42,7 +42,7 @@ export function trafficAnswer(
   readers: readonly Reader[] = [partitionStates, produces, fetchedVolumes, commits, groupMembers],
 ): TrafficAnswer {
   const scope = new Scope(Filter.of(options));
-  const pass = observation(scope, readers, trafficTallies);
+  const pass = observation(scope, readers, trafficCountReaders);
   const query = (record: SummaryRecord) => {
     pass.observer.snapshot(record);
     return new TrafficQuery(scope);
@@ -52,7 +52,7 @@ export function trafficAnswer(
     query,
     report(diagnostics) {
       pass.report(diagnostics);
-      reportUnnamed(scope.tallies.volumes, scope.filter, diagnostics);
+      reportUnnamed(scope.filteredCounts.volumes, scope.filter, diagnostics);
     },
     rows(record) {
       const asked = query(record);

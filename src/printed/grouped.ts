@@ -1,22 +1,22 @@
 /** At least one. */
-export type Group<Item> = [Item, ...Item[]];
+export type NonEmpty<Item> = [Item, ...Item[]];
 
 /** Items by their key, as `Map.groupBy` gives them from Node 21 on. */
-export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Group<Item>> {
-  const groups = new Map<Key, Group<Item>>();
+export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, NonEmpty<Item>> {
+  const groups = new Map<Key, NonEmpty<Item>>();
   for (const item of items) {
     const key = keyOf(item);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [item]);
     // On `push` V8 makes room for 16 more, which most groups never use.
-    else if (group.length < 4) groups.set(key, group.concat([item]) as Group<Item>);
+    else if (group.length < 4) groups.set(key, group.concat([item]) as NonEmpty<Item>);
     else group.push(item);
   }
   return groups;
 }
 
 /** Items that agree in what `identity` says, in the order of their first. */
-export function grouped<Item>(items: Iterable<Item>, identity: (item: Item) => unknown): Group<Item>[] {
+export function grouped<Item>(items: Iterable<Item>, identity: (item: Item) => unknown): NonEmpty<Item>[] {
   return [...indexed(items, (item) => JSON.stringify(identity(item))).values()];
 }
 
@@ -25,7 +25,7 @@ export function* groupedWithin<Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => unknown,
   identity: (item: Item) => unknown,
-): Generator<Group<Item>> {
+): Generator<NonEmpty<Item>> {
   for (const same of indexed(items, keyOf).values()) yield* grouped(same, identity);
 }
 

@@ -1,5 +1,5 @@
 import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../printed/address.ts';
-import { type Group, grouped, indexed, sumOf } from '../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty, sumOf } from '../../printed/grouped.ts';
 import type { Message } from '../../printed/message.ts';
 import type { Losses } from '../../printed/records.ts';
 import type { ConnectionFacts, Side } from '../../tcp/connection-facts.ts';
@@ -149,7 +149,7 @@ export interface ConnectionWords {
 /** One finding for each server that has such connections. They count as failed unless `describe` says otherwise. */
 export function perServer(
   connections: readonly ConnectionFacts[],
-  describe: (words: ConnectionWords, group: Group<ConnectionFacts>) => Pick<Finding, 'message'> & Partial<Finding>,
+  describe: (words: ConnectionWords, group: NonEmpty<ConnectionFacts>) => Pick<Finding, 'message'> & Partial<Finding>,
 ): Finding[] {
   return grouped(connections, ({ server }) => server).map((group) => {
     const [{ client, server }] = group;

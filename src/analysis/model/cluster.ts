@@ -56,7 +56,7 @@ export class Cluster {
   forgetReplacedConnections(): void {
     this.fetchers.forgetReplaced();
     takeReplaced(this.producers.senders, ({ latest, origin }) => latest ?? origin);
-    takeReplaced(this.connections.provocations, ({ origin }) => origin);
+    takeReplaced(this.connections.closeTriggers, ({ origin }) => origin);
   }
 }
 

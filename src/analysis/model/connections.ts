@@ -12,7 +12,7 @@ import { type Origin, originText } from './clients.ts';
 import { Holes } from './holes.ts';
 
 /** What a broker may wait for before it responds. */
-export interface Patience {
+export interface AllowedWait {
   /** The request asks for so long a wait: a long poll, or a JoinGroup. */
   readonly allowedMillis: number;
   /** The response needs the whole ISR: Produce with acks=all, and what coordinators write to their logs. */
@@ -26,7 +26,7 @@ export interface Unanswered {
   readonly reason: Reason;
   readonly bytes: number;
   readonly isSentWhole: boolean;
-  patience: Patience;
+  allowedWait: AllowedWait;
   /** The oldest request on the connection without a response, if that is another one. */
   readonly behind: Unanswered | null;
   /** The last response on the connection. */
@@ -47,7 +47,7 @@ export interface LateResponse {
 }
 
 /** An exchange after which one side may close the connection in protest. */
-export type Provocation = { readonly origin: Origin } & (
+export type CloseTrigger = { readonly origin: Origin } & (
   | { readonly kind: 'acks-0'; readonly topics: readonly string[] }
   | {
       readonly kind: 'large-response';
@@ -98,7 +98,7 @@ export class Connections {
   /** Requests whose response came after that of a later request. */
   readonly overtaken: BoundedList<{ readonly origin: Origin; readonly correlationId: number }>;
   /** The latest of each connection, by stream. */
-  readonly provocations: BoundedMap<number, Provocation>;
+  readonly closeTriggers: BoundedMap<number, CloseTrigger>;
   readonly foreign: BoundedList<Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & { readonly at: PacketPosition }>;
   /** TLS connections of one listener of which the same is known. */
   readonly tls: BoundedMap<string, TlsGroup>;
@@ -110,7 +110,7 @@ export class Connections {
     this.unanswered = new BoundedList<Unanswered>(limits, 'unanswered requests', MAX_SUMMARY_ROWS, textOf);
     this.late = new BoundedList<LateResponse>(limits, 'late responses', MAX_SUMMARY_ROWS, textOf);
     this.overtaken = new BoundedList(limits, 'responses out of order', MAX_SUMMARY_ROWS, (each) => textOf(each));
-    this.provocations = new BoundedMap(
+    this.closeTriggers = new BoundedMap(
       limits,
       'last requests of connections',
       MAX_SUMMARY_ROWS,

@@ -38,7 +38,7 @@ export interface Move {
 }
 
 /** What a client that is no member did to a group. */
-export interface Outsider {
+export interface NonMemberClient {
   hasDescribed: boolean;
   /** The connection of its latest commit. */
   endpoint: string | null;
@@ -79,7 +79,7 @@ export class Offsets {
   /** Commits in open transactions, by producer id. */
   readonly #open = new Map<number, { readonly epoch: number; readonly commits: Map<GroupOffset, Commit> }>();
   #openCommits = 0;
-  readonly #outsiders: BoundedMap<string, Outsider>;
+  readonly #outsiders: BoundedMap<string, NonMemberClient>;
   readonly #limits: Limits;
   readonly #resolution: Resolution;
 
@@ -104,26 +104,26 @@ export class Offsets {
     offset.unsettledCommits = 0;
   }
 
-  outsider(client: Client, group: string): Readonly<Outsider> | undefined {
+  nonMember(client: Client, group: string): Readonly<NonMemberClient> | undefined {
     return this.#outsiders.get(`${client.serial} ${group}`);
   }
 
   described({ client }: Origin, group: string): void {
-    this.#outsider(client, group).hasDescribed = true;
+    this.#nonMember(client, group).hasDescribed = true;
   }
 
   /** An OffsetCommit without a member, before its offsets are {@link committed}. */
   setFromOutside({ client, endpoint }: Origin, group: string, events: readonly Committed[]): void {
-    const outsider = this.#outsider(client, group);
-    const isFirst = outsider.endpoint === null;
-    outsider.isRegular ||= endpoint === outsider.endpoint;
-    outsider.endpoint = endpoint;
+    const nonMember = this.#nonMember(client, group);
+    const isFirst = nonMember.endpoint === null;
+    nonMember.isRegular ||= endpoint === nonMember.endpoint;
+    nonMember.endpoint = endpoint;
     if (!isFirst) return;
     for (const event of events) {
       const [from, to] = [this.#of(event).committed.value, event.offset];
       if (from === null) continue;
-      const { partitions = 0, forward = 0, back = 0 } = outsider.moved ?? {};
-      outsider.moved = {
+      const { partitions = 0, forward = 0, back = 0 } = nonMember.moved ?? {};
+      nonMember.moved = {
         partitions: partitions + 1,
         from,
         to,
@@ -133,7 +133,7 @@ export class Offsets {
     }
   }
 
-  #outsider(client: Client, group: string): Outsider {
+  #nonMember(client: Client, group: string): NonMemberClient {
     return this.#outsiders.ensure(`${client.serial} ${group}`, () => ({
       hasDescribed: false,
       endpoint: null,

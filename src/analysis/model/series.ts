@@ -1,5 +1,6 @@
 import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
 import { MAX_SERIES_POINTS } from '../../limits.ts';
+import type { Instant } from '../../printed/time.ts';
 
 // Methods are `private` here: a #method costs each of several 100,000 instances a word.
 
@@ -14,6 +15,17 @@ const NO_POINTS: number[] = [];
 /** Seconds since 1970, the time of all series; 0 for a packet without a time. */
 export function secondsOf({ seconds, nanos }: PacketTime): number {
   return seconds + nanos / 1e9 || 0;
+}
+
+/** The time of a point of a series. */
+export function instantAt(time: number): Instant {
+  const micros = Math.round(time * 1e6);
+  return { seconds: Math.floor(micros / 1e6), nanos: (micros % 1e6) * 1000, fine: false };
+}
+
+/** A time as series have it; 0 for none. */
+export function secondsAt(time: Instant | null | undefined): number {
+  return time ? secondsOf(time) : 0;
 }
 
 /** A width of buckets. With its wider ones, it shares {@link MAX_SERIES_POINTS} among the series that have more than a few. */

@@ -1,6 +1,6 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_STATES, MAX_TOPIC_NAMES } from '../../limits.ts';
-import { type Group, indexed } from '../../printed/grouped.ts';
+import { indexed, type NonEmpty } from '../../printed/grouped.ts';
 import { millisBetween } from '../../printed/time.ts';
 import { BatchNames } from './batch-names.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
@@ -132,7 +132,7 @@ export class Topics {
   }
 
   /** The states, in order of time, of the partitions that changed or are under-replicated. */
-  *histories(): Generator<{ topic: string; partition: number; states: Group<PartitionState> }> {
+  *histories(): Generator<{ topic: string; partition: number; states: NonEmpty<PartitionState> }> {
     const changes = indexed(this.changes.values(), ({ topic, partition, to }) => `${partition} ${this.key(this.name(topic), to.server)}`);
     for (const all of changes.values()) {
       const [{ topic, partition, from }] = all;

@@ -11,7 +11,7 @@ import type { Flow, PartitionLog } from './traffic.ts';
 // Only what has to be renamed or joined is copied.
 
 /** A group's committed offset beside its partition. */
-export type Lag = Readonly<GroupOffset>;
+export type CommittedOffset = Readonly<GroupOffset>;
 
 /** One for each client, topic and role. */
 export const flowsOf = derived((cluster): readonly Flow[] => {
@@ -37,7 +37,7 @@ export function partitionOf(cluster: Cluster, topic: string, partition: number, 
 }
 
 /** One for each group and partition. */
-export const lagsOf = derived((cluster): readonly Lag[] => {
+export const lagsOf = derived((cluster): readonly CommittedOffset[] => {
   const offsets = [...cluster.offsets.all()];
   /** By group; null where it had several. */
   const coordinators = new Map<string, string | null>();
@@ -47,7 +47,7 @@ export const lagsOf = derived((cluster): readonly Lag[] => {
     coordinators.set(group, coordinators.has(group) && coordinators.get(group) !== server ? null : server);
   }
   const late = lateNames(cluster, offsets);
-  const keyOf = ({ group, topic, partition, server }: Lag) =>
+  const keyOf = ({ group, topic, partition, server }: CommittedOffset) =>
     late.has(topic) || coordinators.get(group) === null ? [clusterIdOf(cluster, server), partition, topic, group].join(' ') : null;
   return joined(cluster, offsets, keyOf, joinLags);
 });
@@ -58,33 +58,33 @@ export function clusterIdOf({ brokers }: Cluster, server: string): string | null
 }
 
 /** The group has committed in transactions whose ends the capture lacks, so that its known offset may be long out of date. */
-export function isInDoubt({ commits, unsettledCommits }: Lag): boolean {
+export function isInDoubt({ commits, unsettledCommits }: CommittedOffset): boolean {
   return unsettledCommits > (commits > 0 ? 1 : 0);
 }
 
 /** The offset of the oldest record that the group has not committed. */
-export function firstWaiting({ committed, log }: Lag): number {
+export function firstWaiting({ committed, log }: CommittedOffset): number {
   return nextRecord(log?.skipped, committed.value ?? 0);
 }
 
 /** From when both of its offsets are known; null if one never is. */
-export function knownSince(lag: Lag): number | null {
+export function knownSince(lag: CommittedOffset): number | null {
   const { committed, log } = lag;
   const [commit, watermark] = [committed.first, log?.highWatermark.first];
   return commit && watermark && !isInDoubt(lag) ? Math.max(commit.time, watermark.time) : null;
 }
 
 /** The lag at a time; before {@link knownSince}, the first one, so that a sum doesn't grow as partitions become known. */
-export function lagAt(lag: Lag, time: number): number {
+export function lagAt(lag: CommittedOffset, time: number): number {
   return knownLagAt(lag, Math.max(time, knownSince(lag) ?? time));
 }
 
-function knownLagAt({ log, committed }: Lag, time: number): number {
+function knownLagAt({ log, committed }: CommittedOffset, time: number): number {
   return Math.max(0, (log?.highWatermark.at(time) ?? 0) - (committed.at(time) ?? Number.POSITIVE_INFINITY));
 }
 
 /** The sum of some lags at each of some times; null before any is known. */
-export function lagSums(lags: readonly Lag[], times: readonly number[]): (number | null)[] {
+export function lagSums(lags: readonly CommittedOffset[], times: readonly number[]): (number | null)[] {
   const sums = new Float64Array(times.length);
   let earliest = Number.POSITIVE_INFINITY;
   for (const lag of lags) {
@@ -102,7 +102,7 @@ export function lagSums(lags: readonly Lag[], times: readonly number[]): (number
 }
 
 /** The sum of some lags, at each change. */
-export function lagOverTime(lags: readonly Lag[]): Point[] {
+export function lagOverTime(lags: readonly CommittedOffset[]): Point[] {
   const changes: Point[] = [];
   let sum = 0;
   for (const lag of lags) {
@@ -214,7 +214,7 @@ function joinLogs(one: PartitionLog, other: PartitionLog): PartitionLog {
   };
 }
 
-function joinLags(one: Lag, other: Lag): Lag {
+function joinLags(one: CommittedOffset, other: CommittedOffset): CommittedOffset {
   const latest = later(one.committer, other.committer) === one.committer ? one : other;
   const { unsettledCommits } = [one, other].find(isInDoubt) ?? latest;
   return { ...latest, committed: one.committed.joined(other.committed), commits: one.commits + other.commits, unsettledCommits };

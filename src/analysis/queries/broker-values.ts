@@ -11,7 +11,7 @@ import { isAccepted } from '../model/configs/causes.ts';
 import type { ConfigResource, Description, LogRecord } from '../model/configs/facts.ts';
 import type { ConfigHistory } from '../model/configs/history.ts';
 import { changingKeys, inLogOrder } from '../model/configs/replay.ts';
-import { type Run, runsOf, type Sight } from '../model/configs/series.ts';
+import { type Observation, type Run, runsOf } from '../model/configs/series.ts';
 import { isClusterDefault, reported, stored } from '../model/configs/values.ts';
 import type { Scope } from '../scope/scope.ts';
 import { type ConfigOptions, causeMembers, isSecretEntry, resourceMembers, sourced } from './config-members.ts';
@@ -64,7 +64,7 @@ function startsOf({ resource, facts }: View, history: ConfigHistory, options: Ti
   const changing = onlyChanges ? changingKeys(resource) : null;
   const isWanted = (key: string) => changing?.has(key) !== false && scope.hasKey(key);
   // Brokers send null for every secret, so only a request shows that one has changed.
-  const isRewritten = ({ entry: { key, value, source, isSensitive }, last }: Run, { description: { server }, at }: Sight) =>
+  const isRewritten = ({ entry: { key, value, source, isSensitive }, last }: Run, { description: { server }, at }: Observation) =>
     isSensitive &&
     value === null &&
     history.causes

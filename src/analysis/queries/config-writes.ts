@@ -5,10 +5,10 @@ import { isoTime } from '../../printed/time.ts';
 import { apiNames } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
-import { redundantWrites } from '../findings/config-changes.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { countUntil, isAccepted, isCreation } from '../model/configs/causes.ts';
 import { type ConfigWrite, LOOK_BACK } from '../model/configs/facts.ts';
+import { redundantWrites } from '../rules/configs/shared/config-changes.ts';
 import { type ConfigOptions, redactable, resourceMembers } from './config-members.ts';
 
 /** One row for each resource of each AlterConfigs and IncrementalAlterConfigs request. */

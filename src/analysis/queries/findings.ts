@@ -1,10 +1,10 @@
 import { messageText, withMessages } from '../../printed/message.ts';
 import type { FindingRow } from '../../printed/rows.ts';
 import { isoTime } from '../../printed/time.ts';
-import { withConfigValues } from '../findings/config-values.ts';
 import { type Linked, link } from '../findings/link.ts';
 import { joined } from '../findings/say.ts';
 import type { PacketNames } from '../instants.ts';
+import { withConfigValues } from '../rules/configs/shared/config-values.ts';
 import { rules } from '../rules/index.ts';
 import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';

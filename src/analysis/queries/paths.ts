@@ -1,8 +1,8 @@
 import { indexed, unique } from '../../printed/grouped.ts';
 import type { PathDirectionMembers, PathRow } from '../../printed/path-row.ts';
-import { faultKinds, pathFaults } from '../findings/path-faults.ts';
-import { bothWays, type Path, type PathDirection, pathKey, paths } from '../findings/paths.ts';
 import { tcpConnections } from '../findings/tcp.ts';
+import { faultKinds, pathFaults } from '../rules/network/shared/path-faults.ts';
+import { bothWays, type Path, type PathDirection, pathKey, paths } from '../rules/network/shared/paths.ts';
 import type { Scope } from '../scope/scope.ts';
 import { bytesOverTime } from './over-time.ts';
 

@@ -1,11 +1,11 @@
 import type { RebalanceMember, RebalanceRow } from '../../printed/rebalance-row.ts';
 import { isoTime } from '../../printed/time.ts';
 import { GROUP, TOPIC } from '../../schema/enums.ts';
-import { type Rebalance, rebalancesOf } from '../findings/rebalances.ts';
 import { elapsed, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
 import type { Participant } from '../model/participants.ts';
+import { type Rebalance, rebalancesOf } from '../rules/groups/shared/rebalances.ts';
 import type { Scope } from '../scope/scope.ts';
 
 /** A pattern may subscribe each member to thousands. */

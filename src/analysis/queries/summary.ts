@@ -8,13 +8,13 @@ import { codeNamed } from '../../schema/codes.ts';
 import { codeName, resourceTypes } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
 import { requiredAcl } from '../../schema/required-acls.ts';
-import { hintOf } from '../findings/hints.ts';
 import { oriented } from '../findings/tcp.ts';
 import { elapsed, inOrder, type PacketNames, spanOf } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';
 import { tlsKey } from '../model/connections.ts';
 import type { NamedResource } from '../model/errors.ts';
+import { hintOf } from '../rules/requests/shared/hints.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ConfigOptions } from './config-members.ts';
 import { alterationRows, createdRows } from './config-writes.ts';
@@ -29,8 +29,8 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: C
   const capture = captureRow(cluster, record);
   yield capture;
   yield* findingRows(scope, packets);
-  yield* apiRows(scope.tallies.requests);
-  yield* clientRows(scope.tallies.requests, capture.seconds, packets);
+  yield* apiRows(scope.filteredCounts.requests);
+  yield* clientRows(scope.filteredCounts.requests, capture.seconds, packets);
   yield* refusalRows(scope, packets);
   yield* alterationRows(cluster, options);
   yield* createdRows(cluster, options);
@@ -91,9 +91,9 @@ function clientRows({ requests }: Cluster, seconds: number | null, packets: Pack
 }
 
 function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
-  const { cluster, tallies } = scope;
+  const { cluster, filteredCounts } = scope;
   const isChosen = ({ typeName, name }: NamedResource) => scope.hasResource({ type: codeNamed(resourceTypes, typeName), name });
-  const refused = tallies.requests.errors
+  const refused = filteredCounts.requests.errors
     .all()
     .filter(({ origin, resource }) => origin.apiKey === DESCRIBE_CONFIGS && resource && isChosen(resource));
   return grouped(refused, ({ origin, resource, code }) => [origin.client.serial, origin.principal, resource, code]).map((episodes) => {
@@ -133,7 +133,7 @@ function* versionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow>
     const { client, endpoint, apiKey, first } = origin;
     yield { type: 'unsupported', clientId: client.id, client: endpoint, ...apiMembers(apiKey), apiVersion, ...packets.ref(first), outcome };
   }
-  for (const { origin, apiVersion, requests } of scope.tallies.requests.requests.belowKafka4.values()) {
+  for (const { origin, apiVersion, requests } of scope.filteredCounts.requests.requests.belowKafka4.values()) {
     const minimum = apiFacts(origin.apiKey)?.minimumInKafka4 ?? null;
     yield { type: 'belowKafka4', clientId: origin.client.id, ...apiMembers(origin.apiKey), apiVersion, minimum, requests };
   }

@@ -1,4 +1,4 @@
-import { type Group, grouped, indexed, maxOf, sumOf } from '../../printed/grouped.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../printed/grouped.ts';
 import { isoTime } from '../../printed/time.ts';
 import {
   type FlowRow,
@@ -20,11 +20,11 @@ import type { PartitionChange } from '../model/topics.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import type { Role } from '../model/traffic-events.ts';
 import {
+  type CommittedOffset,
   clusterIdOf,
   firstWaiting,
   flowsOf,
   isInDoubt,
-  type Lag,
   lagAt,
   lagSums,
   lagsOf,
@@ -44,9 +44,9 @@ export class TrafficQuery {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #flows: readonly Flow[];
-  readonly #lags: readonly Lag[];
+  readonly #lags: readonly CommittedOffset[];
   /** Those after `--until`, by partition and topic. */
-  readonly #laterChanges: ReadonlyMap<string, Group<PartitionChange>>;
+  readonly #laterChanges: ReadonlyMap<string, NonEmpty<PartitionChange>>;
   /** Seconds since 1970; null without times. */
   readonly #span: { readonly start: number; readonly end: number } | null;
 
@@ -63,7 +63,7 @@ export class TrafficQuery {
     const fetching = new Set(exchanges && this.#flows.map(({ group }) => group));
     const tookPart = (group: string) =>
       exchanges === null || (exchanges.isTimeOnly ? start !== null : matches.groups.has(group) || fetching.has(group));
-    this.#lags = lagsOf(scope.tallies.offsets).filter(({ topic, group }) => this.#isChosen(topic, group) && tookPart(group));
+    this.#lags = lagsOf(scope.filteredCounts.offsets).filter(({ topic, group }) => this.#isChosen(topic, group) && tookPart(group));
     const { topics } = scope.cluster;
     const later = topics.changes.all().filter(({ to }) => !scope.overlaps(to.since, null));
     this.#laterChanges = indexed(later, ({ topic, partition, to }) => `${partition} ${topics.key(topics.name(topic), to.server)}`);
@@ -139,7 +139,7 @@ export class TrafficQuery {
   }
 
   *partitions(): Generator<PartitionRow> {
-    const { volumes, offsets } = this.#scope.tallies;
+    const { volumes, offsets } = this.#scope.filteredCounts;
     const read = new Set(this.#scope.filter && this.#lags.map(({ topic }) => topic));
     const chosen = partitionsOf(volumes).filter(({ topic }) => read.has(topic) || this.#isChosen(topic, null));
     const written = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);
@@ -204,17 +204,17 @@ export class TrafficQuery {
   }
 
   /** What the filter chose, as the model has it. */
-  get chosen(): { readonly flows: readonly Flow[]; readonly lags: readonly Lag[] } {
+  get chosen(): { readonly flows: readonly Flow[]; readonly lags: readonly CommittedOffset[] } {
     return { flows: this.#flows, lags: this.#lags };
   }
 
-  #flowsByTopic(): Group<Flow>[] {
+  #flowsByTopic(): NonEmpty<Flow>[] {
     const volume = (flows: readonly Flow[]) => total(flows, 'producer', 'bytes') || total(flows, 'consumer', 'bytes') || 0;
     return largestFirst([...indexed(this.#flows, ({ topic, origin }) => this.#cluster.topics.key(topic, origin.server)).values()], volume);
   }
 
   /** Tells apart the topics of one name in several clusters. */
-  #topicKey({ topic, server }: PartitionLog | Lag): string {
+  #topicKey({ topic, server }: PartitionLog | CommittedOffset): string {
     return this.#cluster.brokers.clusterIds.size > 1 ? JSON.stringify([topic, clusterIdOf(this.#cluster, server)]) : topic;
   }
 
@@ -231,7 +231,7 @@ export class TrafficQuery {
     return clusterId === null ? { topic, topicId } : { topic, topicId, clusterId };
   }
 
-  #partitionMembers({ topic, partition, server }: PartitionLog | Lag) {
+  #partitionMembers({ topic, partition, server }: PartitionLog | CommittedOffset) {
     const { topicId, clusterId } = this.#topicMembers(topic, server);
     return clusterId === undefined ? { topic, topicId, partition } : { topic, topicId, partition, clusterId };
   }
@@ -246,11 +246,11 @@ export class TrafficQuery {
     return (isNewer ? brokers.of(producer.server).nodeId : null) ?? stated?.leader ?? null;
   }
 
-  #lagMembers(known: readonly Lag[]): LagMembers {
+  #lagMembers(known: readonly CommittedOffset[]): LagMembers {
     if (known.length === 0) return { lag: null, firstLag: null, lagSeconds: null, lagSecondsAtLeast: null };
     const end = this.#span?.end ?? null;
     const behind = known.filter((lag) => firstWaiting(lag) < (lag.log?.highWatermark.value ?? 0));
-    const arrival = (lag: Lag) => lag.log?.highWatermark.passed(firstWaiting(lag)) ?? null;
+    const arrival = (lag: CommittedOffset) => lag.log?.highWatermark.passed(firstWaiting(lag)) ?? null;
     const atLeast = end && rounded(maxOf(behind, (lag) => end - (arrival(lag) ?? lag.log?.highWatermark.first?.time ?? end)));
     return {
       lag: known.map(lagOf).reduce(plus),
@@ -261,7 +261,7 @@ export class TrafficQuery {
   }
 
   /** At the end of each part. */
-  #lagOverTime(known: readonly Lag[]): (number | null)[] | null {
+  #lagOverTime(known: readonly CommittedOffset[]): (number | null)[] | null {
     if (this.#span === null || known.length === 0) return null;
     const { start, end } = this.#span;
     const times = Array.from({ length: TIME_PARTS }, (_, part) => end - ((end - start) * (TIME_PARTS - 1 - part)) / TIME_PARTS);
@@ -275,7 +275,7 @@ export class TrafficQuery {
 }
 
 /** A flow's group shows in other exchanges than those that are counted. */
-function countedFlows({ cluster, tallies: { volumes } }: Scope): readonly Flow[] {
+function countedFlows({ cluster, filteredCounts: { volumes } }: Scope): readonly Flow[] {
   if (volumes === cluster) return flowsOf(cluster);
   const keyOf = ({ origin, role, topic }: Flow) => `${origin.client.serial} ${role} ${topic}`;
   const groups = new Map(flowsOf(cluster).flatMap((flow) => (flow.group === null ? [] : [[keyOf(flow), flow.group]])));
@@ -283,7 +283,7 @@ function countedFlows({ cluster, tallies: { volumes } }: Scope): readonly Flow[]
   return flowsOf(volumes);
 }
 
-function lagOf(lag: Lag): number | null {
+function lagOf(lag: CommittedOffset): number | null {
   const { committed, log } = lag;
   const end = log?.highWatermark.value ?? null;
   return committed.value === null || end === null || end < committed.value || isInDoubt(lag) ? null : end - committed.value;

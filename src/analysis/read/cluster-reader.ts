@@ -14,7 +14,7 @@ import type { Cluster } from '../model/cluster.ts';
 import { QUICK_MILLIS, type Scope } from '../scope/scope.ts';
 import { Hooks } from './hooks.ts';
 import { logins } from './logins.ts';
-import { Matcher, type TallyReaders } from './matcher.ts';
+import { type CountReaders, Matcher } from './matcher.ts';
 import { names } from './metadata.ts';
 import { ReadExchange, type Reader } from './reader.ts';
 import { preLoginApis, Sessions } from './session.ts';
@@ -37,13 +37,13 @@ export class ClusterReader implements TrafficObserver {
   readonly #matcher: Matcher | null;
 
   /** `readers` see everything, whatever the scope. */
-  constructor(readers: readonly Reader[], scope: Scope, tallies: TallyReaders = {}) {
+  constructor(readers: readonly Reader[], scope: Scope, filteredCounts: CountReaders = {}) {
     this.#scope = scope;
     this.#cluster = scope.cluster;
     this.#readers = [logins, names, ...readers];
     this.#hooks = new Hooks(this.#readers, this.#cluster);
-    this.#twinHooks = scope.filter && tallies.volumes ? new Hooks([logins], this.#cluster) : this.#hooks;
-    this.#matcher = scope.filter && new Matcher(scope, tallies);
+    this.#twinHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#cluster) : this.#hooks;
+    this.#matcher = scope.filter && new Matcher(scope, filteredCounts);
     this.apis = new Set(this.#hooks.byApi.keys());
     this.followsMetadataLog = readers.some(({ metadataLog }) => metadataLog);
     const watch = readers.find((reader) => reader.watch)?.watch;
@@ -84,7 +84,7 @@ export class ClusterReader implements TrafficObserver {
     const isChosen = this.#matcher?.chooseCall(call);
     const reads = this.#hooksOf(call.connection).call;
     for (let i = 0; i < reads.length; i++) reads[i]?.(call, session, this.#cluster);
-    if (isChosen) this.#matcher?.tallyCall(call, session);
+    if (isChosen) this.#matcher?.countCall(call, session);
   }
 
   exchange(decoded: DecodedExchange): void {

@@ -3,7 +3,7 @@ import type { Call, Reason } from '../../kafka/exchange.ts';
 import { apiFacts, apiKeysOf, FETCH, PRODUCE } from '../../schema/api-keys.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
-import type { Patience } from '../model/connections.ts';
+import type { AllowedWait } from '../model/connections.ts';
 import { isClosed } from '../model/connections.ts';
 import { PathMeter } from '../model/network.ts';
 import type { ReadExchange, Reader } from './reader.ts';
@@ -52,7 +52,7 @@ export const connections: Reader = {
     const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
     if (response === null) {
       if (session.unanswered?.origin.first.number === origin.first.number)
-        session.unanswered.patience = patienceOf(origin.apiKey, exchange);
+        session.unanswered.allowedWait = patienceOf(origin.apiKey, exchange);
       return;
     }
     if (session.hole !== null && reason === null && !exchange.decoded.response?.error) {
@@ -63,7 +63,7 @@ export const connections: Reader = {
     session.answeredOffset = request.streamOffset;
     if (response.size >= LARGE_BYTES) {
       const { maxBytes = null } = (exchange.requestOutline ?? exchange.request ?? {}) as { maxBytes?: number | null };
-      cluster.connections.provocations.set(connection.stream, {
+      cluster.connections.closeTriggers.set(connection.stream, {
         kind: 'large-response',
         origin,
         at: response.first,
@@ -81,7 +81,7 @@ export const connections: Reader = {
   Produce({ origin, requestOutline: request, session }, cluster) {
     if (request?.acks !== 0) return;
     const topics = request.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
-    cluster.connections.provocations.set(session.connection.stream, { kind: 'acks-0', origin, topics });
+    cluster.connections.closeTriggers.set(session.connection.stream, { kind: 'acks-0', origin, topics });
   },
 
   watch(watched, cluster) {
@@ -108,7 +108,7 @@ function noteCoverage({ first, reason }: Call, session: Session, cluster: Cluste
   if (reason === 'no-server-packets') openHole(session, cluster);
 }
 
-function patienceOf(apiKey: number, exchange: ReadExchange | null): Patience {
+function patienceOf(apiKey: number, exchange: ReadExchange | null): AllowedWait {
   const request = exchange?.decoded.request?.error === null ? exchange.requestOutline : null;
   if (apiKey === FETCH && request !== null) return { allowedMillis: request.maxWaitMs, needsIsr: false };
   if (apiKey === PRODUCE && request !== null) return { allowedMillis: 0, needsIsr: request.acks === -1 };
@@ -139,7 +139,7 @@ function noteUnanswered(call: Call, reason: Reason, session: Session, cluster: C
     isUnnegotiated,
     bytes: call.requestBytes,
     isSentWhole: call.last !== null,
-    patience: patienceOf(apiKey, null),
+    allowedWait: patienceOf(apiKey, null),
     behind: before?.behind ?? before,
     login: isExpired ? 'expired' : isMissing ? 'missing' : null,
   };

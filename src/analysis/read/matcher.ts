@@ -7,12 +7,12 @@ import { Hooks } from './hooks.ts';
 import { type ReadExchange, type Reader, SIZE_PREFIX_BYTES } from './reader.ts';
 import type { Session } from './session.ts';
 
-/** The readers of each of a scope's tallies. */
-export type TallyReaders = { readonly [Name in keyof Scope['tallies']]?: readonly Reader[] };
+/** The readers of each of a scope's filtered counts. */
+export type CountReaders = { readonly [Name in keyof Scope['filteredCounts']]?: readonly Reader[] };
 
 const present = () => true as const;
 
-/** Notes in a scope which exchanges its filter matches, and counts them in its tallies. */
+/** Notes in a scope which exchanges its filter matches, and counts them in its filtered counts. */
 export class Matcher {
   readonly #scope: Scope;
   /** Looking for resources in every exchange is worth its time only where requests are counted. */
@@ -21,9 +21,9 @@ export class Matcher {
   readonly #volumes: Hooks;
   readonly #offsets: Hooks;
 
-  constructor(scope: Scope, readers: TallyReaders) {
-    const hooksOf = (name: keyof TallyReaders) =>
-      new Hooks(scope.tallies[name] === scope.cluster ? [] : (readers[name] ?? []), scope.tallies[name]);
+  constructor(scope: Scope, readers: CountReaders) {
+    const hooksOf = (name: keyof CountReaders) =>
+      new Hooks(scope.filteredCounts[name] === scope.cluster ? [] : (readers[name] ?? []), scope.filteredCounts[name]);
     this.#scope = scope;
     this.#filter = readers.requests ? scope.filter : scope.exchanges;
     this.#requests = hooksOf('requests');
@@ -41,7 +41,7 @@ export class Matcher {
   }
 
   /** After the model's readers, which may have added to the session. */
-  tallyCall(call: Call, session: Session): void {
+  countCall(call: Call, session: Session): void {
     if (this.#filter?.isHeadOnly) this.#count(call, session);
   }
 

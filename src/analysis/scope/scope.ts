@@ -23,7 +23,7 @@ interface Occurrence {
 
 /**
  * What a filter chooses of a model that has seen everything, as Wireshark dissects every packet whatever its display filter.
- * Sums can't be filtered afterwards, so the chosen exchanges are counted a second time, in tallies. Without a filter these are the model.
+ * Sums can't be filtered afterwards, so the chosen exchanges are counted a second time, in {@link Scope.filteredCounts}. Without a filter these are the model.
  */
 export class Scope {
   readonly filter: Filter | null;
@@ -31,7 +31,7 @@ export class Scope {
   readonly exchanges: Filter | null;
   /** The source of all facts. */
   readonly cluster = new Cluster();
-  readonly tallies: {
+  readonly filteredCounts: {
     /** Requests and errors of the exchanges that {@link filter} matches. */
     readonly requests: Cluster;
     /** Records and bytes of those that {@link exchanges} matches. */
@@ -51,7 +51,7 @@ export class Scope {
     this.filter = filter;
     this.exchanges = filter?.withoutRows() ?? null;
     const tally = (isNeeded: boolean) => (isNeeded ? tallyOf(this.cluster) : this.cluster);
-    this.tallies = {
+    this.filteredCounts = {
       requests: tally(filter !== null),
       volumes: tally(this.exchanges !== null),
       offsets: tally(filter?.options.until !== undefined),
@@ -59,9 +59,9 @@ export class Scope {
     if (filter !== null) this.cluster.limits.priorityOf = (item) => this.#priorityOf(item);
   }
 
-  /** The tallies, and last the model. */
+  /** The filtered counts, and last the model. */
   get models(): Cluster[] {
-    return [...Object.values(this.tallies).filter((tally) => tally !== this.cluster), this.cluster];
+    return [...Object.values(this.filteredCounts).filter((tally) => tally !== this.cluster), this.cluster];
   }
 
   /** The chosen part of the capture's time; nulls where there is none. */

@@ -63,7 +63,7 @@ export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer:
   const isSlow = (latency ?? 0) - (exchange.waited?.nanos ?? 0) / 1e6 - (transfer?.waitMillis ?? 0) > SLOW_MILLIS;
   const usual = foldingOf(decoded, errorCode, transfer, description);
   const isLate = isSlow && reason === null && (usual.kind === 'routine' || usual.kind === 'setup');
-  const folding = isLate ? foldings.oddity : usual;
+  const folding = isLate ? foldings.anomaly : usual;
   // Each request that the end of the capture left open has waited for a time of its own.
   const outcome = reason === 'capture-ended' ? connection.stream : reason;
   const isPlain = transfer !== null && description === null && folding === foldings.run;
@@ -103,14 +103,14 @@ function foldingOf(decoded: DecodedExchange, errorCode: number, transfer: Transf
   if ((isClosed(reason) || reason === 'capture-ended') && isCutShort) return foldings.setup;
   if (faults.has(reason)) return foldings.error;
   if (errorCode !== 0 && errorFacts(apiKey, errorCode).kind !== 'success') return foldings.error;
-  if (transfer?.isRefetch) return foldings.habit;
-  if (transfer !== null) return transfer.mark !== '' || transfer.throttleMillis > 0 ? foldings.oddity : foldings.run;
+  if (transfer?.isRefetch) return foldings.refetch;
+  if (transfer !== null) return transfer.mark !== '' || transfer.throttleMillis > 0 ? foldings.anomaly : foldings.run;
   if (errorCode !== 0 && negotiatedApis.has(apiKey)) return foldings.setup;
   return description === null ? foldings.run : foldingOfApi(apiKey, description, decoded);
 }
 
 function foldingOfApi(apiKey: number, { request, response, isBad }: Description, { exchange, sasl }: DecodedExchange): Folding {
-  if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? foldings.change : foldings.oddity;
+  if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? foldings.change : foldings.anomaly;
   if (runApis.has(apiKey)) return foldings.run;
   const setupIf = (isSetup: boolean | undefined) => (isSetup && !isBad ? foldings.setup : foldings.background);
   if (setupApis.has(apiKey)) return setupIf(true);

@@ -7,7 +7,7 @@ import { durationText, many } from '../../text/quantities.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';
 import { SLOW_MILLIS } from './classify.ts';
-import { type Entry, foldings, type Happening, happeningEntry } from './step.ts';
+import { type ConnectionEvent, type Entry, foldings, happeningEntry } from './step.ts';
 
 const memberApis = apiKeysOf('JoinGroup', 'SyncGroup', 'Heartbeat');
 
@@ -97,7 +97,7 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
       ? 'after unread data'
       : `after ${request}`;
   const verb = beganWithReset ? 'reset' : 'closed';
-  const text: Happening['text'] = (count, notes, hasForeignResets) => {
+  const text: ConnectionEvent['text'] = (count, notes, hasForeignResets) => {
     const when =
       count === 1 && waited >= 0 && !cutsResponse
         ? `${durationText(waited)} into ${request}`

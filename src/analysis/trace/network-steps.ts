@@ -4,10 +4,10 @@ import { STALL_LABEL } from '../../printed/step-words.ts';
 import type { ConnectionFacts, Stall } from '../../tcp/connection-facts.ts';
 import { durationText, many } from '../../text/quantities.ts';
 import type { TlsAlert } from '../../tls/tls-facts.ts';
-import { stalls } from '../findings/paths.ts';
 import { carriesKafka, isForKafka, isIgnored, isTls, otherSide, tcpConnections } from '../findings/tcp.ts';
 import { elapsed, inOrder } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { stalls } from '../rules/network/shared/paths.ts';
 import { connectionsText } from './connection-steps.ts';
 import { type Entry, type Folding, foldings, happeningEntry } from './step.ts';
 

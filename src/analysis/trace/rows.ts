@@ -10,13 +10,13 @@ import { codeName } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
 import { durationText } from '../../text/quantities.ts';
 import { lacksPackets } from '../findings/coverage.ts';
-import { stalls } from '../findings/paths.ts';
 import { compareTimes, elapsed, isAfter, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { stalls } from '../rules/network/shared/paths.ts';
 import { SLOW_MILLIS } from './classify.ts';
-import { Folder } from './folder.ts';
 import { networkEntries } from './network-steps.ts';
 import type { Step } from './step.ts';
+import { StepMerger } from './step-merger.ts';
 import { stepText } from './step-text.ts';
 import type { TracedClient, Tracer } from './tracer.ts';
 
@@ -98,7 +98,7 @@ function networkClients(tracer: Tracer, cluster: Cluster): Iterable<Client> {
     const clientId = owner?.clientId ?? null;
     const isRelated = owner ? owner.folder.steps.length > 0 : folding.kind === 'error' && chosenHosts.has(host);
     if (!isRelated && !tracer.choosesAllOf(connection, clientId)) continue;
-    const known = clients.get(owner ?? host) ?? { host, clientId, folder: new Folder() };
+    const known = clients.get(owner ?? host) ?? { host, clientId, folder: new StepMerger() };
     clients.set(owner ?? host, known);
     known.folder.add(entry);
   }

@@ -22,8 +22,8 @@ export const foldings = {
   background: { kind: 'routine', ends: Reach.none, endedBy: Reach.session },
   run: { kind: 'routine', ends: Reach.none, endedBy: Reach.runs },
   lookup: { kind: 'routine', ends: Reach.none, endedBy: Reach.lookups },
-  oddity: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs },
-  habit: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs, isHabit: true },
+  anomaly: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs },
+  refetch: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs, isHabit: true },
   error: { kind: 'error', ends: Reach.lookups, endedBy: Reach.runs },
   change: { kind: 'change', ends: Reach.runs, endedBy: Reach.lookups },
   connect: { kind: 'connection', ends: Reach.none, endedBy: Reach.session },
@@ -33,7 +33,7 @@ export const foldings = {
 } as const satisfies Record<string, Folding>;
 
 /** An event of TCP or TLS. */
-export interface Happening {
+export interface ConnectionEvent {
   /** The text for so many of them, with the notes of all. */
   text(count: number, notes: readonly string[], hasForeignResets: boolean): string;
   readonly notes: readonly string[];
@@ -60,7 +60,7 @@ export interface Entry {
   readonly transfer: Transfer | null;
   /** Null for a transfer that succeeded. */
   readonly description: Description | null;
-  readonly happening: Happening | null;
+  readonly happening: ConnectionEvent | null;
 }
 
 export interface Step {
@@ -88,7 +88,7 @@ export function happeningEntry(
   key: string,
   folding: Folding,
   { client, server, first, last }: Pick<Entry, 'client' | 'server' | 'first' | 'last'>,
-  happening: Happening,
+  happening: ConnectionEvent,
 ): Entry {
   return {
     key,

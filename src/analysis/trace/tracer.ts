@@ -15,9 +15,9 @@ import { isAfter } from '../instants.ts';
 import type { Scope } from '../scope/scope.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
 import { closeEntry, connectEntry, Use } from './connection-steps.ts';
-import { type Break, Folder } from './folder.ts';
 import { Rhythm } from './rhythm.ts';
 import { type Entry, foldings, happeningEntry } from './step.ts';
+import { type Break, StepMerger } from './step-merger.ts';
 
 export interface TracerOptions extends DescriberOptions {
   readonly apis?: ReadonlySet<number> | 'all' | undefined;
@@ -29,7 +29,7 @@ export interface TracerOptions extends DescriberOptions {
 export interface TracedClient {
   readonly host: string;
   readonly clientId: string | null;
-  readonly folder: Folder;
+  readonly folder: StepMerger;
   readonly rhythms: Map<number, Rhythm>;
   lastTransfer: PacketPosition | null;
 }
@@ -164,7 +164,7 @@ export class Tracer {
     const host = hostOf(connection.client);
     const clientId = id && utf8Text(id);
     const key = `${host} ${JSON.stringify(clientId)}`;
-    const client = this.clients.get(key) ?? { host, clientId, folder: new Folder(), rhythms: new Map(), lastTransfer: null };
+    const client = this.clients.get(key) ?? { host, clientId, folder: new StepMerger(), rhythms: new Map(), lastTransfer: null };
     const { filter } = this.scope;
     const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
     const isNew = isWanted && !this.clients.has(key);

@@ -1,5 +1,5 @@
 import { hostOf } from '../../printed/address.ts';
-import { type Group, grouped, indexed } from '../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty } from '../../printed/grouped.ts';
 import type { HistoryRow } from '../../printed/rows.ts';
 
 /** The changes of one key, for all resources that went through the same values by the same requests. */
@@ -54,7 +54,7 @@ export const NAMED_DELETES = 3;
  * The rows by line. A sender's writes that changed nothing are one line. So are the deletions of many keys that may never have been set, as
  * a reconciler's first round has them.
  */
-export function foldedRows(rows: readonly HistoryRow[]): Group<HistoryRow>[] {
+export function foldedRows(rows: readonly HistoryRow[]): NonEmpty<HistoryRow>[] {
   const folds = indexed(rows, foldOf);
   for (const [id, line] of folds)
     if (id === null || (line[0].effect !== 'none' && new Set(line.map(({ key }) => key)).size <= NAMED_DELETES)) folds.delete(id);

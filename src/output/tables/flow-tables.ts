@@ -1,4 +1,4 @@
-import { type Group, grouped } from '../../printed/grouped.ts';
+import { grouped, type NonEmpty } from '../../printed/grouped.ts';
 import type { SummaryRecord } from '../../printed/records.ts';
 import type {
   FlowRow,
@@ -62,8 +62,8 @@ export function* showAllTraffic(rows: Iterable<TrafficRow>, printer: TablePrinte
 }
 
 /** Runs of rows of one type. The flows of a topic stay together. */
-function* partsOf(rows: Iterable<TrafficRow>): Generator<Group<TrafficRow>> {
-  let part: Group<TrafficRow> | undefined;
+function* partsOf(rows: Iterable<TrafficRow>): Generator<NonEmpty<TrafficRow>> {
+  let part: NonEmpty<TrafficRow> | undefined;
   for (const row of rows) {
     if (part?.[0].type === row.type && (part.length < PART_ROWS || (row.type === 'flow' && row.topic === part.at(-1)?.topic)))
       part.push(row);

@@ -1,4 +1,4 @@
-import { type Group, grouped, unique } from '../../printed/grouped.ts';
+import { grouped, type NonEmpty, unique } from '../../printed/grouped.ts';
 import { resourceText } from '../../printed/resource-text.ts';
 import type { CauseMembers, HistoryRow, HistoryValue, TimelineRow, UnseenRow } from '../../printed/rows.ts';
 import type { SynonymRow } from '../../printed/synonym-row.ts';
@@ -99,7 +99,7 @@ function requestText(cause: CauseMembers, did: string, cells: Cells): string {
   return `${senderText(cause)} ${did} ${together(`(packet ${cells.packetText(cause)})`)}`;
 }
 
-function lineTable(title: string, lines: readonly Group<HistoryRow>[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
   const valueCell = (row: HistoryRow, state: HistoryValue) => {
     const meaning = meaningOf(row.key, state.value);
     return cells.good(valueText(row, state) + (meaning && ` (${meaning})`));
@@ -122,7 +122,7 @@ function lineTable(title: string, lines: readonly Group<HistoryRow>[], nameOf: (
   };
 }
 
-function foldedTable(lines: readonly Group<HistoryRow>[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+function foldedTable(lines: readonly NonEmpty<HistoryRow>[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
   return {
     title: 'Writes that show no change',
     columns: [{ heading: '' }, { heading: '' }],
@@ -134,12 +134,12 @@ function foldedTable(lines: readonly Group<HistoryRow>[], nameOf: (row: HistoryR
   };
 }
 
-function keysText(line: Group<HistoryRow>): string {
+function keysText(line: NonEmpty<HistoryRow>): string {
   const keys = unique(line, ({ key }) => key);
   return keys.length > 2 ? `${keys.length} keys` : keys.join(', ');
 }
 
-function foldedCell(line: Group<HistoryRow>, what: string, cells: Cells): Cell {
+function foldedCell(line: NonEmpty<HistoryRow>, what: string, cells: Cells): Cell {
   const causes = line.flatMap(({ by }) => by);
   const verbs = unique(causes, ({ op }) => (op === 'DELETE' ? 'deleted' : 'set')).join(' or ');
   const count = unique(causes, ({ capture, packet }) => `${packet} ${capture}`).length;

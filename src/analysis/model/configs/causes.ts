@@ -9,7 +9,7 @@ import { fallbackKeys } from './synonyms.ts';
 import { afterEdit, agree, type ConfigEdit, type ConfigValue, mayResultFrom, reported, UNKNOWN } from './values.ts';
 
 /** A new value that a server showed at `notAfter`, and not yet at `notBefore`. */
-export interface Turn {
+export interface ValueTransition {
   readonly server: string;
   readonly to: ConfigValue;
   readonly notBefore: PacketPosition;
@@ -71,7 +71,7 @@ export class Causes {
    * The requests during the turn, to the resource itself and to those that it inherits from. Where there is none, the last one shortly before: brokers lag
    * behind the controller.
    */
-  of(resource: ConfigResource, key: string, turn: Turn): { by: Cause[]; inherited: Cause[] } {
+  of(resource: ConfigResource, key: string, turn: ValueTransition): { by: Cause[]; inherited: Cause[] } {
     const keys = [...fallbackKeys(resource.type, key), ...(turn.brokerKey ? [turn.brokerKey] : [])];
     const parents = turn.to.isSet || keys.length === 0 ? [] : this.#parents(resource, turn.server);
     const by = this.#fitting(resource, [key], turn);
@@ -93,7 +93,7 @@ export class Causes {
     );
   }
 
-  #fitting(resource: ConfigResource, keys: readonly string[], { server, to, notBefore, notAfter }: Turn): Cause[] {
+  #fitting(resource: ConfigResource, keys: readonly string[], { server, to, notBefore, notAfter }: ValueTransition): Cause[] {
     const [start = 0, end] = [notBefore, notAfter].map((at) => countUntil(resource.writes, at, ({ first }) => first));
     return resource.writes.slice(Math.max(0, start - LOOK_BACK), end).flatMap((write) => {
       if (!isAccepted(write) || !this.#brokers.mayBeOneCluster(server, write.server)) return [];

@@ -10,7 +10,7 @@ import { afterEdit, type ConfigValue, isClusterDefault, isSameValue, reported, U
 /** Sources that apply to one topic or one broker only. */
 const overrides: ReadonlySet<number | null> = new Set([null, DYNAMIC_TOPIC_CONFIG, DYNAMIC_BROKER_CONFIG]);
 
-interface Sighting extends ConfigValue {
+interface ReportedValue extends ConfigValue {
   first: PacketPosition;
 }
 
@@ -19,7 +19,7 @@ export class Defaults {
   readonly #clusterWide: ConfigResource | undefined;
   readonly #firstSeen = new Map<object, PacketPosition>();
   /** By broker key. */
-  readonly #sightings = new Map<string, Sighting[]>();
+  readonly #sightings = new Map<string, ReportedValue[]>();
 
   constructor(resources: readonly ConfigResource[]) {
     this.#clusterWide = resources.find(isClusterDefault);
@@ -49,7 +49,7 @@ export class Defaults {
     return this.#common(resource, brokerKeyOf(resource, key) ?? '', ({ source }) => source !== DYNAMIC_DEFAULT_BROKER_CONFIG);
   }
 
-  #common(resource: Resource, brokerKey: string, counts: (sighting: Sighting) => boolean): ConfigValue {
+  #common(resource: Resource, brokerKey: string, counts: (sighting: ReportedValue) => boolean): ConfigValue {
     const [first, ...others] = this.#sightings.get(brokerKey)?.filter(counts) ?? [];
     return first && others.every(({ value }) => isSameValue(value, first.value)) ? reported(resource, first.value, first.source) : UNKNOWN;
   }

@@ -3,13 +3,13 @@ import type { ConfigEvidence } from '../../../printed/rows.ts';
 import { DYNAMIC_BROKER_CONFIG, TOPIC } from '../../../schema/enums.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { type Causes, isCreation, type Turn } from './causes.ts';
+import { type Causes, isCreation, type ValueTransition } from './causes.ts';
 import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS } from './facts.ts';
 import type { Servers } from './servers.ts';
 import { afterEdit, agree, type ConfigValue, completed, isSameValue, mayResultFrom, stored, UNKNOWN } from './values.ts';
 
 /** A config's value as one server reported it. */
-export interface Sighting {
+export interface ReportedValue {
   readonly state: ConfigValue;
   readonly server: string;
   readonly at: PacketPosition;
@@ -30,13 +30,13 @@ const NO_CAUSES: readonly Cause[] = [];
 export class KeyHistory {
   readonly changes: ConfigChange[] = [];
   /** The cluster's value now, and where it was last seen. */
-  current: Sighting | null = null;
+  current: ReportedValue | null = null;
   readonly #resource: ConfigResource;
   readonly #key: string;
   readonly #servers: Servers;
   readonly #causes: Causes;
   /** By broker: what it last reported, and how many of the changes it is known to have applied. */
-  readonly #views = new Map<string, { readonly sighting: Sighting; readonly applied: number }>();
+  readonly #views = new Map<string, { readonly sighting: ReportedValue; readonly applied: number }>();
   /** The last request that may or may not have changed it. */
   #unconfirmed: Cause | null = null;
 
@@ -84,20 +84,20 @@ export class KeyHistory {
     }
   }
 
-  described(sighting: Sighting): void {
+  described(sighting: ReportedValue): void {
     const { id } = this.#servers.of(sighting.server);
     const { sighting: before = null, applied = 0 } = this.#views.get(id) ?? {};
     this.#views.set(id, { sighting, applied: this.#explain(sighting, before, applied) });
     const latest = this.changes.at(-1);
     if (latest?.by !== null || latest.to.isSet || this.#resource.type !== TOPIC) return;
     const isLocal = latest.from.source === DYNAMIC_BROKER_CONFIG || latest.to.source === DYNAMIC_BROKER_CONFIG;
-    const dissents = ({ sighting: { at, state } }: { sighting: Sighting }) =>
+    const dissents = ({ sighting: { at, state } }: { sighting: ReportedValue }) =>
       elapsed(latest.notAfter, at) >= PROPAGATION_MILLIS && !agree(state, latest.to);
     latest.broker = isLocal || [...this.#views.values()].some(dissents) ? this.#servers.of(latest.server).name : null;
   }
 
   /** Returns how many changes the broker is now known to have applied. */
-  #explain(sighting: Sighting, before: Sighting | null, applied: number): number {
+  #explain(sighting: ReportedValue, before: ReportedValue | null, applied: number): number {
     const { state, server, at, brokerKey } = sighting;
     const { changes, current } = this;
     const [rival, latest] = [changes.at(-2), changes.at(-1)];
@@ -131,7 +131,7 @@ export class KeyHistory {
   }
 
   /** The index of the newest change with this value that the broker can be showing; -1 for none. */
-  #shownBy({ state, at }: Sighting, applied: number): number {
+  #shownBy({ state, at }: ReportedValue, applied: number): number {
     for (let index = this.changes.length - 1; index >= Math.max(applied, this.changes.length - LOOK_BACK); index--) {
       const { to, notAfter, shownAt, edit } = this.changes[index] as ConfigChange;
       // The default behind a removed override is only inferred until a broker shows it.
@@ -143,7 +143,7 @@ export class KeyHistory {
   }
 
   /** Whether a broker shows the value from before the recent changes, which is then known. */
-  #isStale({ state, at }: Sighting, latest: ConfigChange, isSettled: boolean): boolean {
+  #isStale({ state, at }: ReportedValue, latest: ConfigChange, isSettled: boolean): boolean {
     if (latest.shownAt !== null && elapsed(latest.shownAt, at) > MAX_LAG_MILLIS) return false;
     const oldest = this.changes.slice(-LOOK_BACK).find(({ notAfter }) => !(elapsed(notAfter, at) >= PROPAGATION_MILLIS)) ?? latest;
     if (!agree(oldest.from, state) || oldest.op === 'CREATE' || (isSettled && oldest.from.value === null)) return false;
@@ -152,13 +152,13 @@ export class KeyHistory {
   }
 
   /** A server that never shows an accepted change, and isn't known to be of its cluster, says nothing about the old value either. */
-  #contradict(change: ConfigChange, sighting: Sighting): void {
+  #contradict(change: ConfigChange, sighting: ReportedValue): void {
     if (isSameValue(change.to.value, sighting.state.value)) return;
     if (!this.#servers.isOneCluster(change.server, sighting.server)) change.from = UNKNOWN;
     else [change.contradictedAt, this.current] = [sighting.at, sighting];
   }
 
-  #confirm(index: number, evidence: ConfigEvidence, { state, server, at }: Sighting): void {
+  #confirm(index: number, evidence: ConfigEvidence, { state, server, at }: ReportedValue): void {
     const [change, next] = this.changes.slice(index, index + 2) as [ConfigChange, ConfigChange?];
     if (!change.evidence.includes(evidence)) {
       change.evidence = change.evidence.concat(evidence);
@@ -177,13 +177,13 @@ export class KeyHistory {
     this.changes.splice(-2, 2, loser, winner);
   }
 
-  #unconfirmedFor({ to, notBefore }: Turn): Cause | null {
+  #unconfirmedFor({ to, notBefore }: ValueTransition): Cause | null {
     const cause = this.#unconfirmed;
     if (cause === null || elapsed(cause.write.last, notBefore) > MAX_LAG_MILLIS) return null;
     return agree(afterEdit(this.#resource, cause.edit, this.state), to) && (to.isSet || this.state.isSet !== false) ? cause : null;
   }
 
-  #add(from: ConfigValue, turn: Turn, evidence: ConfigEvidence, given: Cause | null, inherited = NO_CAUSES): void {
+  #add(from: ConfigValue, turn: ValueTransition, evidence: ConfigEvidence, given: Cause | null, inherited = NO_CAUSES): void {
     const { to, notAfter } = turn;
     const cause = given ?? this.#unconfirmedFor(turn);
     const by = cause?.write ?? null;

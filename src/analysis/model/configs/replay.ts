@@ -4,7 +4,7 @@ import { type Causes, isAccepted, isCreation, leftOut, replacesAll } from './cau
 import { type ConfigEntry, type ConfigSet, inMillis } from './config-set.ts';
 import type { ConfigChange, ConfigResource, ConfigWrite, LogRecord } from './facts.ts';
 import { KeyHistory } from './key-history.ts';
-import { type Sight, sightsOf, varyingKeys } from './series.ts';
+import { type Observation, observationsOf, varyingKeys } from './series.ts';
 import type { Servers } from './servers.ts';
 import { isClusterDefault, ownSource, reported, UNKNOWN, UNSET } from './values.ts';
 
@@ -19,7 +19,7 @@ export function replay(resource: ConfigResource, servers: Servers, causes: Cause
   const events = [
     ...resource.writes.map((write) => ({ at: write.first, play: () => player.written(write) })),
     ...inLogOrder(resource.records).map((record) => ({ at: capturedAt(record), play: () => player.logged(record) })),
-    ...sightsOf(resource.descriptions).map((sight) => ({ at: sight.at, play: () => player.described(sight) })),
+    ...observationsOf(resource.descriptions).map((sight) => ({ at: sight.at, play: () => player.described(sight) })),
   ];
   for (const { play } of events.sort((one, other) => compareTimes(one.at, other.at))) play();
   return player.changes();
@@ -102,7 +102,7 @@ class Player {
     if (record.key !== null) this.#update(record.key, (history) => history.logged(record, capturedAt(record)));
   }
 
-  described({ description: { configs, server, isComplete }, at }: Sight): void {
+  described({ description: { configs, server, isComplete }, at }: Observation): void {
     for (const entry of configs.entries) {
       if (!this.#keys.has(entry.key)) continue;
       if (entry.fallbacks.length > 0 || entry.isSensitive) this.#entries.set(entry.key, entry);

@@ -5,7 +5,7 @@ import { isSameEntry } from './config-set.ts';
 import type { Description } from './facts.ts';
 
 /** The first or the last response of a description. */
-export interface Sight {
+export interface Observation {
   readonly description: Description;
   readonly at: PacketPosition;
   readonly isLast: boolean;
@@ -16,12 +16,12 @@ export interface Run {
   readonly entry: ConfigEntry;
   readonly first: PacketPosition;
   last: PacketPosition;
-  readonly sights: Sight[];
+  readonly sights: Observation[];
 }
 
 /** In order of time. */
-export function sightsOf(descriptions: readonly Description[]): Sight[] {
-  const sights: Sight[] = [];
+export function observationsOf(descriptions: readonly Description[]): Observation[] {
+  const sights: Observation[] = [];
   for (const description of descriptions) {
     const { first, last } = description;
     sights.push({ description, at: first, isLast: false });
@@ -50,10 +50,10 @@ export function varyingKeys(sets: readonly ConfigSet[]): Set<string> {
 export function runsOf(
   descriptions: readonly Description[],
   isWanted: (key: string) => boolean,
-  splits: (run: Run, sight: Sight) => boolean = () => false,
+  splits: (run: Run, sight: Observation) => boolean = () => false,
 ): Map<string, Run[]> {
   const all = new Map<string, Run[]>();
-  for (const sight of sightsOf(descriptions)) {
+  for (const sight of observationsOf(descriptions)) {
     for (const entry of sight.description.configs.entries) {
       if (entry.source === null || !isWanted(entry.key)) continue;
       const runs = all.get(entry.key);

@@ -1,8 +1,8 @@
 import { grouped, maxOf } from '../../../printed/grouped.ts';
 import type { Chart, Lane } from '../../../printed/overview.ts';
-import { type Outage, outages } from '../../findings/outages.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
+import { type Outage, outages } from '../../rules/brokers/shared/outages.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
 import { type Canvas, OTHERS_LABEL } from './canvas.ts';

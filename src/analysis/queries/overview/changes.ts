@@ -5,6 +5,12 @@ import { grouped } from '../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../printed/message.ts';
 import type { Band, Lane, Mark, OverviewFinding } from '../../../printed/overview.ts';
 import { TOPIC } from '../../../schema/enums.ts';
+import * as say from '../../findings/say.ts';
+import { compareTimes, isAfter } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import { isAccepted, isCreation } from '../../model/configs/causes.ts';
+import type { ConfigChange } from '../../model/configs/facts.ts';
+import { type ConfigValue, isSameValue } from '../../model/configs/values.ts';
 import {
   batchAction,
   type Changes,
@@ -15,15 +21,9 @@ import {
   resourcesMessage,
   valueMessage,
   valuesMessage,
-} from '../../findings/config-changes.ts';
-import { isHarmful } from '../../findings/config-harm.ts';
-import { adminOperations, operationMessage } from '../../findings/operations.ts';
-import * as say from '../../findings/say.ts';
-import { compareTimes, isAfter } from '../../instants.ts';
-import type { Origin } from '../../model/clients.ts';
-import { isAccepted, isCreation } from '../../model/configs/causes.ts';
-import type { ConfigChange } from '../../model/configs/facts.ts';
-import { type ConfigValue, isSameValue } from '../../model/configs/values.ts';
+} from '../../rules/configs/shared/config-changes.ts';
+import { isHarmful } from '../../rules/configs/shared/config-harm.ts';
+import { adminOperations, operationMessage } from '../../rules/requests/shared/operations.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
 import type { Canvas } from './canvas.ts';

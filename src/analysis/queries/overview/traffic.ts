@@ -2,16 +2,17 @@ import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { grouped, indexed, maxOf, sumOf } from '../../../printed/grouped.ts';
 import type { Chart, TopicTraffic, Values } from '../../../printed/overview.ts';
 import type { Flow } from '../../model/traffic.ts';
-import { knownSince, type Lag, lagOverTime, lagSums } from '../../model/traffic-view.ts';
+import { type CommittedOffset, knownSince, lagOverTime, lagSums } from '../../model/traffic-view.ts';
 import type { Canvas, Label } from './canvas.ts';
 
 /** The producers and consumers of all topics share so many lines of the table. */
 const CLIENT_LINES = 4 * MAX_PAGE_ROWS;
 const MOST_LINES_OF_A_CELL = 20;
 
-type Item = Flow | Lag;
+type Item = Flow | CommittedOffset;
 const flowsIn = (items: readonly Item[], role: Flow['role']) => items.filter((item): item is Flow => 'role' in item && item.role === role);
-const lagsIn = (items: readonly Item[]) => items.filter((item): item is Lag => 'committed' in item && knownSince(item) !== null);
+const lagsIn = (items: readonly Item[]) =>
+  items.filter((item): item is CommittedOffset => 'committed' in item && knownSince(item) !== null);
 const recordsOf = (items: readonly Item[]) => sumOf(items, (item) => ('records' in item ? item.records : 0));
 const volumesOf = (flows: readonly Flow[]) => flows.map(({ volume }) => volume);
 const byTopic = <Each extends Item>(items: readonly Each[]) => [...indexed(items, ({ topic }) => topic).values()];
@@ -85,6 +86,6 @@ export function topicNames(canvas: Canvas): Record<string, string> {
 }
 
 /** At the end of each interval. */
-function lagValues({ axis }: Canvas, lags: readonly Lag[]): Values {
+function lagValues({ axis }: Canvas, lags: readonly CommittedOffset[]): Values {
   return lags.length === 0 ? [] : lagSums(lags, axis.edges.slice(1));
 }

@@ -1,0 +1,31 @@
+import { message } from '../../../printed/message.ts';
+import type { Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import * as see from '../../findings/see.ts';
+import { TIMEOUT_MILLIS } from '../../timings.ts';
+import { networkCauses } from '../network/shared/path-faults.ts';
+import { waitsByCause } from './shared/outages.ts';
+import { describeWaits, waitsByFault } from './shared/waits.ts';
+
+export const givenUp: Rule = {
+  code: 'given-up',
+  docs: {
+    what: 'Clients closed their connections after waiting five seconds or more for a response.',
+    routineWhen: 'The client was shutting down.',
+    action: "Check the server's load and its followers. The request may have been carried out all the same.",
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
+  *find(cluster) {
+    for (const [cause, all] of [...waitsByCause(cluster), ...waitsByFault(cluster)]) {
+      const [wait, ...others] = all.filter((each) => each.outcome === 'given-up' && each.millis >= TIMEOUT_MILLIS);
+      if (wait === undefined) continue;
+      const { servers, apis, clients, longest, members } = describeWaits([wait, ...others]);
+      yield {
+        ...members,
+        message: message`${clients} gave up waiting for ${apis} from ${servers} after ${longest}, ${say.times(members.count)}`,
+        see: see.lines('all', ['--status', 'unanswered'], typeof cause === 'string' ? ['--server', cause] : []),
+        explainedBy: [cause],
+      };
+    }
+  },
+};

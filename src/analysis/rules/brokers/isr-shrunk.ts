@@ -1,0 +1,45 @@
+import { indexed } from '../../../printed/grouped.ts';
+import { message } from '../../../printed/message.ts';
+import { aboutResource, type Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import * as see from '../../findings/see.ts';
+import { spanOf } from '../../instants.ts';
+import { clusterIdOf } from '../../model/traffic-view.ts';
+import { adminOperations } from '../requests/shared/operations.ts';
+import { type OutOfSyncPeriod, outOfSyncPeriods } from './shared/isr.ts';
+import { outageBehind } from './shared/outages.ts';
+
+export const isrShrunk: Rule = {
+  code: 'isr-shrunk',
+  docs: {
+    what:
+      'A replica is not in the ISR, so its partitions are under-replicated. ' +
+      'Redpanda lists all replicas as the ISR, so there a lagging replica does not show.',
+    routineWhen:
+      'Its broker is being restarted, or is catching up after a reassignment. ' +
+      'Observers in Confluent Platform are outside the ISR by design.',
+    action: 'Check that broker. Produce with acks=all fails once the ISR is smaller than min.insync.replicas.',
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
+  *find(cluster) {
+    const reassigned = new Set(adminOperations(cluster).flatMap((each) => (each.kind === 'reassigned' ? each.topic : [])));
+    const unplanned = outOfSyncPeriods(cluster).filter(({ topic }) => !reassigned.has(topic));
+    const causeOf = ({ nodeId, state }: OutOfSyncPeriod) =>
+      outageBehind(cluster, nodeId, state) ?? `${nodeId} ${clusterIdOf(cluster, state.server)}`;
+    for (const [cause, group] of indexed(unplanned, causeOf)) {
+      const [{ nodeId, topic }] = group;
+      const span = spanOf(group.map(({ state, back }) => ({ first: state.since, last: back ?? state.since })));
+      const isBack = group.every(({ back }) => back !== null);
+      const verb = group.some(({ hasLeft }) => hasLeft) ? 'left' : 'was missing from';
+      yield {
+        message: message`${say.broker(nodeId)} ${verb} the ISR of ${say.partitions(group)}${isBack ? ', and rejoined it' : ''}`,
+        count: group.length,
+        ...span,
+        ...aboutResource({ typeName: 'TOPIC', name: topic }),
+        see: see.lines('AlterPartition,Metadata,DescribeTopicPartitions'),
+        subjects: group.map(({ state }) => state),
+        explainedBy: typeof cause === 'string' ? group.map(({ state }) => state) : [cause],
+      };
+    }
+  },
+};

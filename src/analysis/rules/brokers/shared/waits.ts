@@ -1,0 +1,88 @@
+import { indexed, maxOf, type NonEmpty, unique } from '../../../../printed/grouped.ts';
+import { message } from '../../../../printed/message.ts';
+import type { Instant } from '../../../../printed/time.ts';
+import { capturedUntil } from '../../../findings/coverage.ts';
+import { countClients } from '../../../findings/harm.ts';
+import { sentBy } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { connectionOf } from '../../../findings/tcp.ts';
+import { compareTimes, elapsed, spanOf } from '../../../instants.ts';
+import type { Origin } from '../../../model/clients.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import { isClosed, type LateResponse } from '../../../model/connections.ts';
+import { type Failure, THROTTLED } from '../../../model/errors.ts';
+import { TIMEOUT_MILLIS } from '../../../timings.ts';
+import { faultBehind, type PathFault } from '../../network/shared/path-faults.ts';
+
+/** A client's wait for a response, beyond what its request allowed the server. */
+export interface Wait extends LateResponse {
+  readonly outcome: 'late' | 'given-up' | 'overdue';
+  readonly until: Instant | null;
+}
+
+const byFault = derived((cluster) =>
+  indexed(allWaits(cluster), ({ origin, until, millis }) => faultBehind(cluster, origin, until, millis)),
+);
+
+/** The waits that were the broker's turn, in the order in which they began. */
+export function waits(cluster: Cluster): Wait[] {
+  return byFault(cluster).get(null) ?? [];
+}
+
+/** The others: the network held the request or the response up, or the client did not read. */
+export function waitsByFault(cluster: Cluster): [PathFault, NonEmpty<Wait>][] {
+  return [...byFault(cluster)].flatMap(([fault, group]) => (fault === null ? [] : [[fault, group]]));
+}
+
+function allWaits(cluster: Cluster): Wait[] {
+  const { late, unanswered } = cluster.connections;
+  const inVain = unanswered.all().flatMap(({ origin, reason, allowedWait, behind, answeredAt, isSentWhole }): Wait[] => {
+    const connection = connectionOf(cluster, origin);
+    const isGivenUp = isClosed(reason) && connection?.endedBy === 'client';
+    if (!isSentWhole || !(isGivenUp || reason === 'capture-ended')) return [];
+    const until = isGivenUp ? connection.ended : capturedUntil(cluster, origin.server);
+    // A broker reads one request of a connection at a time (`SocketServer`).
+    const turn = Math.max(
+      0,
+      elapsed(origin.first, answeredAt) || 0,
+      behind ? behind.allowedWait.allowedMillis - elapsed(behind.origin.first, origin.first) : 0,
+    );
+    const millis = elapsed(origin.first, until) - turn - allowedWait.allowedMillis - mutedMillis(cluster, origin);
+    const { needsIsr } = behind?.allowedWait ?? allowedWait;
+    return millis > 0 ? [{ origin, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
+  });
+  const answered = late
+    .all()
+    .filter(({ origin, millis }) => millis > 2 * mutedMillis(cluster, origin))
+    .map((each): Wait => ({ ...each, outcome: 'late', until: each.origin.last }));
+  return [...answered, ...inVain].sort((one, other) => compareTimes(one.origin.first, other.origin.first));
+}
+
+const throttles = derived(({ errors }) =>
+  indexed(
+    errors.all().filter(({ code }) => code === THROTTLED),
+    ({ origin }) => origin.client,
+  ),
+);
+
+/** A broker doesn't read from a connection while it throttles the client (KIP-219). */
+function mutedMillis(cluster: Cluster, { client, first }: Origin): number {
+  const isAround = (each: Failure) =>
+    elapsed(first, each.first) < each.longestThrottleMillis && elapsed(each.last, first) < each.longestThrottleMillis;
+  return maxOf(throttles(cluster).get(client)?.filter(isAround) ?? [], (each) => each.longestThrottleMillis);
+}
+
+/** Waits in a sentence, and the members of its finding. */
+export function describeWaits(group: NonEmpty<Wait>) {
+  const origins = group.map(({ origin }) => origin);
+  const millis = maxOf(group, (wait) => wait.millis);
+  const words = {
+    servers: say.listed(unique(origins, ({ server }) => server).map((server) => say.endpoint(server))),
+    apis: say.listed(unique(origins, ({ apiKey }) => apiKey).map((apiKey) => say.api(apiKey))),
+    clients: say.listed(unique(origins, ({ client }) => client.id).map((id) => say.clientId(id))),
+    longest: say.duration(millis),
+  };
+  const effect = message`${words.apis} of ${words.clients} waited up to ${words.longest}`;
+  const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: countClients(origins), millis, effect } as const) : null;
+  return { ...words, members: { count: group.length, ...spanOf(origins.map(({ first }) => first)), ...sentBy(group[0].origin), harm } };
+}

@@ -1,0 +1,117 @@
+import type { PacketPosition } from '../../../../capture/packet.ts';
+import type { Resource } from '../../../../decode/resources.ts';
+import { isSecretConfig } from '../../../../decode/secret-keys.ts';
+import { grouped } from '../../../../printed/grouped.ts';
+import { type Message, message, messageText, plain } from '../../../../printed/message.ts';
+import { configKey, configKeys, isClientKey, isForeignDefault } from '../../../../schema/config-keys.ts';
+import { BROKER, codeName, configSources, TOPIC } from '../../../../schema/enums.ts';
+import { errorTable } from '../../../../schema/error-table.ts';
+import { sourceText } from '../../../../text/config-values.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { elapsed, isAfter } from '../../../instants.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import { allDescriptions } from '../../../model/configs/causes.ts';
+import { MAX_LAG_MILLIS } from '../../../model/configs/facts.ts';
+import { type ConfigValue, isSameValue } from '../../../model/configs/values.ts';
+import { resourcesMessage, valueMessage } from './config-changes.ts';
+
+/** The values of so many of a finding's topics are looked up. */
+const LOOKED_UP_TOPICS = 3;
+const DOTTED_NAME = /[a-z]+(\.[a-z\d]+)+/g;
+
+/** `1 MiB (Kafka's default)` */
+export function sourcedMessage(
+  { type }: Resource,
+  key: string,
+  { value, source }: Pick<ConfigValue, 'value' | 'source'>,
+  remark: Message | null = null,
+  rival: string | null = null,
+): Message {
+  const isForeign = isForeignDefault(type, key, value, source);
+  const origin = isForeign ? "the broker's default" : sourceText(source ? codeName(configSources, source) : null);
+  return message`${valueMessage(key, value ?? '', rival)} (${say.joined('; ', plain(origin), remark)})`;
+}
+
+/** A finding, with the value and source of each broker or topic config that its sentence or its errors name, where the capture has them. */
+export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
+  const { first, proof, server } = finding;
+  // A finding about a config's history, or with a value in it, says enough.
+  if (finding.see[0] === 'timeline' || cluster.configs.resources().next().done) return finding;
+  const [words, topics] = [[] as string[], new Set<string>()];
+  for (const part of finding.message) {
+    if (typeof part === 'string') words.push(part);
+    else if (part.kind === 'value') return finding;
+    else if (part.kind === 'config') words.push(` ${part.name} `);
+    else if (part.kind === 'error') words.push(` ${errorTable[part.name]?.meaning} `);
+    else if (part.kind === 'topic' && topics.size < LOOKED_UP_TOPICS) topics.add(part.value);
+    else words.push(' ');
+  }
+  const place = { cluster, at: first !== null && 'number' in first ? first : (proof ?? undefined), server: server ?? undefined };
+  const clauses = Array.from(new Set(words.join('').match(DOTTED_NAME)), (key) => keyMessage(key, [...topics], place));
+  return clauses.some(Boolean) ? { ...finding, message: say.joined('; ', finding.message, ...clauses) } : finding;
+}
+
+interface Place {
+  readonly cluster: Cluster;
+  readonly at: PacketPosition | undefined;
+  readonly server: string | undefined;
+}
+
+function keyMessage(key: string, topics: readonly string[], place: Place): Message | null {
+  // Where clients have a key of the same name, theirs may be meant.
+  if (configKeys().get(key)?.some(isClientKey) !== false) return null;
+  const topicKey = configKey(TOPIC, key);
+  if (topicKey === undefined) return brokerMessage(key, place);
+  const found = topics.flatMap((name) => {
+    const resource = { type: TOPIC, name };
+    const value = valueAt(resource, key, place);
+    return value === null ? [] : { resource, value };
+  });
+  const clauses = grouped(found, ({ value }) => messageText(value)).map(
+    (alike) => message`of ${resourcesMessage(alike)} was ${alike[0].value}`,
+  );
+  if (clauses.length > 0) return message`${say.configKey(key)} ${say.joined(', ', ...clauses)}`;
+  const fallback = brokerMessage(topicKey.fallbacks[0] ?? '', place);
+  return fallback && message`${fallback}, which a topic may override`;
+}
+
+/** Of the broker that responded, else of another one of its cluster. */
+function brokerMessage(key: string, place: Place): Message | null {
+  const { cluster, server } = place;
+  const own = server === undefined ? undefined : cluster.configs.get(BROKER, cluster.configs.history.brokerAt(server));
+  const [some] = cluster.configs.resources(BROKER);
+  for (const resource of [own, cluster.configs.get(BROKER, ''), some]) {
+    const value = resource && valueAt(resource, key, place);
+    if (value) return message`${say.configKey(key)} of ${resourcesMessage([{ resource }])} was ${value}`;
+  }
+  return null;
+}
+
+function valueAt(resource: Resource, key: string, place: Place): Message | null {
+  const { cluster, at, server } = place;
+  if (isSecretConfig(resource.type, key)) return null;
+  // A change without a request happened at some time between two responses.
+  const next = at && cluster.configs.history.changesOf(resource, key, server).find(({ notAfter }) => isAfter(notAfter, at));
+  const state = cluster.configs.valueAt(resource, key, next?.by === null && at && isAfter(at, next.notBefore) ? next.notAfter : at, server);
+  return state && sourcedMessage(resource, key, state, whenSeen(resource, key, state.value, place));
+}
+
+/** Says so where nothing showed a value shortly before the finding. */
+function whenSeen({ type, name }: Resource, key: string, value: string, { cluster: { configs }, at, server }: Place): Message | null {
+  const resource = configs.get(type, name, server);
+  if (at === undefined || resource === undefined) return null;
+  const changes = configs.history.changesOf(resource, key, server).filter(({ to }) => isSameValue(to.value, value));
+  const spans = [
+    ...allDescriptions(resource).filter((each) => isSameValue(each.configs.get(key)?.value ?? null, value)),
+    ...changes.map((change) => ({ first: change.at, last: change.notAfter })),
+  ];
+  let [since, until] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
+  for (const { first, last } of spans) {
+    if (isAfter(first, at)) until = Math.min(until, elapsed(at, first));
+    else since = Math.min(since, elapsed(last, at));
+  }
+  if (until !== Number.POSITIVE_INFINITY)
+    return since === Number.POSITIVE_INFINITY ? message`seen only ${say.duration(until)} later` : null;
+  return Number.isFinite(since) && since > MAX_LAG_MILLIS ? message`last seen ${say.duration(since)} earlier` : null;
+}

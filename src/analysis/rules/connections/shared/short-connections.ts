@@ -1,0 +1,119 @@
+import { indexed, type NonEmpty } from '../../../../printed/grouped.ts';
+import { API_VERSIONS } from '../../../../schema/api-keys.ts';
+import type { ConnectionFacts } from '../../../../tcp/connection-facts.ts';
+import { uint16 } from '../../../../wire/bytes.ts';
+import { carriesKafka, isTls, speaksPlaintextKafka, tcpConnections } from '../../../findings/tcp.ts';
+import { elapsed, isAfter } from '../../../instants.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import { TIMEOUT_MILLIS } from '../../../timings.ts';
+import { pathKey } from '../../network/shared/paths.ts';
+
+/** Fewer connections may have ended for reasons of their own. */
+const MIN_REPEATS = 3;
+/** A broker that is over the creation rate of an address closes after a second at most (KIP-612). */
+const REJECTION_MILLIS = 1500;
+/** Of a refused client's connections, the server closes about half first. */
+const MIN_DISMISSED_SHARE = 0.2;
+const TLS_RECORD_HEAD = 5;
+/** With their record heads: an encrypted alert, and a Finished with SHA-256 (RFC 8446, sections 4.4.4 and 5.2). */
+const [ALERT_BYTES, FINISHED_BYTES] = [24, 58];
+/** Two flights of the handshake, a session ticket, ApiVersions, SaslHandshake and the two rounds of SCRAM. */
+const MAX_LOGIN_RESPONSES = 7;
+/** With a certificate chain or a Kerberos ticket. */
+const MAX_LOGIN_BYTES = 16 << 10;
+
+/**
+ * Why a connection ended within seconds, as far as sizes and times tell. `rejected`: by a server that served older ones of that host.
+ * `aborted`: by a client that did not finish the TLS handshake. `dismissed`: by the server, no later than a login would end.
+ * `done`: by the client, after responses.
+ */
+type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
+
+const byEnding = derived((cluster) => {
+  const all = tcpConnections(cluster).filter(({ server }) => carriesKafka(cluster, server));
+  const groups = [...indexed(all, pathKey).values()].flatMap((ofPath) => {
+    let older: ConnectionFacts | null = null;
+    const endings = indexed(ofPath, (connection) => {
+      const ending = endingOf(cluster, connection, older);
+      if (connection.serverBytes > 0 && outlives(connection, older)) older = connection;
+      return ending;
+    });
+    joinRefused(endings);
+    return [...endings].filter(([, group]) => group.length >= MIN_REPEATS);
+  });
+  return indexed(groups, ([ending]) => ending);
+});
+
+/** The connections of each path that ended again and again in one way. */
+export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<ConnectionFacts>[] {
+  return (
+    byEnding(cluster)
+      .get(ending)
+      ?.map(([, group]) => group) ?? []
+  );
+}
+
+function outlives({ ended }: ConnectionFacts, other: ConnectionFacts | null): boolean {
+  return other === null || (other.ended !== null && (ended === null || isAfter(ended, other.ended)));
+}
+
+/**
+ * A refused client may be the first to close. Its connections are as long as those that the server closed. Where the server closed only a few
+ * of these, it refused none.
+ */
+function joinRefused(endings: Map<Ending | null, NonEmpty<ConnectionFacts>>): void {
+  const [dismissed, done] = [endings.get('dismissed'), endings.get('done')];
+  if (dismissed === undefined || done === undefined || dismissed.length < MIN_REPEATS) return;
+  const alike = indexed(done, ({ serverBytes }) => Math.abs(serverBytes - dismissed[0].serverBytes) <= FINISHED_BYTES);
+  const [same = [], others] = [alike.get(true), alike.get(false)];
+  if (dismissed.length < MIN_DISMISSED_SHARE * (dismissed.length + same.length)) {
+    endings.delete('dismissed');
+    return;
+  }
+  endings.set('dismissed', [...dismissed, ...same]);
+  if (others === undefined) endings.delete('done');
+  else endings.set('done', others);
+}
+
+/** `older` is the earlier connection of the path that was served longest. */
+function endingOf(cluster: Cluster, connection: ConnectionFacts, older: ConnectionFacts | null): Ending | null {
+  const { attempts, answer, first, ended, endedBy, serverBytes, clientBegins, serverBegins } = connection;
+  const millis = elapsed(first, ended);
+  const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
+  if (!isShort) return null;
+  if (serverBytes === 0)
+    return older !== null && isRejected(connection, older) && beginsWell(cluster, connection, older) ? 'rejected' : null;
+  if (cluster.network.byStream.has(connection.stream)) return endedBy === 'client' ? 'done' : null;
+  return isTls(clientBegins) && isTls(serverBegins) ? encryptedEnding(connection) : null;
+}
+
+function encryptedEnding({ clientBytes, clientBegins, endedBy, firstToAlert, responses }: ConnectionFacts): Ending | null {
+  const afterHello = clientBytes - TLS_RECORD_HEAD - uint16(clientBegins, 3);
+  if (afterHello < FINISHED_BYTES) return afterHello >= ALERT_BYTES ? 'aborted' : null;
+  // The FIN that answers a close_notify may come before that of its sender (RFC 8446, section 6.1).
+  const closedBy = endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
+  // A health check ends with the handshake.
+  if (closedBy === 'client') return responses > 3 ? 'done' : null;
+  return closedBy === 'server' && responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES ? 'dismissed' : null;
+}
+
+function isRejected({ first, ended, endedBy }: ConnectionFacts, older: ConnectionFacts): boolean {
+  // A server that shuts down closes the older ones next.
+  const isOlderKept = older.ended === null || elapsed(ended, older.ended) > (older.endedBy === 'server' ? TIMEOUT_MILLIS : 0);
+  return endedBy === 'server' && elapsed(first, ended) < REJECTION_MILLIS && isOlderKept;
+}
+
+/** Whether the client gave the server no reason to close. */
+function beginsWell(cluster: Cluster, { clientBegins, clientBytes, server }: ConnectionFacts, older: ConnectionFacts): boolean {
+  if (clientBytes === 0) return true;
+  if (!speaksPlaintextKafka(cluster, server)) return isTls(clientBegins);
+  // A broker before 0.10 closes at ApiVersions.
+  const takesIt = older.attempts === 0 || cluster.servers.byAddress.get(server)?.apis.has(API_VERSIONS) === true;
+  return takesIt && uint16(clientBegins, 0) === 0 && uint16(clientBegins, 4) === API_VERSIONS;
+}
+
+/** Those of a host and server between which no TLS alert could be read. */
+export function unexplainedTls(cluster: Cluster, ending: Ending): ConnectionFacts[] {
+  const { alerted } = cluster.network;
+  return shortConnections(cluster, ending).flatMap((group) => (group.some(({ stream }) => alerted.has(stream)) ? [] : group));
+}

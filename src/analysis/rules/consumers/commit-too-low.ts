@@ -1,0 +1,96 @@
+import { indexed, sumOf } from '../../../printed/grouped.ts';
+import { message } from '../../../printed/message.ts';
+import { wouldShow } from '../../findings/coverage.ts';
+import { type Rule, sentBy, subject } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { byResource } from '../../findings/see.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { instantAt, secondsAt } from '../../model/series.ts';
+import type { CommittedOffset } from '../../model/traffic-view.ts';
+import { lagsByGroup, partitionsIn, positionsOfGroup } from './shared/consumers.ts';
+
+/** One or two records may just have taken long. */
+const MIN_SIGNS = 3;
+/** The default of `auto.commit.interval.ms`: until then the next commit may still come. */
+const COMMIT_SECONDS = 5;
+
+export const commitTooLow: Rule = {
+  code: 'commit-too-low',
+  docs: {
+    what:
+      'A consumer commits the offset of the last record that it processed, where Kafka expects that of the next one. ' +
+      'Its lag never reaches 0, and after each restart or rebalance it processes one record of each partition again.',
+    routineWhen: 'The application holds back the last record on purpose.',
+    action: "Check that the application commits a record's offset only after processing it. If so, commit that offset plus one.",
+  },
+  *find(cluster) {
+    for (const [group, all] of lagsByGroup(cluster)) {
+      const moved = all.filter(({ commits, log }) => commits > 1 && log?.highWatermark.seen);
+      for (const [topic, ofTopic] of indexed(moved, (lag) => lag.topic)) {
+        // In a topic with transactions the last offset is a marker.
+        if (!ofTopic.some(endsOneShort) || ofTopic.some((lag) => lag.log?.skipped || everCaughtUp(lag))) continue;
+        const lags = ofTopic.filter((lag) => endsOneShort(lag) && hasFetchedLast(cluster, lag));
+        const [lag] = lags;
+        const rereads = sumOf(lags, (each) => countRereads(cluster, each));
+        const count = rereads + sumOf(lags, (each) => countRests(each, secondsAt(cluster.capture.end)));
+        if (!lag?.committer || count < MIN_SIGNS) continue;
+        const offset = lag.committed.value ?? 0;
+        const who = message`${say.sender(lag.committer)} of group ${say.group(group)}`;
+        const example = message`it read partition ${lag.partition} up to offset ${offset} and committed ${offset}, not ${offset + 1}`;
+        yield {
+          message: say.joined(
+            '; ',
+            message`${who} most likely commits one too low in ${partitionsIn(topic, lags)}: ${example}`,
+            rereads > 0 && message`on restarting it fetched the last record again ${say.times(rereads)}`,
+          ),
+          count,
+          first: instantAt(lag.committed.first?.time ?? 0),
+          last: lag.committer.last,
+          proof: lag.committer.first,
+          ...sentBy(lag.committer),
+          resourceTypeName: 'GROUP',
+          resourceName: group,
+          see: ['traffic', '--rows', 'lag', ...byResource('GROUP', lag.group)],
+          subjects: [subject('group', group)],
+        };
+      }
+    }
+  },
+};
+
+/** The first value may be older than the bug, or than any record. */
+function everCaughtUp({ committed, log }: CommittedOffset): boolean {
+  if (committed.value === log?.highWatermark.value) return true;
+  return committed.points().some(({ time, value }, at) => at > 0 && value >= (log?.highWatermark.at(time) ?? Number.NaN));
+}
+
+/** The latest commit names what was the last record of the log. */
+function endsOneShort({ committed, committer, log }: CommittedOffset): boolean {
+  return log?.highWatermark.at(secondsAt(committer?.last)) === (committed.value ?? 0) + 1;
+}
+
+/** The consumer got that record and did not seek back to it, and none of its commits is missing. */
+function hasFetchedLast(cluster: Cluster, lag: CommittedOffset): boolean {
+  const { committed, committer } = lag;
+  const next = (committed.value ?? 0) + 1;
+  const positions = positionsOfGroup(cluster, lag);
+  const hasFetched = positions.some(({ deliveredTo }) => deliveredTo >= next) && positions.every(({ reread }) => reread === null);
+  return hasFetched && committer !== null && wouldShow(cluster, committer, instantAt(committed.first?.time ?? 0), null);
+}
+
+/** Commits of the last record's offset that stood until the log grew. */
+function countRests({ committed, log }: CommittedOffset, end: number): number {
+  const points = committed.points();
+  return points.filter(({ time, value }, at) => {
+    if (at === 0 || log?.highWatermark.at(time) !== value + 1) return false;
+    return points[at + 1]?.value === value + 1 || (log.highWatermark.passed(value + 1) ?? end) - time > COMMIT_SECONDS;
+  }).length;
+}
+
+/** Connections that began with the record at the committed offset, after which that offset was committed again. */
+function countRereads(cluster: Cluster, lag: CommittedOffset): number {
+  const { committed, committer } = lag;
+  return positionsOfGroup(cluster, lag).filter(
+    ({ firstOffset, origin }) => firstOffset === committed.value && secondsAt(origin.last) < secondsAt(committer?.first),
+  ).length;
+}

@@ -1,0 +1,72 @@
+import { grouped, sumOf } from '../../../printed/grouped.ts';
+import { message } from '../../../printed/message.ts';
+import { wouldShow } from '../../findings/coverage.ts';
+import { type Rule, sentBy, subject } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { byClient, lines } from '../../findings/see.ts';
+import { connectionOf } from '../../findings/tcp.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { FetchPosition } from '../../model/fetch-position.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { instantAt, secondsAt } from '../../model/series.ts';
+import { partitionOf } from '../../model/traffic-view.ts';
+import { networkCauses } from '../network/shared/path-faults.ts';
+import { INTERVALS, MIN_RECORDS } from './shared/commit-stalls.ts';
+import { aboutTopic, consumer, grewAt, lagsOfReader, partitionsIn, positionsIn, positionsOf } from './shared/consumers.ts';
+
+export const fetchingStopped: Rule = {
+  code: 'fetching-stopped',
+  docs: {
+    what: 'A consumer whose commits are not in the capture stayed connected, but stopped fetching a partition that kept growing.',
+    routineWhen:
+      'It paused the partition on purpose, has read all that it wanted, or lost the partition to a consumer outside the capture.',
+    action: 'Take a thread dump of the application. If it still fetches other partitions, look for a pause() without a resume().',
+  },
+  causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkCauses],
+  *find(cluster) {
+    const stops = positionsOf(cluster).flatMap((position) => stopOf(cluster, position) ?? []);
+    for (const same of grouped(stops, ({ position }) => [position.origin.client.serial, position.topic])) {
+      const [{ position, from, to }] = same;
+      const count = sumOf(same, ({ records }) => records);
+      if (count < MIN_RECORDS) continue;
+      const topic = cluster.topics.name(position.topic);
+      const where = partitionsIn(
+        topic,
+        same.map((each) => each.position),
+      );
+      const unread = message`it has not read the ${say.counted(count, 'record')} of the next ${say.duration((to - from) * 1000)}`;
+      yield {
+        message: message`${consumer(cluster, position)} stopped fetching ${where} but stayed connected: ${unread}`,
+        doubt: message`the capture cannot tell a hang from a pause or a reassignment`,
+        count,
+        first: position.behind?.seen ?? null,
+        last: instantAt(to),
+        ...sentBy(position.origin),
+        ...aboutTopic(topic),
+        see: lines('Fetch', byClient(position.origin.client.id)),
+        subjects: [position.origin.client, subject('topic', topic)],
+      };
+    }
+  },
+};
+
+function stopOf(cluster: Cluster, position: FetchPosition) {
+  const { origin, topic, partition, deliveredTo, catchUps, longestPauseMillis } = position;
+  const seen = position.behind?.seen;
+  const patience = Math.max(MIN_STALL_SECONDS, (INTERVALS * longestPauseMillis) / 1000);
+  if (!seen || secondsAt(cluster.capture.end) - secondsAt(seen) < patience) return null;
+  // A consumer with a backlog stops fetching whenever its buffer is full.
+  if (catchUps <= INTERVALS || position.wait !== null || position.errorCode !== 0) return null;
+  const end = partitionOf(cluster, topic, partition, origin.server)?.highWatermark;
+  if (end === undefined || secondsAt(end.seen) - secondsAt(seen) < patience) return null;
+  const closed = connectionOf(cluster, origin)?.ended ?? null;
+  const to = Math.min(secondsAt(end.seen), secondsAt(closed ?? end.seen));
+  const from = Math.max(secondsAt(seen), end.passed(Math.max(deliveredTo, position.offset)) ?? to);
+  if (to - from < patience) return null;
+  if (!wouldShow(cluster, origin, seen, closed)) return null;
+  if (!grewAt(cluster, position, from, to) || lagsOfReader(cluster, position).length > 0) return null;
+  const group = cluster.groups.groupOf(origin.client, topic);
+  const rebalancedAt = secondsAt(group === null ? null : cluster.groups.membersOf(group)[0]?.group.rebalances?.last);
+  const isTakenOver = positionsIn(cluster, position).some(({ since }) => secondsAt(since) > secondsAt(seen));
+  return isTakenOver || rebalancedAt > secondsAt(seen) ? null : { position, from, to, records: (end.at(to) ?? 0) - deliveredTo };
+}

@@ -1,0 +1,105 @@
+import type { PacketPosition } from '../../../../capture/packet.ts';
+import { indexed, maxOf } from '../../../../printed/grouped.ts';
+import type { Instant } from '../../../../printed/time.ts';
+import { JOIN_GROUP, SYNC_GROUP } from '../../../../schema/api-keys.ts';
+import { wouldShow } from '../../../findings/coverage.ts';
+import { elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { Group, Member } from '../../../model/members.ts';
+import { type Participant, PENDING } from '../../../model/participants.ts';
+
+/** Requests within this time of each other came together. */
+const TOGETHER_MILLIS = 1000;
+/** A leader may refresh its metadata before it assigns. */
+const SYNC_MILLIS = 5000;
+
+/** The account of one generation or epoch of a group. */
+export interface Rebalance {
+  readonly group: Group;
+  readonly server: string;
+  /** Null if it had not completed when the capture ended. */
+  readonly generation: number | null;
+  readonly isClassic: boolean;
+  readonly first: PacketPosition;
+  /** When the coordinator stopped waiting for joins. */
+  readonly joinedAt: Instant;
+  readonly last: Instant;
+  readonly participants: readonly Participant[];
+  /** Its JoinGroup response lists all members, so that none is missing here. */
+  readonly leader: Participant | undefined;
+  /** Members whose join or revocation the others waited for. */
+  readonly late: readonly Member[];
+  /** Members of the generation before that were waited for, and never joined. */
+  readonly absent: readonly Member[];
+  /** Members of the generation before that left. */
+  readonly left: readonly Member[];
+  readonly unsynced: readonly Member[];
+}
+
+/** In order of time. */
+export const rebalancesOf = derived((cluster): Rebalance[] => {
+  const all: { first: PacketPosition; rebalance: Rebalance }[] = [];
+  for (const [group, participants] of indexed(cluster.groups.participants.all(), (each) => each.group)) {
+    const byLastGeneration = indexed(cluster.groups.membersOf(group.id), ({ generation }) => generation);
+    for (const same of generationsOf(participants)) {
+      const rebalance = accountOf(cluster, same, byLastGeneration);
+      const before = all.at(-1);
+      // A JoinGroup may be sent before that which formed the previous generation, and be handled after it.
+      const follows = before?.rebalance.group === group && (before.rebalance.generation ?? Infinity) < (rebalance.generation ?? Infinity);
+      all.push({ rebalance, first: follows && isAfter(before.first, rebalance.first) ? before.first : rebalance.first });
+    }
+  }
+  return inOrder(all).map(({ rebalance }) => rebalance);
+});
+
+type Generation = [Participant, ...Participant[]];
+
+/** A group that is deleted counts its generations anew, under another leader. */
+function generationsOf(participants: readonly Participant[]): Generation[] {
+  return [...indexed(participants, ({ generation, origin }) => `${generation} ${origin.server}`).values()].flatMap((same) => {
+    const leaderId = same.find((each) => each.leaderId)?.leaderId;
+    return [...indexed(same, (each) => each.leaderId ?? leaderId).values()];
+  });
+}
+
+function accountOf(cluster: Cluster, participants: Generation, byLastGeneration: ReadonlyMap<number, readonly Member[]>): Rebalance {
+  const [{ group, generation, origin }] = participants;
+  const isPending = generation === PENDING;
+  const isClassic = origin.apiKey === JOIN_GROUP || origin.apiKey === SYNC_GROUP;
+  // A static member that restarts gets the present generation without a rebalance (KIP-345).
+  const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, origin.last));
+  const { first, last } = spanOf([origin, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
+  const joinedAt = isPending ? (cluster.capture.end ?? last) : isClassic ? origin.last : last;
+  const leader = participants.find(({ join, memberId, leaderId }) => join && memberId === leaderId);
+
+  const isLate = ({ join }: Participant) => {
+    if (join === undefined || isPending) return false;
+    if (!isClassic) return elapsed(join.first, join.last) >= TOGETHER_MILLIS;
+    return elapsed(first, join.first) >= TOGETHER_MILLIS && elapsed(join.first, joinedAt) < TOGETHER_MILLIS;
+  };
+  const late = inTime.filter(isLate).flatMap(({ member }) => member ?? []);
+
+  const joined = new Set(participants.map(({ memberId }) => memberId));
+  const isAbsent = ({ id, end, latest, sessionTimeoutMillis }: Member) => {
+    const heldMillis = elapsed(end?.origin.first ?? latest.last, joinedAt);
+    const wasMember = heldMillis < TOGETHER_MILLIS + (end === null ? sessionTimeoutMillis : 0);
+    return wasMember && !joined.has(id) && wouldShow(cluster, latest, first, joinedAt);
+  };
+  const hasWaited = isClassic && late.length === 0 && elapsed(first, joinedAt) >= TOGETHER_MILLIS;
+  const previous = isPending ? maxOf([...byLastGeneration.keys()], (each) => each) : generation - 1;
+  const earlier = isClassic && previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
+  const absent = hasWaited ? earlier.filter(isAbsent) : [];
+  const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.origin.first, joinedAt) >= 0);
+
+  const unsynced = participants.flatMap((each) => (isClassic && !isPending && neverSynced(cluster, each) ? (each.member ?? []) : []));
+  const times = { first, joinedAt, last: isPending ? joinedAt : last };
+  const members = { participants, leader, late, absent, left, unsynced };
+  return { group, server: origin.server, generation: isPending ? null : generation, isClassic, ...times, ...members };
+}
+
+function neverSynced(cluster: Cluster, { join, sync, member }: Participant): boolean {
+  if (join === undefined || sync !== undefined) return false;
+  // On another connection it may have synced unseen.
+  const hasMoved = member?.latest.endpoint !== join.endpoint;
+  return !hasMoved && elapsed(join.last, cluster.capture.end) >= SYNC_MILLIS && wouldShow(cluster, join, join.last, null);
+}

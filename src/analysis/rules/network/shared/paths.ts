@@ -1,0 +1,102 @@
+import type { PacketTime } from '../../../../capture/packet.ts';
+import { hostOf } from '../../../../printed/address.ts';
+import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
+import type { DirectionFacts, PathFacts, Stall } from '../../../../tcp/connection-facts.ts';
+import { carriesKafka, isReversed, otherSide, pathFacts } from '../../../findings/tcp.ts';
+import { inOrder } from '../../../instants.ts';
+import type { Client } from '../../../model/clients.ts';
+import { derived } from '../../../model/cluster.ts';
+import { PathMeter } from '../../../model/network.ts';
+import { type Counter, secondsOf } from '../../../model/series.ts';
+
+export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
+  /** Its bytes over time are the sum of these. */
+  readonly counters: readonly Counter[];
+}
+
+/** The network between a client host and a server. */
+export interface Path extends Pick<PathFacts, 'server' | 'connections' | 'resets' | 'taps' | 'episodes'> {
+  readonly host: string;
+  /** Empty where Kafka can't be read. */
+  readonly clients: readonly Client[];
+  /** The least round trip. */
+  readonly rttMillis: number | null;
+  readonly toServer: PathDirection;
+  readonly toClient: PathDirection;
+  /** In order of time. */
+  readonly stalls: readonly Stall[];
+}
+
+/** `client` may have a port. */
+export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): string {
+  return `${hostOf(client)} ${server}`;
+}
+
+/** The stalls of connections that may be Kafka's, in order of time. */
+export const stalls = derived((cluster): Stall[] => {
+  const all = cluster.connections.watched.stalls().flatMap((stall) => {
+    if (!isReversed(cluster, stall)) return stall;
+    return stall.kind === 'unanswered' ? [] : { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
+  });
+  return inOrder(all.filter(({ server }) => carriesKafka(cluster, server)));
+});
+
+/** The paths to servers that may be Kafka's, by {@link pathKey}. */
+export const paths = derived((cluster): Map<string, Path> => {
+  const all = pathFacts(cluster)
+    .map((facts) => (isReversed(cluster, facts) ? reversed(facts) : facts))
+    .filter(({ server }) => carriesKafka(cluster, server));
+  const stallsByPath = indexed(stalls(cluster), pathKey);
+  const pathOf = (key: string, parts: NonEmpty<PathFacts>): Path => {
+    const [host, server] = [hostOf(parts[0].client), parts[0].server];
+    const toServer = sum(parts.map((part) => part.toServer));
+    const toClient = sum(parts.map((part) => part.toClient));
+    return {
+      host,
+      server,
+      clients: cluster.network.useOf(host, server)?.clients ?? [],
+      connections: sumOf(parts, ({ connections }) => connections),
+      resets: sumOf(parts, ({ resets }) => resets),
+      taps: maxOf(parts, ({ taps }) => taps),
+      rttMillis: toServer.ackMillis === null || toClient.ackMillis === null ? null : toServer.ackMillis + toClient.ackMillis,
+      toServer,
+      toClient,
+      episodes: parts.flatMap(({ episodes }) => episodes),
+      stalls: stallsByPath.get(key) ?? [],
+    };
+  };
+  return new Map([...indexed(all, pathKey)].map(([key, parts]) => [key, pathOf(key, parts)]));
+});
+
+function reversed({ client, server, toServer, toClient, episodes, ...rest }: PathFacts): PathFacts {
+  const turned = episodes.map((episode) => ({ ...episode, sender: otherSide(episode.sender) }));
+  return { ...rest, client: server, server: client, toServer: toClient, toClient: toServer, episodes: turned };
+}
+
+function sum(parts: readonly DirectionFacts[]): PathDirection {
+  const [fastest] = parts
+    .filter(({ ackMillis }) => ackMillis !== null)
+    .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
+  return {
+    isSeen: parts.some(({ isSeen }) => isSeen),
+    bytes: sumOf(parts, ({ bytes }) => bytes),
+    segments: sumOf(parts, ({ segments }) => segments),
+    lost: sumOf(parts, ({ lost }) => lost),
+    spurious: sumOf(parts, ({ spurious }) => spurious),
+    zeroWindows: sumOf(parts, ({ zeroWindows }) => zeroWindows),
+    ackMillis: fastest?.ackMillis ?? null,
+    isAckBare: fastest?.isAckBare ?? false,
+    counters: parts.flatMap(({ meter }) => (meter instanceof PathMeter ? meter.counter : [])),
+  };
+}
+
+/** A count of both directions. */
+export function bothWays({ toServer, toClient }: Path, count: 'bytes' | 'segments' | 'lost' | 'spurious' | 'zeroWindows'): number {
+  return toServer[count] + toClient[count];
+}
+
+/** Whether the server certainly sent data on a path within `millis` after a time. */
+export function isServedWithin({ toClient }: Path, at: PacketTime, millis: number): boolean {
+  const from = secondsOf(at);
+  return toClient.counters.some((counter) => counter.hasBucketWithin(from, from + millis / 1000));
+}

@@ -1,0 +1,62 @@
+import { grouped } from '../../../printed/grouped.ts';
+import { message } from '../../../printed/message.ts';
+import { type Rule, sentBy } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { byClient, lines } from '../../findings/see.ts';
+import { riseOf } from '../../findings/trend.ts';
+import type { Sender } from '../../model/producers.ts';
+import { instantAt } from '../../model/series.ts';
+import { networkCauses } from '../network/shared/path-faults.ts';
+
+const MIN_GROWTH_MILLIS = 3000;
+/** Older records would have expired (`message.timeout.ms` of librdkafka): their timestamps are event times. */
+const MAX_QUEUED_MILLIS = 300_000;
+
+export const producerBacklog: Rule = {
+  code: 'producer-backlog',
+  docs: {
+    what: 'A producer creates records faster than it can send them: they are older and older when the broker acknowledges them.',
+    routineWhen: 'A bulk load writes as fast as it can.',
+    action:
+      'Check quotas and Produce latency. Raise batch.size and linger.ms, or compress, before records expire at delivery.timeout.ms. ' +
+      "Keep batch.size below the topic's max.message.bytes. The Java producer will not start if its delivery.timeout.ms is set lower " +
+      'than linger.ms plus request.timeout.ms.',
+  },
+  causedBy: ['change-broke-requests', 'throttled', 'broker-unresponsive', 'broker-stopped', ...networkCauses, 'answers-slow'],
+  *find({ producers }) {
+    const backlogs = [...producers.senders.values()]
+      .flatMap((sender) => backlogOf(sender) ?? [])
+      .sort((one, other) => other.growth - one.growth);
+    for (const same of grouped(backlogs, ({ origin }) => origin.client.id)) {
+      const [{ origin, growth, from, onset, peak, end, latest }] = same;
+      const effect = message`${say.sender(origin)} built up a backlog`;
+      yield {
+        message: say.joined(
+          '; ',
+          message`${effect}: the time from a record's timestamp to its acknowledgement grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
+          end && message`it cleared ${say.duration((end.time - peak.time) * 1000)} later`,
+        ),
+        count: same.length,
+        first: instantAt(from.time),
+        beganBy: instantAt(onset.time),
+        last: instantAt((end ?? latest).time),
+        ...sentBy(origin),
+        proof: origin.first,
+        see: lines('Produce', byClient(origin.client.id), ['--since', new Date(onset.time * 1000).toISOString()]),
+        harm: end ? null : { kind: 'blocked', clients: same.length, millis: growth, effect },
+        subjects: same.map((each) => each.origin.client),
+      };
+    }
+  },
+};
+
+/** Only growth counts, as clocks differ. A producer that hardly waits for the broker has no queue: it copies timestamps from its input. */
+function backlogOf({ origin, delay, waitedMillis }: Sender) {
+  const rise = riseOf(delay.points());
+  if (rise === null || Math.abs(rise.from.value) > MAX_QUEUED_MILLIS) return null;
+  const growth = rise.peak.value - rise.from.value;
+  const isBusy = waitedMillis / 1000 >= (rise.peak.time - rise.from.time) / 2;
+  const onset =
+    delay.points().find(({ time, value }) => time > rise.from.time && value - rise.from.value >= MIN_GROWTH_MILLIS) ?? rise.peak;
+  return isBusy && growth >= MIN_GROWTH_MILLIS ? { ...rise, origin, growth, onset } : null;
+}

@@ -1,0 +1,285 @@
+import type { PacketPosition } from '../../../../capture/packet.ts';
+import { grouped, indexed } from '../../../../printed/grouped.ts';
+import { apiKeysOf } from '../../../../schema/api-keys.ts';
+import { topicKeyOf } from '../../../../schema/config-keys.ts';
+import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../../schema/enums.ts';
+import { errorCodesOf, isAuthorizationError } from '../../../../schema/error-codes.ts';
+import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
+import type { Client, Origin } from '../../../model/clients.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { ConfigChange } from '../../../model/configs/facts.ts';
+import { type Failure, THROTTLED } from '../../../model/errors.ts';
+import type { Acl, Operation } from '../../../model/operations.ts';
+import { secondsOf } from '../../../model/series.ts';
+import { flowsOf, lagsOf } from '../../../model/traffic-view.ts';
+import { PROPAGATION_MILLIS } from '../../../timings.ts';
+import { coversOperation, coversResource, type MissingAcl, missingAcl } from './acls.ts';
+import { adminOperations, neighbours } from './operations.ts';
+
+/** A quota is measured over 11 s (`quota.window.num`). */
+const ONSET_MILLIS = 15_000;
+/** One error may be of a client that was about to leave. */
+const MIN_UNKNOWN_TOPIC_ERRORS = 3;
+/** The latest changes that are held against one failure. */
+const MAX_SUSPECTS = 1000;
+const PSEUDONYM = /^value-[\da-f]{12}$/;
+
+/** A change that can make requests fail. */
+export interface CausingChange {
+  readonly change: ConfigChange | Operation;
+  /** Null where its request isn't in the capture. */
+  readonly origin: Origin | null;
+  readonly at: PacketPosition;
+  /** The next change of the same thing. */
+  next?: CausingChange | undefined;
+  /** Whether, by Kafka's source, the state after this change gives this error for this resource and principal. */
+  causes(failure: Failure): boolean;
+}
+
+type Mechanism = readonly [errors: ReadonlySet<number>, breaks: (from: string | null, to: string, failure: Failure) => boolean];
+
+/** A batch that was too large for the old limit as well is not the fault of the new one. */
+const cutsBatch: Mechanism[1] = (from, to, { smallestBatchBytes: bytes }) =>
+  (from === null || (Number(to) < Number(from) && bytes <= Number(from))) && (bytes === 0 || bytes > Number(to));
+export const minIsrErrors = errorCodesOf('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
+const timestampLimit: Mechanism = [errorCodesOf('INVALID_TIMESTAMP'), (from, to) => from === null || Number(to) < Number(from)];
+
+/** What each config of a topic makes a broker refuse (`UnifiedLog`, `LogValidator`, `Partition`). */
+const mechanisms = new Map<string | null, Mechanism>([
+  ['max.message.bytes', [errorCodesOf('MESSAGE_TOO_LARGE'), cutsBatch]],
+  ['segment.bytes', [errorCodesOf('RECORD_LIST_TOO_LARGE'), cutsBatch]],
+  ['min.insync.replicas', [minIsrErrors, (from, to) => Number(to) > Number(from ?? 1)]],
+  [
+    'cleanup.policy',
+    [
+      errorCodesOf('INVALID_RECORD'),
+      (from, to, { details }) => !from?.includes('compact') && to.includes('compact') && /key/i.test(details.message ?? 'key'),
+    ],
+  ],
+  ...['before', 'after', 'difference'].map((word) => [`message.timestamp.${word}.max.ms`, timestampLimit] as const),
+]);
+
+/** The APIs that each quota throttles; `request_percentage` throttles all (`KafkaApis`, KIP-599). */
+const throttledApis = new Map([
+  ['producer_byte_rate', apiKeysOf('Produce')],
+  ['consumer_byte_rate', apiKeysOf('Fetch', 'ShareFetch')],
+  ['controller_mutation_rate', apiKeysOf('CreateTopics', 'CreatePartitions', 'DeleteTopics')],
+]);
+const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
+const loginErrors = errorCodesOf('SASL_AUTHENTICATION_FAILED');
+export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'INCONSISTENT_TOPIC_ID');
+
+/** The change that caused each failure: the latest with a mechanism for it that was in force, unless the same had failed before without one. */
+export const culprits = derived((cluster) => {
+  const suspects = indexed(suspectsOf(cluster), ({ change }) => topicOfChange(change));
+  const found = new Map<Failure, CausingChange>();
+  if (suspects.size === 0) return found;
+  const topicOf = ({ resource }: Failure) => (resource?.typeName === 'TOPIC' ? cluster.topics.name(resource.name) : null);
+  const symptomOf = (failure: Failure) => {
+    const { code, origin, details } = failure;
+    const isOwn = code === THROTTLED || details.login !== null || isAuthorizationError(code);
+    return [code, topicOf(failure), isOwn && [origin.client.serial, origin.apiKey, details.login]];
+  };
+  const failures = inOrder(cluster.errors.all());
+  const withoutId = [...suspects]
+    .flatMap(([topic, all]) => (topic !== null && cluster.topics.id(topic) === null ? all : []))
+    .slice(-MAX_SUSPECTS);
+  for (const alike of grouped(failures, symptomOf)) {
+    const [onset] = alike;
+    const all = [...new Set([null, topicOf(onset)])].flatMap((topic) => suspects.get(topic)?.slice(-MAX_SUSPECTS) ?? []);
+    const isCertain = (each: CausingChange) => doubtAbout(cluster, each, onset) === null;
+    const likely = all
+      .concat(isUnnamed(cluster, onset) ? withoutId : [])
+      .filter((each) => !isCertain(each) && errorsBeganAfter(cluster, each, onset));
+    const candidates = [...(likely.length === 1 ? likely : []), ...all.filter(isCertain)];
+    for (const failure of alike) {
+      const causingChange = candidates.findLast((each) => each.causes(failure) && wasInForce(cluster, each, failure));
+      if (causingChange !== undefined) found.set(failure, causingChange);
+      // A topic is also unknown before it is created.
+      else if (!unknownTopicErrors.has(failure.code)) break;
+    }
+  }
+  // A Fetch may name the topic by an id whose name isn't in the capture, while a commit fails for its name at the same moment.
+  const errorOf = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
+  const blamed = indexed(found, ([failure]) => errorOf(failure));
+  for (const failure of failures.filter((each) => isUnnamed(cluster, each) && !found.has(each))) {
+    const twin = blamed.get(errorOf(failure))?.find(([other]) => Math.abs(elapsed(other.first, failure.first)) < PROPAGATION_MILLIS);
+    if (twin !== undefined && wasInForce(cluster, twin[1], failure)) found.set(failure, twin[1]);
+  }
+  return found;
+});
+
+function isUnnamed({ topics }: Cluster, { resource }: Failure): boolean {
+  return resource?.isId === true && topics.name(resource.name) === resource.name;
+}
+
+/** What a capture that begins mid-connection lacks to prove that a change applies to a failure. */
+export function doubtAbout(cluster: Cluster, { change }: CausingChange, failure: Failure) {
+  if (topicOfChange(change) !== null && isUnnamed(cluster, failure)) return 'the requests have only a topic id';
+  const isOfUser = 'entity' in change && change.entity.some(({ type, name }) => type === 'user' && name !== null);
+  return isOfUser && failure.origin.principal === null ? 'the login is not in the capture' : null;
+}
+
+/** A client that had been working began to fail right after a change, in the way that this change gives. */
+function errorsBeganAfter(cluster: Cluster, causingChange: CausingChange, onset: Failure): boolean {
+  const { origin, resource, first } = onset;
+  if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInForce(cluster, causingChange, onset) || !causingChange.causes(onset))
+    return false;
+  const flows = flowsByClient(cluster).get(origin.client) ?? [];
+  return flows.some((flow) => isAfter(causingChange.at, flow.first) && (resource === null || flow.topic === resource.name));
+}
+
+/** Config changes that ended failures, and may have restored a value that the capture doesn't have. */
+export const fixingChanges = derived((cluster) => {
+  const all = [...indexed(culprits(cluster).keys(), (failure) => culprits(cluster).get(failure))];
+  // Where the old value is known, `isUndo` says whether it was restored.
+  return new Set(
+    all.map(
+      ([causingChange, failures]) =>
+        causingChange &&
+        'from' in causingChange.change &&
+        causingChange.change.from.value === null &&
+        cureOf(causingChange, failures)?.change,
+    ),
+  );
+});
+
+/** The changes that caused failures. */
+export const blamedChanges = derived((cluster) => new Set([...culprits(cluster).values()].map(({ change }) => change)));
+
+function wasInForce({ brokers }: Cluster, { origin, at, next }: CausingChange, failure: Failure): boolean {
+  if (!isAfter(failure.first, at) || elapsed(next?.at ?? null, failure.first) > PROPAGATION_MILLIS) return false;
+  return origin === null || brokers.mayBeOneCluster(origin.server, failure.origin.server);
+}
+
+/** The change after which the failures stopped, if there is one. */
+export function cureOf({ next }: CausingChange, failures: readonly Failure[]): CausingChange | undefined {
+  const { last } = spanOf(failures);
+  return next !== undefined && elapsed(next.at, last) < PROPAGATION_MILLIS && !failures.some((each) => next.causes(each))
+    ? next
+    : undefined;
+}
+
+function topicOfChange(change: CausingChange['change']): string | null {
+  if ('resource' in change) return change.resource.type === TOPIC ? change.resource.name : null;
+  if ('acl' in change) return change.acl.typeName === 'TOPIC' && !change.acl.isPrefixed && change.acl.name !== '*' ? change.acl.name : null;
+  return 'topic' in change ? change.topic : null;
+}
+
+function suspectsOf(cluster: Cluster): CausingChange[] {
+  const all = new Map<CausingChange['change'] | null | undefined, CausingChange>();
+  for (const change of cluster.configs.changes()) {
+    const key = change.resource.type === BROKER ? topicKeyOf(change.key) : change.key;
+    if (
+      key === null ||
+      !mechanisms.has(key) ||
+      change.inherited.length > 0 ||
+      change.op === 'CREATE' ||
+      change.effect === 'none' ||
+      change.effect === 'not-applied'
+    )
+      continue;
+    all.set(change, {
+      change,
+      origin: change.by,
+      at: change.by ? change.at : change.notBefore,
+      causes: (failure) => configCauses(cluster, change, key, failure),
+    });
+  }
+  for (const change of neighbours(cluster).keys())
+    all.set(change, {
+      change,
+      origin: change.origin,
+      at: change.origin.first,
+      causes: (failure) => operationCauses(cluster, change, failure),
+    });
+  for (const each of all.values())
+    each.next = all.get('resource' in each.change ? each.change.next : neighbours(cluster).get(each.change)?.next);
+  return [...all.values()].sort((one, other) => compareTimes(one.at, other.at));
+}
+
+function configCauses({ brokers, configs, topics }: Cluster, change: ConfigChange, key: string, failure: Failure): boolean {
+  const { resource, from, to } = change;
+  const [errors, breaks] = mechanisms.get(key) as Mechanism;
+  if (!errors.has(failure.code) || to.value === null) return false;
+  // The values of a redacted extract can't be compared: there the errors must begin right after the change.
+  const isPrompt = !change.isUndo && elapsed(change.at, failure.first) < ONSET_MILLIS;
+  if (!(PSEUDONYM.test(to.value) ? isPrompt : breaks(from.value, to.value, failure))) return false;
+  if (resource.type !== BROKER) return resource.type === TOPIC;
+  // A topic's own value overrides the broker's.
+  const topic = { type: TOPIC, name: topics.name(failure.resource?.name ?? '') };
+  const nodeId = brokers.nodeAt(failure.origin.server);
+  const isItsBroker = resource.name === '' || nodeId === null || resource.name === String(nodeId);
+  return isItsBroker && configs.valueAt(topic, key, failure.first, failure.origin.server)?.source !== DYNAMIC_TOPIC_CONFIG;
+}
+
+function operationCauses(cluster: Cluster, operation: Operation, failure: Failure): boolean {
+  const { code, origin, details } = failure;
+  if ('acl' in operation) return aclCauses(cluster, operation, failure);
+  if ('user' in operation)
+    return loginErrors.has(code) && details.login?.user === operation.user && details.login.mechanism === operation.mechanism;
+  if (operation.kind === 'quota') {
+    const { key, value, entity } = operation;
+    if (!quotaErrors.has(code) || value === null || !(key === 'request_percentage' || throttledApis.get(key)?.has(origin.apiKey)))
+      return false;
+    const previous = neighbours(cluster).get(operation)?.previous;
+    const principal = origin.principal ?? (cluster.servers.of(origin.server).servesWithoutLogin ? 'User:ANONYMOUS' : null);
+    const isRaised = previous?.kind === 'quota' && previous.value !== null && previous.value <= value;
+    return (
+      !isRaised &&
+      entity.every(
+        ({ type, name }) =>
+          name === null || (type === 'user' ? principal === null || principal === `User:${name}` : origin.client.id === name),
+      )
+    );
+  }
+  // Whoever deletes a topic checks that it is gone, and followers fetch until they learn of it.
+  const isBystander = origin.client !== operation.origin.client && origin.client.nodeId === null;
+  return operation.kind === 'topic-deleted' && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS && isBystander;
+}
+
+function aclCauses(cluster: Cluster, operation: Extract<Operation, { acl: Acl }>, failure: Failure): boolean {
+  const { acl, kind } = operation;
+  const { principal, client } = failure.origin;
+  const needed = missingAcl(cluster, failure);
+  if (needed === null || !coversResource(acl, needed)) return false;
+  const workedBefore = () => hadAccess(cluster, client, needed, operation.origin.last);
+  if ((kind === 'acl-created') === (acl.permission === 'DENY')) {
+    const isItsPrincipal = acl.principal === 'User:*' || (principal === null ? workedBefore() : acl.principal === principal);
+    if (isItsPrincipal && (acl.host === '*' || acl.host === client.host) && coversOperation(acl, needed)) return true;
+  }
+  // The first ACL of a resource shuts out everybody else if `allow.everyone.if.no.acl.found` is on. That the client had access without any shows that it is.
+  const isOther = (other: Acl) => coversResource(other, needed) && other.principal !== acl.principal;
+  const isSeenBefore = (other: Operation) =>
+    'acl' in other &&
+    coversResource(other.acl, needed) &&
+    (other.kind === 'acl-deleted' || isAfter(operation.origin.first, other.origin.first));
+  return (
+    kind === 'acl-created' &&
+    workedBefore() &&
+    !adminOperations(cluster).some(isSeenBefore) &&
+    ![...cluster.operations.describedAcls.values()].some(isOther)
+  );
+}
+
+const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
+const writersById = derived(({ producers }) => indexed(producers.writers.values(), ({ transactionalId }) => transactionalId));
+const commitsByClient = derived((cluster) => indexed(lagsOf(cluster), ({ committer }) => committer?.client));
+
+function hadAccess(cluster: Cluster, client: Client, { typeName, name, operation }: MissingAcl, before: PacketPosition): boolean {
+  const flows = (flowsByClient(cluster).get(client) ?? []).filter((flow) => isAfter(before, flow.first));
+  if (typeName === 'TRANSACTIONAL_ID')
+    return (
+      flows.length > 0 &&
+      writersById(cluster)
+        .get(name ?? '')
+        ?.some(({ origin }) => origin.client === client) === true
+    );
+  const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
+  const committed = (commitsByClient(cluster).get(client) ?? []).filter(
+    (lag) => operation !== 'WRITE' && lag.committed.at(secondsOf(before)) !== null,
+  );
+  return [...committed, ...flows.filter(({ role }) => role !== otherRole)].some(
+    ({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name,
+  );
+}
