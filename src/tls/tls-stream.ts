@@ -23,6 +23,7 @@ const versionNames = new Map([
   [TLS_1_2, 'TLSv1.2'],
   [TLS_1_3, 'TLSv1.3'],
 ]);
+const ALERT_LEVEL_WARNING = 1;
 /** Records in a row that a side's keys may fail to open; then no further one is tried. */
 const MAX_FAILURES = 8;
 /** The same where the handshake is missing, and each record is tried with all secrets there are. */
@@ -309,7 +310,7 @@ export class TlsStream implements StreamSink {
   /** `offset`: where in the record the content began. */
   #content(direction: Direction, type: number, content: Uint8Array, offset: number, carriers: Carriers): void {
     if (type === ContentType.applicationData) this.#pass(direction, content, offset, carriers);
-    else if (type === ContentType.alert) this.#alerted(direction, content[1] ?? 0, carriers.position(0));
+    else if (type === ContentType.alert) this.#alerted(direction, content, carriers.position(0));
     else if (type === ContentType.handshake) {
       this.#messages[direction].read(content, (message, body) => this.#message(direction, message, body));
     }
@@ -393,7 +394,9 @@ export class TlsStream implements StreamSink {
     } else if (type === Message.keyUpdate && side.keys instanceof TrafficKeys) side.keys = side.keys.updated();
   }
 
-  #alerted(direction: Direction, code: number, position: PacketPosition): void {
+  #alerted(direction: Direction, [level, code = 0]: Uint8Array, position: PacketPosition): void {
+    // A connection goes on after a warning (RFC 5246, section 7.2.2). TLS 1.3 ignores the level (RFC 8446, section 6).
+    if (level === ALERT_LEVEL_WARNING && this.#session.version !== TLS_1_3) return;
     const meaning = alertMeaning(code, this.#lacksCertificate && direction !== this.#client);
     if (meaning !== null) this.#alert ??= { from: this.#sender(direction), code, ...meaning, at: copyPosition(position) };
   }
