@@ -15,12 +15,12 @@ interface NameListener {
   named(id: string, name: string): void;
 }
 
-/** The names of topics by their ids, as messages tell them that have both. */
-export class TopicNames {
+/** The names of topics by their ids, from messages that have both, or from reading ahead. */
+export class TopicNames implements NameListener {
   /** Ids that were {@link shown} without a name. */
   readonly shownIds = new Set<string>();
   readonly #names = new Map([[METADATA_TOPIC_ID, METADATA_TOPIC]]);
-  #listener: NameListener | null = null;
+  readonly #listeners: NameListener[] = [];
   readonly #telling = new WeakMap<MessagePlan, readonly PlanNode[]>();
 
   /** The name of the topic with this id, as Kafka prints ids; null where nothing told it so far. */
@@ -30,14 +30,16 @@ export class TopicNames {
 
   /** Passes on the names that are known, and from now on each that is learned. */
   shareWith(listener: NameListener): void {
-    if (listener === this.#listener) return;
-    this.#listener = listener;
+    if (this.#listeners.includes(listener)) return;
+    this.#listeners.push(listener);
     for (const [id, name] of this.#names) listener.named(id, name);
   }
 
-  hasName(name: string): boolean {
-    for (const known of this.#names.values()) if (known === name) return true;
-    return false;
+  /** Remembers a name, unless the id is new and {@link MAX_TOPIC_NAMES} are known. */
+  named(id: string, name: string): void {
+    if (this.#names.size >= MAX_TOPIC_NAMES && !this.#names.has(id)) return;
+    this.#names.set(id, name);
+    for (const listener of this.#listeners) listener.named(id, name);
   }
 
   /** Whether a message has a topic id whose name isn't known. */
@@ -67,10 +69,7 @@ export class TopicNames {
       if (!telling.includes(plan.nodes[tape[index + Word.node] as number] as PlanNode)) continue;
       const id = roleEntry(decoded, index, 'topicId');
       const name = textAt(decoded, roleEntry(decoded, index, 'topicName'));
-      if (id !== NO_ENTRY && name !== null && (this.#names.size < MAX_TOPIC_NAMES || this.#names.has(uuidAt(decoded, id)))) {
-        this.#names.set(uuidAt(decoded, id), name);
-        this.#listener?.named(uuidAt(decoded, id), name);
-      }
+      if (id !== NO_ENTRY && name !== null) this.named(uuidAt(decoded, id), name);
     }
   }
 

@@ -1,4 +1,3 @@
-import type { TopicNames } from '../decode/topic-names.ts';
 import { unjudgedExchanges } from '../decode/unnamed-topics.ts';
 import type { TopicFilter } from '../dissection/contract.ts';
 import { TOPIC } from '../schema/enums.ts';
@@ -6,8 +5,6 @@ import type { ResourceTest } from './resource-pattern.ts';
 
 /** 16 bytes in base64url. */
 const ID = /^[\w-]{21}[AQgw]$/;
-/** `Topic.LEGAL_CHARS`: anything else is a pattern. */
-const NAME = /^[\w.-]+$/;
 const TOPIC_TYPE = /^(topic|2):/i;
 const ANY_TYPE = /^[^/]*:/;
 /** A diagnostic names a few of them. */
@@ -18,8 +15,7 @@ export class TopicChoice implements TopicFilter {
   readonly #test: ResourceTest;
   /** Ids, names and patterns. */
   readonly #asked: readonly string[];
-  /** Those that an id alone can't be compared with. */
-  readonly #names: readonly string[];
+  readonly needsNames: boolean;
   readonly #unjudgedIds = new Set<string>();
   #unjudged = 0;
   #lastUnjudged: object | null = null;
@@ -27,7 +23,7 @@ export class TopicChoice implements TopicFilter {
   constructor(parts: readonly string[], test: ResourceTest) {
     this.#test = test;
     this.#asked = parts.filter((part) => TOPIC_TYPE.test(part) || !ANY_TYPE.test(part)).map((part) => part.replace(TOPIC_TYPE, ''));
-    this.#names = this.#asked.includes('*') ? [] : this.#asked.filter((part) => !ID.test(part) || part === part.toLowerCase());
+    this.needsNames = !this.#asked.includes('*') && this.#asked.some((part) => !ID.test(part) || part === part.toLowerCase());
   }
 
   /** Patterns are for names: `a*` would match ids by chance. */
@@ -42,11 +38,7 @@ export class TopicChoice implements TopicFilter {
 
   /** Whether the topic with this id might be asked for by its name. */
   needsNameOf(id: string): boolean {
-    return this.#names.length > 0 && !this.#asked.includes(id);
-  }
-
-  needsMoreThan(known: TopicNames): boolean {
-    return this.#names.some((name) => !NAME.test(name) || !known.hasName(name));
+    return this.needsNames && !this.#asked.includes(id);
   }
 
   /** An exchange wasn't chosen, and has an id without a name. */
@@ -57,14 +49,10 @@ export class TopicChoice implements TopicFilter {
     if (this.#unjudgedIds.size < REMEMBERED_IDS) this.#unjudgedIds.add(id);
   }
 
-  unjudged(known: TopicNames) {
+  unjudged(nameOf: (id: string) => string | null) {
     const ids = [...this.#unjudgedIds];
-    return ids.length === 0
-      ? null
-      : unjudgedExchanges(
-          this.#unjudged,
-          ids,
-          ids.filter((id) => this.has(known.get(id), id)),
-        );
+    if (ids.length === 0) return null;
+    const matching = ids.filter((id) => this.has(nameOf(id), id));
+    return unjudgedExchanges(this.#unjudged, ids, matching);
   }
 }

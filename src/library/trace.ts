@@ -44,6 +44,9 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
     namesTopics: true,
     report(diagnostics) {
       pass.report(diagnostics);
+      const { topics } = scope.cluster;
+      const unjudged = filter?.topics?.unjudged((id) => (topics.name(id) === id ? null : topics.name(id)));
+      if (unjudged) diagnostics.report(unjudged);
       if (tracer.stoppedAt === null) return;
       const when = isoTime(tracer.stoppedAt) ?? `packet ${tracer.stoppedAt.number}`;
       diagnostics.report({

@@ -1,0 +1,99 @@
+import test, { type ExecutionContext } from 'ava';
+import { apiNames, topicNameApis } from '../../src/schema/api-keys.ts';
+import { messages } from '../../src/schema/messages/messages.ts';
+import type { PlanNode } from '../../src/schema/plan.ts';
+import { Schemas } from '../../src/schema/schemas.ts';
+import { changed, range } from '../analysis/group-lab.ts';
+import { captureOf, type Said } from '../analysis/lab.ts';
+import { batch, fetch, idOf, produce, topicNames } from '../analysis/traffic-lab.ts';
+import { runCli } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
+import { unpackPage } from '../page/incident.ts';
+
+const records = [batch(3)];
+const writeById = (at: number, topic = 'orders') => produce(at, { [`${topic}-0`]: { records } }, { version: 13 });
+const readByName = (at: number, topic = 'orders') => fetch(at, { [`${topic}-0`]: {} }, { [`${topic}-0`]: { records } });
+const updateMetadata: Said = {
+  api: 6,
+  version: 7,
+  at: 2,
+  request: {
+    controllerId: 1,
+    controllerEpoch: 1,
+    brokerEpoch: 1,
+    topicStates: [{ topicName: 'orders', topicId: idOf('orders'), partitionStates: [] }],
+    liveBrokers: [],
+  },
+  response: { errorCode: 0 },
+};
+
+async function printed(t: ExecutionContext, args: readonly string[], says: readonly Said[]): Promise<string> {
+  return (await runCli([...args, scratchFile(t, 'a.pcap', captureOf({ says }))])).stdout;
+}
+
+const sources = {
+  'a later Metadata response': topicNames(2, 'orders'),
+  'a later UpdateMetadata request': updateMetadata,
+  'an identical batch': readByName(2),
+};
+
+for (const [source, naming] of Object.entries(sources)) {
+  const says = [writeById(1), naming];
+
+  test(`every view knows a topic name from ${source}`, async (t) => {
+    for (const filter of [[], ['--topic', 'orders'], ['--topic', 'ord*']]) {
+      t.regex(
+        await printed(t, ['traffic', '-f', 'ndjson', ...filter], says),
+        /"type":"flow".*"topic":"orders".*"writer"|"writer".*"topic":"orders"/,
+      );
+      t.regex(await printed(t, ['trace', '-f', 'table', ...filter], says), /Produce orders-0: 3 records/);
+      t.regex(await printed(t, ['--api', 'Produce', '-f', 'line', ...filter], says), /Produce orders-0: 3 records/);
+      t.regex(await printed(t, ['--api', 'Produce', '-f', 'tree', ...filter], says), /TopicId .*orders/);
+      const { exchanges, steps } = unpackPage(await printed(t, ['report', ...filter], says)).report;
+      for (const listed of [exchanges, steps]) t.regex(JSON.stringify(listed), /orders-0: 3 records/);
+    }
+    t.regex(await printed(t, ['show', '1', '--api', 'Produce', '-f', 'ndjson'], says), /"topicIdName":"orders"/);
+  });
+
+  test(`-w and summary choose exchanges by a topic name from ${source}`, async (t) => {
+    const extract = scratchFile(t, 'extract.pcapng', new Uint8Array());
+    await printed(t, ['--api', 'Produce', '--topic', 'orders', '-w', extract], says);
+    t.regex((await runCli(['--api', 'all', '-f', 'line', extract])).stdout, /^.* Produce .*3 records.*\n$/);
+    t.regex(await printed(t, ['summary', '--topic', 'orders', '-f', 'ndjson'], says), /"apiName":"Produce"/);
+  });
+}
+
+test('a name is not inferred from a batch if later traffic contradicts it', async (t) => {
+  // More than one piece of the file, so that reading ahead could pause.
+  const filler = range(50).map(() => topicNames(3, 'x'.repeat(30_000)));
+  const says = [writeById(1), readByName(2), ...filler, readByName(4, 'audit')];
+  t.regex(await printed(t, ['--api', 'Produce', '-f', 'line'], says), new RegExp(`Produce ${idOf('orders')}-0`));
+});
+
+test('a filter by name finds both ids of a topic that was created again', async (t) => {
+  const topic = { errorCode: 0, name: 'orders', topicId: idOf('second'), isInternal: false, partitions: [], topicAuthorizedOperations: 0 };
+  const renamed = changed(topicNames(3), {}, { topics: [topic] });
+  const filler = range(50).map(() => topicNames(2, 'x'.repeat(30_000)));
+  const says = [topicNames(0, 'orders'), writeById(1, 'second'), ...filler, renamed];
+  t.regex(await printed(t, ['--api', 'Produce', '--topic', 'orders', '-f', 'ndjson'], says), /"topicIdName":"orders"/);
+});
+
+test('trace warns of the exchanges that its topic filter leaves out for want of a name', async (t) => {
+  const args = ['trace', '--topic', 'orders', '-f', 'table'];
+  const pipe = await runCli([...args, '-'], { input: captureOf({ says: [writeById(1), topicNames(2, 'orders')] }) });
+  t.regex(pipe.stderr, new RegExp(`could not judge 1 exchange,.* add "topic:${idOf('orders')}"`));
+  const file = await runCli([...args, scratchFile(t, 'a.pcap', captureOf({ says: [writeById(1), writeById(2)] }))]);
+  t.regex(file.stderr, /could not judge 2 exchanges, whose topic ids had no name/);
+});
+
+test('topicNameApis lists the APIs with a struct that has the id and the name of a topic', (t) => {
+  const schemas = new Schemas();
+  schemas.add(messages);
+  const hasBoth = ({ fields }: PlanNode) => ['topicId', 'topicName'].every((wanted) => fields.some(({ role }) => role === wanted));
+  const plansOf = (api: number) =>
+    range(30).flatMap((version) => [schemas.plan(api, version, 'request'), schemas.plan(api, version, 'response')]);
+  t.deepEqual(
+    [...topicNameApis],
+    [...apiNames.keys()].filter((api) => plansOf(api).some((plan) => plan?.nodes.some(hasBoth))),
+  );
+});
