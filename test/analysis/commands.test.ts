@@ -6,10 +6,11 @@ import { scratchFile } from '../helpers/scratch.ts';
 import { alter, captureOf, describe } from './lab.ts';
 
 const incident = 'captures/incident-orders-retention.pcap.gz';
+const withRecords = 'captures/incident-max-message-bytes.pcap.gz';
 const FOLDER = join('test', 'golden', 'answers');
 const WIDE = { COLUMNS: '200' };
 
-/** What the commands print of the incident; UPDATE_GOLDEN=1 in the environment writes the files instead, to be reviewed. */
+/** What the commands print of the incidents; UPDATE_GOLDEN=1 in the environment writes the files instead, to be reviewed. */
 const goldens: readonly (readonly [file: string, words: readonly string[]])[] = [
   ['summary.ndjson', ['summary', '-f', 'ndjson', incident]],
   ['summary.txt', ['summary', '-f', 'table', incident]],
@@ -29,6 +30,10 @@ const goldens: readonly (readonly [file: string, words: readonly string[]])[] = 
   ],
   ['diff.ndjson', ['diff', '-f', 'ndjson', '--left', '@+20s', '--right', '@+150s', '--key', 'retention.ms,segment.bytes', incident]],
   ['diff.txt', ['diff', '-f', 'table', '--left', 'server:127.0.0.1:18092', '--right', 'server:127.0.0.1:18094', incident]],
+  ['traffic.ndjson', ['traffic', '-f', 'ndjson', withRecords]],
+  ['traffic.txt', ['traffic', '-f', 'table', withRecords]],
+  ['trace.ndjson', ['trace', '-f', 'ndjson', withRecords]],
+  ['trace.txt', ['trace', '-f', 'table', withRecords]],
 ];
 
 for (const [file, words] of goldens) {

@@ -174,7 +174,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'recordsError in the NDJSON has the position.',
   },
   'topic-id-unnamed': {
-    what: 'Fetch and Produce refer to topics by id from version 13, and the capture has no message with both the id and the name. A filter by name leaves such exchanges out.',
+    what: 'Fetch and Produce refer to topics by id from version 13, and neither a message nor an identical record batch gave the name of an id. A filter by name leaves such exchanges out.',
     routineWhen: 'The capture is shorter than metadata.max.age.ms, five minutes by default.',
     action:
       'Look up the id with kafka-topics --describe, and filter with --resource topic:ID. To have the names filled in, ' +
