@@ -303,7 +303,7 @@ export function closeReason(cause: CloseCause): Reason {
 
 /** What is known of a connection whose client sends that direction. */
 export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnection {
-  const { proxiedFor, headerBytes, twin, tls, certificateName } = tcp;
+  const { proxiedFor, headerBytes, twin, tls, certificateName, serverName } = tcp;
   // Not spread from parts, most of them empty: `npm run bench -- --only many`.
   const connection: { -readonly [Fact in keyof KafkaConnection]: KafkaConnection[Fact] } = {
     stream: tcp.stream,
@@ -317,5 +317,6 @@ export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnec
   if (twin) connection.twin = { stream: twin.stream, client: twin.endpoint(client), server: twin.endpoint((1 - client) as Direction) };
   if (tls !== undefined) connection.tls = tls;
   if (certificateName !== undefined) connection.certificateName = certificateName;
+  if (serverName !== undefined) connection.serverName = serverName;
   return connection;
 }

@@ -26,6 +26,8 @@ export interface KafkaConnection extends ConnectionName {
   readonly tls?: Encryption;
   /** Whom a certificate says the client is; null where it showed none, absent where that isn't known. */
   readonly certificateName?: string | null;
+  /** The name that the client asked for in its TLS handshake (SNI). */
+  readonly serverName?: string;
 }
 
 /** Why an exchange isn't complete. */

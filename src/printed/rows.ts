@@ -131,8 +131,10 @@ export interface FindingRow {
   readonly type: 'finding';
   readonly code: FindingCode;
   readonly severity: FindingSeverity;
-  /** One sentence that needs no other row. Names from the capture stand in double quotes, as JSON has them. */
+  /** A few short sentences that need neither the title nor another row. Names from the capture stand in double quotes, as JSON has them. */
   readonly text: string;
+  /** What was observed, in about a dozen words. Absent only in rows that an earlier release wrote. */
+  readonly title?: string;
   readonly count: Count;
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
@@ -141,6 +143,8 @@ export interface FindingRow {
   readonly capture?: string;
   readonly client?: string;
   readonly server?: string;
+  /** The name that clients asked `server` for in their TLS handshakes. Several brokers may share one address. */
+  readonly serverName?: string;
   readonly clientId?: string | null;
   readonly principal?: Principal;
   readonly resourceTypeName?: string;

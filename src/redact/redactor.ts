@@ -64,7 +64,7 @@ export class Redactor {
   }
 
   connection(connection: KafkaConnection): KafkaConnection {
-    const { client, server, proxiedFor, twin } = connection;
+    const { client, server, proxiedFor, twin, serverName } = connection;
     return {
       ...connection,
       client: this.#pseudonyms.endpoint(client),
@@ -72,6 +72,7 @@ export class Redactor {
       ...(twin === undefined
         ? {}
         : { twin: { ...twin, client: this.#pseudonyms.endpoint(twin.client), server: this.#pseudonyms.endpoint(twin.server) } }),
+      ...(serverName === undefined ? {} : { serverName: this.#pseudonyms.host(serverName) }),
       ...(proxiedFor === undefined ? {} : { proxiedFor: this.#pseudonyms.endpoint(proxiedFor) }),
     };
   }

@@ -62,6 +62,8 @@ export interface TcpConnection {
   readonly headerBytes?: number;
   /** Whom that header names as the client: `203.0.113.24:51544`. */
   readonly proxiedFor?: string;
+  /** The name that the client asked for in its TLS handshake (SNI). */
+  readonly serverName?: string;
   /** From now on another sink takes what comes; absent where that can't be. */
   passTo?(sink: StreamSink): void;
 }

@@ -25,12 +25,29 @@ export function filterWords(filter: object): OptionWords[] {
 
 /** A command with more options. One that it has already stays as it is; a resource is one option, however it is spelt. */
 export function withOptions(words: readonly string[], options: readonly OptionWords[]): string[] {
-  const kindOf = (word: string) => word.replace(/=.*/s, '').replace(/^--(topic|group)$/, '--resource');
-  const present = new Set(words.map(kindOf));
-  const added = options.filter(([option]) => !present.has(kindOf(option)));
-  const spelt = ([option, value]: OptionWords) =>
-    value === undefined ? [option] : value[0] === '-' ? [`${option}=${value}`] : [option, value];
-  return [...words, ...added.flatMap(spelt)];
+  return [
+    ...words,
+    ...spelt(
+      withoutOptions(
+        options,
+        words.map((word) => [word]),
+      ),
+    ),
+  ];
+}
+
+/** The options that are not among `present`. */
+export function withoutOptions(options: readonly OptionWords[], present: readonly OptionWords[]): OptionWords[] {
+  const kindOf = ([option]: OptionWords) => option.replace(/=.*/s, '').replace(/^--(topic|group)$/, '--resource');
+  const kinds = new Set(present.map(kindOf));
+  return options.filter((option) => !kinds.has(kindOf(option)));
+}
+
+/** As arguments. A value that begins with a dash would be taken for an option. */
+export function spelt(options: readonly OptionWords[]): string[] {
+  return options.flatMap(([option, value]) =>
+    value === undefined ? [option] : value[0] === '-' ? [`${option}=${value}`] : [option, value],
+  );
 }
 
 /** `--topic TOPIC` for `--topic orders`. */

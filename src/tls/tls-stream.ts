@@ -347,6 +347,7 @@ export class TlsStream implements StreamSink {
     const { suite, version } = this.#session;
     const isWhole = this.#session.client !== null;
     const certificateName = this.#certificateName;
+    const serverName = this.#session.client?.serverName;
     return {
       stream: tcp.stream,
       opener: tcp.opener,
@@ -355,6 +356,7 @@ export class TlsStream implements StreamSink {
       redirected: tcp.redirected ?? null,
       tls: { version: versionNames.get(version ?? 0) ?? '', cipher: suite?.name ?? '' },
       ...(certificateName === undefined ? {} : { certificateName }),
+      ...(serverName ? { serverName } : {}),
       ...(tcp.proxiedFor === undefined ? {} : { proxiedFor: tcp.proxiedFor }),
       seqAt: (direction, offset) => {
         const streamOffset = this.#sides[direction].places.streamOffset(offset);

@@ -1,11 +1,12 @@
 import test from 'ava';
 import { Cluster } from '../../src/analysis/model/cluster.ts';
+import { Server } from '../../src/analysis/model/server.ts';
 import { noBatches } from '../../src/decode/records/batch-headers.ts';
 import { MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS, MAX_PRODUCERS } from '../../src/limits.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
 const client = new Cluster().clients.of('worker', '10.0.0.9');
-const origin = { client, endpoint: '10.0.0.9:40000', principal: null, server: '10.0.0.1:9092', apiKey: 0, first: at, last: at };
+const origin = { client, endpoint: '10.0.0.9:40000', principal: null, server: new Server('10.0.0.1:9092'), apiKey: 0, first: at, last: at };
 
 test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) => {
   const { groups, limits } = new Cluster();

@@ -2,16 +2,17 @@ import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
 import { indexed } from '../../printed/grouped.ts';
 import { type Message, message } from '../../printed/message.ts';
 import type { Instant } from '../../printed/time.ts';
+import { captureLosses, pathFacts, tcpConnections } from '../entities/connections.ts';
 import { elapsed, spanOf } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
+import type { Server } from '../model/server.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { type Interval, Intervals, interval } from './intervals.ts';
-import { captureLosses, pathFacts, tcpConnections } from './tcp.ts';
 
 /** A server, or with `endpoint` one connection to it. An {@link Origin} is its connection. */
 export interface Place {
-  readonly server: string;
+  readonly server: Server;
   readonly endpoint?: string;
 }
 
@@ -43,16 +44,16 @@ export const wouldShowClosing = derived((cluster) => tcpConnections(cluster).som
 const pathsByServer = derived((cluster) => indexed(pathFacts(cluster), ({ server }) => server));
 
 /** A wait or a reset in words: `blamed` on the server if the capture would have shown a network fault, else only what was `seen`. */
-export function attributed(cluster: Cluster, server: string, { blamed, seen }: Record<'blamed' | 'seen', Message>): Message {
+export function attributed(cluster: Cluster, server: Server, { blamed, seen }: Record<'blamed' | 'seen', Message>): Message {
   // An extract lacks the ACKs, retransmissions and TTLs that show whose turn a wait was, and who sent a reset.
   const isBlind = pathsByServer(cluster)
-    .get(server)
+    .get(server.address)
     ?.every(({ toServer, toClient }) => !toServer.isSeen && !toClient.isSeen);
   return isBlind ? message`${seen}: the capture lacks the TCP evidence to tell the broker from the network` : blamed;
 }
 
 /** The end of the captures, or of this server's if those of other hosts go on. */
-export function capturedUntil(cluster: Cluster, server: string): Instant | null {
+export function capturedUntil(cluster: Cluster, server: Server): Instant | null {
   return capturedSpans(cluster).get(server)?.last ?? cluster.capture.end;
 }
 
@@ -62,7 +63,7 @@ export const lacksPackets = derived((cluster) => {
   return lost['tcp-gap'] !== undefined || lost['packets-dropped'] !== undefined;
 });
 
-function hasHole({ connections }: Cluster, endpoint: string, server: string, [from, to]: Interval): boolean {
+function hasHole({ connections }: Cluster, endpoint: string, server: Server, [from, to]: Interval): boolean {
   return connections.holes
     .of(endpoint, server)
     .map((hole) => interval(hole.from, hole.to))
@@ -74,7 +75,7 @@ const blindTimes = derived((cluster) => {
   const { connections, servers } = cluster;
   const holed = indexed(connections.holes.connections(), ({ server }) => server);
   const late = indexed(connections.late.values(), ({ origin }) => origin.server);
-  const blind = new Map<string, Intervals<Interval>>();
+  const blind = new Map<Server, Intervals<Interval>>();
   for (const [server, silences] of indexed(servers.silences(), (each) => each.server)) {
     if (servers.of(server).lastResponse === null) continue;
     const holes = new Intervals(holed.get(server)?.flatMap((each) => each.holes) ?? [], ({ from, to }) => interval(from, to));

@@ -33,7 +33,7 @@ interface Counted {
 }
 
 export type Harm = (Blocked | Counted) & {
-  /** A clause for the sentence of a cause that has no harm of its own: `group "a" fell 500 records behind`. */
+  /** A sentence for the text of a cause that has no harm of its own: `group "a" fell 500 records behind`. */
   readonly effect?: Message;
 };
 

@@ -1,4 +1,3 @@
-import { message } from '../../printed/message.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../timings.ts';
 import { compareHarm, type Harm } from './harm.ts';
 import { type Interval, Intervals, interval } from './intervals.ts';
@@ -64,5 +63,5 @@ function ordered(siblings: readonly Linked[]): Linked[] {
 
 function withHarm(cause: Finding, harm: Harm | null | undefined): Finding {
   if (!harm || compareHarm(cause.harm, harm) <= 0) return cause;
-  return { ...cause, harm, message: cause.harm || !harm.effect ? cause.message : message`${cause.message}; ${harm.effect}` };
+  return { ...cause, harm, text: [...(cause.text ?? [cause.message]), !cause.harm && harm.effect] };
 }

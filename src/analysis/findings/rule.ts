@@ -3,43 +3,76 @@ import type { FindingCode } from '../../printed/findings.ts';
 import type { Message } from '../../printed/message.ts';
 import type { FindingRow } from '../../printed/rows.ts';
 import type { Instant } from '../../printed/time.ts';
+import type { Broker } from '../entities/brokers.ts';
+import type { Group } from '../entities/groups.ts';
+import type { Topic } from '../entities/topics.ts';
 import { spanOf } from '../instants.ts';
-import type { Origin } from '../model/clients.ts';
+import type { Client, Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NamedResource } from '../model/errors.ts';
+import type { Server } from '../model/server.ts';
+import type { Evidence } from './evidence.ts';
 import type { Harm } from './harm.ts';
 
 /** Finds one kind of thing. */
 export interface Rule {
   readonly code: FindingCode;
-  /** Whole sentences, for `explain CODE` and the manual. */
-  readonly docs: { readonly what: string; readonly routineWhen: string; readonly action: string };
+  /** For `explain CODE` and the manual: a name in Kafka's words, and whole sentences. */
+  readonly docs: { readonly title?: string; readonly what: string; readonly routineWhen: string; readonly action: string };
   /** Codes of the findings that can explain this one, the best explanation first. */
   readonly causedBy?: readonly FindingCode[];
   find(cluster: Cluster): Iterable<Finding>;
 }
 
-/** What a cause and its symptom have in common: an object of the model, or a key from {@link subject}. */
-export type Subject = object | string;
+/** What a cause and its symptom have in common: an entity, or another object of the model. */
+export type Subject = object;
 
-export function subject(kind: 'broker' | 'server' | 'topic' | 'partition' | 'group', ...names: readonly (string | number)[]): Subject {
-  return [kind, ...names].join(' ');
+/** Who and what a finding concerns. Filters, the page and suggested commands go by this, never by its words. */
+export interface About {
+  readonly brokers?: readonly Broker[];
+  readonly servers?: readonly Server[];
+  readonly topics?: readonly Topic[];
+  readonly groups?: readonly Group[];
+  readonly clients?: readonly Pick<Client, 'id' | 'host'>[];
+  /** Client hosts whose client ids aren't known. */
+  readonly hosts?: readonly string[];
+  /** Other resources: users, ACLs, broker configs. */
+  readonly resources?: readonly NamedResource[];
+  /** Error codes. */
+  readonly errors?: readonly number[];
+  readonly configKeys?: readonly string[];
 }
 
-export interface Finding extends Pick<FindingRow, 'client' | 'server' | 'clientId' | 'principal' | 'resourceTypeName' | 'resourceName'> {
-  readonly message: Message;
-  /** A clause on why the capture can't tell whether it is a problem. It is said unless the finding has harm or a cause. */
+/** Each without its full stop; those that are false or null are left out. */
+export type Sentences = readonly (Message | false | null | undefined)[];
+
+/** What a rule found, as data: render.ts makes its words. The members that a row has too name the first client and server that it concerns. */
+export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'principal' | 'resourceTypeName' | 'resourceName'> {
+  readonly server?: Server;
+  /** What was observed, in about a dozen words. */
+  readonly title?: Message;
+  /** The facts, and then the cause, with the strength that the evidence has. */
+  readonly text?: Sentences;
+  /** LEGACY */
+  readonly message?: Message;
+  /** A sentence on why the capture can't tell whether it is a problem. It is said unless the finding has harm or a cause. */
   readonly doubt?: Message | null;
+  readonly about?: About;
+  /** Broker and topic configs that bear on it. Their values are added to the text where the capture has them. */
+  readonly showValuesOf?: readonly string[];
   readonly count: number;
   /** The packet with which it began, or a time where there is none. */
   readonly first: PacketPosition | Instant | null;
   readonly last: Instant | null;
   /** A packet of the exchange that proves it, where `first` is none: the last commit of a group that stopped, for example. */
   readonly proof?: PacketPosition | null;
-  /** Arguments of a command that shows the evidence: see.ts builds them. */
-  readonly see: readonly string[];
+  /** What the suggested command shows; null for none. */
+  readonly evidence?: Evidence | null;
+  /** LEGACY */
+  readonly see?: readonly string[];
   /** With harm it is a problem, else a notice. */
   readonly harm?: Harm | null;
+  /** What it may share with its causes and symptoms. */
   readonly subjects?: readonly Subject[];
   /** Where the rule knows the mechanism: subjects that only the cause has. Otherwise a cause must share a subject and span the beginning. */
   readonly explainedBy?: readonly Subject[];

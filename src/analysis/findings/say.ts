@@ -1,10 +1,16 @@
 import { hostOf } from '../../printed/address.ts';
+import { indexed, unique } from '../../printed/grouped.ts';
 import { type Message, message, messageText, omitted, plain, term, typed } from '../../printed/message.ts';
 import { apiNames } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
 import * as quantities from '../../text/quantities.ts';
+import { type Broker, brokerAt } from '../entities/brokers.ts';
+import type { Group } from '../entities/groups.ts';
+import type { Partition, Topic } from '../entities/topics.ts';
 import type { Client, Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Server } from '../model/server.ts';
 
 // The parts of findings' sentences.
 
@@ -12,12 +18,24 @@ const LISTED = 3;
 /** Default ids of client libraries. They decide how a client is described, never a verdict. */
 const DEFAULT_ID = /^(adminclient|consumer|producer|rdkafka|sarama|kgo|kafkajs|kafka-python|aiokafka|segmentio|kafka-node-client)\b/;
 
-export const topic = (name: string) => typed('topic', name);
-export const group = (name: string) => typed('group', name);
+/** LEGACY */
+export const topicName = (name: string) => typed('topic', name);
+/** LEGACY */
+export const groupName = (name: string) => typed('group', name);
 export const principal = (name: string) => typed('principal', name);
 /** Any other text from the capture: an error message, a transactional id. */
 export const quoted = (text: string) => typed('text', text);
 export const endpoint = (address: string) => typed('endpoint', address, address);
+/** `10.0.0.3:9092`; `b2.example.com at 10.0.0.3:9092` where the address has several TLS server names. */
+export function server({ address, name, isShared }: Server): Message {
+  return isShared && name !== null ? message`${typed('host', name, safeName(name))} at ${endpoint(address)}` : endpoint(address);
+}
+
+/** Without quotes where it can't be taken for our own words. */
+function safeName(name: string): string {
+  return /^[\w.:@/=-]+$/.test(name) ? name : JSON.stringify(name);
+}
+
 /** An address without its port. */
 export const host = (address: string) => typed('host', hostOf(address), hostOf(address));
 export const api = (apiKey: number) => plain(codeName(apiNames, apiKey));
@@ -30,7 +48,7 @@ export function clientId(id: string | null): Message {
   return id === null ? plain('a client without an id') : typed('client', id);
 }
 
-/** `"terraform"`; with principal and host where the id names nobody: `"adminclient-1" ("User:alice", 10.0.0.8)`. */
+/** LEGACY `"terraform"`; with principal and host where the id names nobody: `"adminclient-1" ("User:alice", 10.0.0.8)`. */
 export function sender({
   client,
   principal: user,
@@ -43,39 +61,119 @@ export function sender({
   return message`${clientId(client.id)} (${login}${host(client.host)})`;
 }
 
-/** Like {@link sender}, but always with the principal, where it is known. */
+/** LEGACY Like {@link sender}, but always with the principal, where it is known. */
 export function user(origin: Origin): Message {
   const { client, principal: name } = origin;
   return name === null || !client.id || DEFAULT_ID.test(client.id) ? sender(origin) : message`${clientId(client.id)} (${principal(name)})`;
 }
 
-/** The ids of the clients that sent some requests. */
-export function clients(origins: readonly Origin[]): Message {
+/** LEGACY The ids of the clients that sent some requests. */
+export function clientIds(origins: readonly Origin[]): Message {
   return listed([...new Set(origins.map(({ client }) => client.id))].map(clientId));
 }
 
-/** `broker 3 (10.0.0.3:9092)`, or as much of it as is known. */
-export function broker(nodeId: number | null, server?: string): Message {
-  if (server === undefined) return message`broker ${nodeId === null ? '?' : node(nodeId)}`;
-  return nodeId === null ? endpoint(server) : message`broker ${node(nodeId)} (${endpoint(server)})`;
+/** LEGACY `broker 3 (10.0.0.3:9092)`, or as much of it as is known. */
+export function brokerNode(nodeId: number | null, at?: Server): Message {
+  if (at === undefined) return message`broker ${nodeId === null ? '?' : node(nodeId)}`;
+  return nodeId === null ? server(at) : message`broker ${node(nodeId)} (${server(at)})`;
 }
 
-/** `partition 2 of topic "a"`, `6 partitions of topic "a"`, `9 partitions of 3 topics` */
-export function partitions(all: readonly { readonly topic: string; readonly partition: number }[]): Message {
+/** LEGACY `partition 2 of topic "a"`, `6 partitions of topic "a"`, `9 partitions of 3 topics` */
+export function partitionsByName(all: readonly { readonly topic: string; readonly partition: number }[]): Message {
   const [first = '', ...others] = new Set(all.map((each) => each.topic));
   const { size } = new Set(all.map((each) => `${each.partition} ${each.topic}`));
   const which = size === 1 ? message`partition ${all[0]?.partition ?? 0}` : counted(size, 'partition');
-  const topics = message`${counted(others.length + 1, 'topic')}${omitted([first, ...others].map(topic))}`;
+  const topics = message`${counted(others.length + 1, 'topic')}${omitted([first, ...others].map(topicName))}`;
   return message`${which} of ${others.length === 0 ? resource('TOPIC', first) : topics}`;
 }
 
-/** `topic "orders"`, `broker "1"`, `all brokers`. */
+/** `topic "orders"`, `broker 1`, `all brokers`. */
 export function resource(typeName: string, name: string): Message {
   if (typeName === 'BROKER' && name === '') return plain('all brokers');
   if (typeName.startsWith('UNKNOWN')) return message`resource ${typed('resource', name)} of unknown type`;
   const kind = typeName === 'TOPIC' ? 'topic' : typeName === 'GROUP' ? 'group' : typeName === 'USER' ? 'user' : 'resource';
   const isNodeId = typeName.startsWith('BROKER') && /^\d+$/.test(name);
-  return message`${plain(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? message`"${node(name)}"` : typed(kind, name)}`;
+  return message`${plain(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? node(name) : typed(kind, name)}`;
+}
+
+/** `client "till"`; with its host where the id names nobody: `client "rdkafka" on 10.0.0.8`. */
+export function client({ id, host: address }: Pick<Client, 'id' | 'host'>): Message {
+  if (!id) return message`a client without an id on ${host(address)}`;
+  return message`client ${clientId(id)}${DEFAULT_ID.test(id) ? message` on ${host(address)}` : ''}`;
+}
+
+/** `client "a"`, `clients "a" and "b"`; `client "a" on 3 hosts`. */
+export function clients(all: readonly Pick<Client, 'id' | 'host'>[]): Message {
+  const byId = [...indexed(all, ({ id }) => id).values()];
+  const names = byId.map((same) => {
+    const hosts = unique(same, (each) => each.host).map(host);
+    const { id } = same[0];
+    const where = hosts.length > 2 ? message`${hosts.length} hosts${omitted(hosts)}` : listed(hosts);
+    if (!id) return message`(no id) on ${where}`;
+    return DEFAULT_ID.test(id) || (hosts.length > 1 && byId.length === 1) ? message`${clientId(id)} on ${where}` : clientId(id);
+  });
+  return message`${plural(byId.length, 'client')} ${listed(names)}`;
+}
+
+/** Who changed something: `client "terraform" (User:ops)`. Any client may choose its id, so the principal is said wherever there is one. */
+export function actor({
+  client: sender,
+  principal: name,
+}: {
+  readonly client: Pick<Client, 'id' | 'host'>;
+  readonly principal: string | null;
+}): Message {
+  const isKnown = name !== null && name !== 'User:ANONYMOUS';
+  return isKnown ? message`${client(sender)} (${typed('principal', name, safeName(name))})` : client(sender);
+}
+
+/** `topic "orders"`; `topic id "W3Am…"` where the capture lacks the name. */
+export function topic({ name, isUnnamed }: Topic): Message {
+  return message`topic ${isUnnamed ? 'id ' : ''}${typed('topic', name)}`;
+}
+
+/** `topic "a"`, `topics "a", "b", "c" and 7 more` */
+export function topics(all: readonly Topic[]): Message {
+  const each = [...new Set(all)];
+  if (each.some(({ isUnnamed }) => isUnnamed)) return listed(each.map(topic));
+  return message`${plural(each.length, 'topic')} ${listed(each.map(({ name }) => typed('topic', name)))}`;
+}
+
+/** `partition 2 of topic "a"`, `partitions 0 and 2 of topic "a"`, `6 partitions of topic "a"`, `9 partitions of 3 topics` */
+export function partitions(all: readonly Partition[]): Message {
+  const each = [...new Set(all)];
+  const [first, ...others] = unique(each, (partition) => partition.topic);
+  if (first === undefined) return plain('no partition');
+  if (others.length > 0) return message`${counted(each.length, 'partition')} of ${counted(others.length + 1, 'topic')}`;
+  const indexes = each.map(({ index }) => index).sort((one, other) => one - other);
+  const which =
+    each.length > LISTED
+      ? counted(each.length, 'partition')
+      : message`${plural(each.length, 'partition')} ${listed(indexes.map((index) => message`${index}`))}`;
+  return message`${which} of ${topic(first)}`;
+}
+
+/** `group "billing"` */
+export function group({ id }: Pick<Group, 'id'>): Message {
+  return message`group ${typed('group', id)}`;
+}
+
+/** `broker 3`; `broker 10.0.0.3:9092` where its node id isn't known. */
+export function broker({ nodeId, servers }: Broker): Message {
+  return message`broker ${nodeId === null ? listed(servers.map(server)) : node(nodeId)}`;
+}
+
+/** `broker 1`, `brokers 1 and 2` */
+export function brokers(all: readonly Broker[]): Message {
+  const each = [...new Set(all)].sort((one, other) => (one.nodeId ?? Number.MAX_VALUE) - (other.nodeId ?? Number.MAX_VALUE));
+  return message`${plural(each.length, 'broker')} ${listed(each.flatMap(({ nodeId, servers }) => (nodeId === null ? servers.map(server) : [node(nodeId)])))}`;
+}
+
+/** `broker 3 (10.0.0.3:9092)`, `broker 10.0.0.3:9092`; `server 10.0.0.3:9093` where nothing proves it a broker. Titles omit the address if they can. */
+export function listener(cluster: Cluster, at: Server, form: 'full' | 'short' = 'full'): Message {
+  const { nodeId } = brokerAt(cluster, at);
+  if (nodeId === null) return message`${cluster.servers.states.has(at) ? 'broker' : 'server'} ${server(at)}`;
+  return message`broker ${node(nodeId)}${form === 'full' ? message` (${server(at)})` : ''}`;
 }
 
 /** `once`, `24 times` */

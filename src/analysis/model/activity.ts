@@ -2,6 +2,7 @@ import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_CHART_SERIES } from '../../limits.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Counter, Resolution } from './series.ts';
+import type { Server } from './server.ts';
 
 /** Most intervals of the page's time axis. */
 export const AXIS_INTERVALS = 128;
@@ -61,7 +62,7 @@ export class Activity {
   start: PacketPosition | null = null;
   end: PacketPosition | null = null;
   readonly #resolution = new Resolution();
-  readonly servers = new SeriesMap<string, ServerActivity>(() => ({
+  readonly servers = new SeriesMap<Server, ServerActivity>(() => ({
     latency: new LatencySeries(),
     responses: new Counter(this.#resolution),
     isController: false,

@@ -1,6 +1,6 @@
 import { MAX_TOPIC_NAMES } from '../../limits.ts';
-import { hostOf } from '../../printed/address.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import type { Server } from './server.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
 /** A power of two. One match is enough, so a batch that is overwritten before it is fetched costs nothing. */
@@ -18,7 +18,7 @@ interface Slot {
   checksum: number;
   offset: number;
   partition: number;
-  server: string;
+  server: Server;
   name: string | null;
   id: string | null;
 }
@@ -76,8 +76,8 @@ export class BatchNames {
   }
 }
 
-function isSameHost(one: string, other: string): boolean {
-  return one === other || hostOf(one) === hostOf(other);
+function isSameHost(one: Server, other: Server): boolean {
+  return one.host === other.host;
 }
 
 function assign(map: Map<string, string | null>, key: string, value: string): void {

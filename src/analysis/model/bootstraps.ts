@@ -3,6 +3,7 @@ import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT, MAX_SUMMARY_R
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { Lookups } from './lookups.ts';
+import type { Server } from './server.ts';
 
 /** A client that asked where the brokers are, and for nothing else. */
 export interface Bootstrap {
@@ -43,12 +44,12 @@ export class Identities<Key> extends BoundedMap<Key, Sightings> {
 export class Bootstraps {
   readonly unfinished: BoundedMap<Client, Bootstrap>;
   /** Servers that served a client of another host beyond its bootstrap. */
-  readonly reached: BoundedMap<string, true>;
+  readonly reached: BoundedMap<Server, true>;
   /** Addresses that one Metadata response advertises for several brokers. */
   readonly sharedAddresses: BoundedMap<string, { readonly nodeIds: readonly number[]; readonly origin: Origin }>;
   readonly lookups: Lookups;
-  readonly brokersAt: Identities<string>;
-  readonly clustersAt: Identities<string>;
+  readonly brokersAt: Identities<Server>;
+  readonly clustersAt: Identities<Server>;
   readonly clustersOf: Identities<Client>;
 
   constructor(limits: Limits) {

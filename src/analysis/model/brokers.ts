@@ -2,11 +2,12 @@ import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
 import { isIP } from '../../platform/node.ts';
 import { hostOf, portOf } from '../../printed/address.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import type { Server } from './server.ts';
 
 const LOCALHOST = ['127.0.0.1', '::1'];
 
 /** A node of a cluster with all its listeners, or just an address where the capture doesn't show the node. */
-export interface Broker {
+export interface BrokerIdentity {
   /** Unique over all clusters. */
   readonly id: string;
   /** The node id as text, else the address. */
@@ -30,90 +31,102 @@ export class Brokers {
   readonly clusterIds: BoundedMap<string, number>;
   #clusterCount = 0;
   /** The cluster that each server said it is of. */
-  readonly #members: BoundedMap<string, string>;
-  readonly #byAddress: BoundedMap<string, Broker>;
+  readonly #members: BoundedMap<Server, string>;
+  readonly #byAddress: BoundedMap<string, BrokerIdentity>;
   /** Listeners that are advertised by host name, by `node:port`. */
-  readonly #named: BoundedMap<string, Broker>;
+  readonly #named: BoundedMap<string, BrokerIdentity>;
+  /** The same by `name:port`; null where several nodes advertise that. */
+  readonly #byName: BoundedMap<string, BrokerIdentity | null>;
+  /** Servers that described the configs of a node. */
+  readonly #describers: BoundedMap<Server, BrokerIdentity>;
   /** Hosts of the listeners that are advertised by address, by `node host`. */
-  readonly #hosts: BoundedMap<string, Broker>;
+  readonly #hosts: BoundedMap<string, BrokerIdentity>;
   /** The only node that is advertised on a host; null where there are several. */
-  readonly #soleNodes: BoundedMap<string, Broker | null>;
+  readonly #soleNodes: BoundedMap<string, BrokerIdentity | null>;
   /** Servers that accepted or served records, which controllers don't. */
-  readonly recordServers: BoundedMap<string, true>;
+  readonly recordServers: BoundedMap<Server, true>;
   /** Null for a server that served the partitions of several leaders. */
-  readonly #leaders: BoundedMap<string, Broker | null>;
+  readonly #leaders: BoundedMap<Server, BrokerIdentity | null>;
 
   constructor(limits: Limits) {
-    const textOf = ({ clusterId }: Broker) => textLength(clusterId);
+    const textOf = ({ clusterId }: BrokerIdentity) => textLength(clusterId);
     this.clusterIds = new BoundedMap(limits, 'clusters', MAX_BROKER_ADDRESSES);
     this.#byAddress = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
-    this.#members = new BoundedMap<string, string>(limits, 'listeners', MAX_BROKER_ADDRESSES, textLength);
+    this.#members = new BoundedMap<Server, string>(limits, 'listeners', MAX_BROKER_ADDRESSES, textLength);
     this.#hosts = new BoundedMap(limits, 'hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
     this.#soleNodes = new BoundedMap(limits, 'hosts of brokers', MAX_BROKER_ADDRESSES, (node) => textLength(node?.clusterId));
     this.recordServers = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
     this.#leaders = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
+    this.#byName = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, (node) => textLength(node?.clusterId));
+    this.#describers = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
     this.#named = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
   }
 
   advertised({ clusterId, nodeId, host, port }: Listener): void {
     if (clusterId !== null) this.#noteCluster(clusterId);
-    const note = (brokers: Map<string, Broker>, key: string) => {
+    const note = (brokers: Map<string, BrokerIdentity>, key: string) => {
       if (clusterId !== null || !brokers.has(key)) brokers.set(key, nodeOf(clusterId, nodeId));
     };
-    if (isIP(host) === 0) note(this.#named, `${nodeId}:${port}`);
+    const noteSole = (brokers: BoundedMap<string, BrokerIdentity | null>, key: string) => {
+      const sole = brokers.ensure(key, () => nodeOf(clusterId, nodeId));
+      if (sole?.nodeId !== nodeId || !mayBeSame(sole.clusterId, clusterId)) brokers.set(key, null);
+    };
+    if (isIP(host) === 0) {
+      note(this.#named, `${nodeId}:${port}`);
+      noteSole(this.#byName, `${host.toLowerCase()}:${port}`);
+    }
     for (const ip of host === 'localhost' ? LOCALHOST : [host]) {
       if (isIP(ip) === 0) continue;
       note(this.#byAddress, endpointOf(ip, port));
       const address = hostOf(endpointOf(ip, port));
       note(this.#hosts, `${nodeId} ${address}`);
-      const sole = this.#soleNodes.ensure(address, () => nodeOf(clusterId, nodeId));
-      if (sole?.nodeId !== nodeId || !mayBeSame(sole.clusterId, clusterId)) this.#soleNodes.set(address, null);
+      noteSole(this.#soleNodes, address);
     }
   }
 
   /** A server named its cluster, or accepted a request that does. */
-  memberOf(server: string, clusterId: string): void {
+  memberOf(server: Server, clusterId: string): void {
     this.#noteCluster(clusterId);
     this.#members.set(server, clusterId);
   }
 
   /** Null where the capture doesn't show it. */
-  clusterOf(server: string): string | null {
-    return this.#members.get(server) ?? this.#byAddress.get(server)?.clusterId ?? this.#inferred(server)?.clusterId ?? null;
+  clusterOf(server: Server): string | null {
+    return this.#members.get(server) ?? this.#stated(server)?.clusterId ?? this.#inferred(server)?.clusterId ?? null;
   }
 
   /** A server described the configs of a broker, which only that broker does (`ConfigHelper`). */
-  answersFor(server: string, nodeId: string): void {
-    const named = this.#named.get(`${nodeId}:${portOf(server)}`);
-    if (named !== undefined && !this.#byAddress.has(server)) this.#byAddress.set(server, named);
+  answersFor(server: Server, nodeId: string): void {
+    const named = this.#named.get(`${nodeId}:${server.port}`);
+    if (named !== undefined && !this.#describers.has(server)) this.#describers.set(server, named);
   }
 
   /** The broker at an address, by what is known so far: ask in queries, not while reading. */
-  of(server: string): Broker {
-    const node = this.#byAddress.get(server);
-    if (node === undefined) return { id: server, name: server, nodeId: null, clusterId: null };
+  of(server: Server): BrokerIdentity {
+    const node = this.#stated(server);
+    if (node === undefined) return { id: String(server), name: server.address, nodeId: null, clusterId: null };
     // UpdateMetadata has no cluster id, but another listener of the node may.
-    return node.clusterId === null ? (this.#hosts.get(`${node.nodeId} ${hostOf(server)}`) ?? node) : node;
+    return node.clusterId === null ? (this.#hosts.get(`${node.nodeId} ${server.host}`) ?? node) : node;
   }
 
   /**
    * A server did what only the leader of a partition does. That identifies a listener that is advertised by host name, and a further one on
    * a node's host. A proxy or a WarpStream agent does it for any leader, and so is no node.
    */
-  leadsAt(server: string, nodeId: number): void {
+  leadsAt(server: Server, nodeId: number): void {
     const known = this.#leaders.get(server);
-    const node = this.#named.get(`${nodeId}:${portOf(server)}`) ?? this.#hosts.get(`${nodeId} ${hostOf(server)}`) ?? null;
+    const node = this.#named.get(`${nodeId}:${server.port}`) ?? this.#hosts.get(`${nodeId} ${server.host}`) ?? null;
     this.#leaders.set(server, known === undefined || known?.nodeId === nodeId ? node : null);
   }
 
   /** The node at an address, also where only its work shows it. */
-  nodeAt(server: string): number | null {
-    return this.#byAddress.get(server)?.nodeId ?? this.#inferred(server)?.nodeId ?? null;
+  nodeAt(server: Server): number | null {
+    return this.#stated(server)?.nodeId ?? this.#inferred(server)?.nodeId ?? null;
   }
 
-  /** An address of a node, if the capture shows only one cluster. */
-  addressOf(nodeId: number): string | undefined {
-    return this.clusterIds.size > 1 ? undefined : [...this.#byAddress.keys()].find((server) => this.nodeAt(server) === nodeId);
+  /** The listeners that are advertised by address. */
+  addresses(): Iterable<string> {
+    return this.#byAddress.keys();
   }
 
   /** Of all advertised listeners. */
@@ -127,14 +140,22 @@ export class Brokers {
   }
 
   /** False only if the servers are known to be of two clusters. */
-  mayBeOneCluster(one: string, other: string): boolean {
+  mayBeOneCluster(one: Server, other: Server): boolean {
     return mayBeSame(this.clusterOf(one), this.clusterOf(other));
   }
 
+  /** The node that is advertised at a server's address or under its TLS name, or whose configs it described. */
+  #stated(server: Server): BrokerIdentity | undefined {
+    // Connections whose handshake the capture lacks may have gone to other brokers behind the same address.
+    const servesOthers = !server.isShared && this.#leaders.get(server) === null;
+    const byName = server.name === null || servesOthers ? undefined : this.#byName.get(`${server.name}:${server.port}`);
+    return this.#byAddress.get(server.address) ?? byName ?? this.#describers.get(server);
+  }
+
   /** As a further listener of the only broker on its host, or else by the partitions that it leads. */
-  #inferred(server: string): Broker | null | undefined {
+  #inferred(server: Server): BrokerIdentity | null | undefined {
     // Ports of localhost are forwarded to anywhere.
-    const node = !this.recordServers.has(server) || LOCALHOST.includes(hostOf(server)) ? null : this.#soleNodes.get(hostOf(server));
+    const node = !this.recordServers.has(server) || LOCALHOST.includes(server.host) ? null : this.#soleNodes.get(server.host);
     return node && mayBeSame(node.clusterId, this.#members.get(server) ?? null) ? node : this.#leaders.get(server);
   }
 
@@ -147,7 +168,7 @@ function mayBeSame(oneId: string | null, otherId: string | null): boolean {
   return oneId === null || otherId === null || oneId === otherId;
 }
 
-function nodeOf(clusterId: string | null, nodeId: number): Broker {
+function nodeOf(clusterId: string | null, nodeId: number): BrokerIdentity {
   return { id: `${clusterId ?? ''} ${nodeId}`, name: String(nodeId), nodeId, clusterId };
 }
 

@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_CLIENTS } from '../../limits.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import type { Server } from './server.ts';
 
 /** A client id on a host, whatever connections it uses. Several processes may share one: librdkafka calls all its clients `rdkafka`. */
 export interface Client {
@@ -21,7 +22,7 @@ export interface Origin {
   readonly endpoint: string;
   /** Null where it isn't known. */
   readonly principal: string | null;
-  readonly server: string;
+  readonly server: Server;
   readonly apiKey: number;
   /** The first byte of the request. */
   readonly first: PacketPosition;

@@ -17,6 +17,7 @@ import { Operations } from './operations.ts';
 import { Producers } from './producers.ts';
 import { takeReplaced } from './replaced.ts';
 import { Requests } from './requests.ts';
+import { ServerDirectory } from './server.ts';
 import { Servers } from './servers.ts';
 import { Topics } from './topics.ts';
 import { Traffic } from './traffic.ts';
@@ -33,6 +34,7 @@ export interface CaptureState {
 export class Cluster {
   capture: CaptureState = { record: null, start: null, end: null };
   readonly limits = new Limits();
+  readonly directory = new ServerDirectory(this.limits);
   readonly brokers = new Brokers(this.limits);
   readonly configs = new Configs(this.limits, this.brokers);
   readonly clients = new Clients(this.limits);

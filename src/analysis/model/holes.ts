@@ -1,8 +1,8 @@
 import type { PacketPosition } from '../../capture/packet.ts';
-import type { ConnectionName } from '../../kafka/exchange.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
+import type { Server } from './server.ts';
 
 /** Beyond so many holes of a connection, the two closest become one. */
 const KEPT_HOLES = 8;
@@ -15,14 +15,14 @@ export interface Hole {
 
 /** The times in which the capture may lack messages of a connection. */
 export class Holes {
-  readonly #byConnection: BoundedMap<string, { readonly server: string; readonly holes: Hole[] }>;
+  readonly #byConnection: BoundedMap<string, { readonly server: Server; readonly holes: Hole[] }>;
 
   constructor(limits: Limits) {
     this.#byConnection = new BoundedMap(limits, 'connections with missing bytes', MAX_SUMMARY_ROWS);
   }
 
   /** The caller sets the end of the hole. */
-  open({ client, server }: ConnectionName, from: PacketPosition | null): Hole {
+  open(client: string, server: Server, from: PacketPosition | null): Hole {
     const { holes } = this.#byConnection.ensure(`${client} ${server}`, () => ({ server, holes: [] }));
     if (holes.length === KEPT_HOLES) joinClosest(holes);
     const hole = { from, to: null };
@@ -30,11 +30,11 @@ export class Holes {
     return hole;
   }
 
-  of(client: string, server: string): readonly Readonly<Hole>[] {
+  of(client: string, server: Server): readonly Readonly<Hole>[] {
     return this.#byConnection.get(`${client} ${server}`)?.holes ?? [];
   }
 
-  connections(): Iterable<{ readonly server: string; readonly holes: readonly Readonly<Hole>[] }> {
+  connections(): Iterable<{ readonly server: Server; readonly holes: readonly Readonly<Hole>[] }> {
     return this.#byConnection.values();
   }
 }

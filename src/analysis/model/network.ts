@@ -1,9 +1,11 @@
 import type { PacketTime } from '../../capture/packet.ts';
 import { MAX_LISTED_PER_CLIENT, MAX_PATHS, MAX_STORE_TEXT, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
+import { hostOf } from '../../printed/address.ts';
 import type { ByteMeter } from '../../tcp/connection-facts.ts';
 import { BoundedMap, Limits, textLength } from './bounded.ts';
 import type { Client, Origin } from './clients.ts';
 import { Counter, Resolution, secondsOf } from './series.ts';
+import type { Server } from './server.ts';
 
 /** Enough for one to lie in an episode of loss, unless the path had worse troubles. */
 const SLOWEST_KEPT = 8;
@@ -71,8 +73,8 @@ export class Network {
   readonly #paths = new BoundedMap<string, PathUse>(new Limits(), '', MAX_PATHS);
   #listedText = 0;
 
-  opened(stream: number, { client, server }: Origin): ConnectionUse {
-    const path = this.#paths.ensure(`${client.host} ${server}`, () => new PathUse());
+  opened(stream: number, { client, endpoint, server }: Origin): ConnectionUse {
+    const path = this.#paths.ensure(`${hostOf(endpoint)} ${server.address}`, () => new PathUse());
     if (path.clients.length < MAX_LISTED_PER_CLIENT && this.#listedText < MAX_STORE_TEXT && !path.clients.includes(client)) {
       path.clients = path.clients.concat(client);
       this.#listedText += textLength(client.id);
@@ -80,7 +82,8 @@ export class Network {
     return this.byStream.ensure(stream, () => ({ client, path, produces: 0 }));
   }
 
-  useOf(host: string, server: string): PathUse | undefined {
-    return this.#paths.get(`${host} ${server}`);
+  /** `host` is the TCP peer, which may be a proxy. */
+  useOf(host: string, server: Server): PathUse | undefined {
+    return this.#paths.get(`${host} ${server.address}`);
   }
 }

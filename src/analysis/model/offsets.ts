@@ -4,6 +4,7 @@ import { BoundedMap, type Limits } from './bounded.ts';
 import type { Client, Origin } from './clients.ts';
 import type { Member } from './members.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
+import type { Server } from './server.ts';
 import { observe, type PartitionLog } from './traffic.ts';
 import type { Committed } from './traffic-events.ts';
 
@@ -54,7 +55,7 @@ export interface GroupOffset {
   readonly topic: string;
   readonly partition: number;
   /** The coordinator. */
-  readonly server: string;
+  readonly server: Server;
   readonly committed: Gauge;
   /** The latest commit; null if the offset is known from OffsetFetch only. */
   committer: Origin | null;

@@ -4,13 +4,14 @@ import { PRODUCE } from '../../schema/api-keys.ts';
 import { elapsed } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import type { Origin } from './clients.ts';
+import type { Server } from './server.ts';
 
 /** Followers fetch twice a second (`replica.fetch.wait.max.ms`), and a common pause for garbage collection is shorter. */
 export const SILENCE_MILLIS = 4000;
 
-/** An address to which Kafka requests were sent. */
-export interface Server {
-  readonly address: string;
+/** What is known of a server to which Kafka requests were sent. */
+export interface ServerState {
+  readonly server: Server;
   /** The APIs to which it responded. */
   readonly apis: Set<number>;
   isPlaintext: boolean;
@@ -30,8 +31,8 @@ export interface Server {
 }
 
 /** A time without a sign of life; null at an end that the capture doesn't have. */
-export interface Silence extends Readonly<Pick<Server, 'lastProduce'>> {
-  readonly server: string;
+export interface Silence extends Readonly<Pick<ServerState, 'lastProduce'>> {
+  readonly server: Server;
   readonly from: PacketPosition | null;
   readonly to: PacketPosition | null;
 }
@@ -40,14 +41,14 @@ export type AnnouncementKind = 'shutdown' | 'handed-over' | 'start';
 
 /** Signs of life of servers, and of brokers as the clients of others. */
 export class Servers {
-  readonly byAddress: BoundedMap<string, Server>;
+  readonly states: BoundedMap<Server, ServerState>;
   /** Times at which a server said that it no longer leads a partition. */
-  readonly redirects: BoundedList<{ readonly server: string; readonly at: PacketPosition }>;
+  readonly redirects: BoundedList<{ readonly server: Server; readonly at: PacketPosition }>;
   /** Brokers that asked the controller for a controlled shutdown, that it told to go ahead, and that registered. */
   readonly announcements: BoundedList<{
     readonly kind: AnnouncementKind;
     readonly nodeId: number;
-    readonly server: string;
+    readonly server: Server;
     readonly at: PacketPosition;
   }>;
   readonly #silences: BoundedList<Silence>;
@@ -55,7 +56,7 @@ export class Servers {
   readonly #followerSilences: BoundedList<{ readonly nodeId: number; readonly lastFetch: Origin; readonly to: PacketPosition | null }>;
 
   constructor(limits: Limits) {
-    this.byAddress = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
+    this.states = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
     this.redirects = new BoundedList(limits, 'redirects', MAX_SUMMARY_ROWS);
     this.announcements = new BoundedList(limits, 'starts and shutdowns', MAX_SUMMARY_ROWS);
     this.#silences = new BoundedList(limits, 'pauses of servers', MAX_SUMMARY_ROWS);
@@ -63,31 +64,30 @@ export class Servers {
     this.#followerSilences = new BoundedList(limits, 'pauses of followers', MAX_SUMMARY_ROWS);
   }
 
-  of(address: string): Readonly<Server> {
-    return this.byAddress.get(address) ?? newServer(address);
+  of(server: Server): Readonly<ServerState> {
+    return this.states.get(server) ?? newState(server);
   }
 
   /** For readers: a request was sent there. */
-  ensure(address: string): Server {
-    return this.byAddress.ensure(address, newServer);
+  ensure(server: Server): ServerState {
+    return this.states.ensure(server, newState);
   }
 
-  responded(address: string, apiKey: number, at: PacketPosition): Server {
-    const server = this.ensure(address);
-    const pause = server.lastResponse === null ? SILENCE_MILLIS : elapsed(server.lastResponse, at);
-    if (pause >= SILENCE_MILLIS)
-      this.#silences.push({ server: address, from: server.lastResponse, to: at, lastProduce: server.lastProduce });
-    if (pause > 0) server.lastResponse = at;
-    if (apiKey === PRODUCE) server.lastProduce = at;
-    server.apis.add(apiKey);
-    return server;
+  responded(server: Server, apiKey: number, at: PacketPosition): ServerState {
+    const state = this.ensure(server);
+    const pause = state.lastResponse === null ? SILENCE_MILLIS : elapsed(state.lastResponse, at);
+    if (pause >= SILENCE_MILLIS) this.#silences.push({ server, from: state.lastResponse, to: at, lastProduce: state.lastProduce });
+    if (pause > 0) state.lastResponse = at;
+    if (apiKey === PRODUCE) state.lastProduce = at;
+    state.apis.add(apiKey);
+    return state;
   }
 
-  redirected({ server: address, last }: Origin): void {
-    const server = this.ensure(address);
-    if (elapsed(server.lastRedirect, last) < SILENCE_MILLIS) return;
-    server.lastRedirect = last;
-    this.redirects.push({ server: address, at: last });
+  redirected({ server, last }: Origin): void {
+    const state = this.ensure(server);
+    if (elapsed(state.lastRedirect, last) < SILENCE_MILLIS) return;
+    state.lastRedirect = last;
+    this.redirects.push({ server, at: last });
   }
 
   followerFetched(nodeId: number, origin: Origin): void {
@@ -99,8 +99,8 @@ export class Servers {
 
   /** Times in which a server sent no response on any connection, whether or not anybody waited. In order of time for each server. */
   silences(): Silence[] {
-    const open = [...this.byAddress.values()].map(({ address, lastResponse, lastProduce }) => ({
-      server: address,
+    const open = [...this.states.values()].map(({ server, lastResponse, lastProduce }) => ({
+      server,
       from: lastResponse,
       to: null,
       lastProduce,
@@ -115,9 +115,9 @@ export class Servers {
   }
 }
 
-function newServer(address: string): Server {
+function newState(server: Server): ServerState {
   return {
-    address,
+    server,
     apis: new Set(),
     isPlaintext: false,
     servesWithoutLogin: false,

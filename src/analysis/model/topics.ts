@@ -5,6 +5,7 @@ import { millisBetween } from '../../printed/time.ts';
 import { BatchNames } from './batch-names.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
+import type { Server } from './server.ts';
 
 /** `Uuid.ZERO_UUID`: no topic id. */
 const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
@@ -23,7 +24,7 @@ export interface PartitionState {
   readonly replicas: readonly number[];
   /** When it was first seen, and from which server. */
   readonly since: PacketPosition;
-  readonly server: string;
+  readonly server: Server;
 }
 
 interface KeptState extends PartitionState {
@@ -72,7 +73,7 @@ export class Topics {
   }
 
   /** A message has both the id and the name of a topic. */
-  named(id: string | undefined, name: string | null, server?: string): void {
+  named(id: string | undefined, name: string | null, server?: Server): void {
     if (id === undefined || id === NO_ID || !name) return;
     if (this.#names.get(id) !== name) this.#names.set(id, name);
     const key = this.key(name, server);
@@ -90,29 +91,29 @@ export class Topics {
   }
 
   /** The latest id of the topic with this name. */
-  id(name: string, server?: string): string | null {
+  id(name: string, server?: Server): string | null {
     return this.#ids.get(this.key(name, server)) ?? this.batchNames.idOf(name) ?? null;
   }
 
-  counted(name: string, partitions: number, server: string): void {
+  counted(name: string, partitions: number, server: Server): void {
     const cluster = this.#clusterOf(name, server);
     const home = this.#homes.get(name) ?? (this.#partitionCounts.has(name) ? 0 : cluster);
     if (cluster !== 0 || home !== 0) this.#homes.set(name, home === cluster ? home : SEVERAL_CLUSTERS);
     this.#partitionCounts.set(this.key(name, server), partitions);
   }
 
-  partitionCount(topic: string, server?: string): number | null {
+  partitionCount(topic: string, server?: Server): number | null {
     return this.#partitionCounts.get(this.key(this.name(topic), server)) ?? null;
   }
 
   /** The latest state of a partition. */
-  partition(topic: string, partition: number, server?: string): KeptState | undefined {
+  partition(topic: string, partition: number, server?: Server): KeptState | undefined {
     const name = this.name(topic);
     const stateOf = (key: string | null) => (key === null ? undefined : this.#states.get(`${partition} ${this.key(key, server)}`));
     return stateOf(name) ?? stateOf(this.id(name, server));
   }
 
-  deleted(name: string, partition: number, server: string): void {
+  deleted(name: string, partition: number, server: Server): void {
     this.#states.delete(`${partition} ${this.key(name, server)}`);
   }
 
@@ -126,7 +127,7 @@ export class Topics {
   }
 
   /** The brokers that hold a replica of any partition of a topic; none where that isn't known. */
-  replicasOf(topic: string, server: string): number[] {
+  replicasOf(topic: string, server: Server): number[] {
     const length = Math.min(this.partitionCount(topic, server) ?? 0, this.#states.size);
     return Array.from({ length }, (_, partition) => this.partition(topic, partition, server)?.replicas ?? []).flat();
   }
@@ -144,13 +145,13 @@ export class Topics {
     }
   }
 
-  #clusterOf(name: string, server = ''): number {
+  #clusterOf(name: string, server: Server | undefined): number {
     const { clusterIds } = this.#brokers;
-    return clusterIds.size < 2 ? 0 : (clusterIds.get(this.#brokers.clusterOf(server) ?? '') ?? this.#homes.get(name) ?? 0);
+    return clusterIds.size < 2 ? 0 : (clusterIds.get((server && this.#brokers.clusterOf(server)) ?? '') ?? this.#homes.get(name) ?? 0);
   }
 
   /** Tells apart the topics of one name in several clusters. */
-  key(name: string, server: string | undefined): string {
+  key(name: string, server: Server | undefined): string {
     const cluster = this.#clusterOf(name, server);
     return cluster === 0 ? name : `${name}\n${cluster}`;
   }

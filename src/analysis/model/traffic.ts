@@ -8,6 +8,7 @@ import { type Origin, originText } from './clients.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Retries } from './retries.ts';
 import { Counter, Gauge, Resolution, secondsOf } from './series.ts';
+import type { Server } from './server.ts';
 import { addSkipped, type SkippedOffsets } from './skipped-offsets.ts';
 import { byPartition, candidates, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import { Splits } from './splits.ts';
@@ -62,7 +63,7 @@ export interface Flow {
 export interface PartitionLog {
   readonly topic: string;
   readonly partition: number;
-  readonly server: string;
+  readonly server: Server;
   /** The latest Produce that wasn't refused. */
   producer: Origin | null;
   recordsProduced: number | null;
@@ -333,7 +334,7 @@ function newFlow(origin: Origin, role: Role, topic: string, resolution: Resoluti
   };
 }
 
-function newLog(topic: string, partition: number, server: string, resolution: Resolution): PartitionLog {
+function newLog(topic: string, partition: number, server: Server, resolution: Resolution): PartitionLog {
   return {
     topic,
     partition,

@@ -5,7 +5,7 @@ import { type ChangeRow, METADATA_LOG, type SourcedValue, type ValueRow } from '
 import { isoTime } from '../../printed/time.ts';
 import { DEFAULT_CONFIG } from '../../schema/enums.ts';
 import { compareTimes, isAfter } from '../instants.ts';
-import type { Broker } from '../model/brokers.ts';
+import type { BrokerIdentity } from '../model/brokers.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isAccepted } from '../model/configs/causes.ts';
 import type { ConfigResource, Description, LogRecord } from '../model/configs/facts.ts';
@@ -140,7 +140,7 @@ function rowsOf(
   const { entry } = run;
   const log = isOfLog(facts) ? facts[0].log : null;
   const { server } = log ?? (facts[0] as Description);
-  const { name, clusterId }: Pick<Broker, 'name' | 'clusterId'> = log ? { ...log, name: METADATA_LOG } : history.servers.of(server);
+  const { name, clusterId }: Pick<BrokerIdentity, 'name' | 'clusterId'> = log ? { ...log, name: METADATA_LOG } : history.servers.of(server);
   const members = { broker: name, ...resourceMembers(resource), key: entry.key, ...(clusterId === null ? {} : { clusterId }) };
   const shown = (each: Run) => sourced(each.entry, isSecretEntry(each.entry) && !options.showSecrets) as SourcedValue;
   // The log has milliseconds: a record was written by the end of its one.

@@ -78,7 +78,7 @@ function changesOf({ resource, edits }: ConfigWrite, { showSecrets }: ConfigOpti
 }
 
 function senderMembers({ apiVersion, client, endpoint, server, principal }: ConfigWrite) {
-  return { apiVersion, clientId: client.id, client: endpoint, server, principal };
+  return { apiVersion, clientId: client.id, client: endpoint, server: server.address, principal };
 }
 
 function outcomeMembers({ validateOnly, errorCode, errorMessage }: ConfigWrite) {

@@ -5,12 +5,14 @@ import { grouped, unique } from '../../printed/grouped.ts';
 import type { DifferenceRow } from '../../printed/rows.ts';
 import { isoTime } from '../../printed/time.ts';
 import { BROKER, DEFAULT_CONFIG, TOPIC } from '../../schema/enums.ts';
+import { serverAt } from '../entities/servers.ts';
 import { compareTimes } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { allDescriptions } from '../model/configs/causes.ts';
 import type { ConfigEntry } from '../model/configs/config-set.ts';
 import type { ConfigChange, ConfigResource, Description } from '../model/configs/facts.ts';
 import { isSameValue, ownSource } from '../model/configs/values.ts';
+import type { Server } from '../model/server.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import type { Scope } from '../scope/scope.ts';
 import { type ConfigOptions, isSecretEntry, resourceMembers, sourced } from './config-members.ts';
@@ -97,14 +99,15 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
   return { rows: rows.sort(byName), compared, neverAsked, outdated, onlyLeft: lefts.length - shared, onlyRight: rights.size - shared };
 }
 
-function includes({ side, scope }: Side, { type, name }: Resource, server: string, at: PacketPosition): boolean {
+function includes({ side, scope }: Side, { type, name }: Resource, server: Server, at: PacketPosition): boolean {
   if (side.kind === 'time') return nanosSince(side.moment, at, scope.start) <= 0;
   if (side.kind === 'broker') return type === BROKER && name === side.broker;
-  if (side.kind !== 'topic') return side.kind === 'capture' || server === side.server;
+  if (side.kind !== 'topic') return side.kind === 'capture' || server.address === side.server;
   if (type !== TOPIC || name !== side.topic) return false;
   const { servers } = scope.cluster.configs.history;
   if (side.cluster === null || side.cluster === servers.clusterIdOf(server)) return true;
-  return servers.isOneCluster(side.cluster, server) && servers.clusterOf(side.cluster) === servers.clusterOf(server);
+  const named = serverAt(scope.cluster, side.cluster);
+  return servers.isOneCluster(named, server) && servers.clusterOf(named) === servers.clusterOf(server);
 }
 
 /** The ways to name a side's topic, one for each cluster that has it. */

@@ -2,7 +2,8 @@ import { messageText, withMessages } from '../../printed/message.ts';
 import type { FindingRow } from '../../printed/rows.ts';
 import { isoTime } from '../../printed/time.ts';
 import { type Linked, link } from '../findings/link.ts';
-import { joined } from '../findings/say.ts';
+import { render, type Wording } from '../findings/render.ts';
+import type { Finding } from '../findings/rule.ts';
 import type { PacketNames } from '../instants.ts';
 import { withConfigValues } from '../rules/configs/shared/config-values.ts';
 import { rules } from '../rules/index.ts';
@@ -10,8 +11,14 @@ import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
 import { suggestion } from '../scope/suggestion.ts';
 
+export interface Found {
+  readonly linked: Linked;
+  readonly wording: Wording;
+  readonly row: FindingRow;
+}
+
 /** What the rules find in the whole capture, and the scope chooses: the worst first, and each symptom behind its cause. */
-export function findingsIn(scope: Scope, packets: PacketNames): { readonly linked: Linked; readonly row: FindingRow }[] {
+export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
   const all = link(
     rules.flatMap((rule) =>
       Array.from(rule.find(scope.cluster), (finding) => ({ rule, finding: withConfigValues(scope.cluster, finding) })),
@@ -22,39 +29,39 @@ export function findingsIn(scope: Scope, packets: PacketNames): { readonly linke
   return all
     .filter((linked) => chosen.has(linked))
     .map((linked) => {
-      const { rule, cause } = linked;
-      const {
-        message: said,
-        doubt,
-        count,
-        first,
-        last,
-        proof,
-        see,
-        harm,
-        subjects,
-        explainedBy,
-        beganBy,
-        until,
-        ...members
-      } = linked.finding;
-      const message = joined('; ', said, !harm && cause === null && doubt);
+      const { rule, finding, cause } = linked;
+      const { count, first, last, harm } = finding;
+      const wording = render(linked);
       const row: FindingRow = {
         type: 'finding',
         code: rule.code,
         severity: harm && cause === null ? 'problem' : 'notice',
-        text: messageText(message).replace(/^(broker|server|group|topic)\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1)),
+        text: messageText(wording.text),
+        title: messageText(wording.title),
         count,
         firstTime: first && isoTime(first),
         lastTime: last && isoTime(last),
         ...(first !== null && 'number' in first ? packets.ref(first) : { packet: null }),
-        ...members,
-        see: suggestion(linked.finding, scope),
+        ...optionalMembers(finding),
+        see: suggestion(finding, scope),
         id: ids.get(linked) as string,
         causedBy: cause && (ids.get(cause) as string),
       };
-      return { linked, row: withMessages(row, { text: message }) };
+      return { linked, wording, row: withMessages(row, { ...wording }) };
     });
+}
+
+function optionalMembers({ client, server, clientId, principal, resourceTypeName, resourceName }: Finding): Partial<FindingRow> {
+  const members = {
+    client,
+    server: server?.address,
+    serverName: server?.name ?? undefined,
+    clientId,
+    principal,
+    resourceTypeName,
+    resourceName,
+  };
+  return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined));
 }
 
 export function findingRows(scope: Scope, packets: PacketNames): FindingRow[] {

@@ -1,6 +1,6 @@
 import { indexed, unique } from '../../printed/grouped.ts';
 import type { PathDirectionMembers, PathRow } from '../../printed/path-row.ts';
-import { tcpConnections } from '../findings/tcp.ts';
+import { tcpConnections } from '../entities/connections.ts';
 import { faultKinds, pathFaults } from '../rules/network/shared/path-faults.ts';
 import { bothWays, type Path, type PathDirection, pathKey, paths } from '../rules/network/shared/paths.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -33,7 +33,7 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
     yield {
       type: 'path',
       client: host,
-      server,
+      server: server.address,
       clientIds: clients.length === 0 ? null : unique(clients, ({ id }) => id).filter((id) => id !== null),
       connections,
       resets,
@@ -51,7 +51,9 @@ export function chosenPaths(scope: Scope): Path[] {
   const { filter, matches } = scope;
   const tookPart = ({ clients }: Path) => filter.isNetworkOnly || clients.some((client) => matches.clients.has(client));
   const chosen = new Set(
-    tcpConnections(scope.cluster).flatMap((connection) => (scope.hasOccurrence(connection) ? pathKey(connection) : [])),
+    tcpConnections(scope.cluster).flatMap((connection) =>
+      scope.hasOccurrence({ ...connection, server: connection.server.address }) ? pathKey(connection) : [],
+    ),
   );
   return [...all].flatMap(([key, path]) =>
     chosen.has(key) && (tookPart(path) || (matches.clients.size === 0 && !filter.head.clientId)) ? path : [],

@@ -20,7 +20,7 @@ export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<Re
     yield {
       type: 'rebalance',
       group: group.id,
-      server,
+      server: server.address,
       generation,
       protocol: isClassic ? 'classic' : 'heartbeat',
       assignor: participants.find(({ assignor }) => assignor)?.assignor ?? null,

@@ -8,7 +8,7 @@ import { codeNamed } from '../../schema/codes.ts';
 import { codeName, resourceTypes } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
 import { requiredAcl } from '../../schema/required-acls.ts';
-import { oriented } from '../findings/tcp.ts';
+import { oriented } from '../entities/connections.ts';
 import { elapsed, inOrder, type PacketNames, spanOf } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';

@@ -9,6 +9,7 @@ import type { Synonym } from '../model/configs/config-set.ts';
 import type { ConfigResource } from '../model/configs/facts.ts';
 import { fallbackKeys } from '../model/configs/synonyms.ts';
 import { isClusterDefault, ownSource } from '../model/configs/values.ts';
+import type { Server } from '../model/server.ts';
 import type { Scope } from '../scope/scope.ts';
 import { PROPAGATION_MILLIS } from '../timings.ts';
 import { type ConfigOptions, resourceMembers, sourced } from './config-members.ts';
@@ -56,7 +57,7 @@ export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<Synon
 }
 
 /** Precedence goes by name first, then by source, whose codes are in that order (KIP-226). The latest fact about each level counts. */
-function chainOf(resource: ConfigResource, key: string, server: string, scope: Scope): Synonym[] {
+function chainOf(resource: ConfigResource, key: string, server: Server, scope: Scope): Synonym[] {
   const { configs } = scope.cluster;
   const names = fallbackKeys(resource.type, key);
   const broker = resource.type === BROKER ? resource : configs.get(BROKER, configs.history.brokerAt(server), server);
@@ -82,7 +83,7 @@ function chainOf(resource: ConfigResource, key: string, server: string, scope: S
 }
 
 /** Of the broker's last response with synonyms, its last response, and the last change. */
-function factsOf(resource: ConfigResource, key: string, server: string, scope: Scope): Fact[] {
+function factsOf(resource: ConfigResource, key: string, server: Server, scope: Scope): Fact[] {
   const { history } = scope.cluster.configs;
   const own = ownSource(resource) ?? 0;
   const names = resource.type === TOPIC ? fallbackKeys(TOPIC, key) : [key];

@@ -13,15 +13,9 @@ import {
 } from '../../printed/traffic-rows.ts';
 import { codeName, compressionTypes, GROUP, TOPIC } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
-import { isAfter } from '../instants.ts';
-import type { Cluster } from '../model/cluster.ts';
-import { secondsOf } from '../model/series.ts';
-import type { PartitionChange } from '../model/topics.ts';
-import type { Flow, PartitionLog } from '../model/traffic.ts';
-import type { Role } from '../model/traffic-events.ts';
+import { clusterIdOf } from '../entities/brokers.ts';
 import {
   type CommittedOffset,
-  clusterIdOf,
   firstWaiting,
   flowsOf,
   isInDoubt,
@@ -31,7 +25,14 @@ import {
   partitionOf,
   partitionsOf,
   plus,
-} from '../model/traffic-view.ts';
+} from '../entities/traffic.ts';
+import { isAfter } from '../instants.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { secondsOf } from '../model/series.ts';
+import type { Server } from '../model/server.ts';
+import type { PartitionChange } from '../model/topics.ts';
+import type { Flow, PartitionLog } from '../model/traffic.ts';
+import type { Role } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
 import { bytesOverTime } from './over-time.ts';
 
@@ -224,7 +225,7 @@ export class TrafficQuery {
     return scope.hasResource({ type: TOPIC, name: topic }) || (group !== null && scope.hasResource({ type: GROUP, name: group }));
   }
 
-  #topicMembers(topic: string, server: string): TopicMembers {
+  #topicMembers(topic: string, server: Server): TopicMembers {
     const { topics, traffic } = this.#cluster;
     const topicId = traffic.isId(topic) ? topic : topics.id(topic, server);
     const clusterId = clusterIdOf(this.#cluster, server);

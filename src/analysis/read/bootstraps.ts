@@ -1,4 +1,4 @@
-import { hostOf, isLoopback } from '../../printed/address.ts';
+import { isLoopback } from '../../printed/address.ts';
 import { grouped } from '../../printed/grouped.ts';
 import { apiNames, METADATA } from '../../schema/api-keys.ts';
 import { BROKER } from '../../schema/enums.ts';
@@ -29,7 +29,7 @@ export const offers: Reader = {
     const { client, server } = session.origin(clients, clientId, apiKey, first, first);
     session.isBootstrapped = client.isBootstrapped = true;
     bootstraps.unfinished.delete(client);
-    if (!isLoopback(client.host) && client.host !== hostOf(server)) bootstraps.reached.set(server, true);
+    if (!isLoopback(client.host) && client.host !== server.host) bootstraps.reached.set(server, true);
   },
 };
 

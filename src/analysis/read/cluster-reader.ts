@@ -29,7 +29,7 @@ export class ClusterReader implements TrafficObserver {
   readonly watchConnections?: (watched: WatchedConnections) => void;
   readonly #scope: Scope;
   readonly #cluster: Cluster;
-  readonly #sessions = new Sessions();
+  readonly #sessions: Sessions;
   readonly #readers: readonly Reader[];
   readonly #hooks: Hooks;
   /** For a connection that a filter let in though its twin is read: the model must not count it twice. */
@@ -40,6 +40,7 @@ export class ClusterReader implements TrafficObserver {
   constructor(readers: readonly Reader[], scope: Scope, filteredCounts: CountReaders = {}) {
     this.#scope = scope;
     this.#cluster = scope.cluster;
+    this.#sessions = new Sessions(this.#cluster.directory);
     this.#readers = [logins, names, ...readers];
     this.#hooks = new Hooks(this.#readers, this.#cluster);
     this.#twinHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#cluster) : this.#hooks;
@@ -126,6 +127,7 @@ export class ClusterReader implements TrafficObserver {
   }
 
   tls(facts: TlsFacts): void {
+    this.#cluster.directory.seen(facts.server, facts.stream, facts.serverName);
     for (const reader of this.#readers) reader.tls?.(facts, this.#cluster);
   }
 

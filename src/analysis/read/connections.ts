@@ -41,7 +41,7 @@ export const connections: Reader = {
       session.answeredAt = response.last ?? response.first;
       session.firstAnswered ??= call.first;
       session.unanswered = null;
-      const server = cluster.servers.responded(connection.server, apiKey, response.first);
+      const server = cluster.servers.responded(session.server, apiKey, response.first);
       server.isPlaintext ||= connection.tls === undefined;
       server.servesWithoutLogin ||= session.isServed && session.hasNoLogin;
     } else if (reason !== null && reason !== 'no-answer-asked') noteUnanswered(call, reason, session, cluster);
@@ -97,7 +97,7 @@ export const connections: Reader = {
 };
 
 function openHole(session: Session, { connections: { holes } }: Cluster): void {
-  session.hole ??= holes.open(session.connection, session.answeredAt ?? session.connection.opened ?? null);
+  session.hole ??= holes.open(session.connection.client, session.server, session.answeredAt ?? session.connection.opened ?? null);
 }
 
 function noteCoverage({ first, reason }: Call, session: Session, cluster: Cluster): void {
@@ -118,7 +118,7 @@ function patienceOf(apiKey: number, exchange: ReadExchange | null): AllowedWait 
 function noteUnanswered(call: Call, reason: Reason, session: Session, cluster: Cluster): void {
   const { connection, apiKey, apiVersion, first } = call;
   const origin = session.origin(cluster.clients, call.clientId, apiKey, first, first);
-  const { offer } = cluster.servers.ensure(connection.server);
+  const { offer } = cluster.servers.ensure(session.server);
   const { min = 0, max = -1 } = offer === null ? { max: apiFacts(apiKey)?.lastVersion } : (offer.versions.get(apiKey) ?? {});
   const isUnsupported = apiVersion < min || apiVersion > max;
   if (isUnsupported && isClosed(reason)) cluster.requests.unsupported.push({ origin, apiVersion, outcome: 'closed' });

@@ -79,7 +79,7 @@ export class Matcher {
     for (const read of this.#requests.request) read(apiKey, clientId, first, session, cluster);
     for (const read of this.#requests.call) read(call, session, cluster);
     clients.ensure(session.origin(cluster.clients, clientId, apiKey, first, first).client, present);
-    servers.ensure(connection.server, present);
+    servers.ensure(session.server, present);
     if (connection.twin) twins.set(`${connection.twin.client} ${connection.twin.server}`, connection);
   }
 

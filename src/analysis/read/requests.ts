@@ -68,9 +68,9 @@ function count(counts: RequestCounts, { requestBytes, response, reason }: Call):
 }
 
 function countOldVersion(call: Call, session: Session, cluster: Cluster): void {
-  const { apiKey, apiVersion, connection } = call;
+  const { apiKey, apiVersion } = call;
   // A client that took a broker's highest version will take a higher one from a newer broker. But Kafka 4 lists versions of Produce that it refuses (KIP-896).
-  if (apiKey !== PRODUCE && cluster.servers.of(connection.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
+  if (apiKey !== PRODUCE && cluster.servers.of(session.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
   const origin = session.origin(cluster.clients, call.clientId, apiKey, call.first, call.first);
   const old = cluster.requests.belowKafka4.ensure(versionKey(origin, apiVersion), () => ({ origin, apiVersion, requests: 0, answered: 0 }));
   old.requests++;

@@ -11,6 +11,7 @@ import type { Unanswered } from '../model/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import type { ConnectionUse } from '../model/network.ts';
 import type { ConfigClient } from '../model/requests.ts';
+import type { Server, ServerDirectory } from '../model/server.ts';
 
 /** A broker responds to these before a login. */
 export const preLoginApis = apiKeysOf('SaslHandshake', 'ApiVersions', 'SaslAuthenticate');
@@ -57,11 +58,13 @@ export class Session {
   #user: string | null = null;
 
   readonly connection: KafkaConnection;
+  readonly server: Server;
   #sender: { readonly clientId: Uint8Array | null; readonly client: Client } | null = null;
 
-  constructor(connection: KafkaConnection) {
+  constructor(connection: KafkaConnection, server: Server) {
     const { tls, certificateName } = connection;
     this.connection = connection;
+    this.server = server;
     if (tls === undefined || certificateName === null) this.#withoutSasl = ANONYMOUS;
     else this.#withoutSasl = certificateName === undefined ? null : `User:${certificateName}`;
   }
@@ -79,10 +82,11 @@ export class Session {
 
   /** The origin of a request on this connection. */
   origin(clients: Clients, clientId: Uint8Array | null, apiKey: number, first: PacketPosition, last: PacketPosition): Origin {
-    const { client: endpoint, server } = this.connection;
+    const { server, connection } = this;
+    const { client: endpoint, proxiedFor = endpoint } = connection;
     // Requests with the same client id share its bytes.
     if (this.#sender?.clientId !== clientId)
-      this.#sender = { clientId, client: clients.of(clientId && utf8Text(clientId), hostOf(endpoint)) };
+      this.#sender = { clientId, client: clients.of(clientId && utf8Text(clientId), hostOf(proxiedFor)) };
     return { client: this.#sender.client, endpoint, principal: this.principal, server, apiKey, first, last };
   }
 
@@ -126,13 +130,18 @@ export class Sessions {
   readonly #sessions = new WeakMap<KafkaConnection, Session>();
   #lastConnection: KafkaConnection | null = null;
   #last: Session | null = null;
+  readonly #directory: ServerDirectory;
+
+  constructor(directory: ServerDirectory) {
+    this.#directory = directory;
+  }
 
   of(connection: KafkaConnection): Session {
     // Asked for several times in each exchange: `npm run bench -- --only summary`.
     if (this.#last !== null && this.#lastConnection === connection) return this.#last;
     let session = this.#sessions.get(connection);
     if (session === undefined) {
-      session = new Session(connection);
+      session = new Session(connection, this.#directory.connected(connection.server, connection.stream, connection.serverName ?? null));
       this.#sessions.set(connection, session);
     }
     this.#lastConnection = connection;

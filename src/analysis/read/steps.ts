@@ -16,8 +16,8 @@ export function stepReader(tracer: Tracer): Reader {
 
 /** As much of {@link connections} as tells Kafka's connections from others. */
 export const listeners: Reader = {
-  call({ connection, apiKey, response }, _, { servers }) {
-    if (response !== null && !servers.byAddress.has(connection.server)) servers.responded(connection.server, apiKey, response.first);
+  call({ apiKey, response }, { server }, { servers }) {
+    if (response !== null && !servers.states.has(server)) servers.responded(server, apiKey, response.first);
   },
   watch(watched, cluster) {
     cluster.connections.watched = watched;

@@ -1,15 +1,13 @@
 import type { PacketTime } from '../../capture/packet.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { hostOf } from '../../printed/address.ts';
-import { indexed } from '../../printed/grouped.ts';
-import { codeNamed } from '../../schema/codes.ts';
 import { BROKER, GROUP, TOPIC } from '../../schema/enums.ts';
-import { errorNames } from '../../schema/error-codes.ts';
+import { type Broker, brokerAt } from '../entities/brokers.ts';
+import { serverAt } from '../entities/servers.ts';
+import { flowsOf } from '../entities/traffic.ts';
 import type { Linked } from '../findings/link.ts';
 import type { Finding } from '../findings/rule.ts';
 import { elapsed } from '../instants.ts';
-import { derived } from '../model/cluster.ts';
-import { flowsOf } from '../model/traffic-view.ts';
 import { Names, relatedNames, statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
 
@@ -28,7 +26,10 @@ export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySe
   for (const linked of all) {
     const { finding, cause } = linked;
     if (!scope.overlaps(finding.first, endOf(finding))) continue;
-    const [stated, related] = [statedNames(finding), withAliases(relatedNames(finding), scope)];
+    const [stated, related] = [
+      statedNames(scope.cluster, finding),
+      withAliases(relatedNames(scope.cluster, finding), finding.about?.brokers ?? [], scope),
+    ];
     const verdicts = verdictsOn(finding, stated, related, scope, filter);
     if (verdicts.includes('no')) continue;
     if (!verdicts.includes('open') || asked.has(cause)) asked.add(linked);
@@ -64,14 +65,8 @@ function verdictsOn({ first, proof }: Finding, stated: Names, related: Names, sc
   if ([first, proof].some((at) => at && scope.hasPacket(at))) return verdicts;
   if (head.clientId) verdicts.push(verdict(some(related.clientIds, head.clientId), stated.clientIds.size > 0));
   if (head.client) verdicts.push(verdict(some(related.clients, head.client), stated.clients.size > 0));
-  if (head.server) verdicts.push(verdict(some(related.servers, head.server), stated.servers.size > 0));
-  if (error)
-    verdicts.push(
-      verdict(
-        some(related.errors, (name) => error(codeNamed(errorNames, name))),
-        stated.errors.size > 0,
-      ),
-    );
+  if (head.server) verdicts.push(verdict([...related.servers].map(({ address }) => address).some(head.server), stated.servers.size > 0));
+  if (error) verdicts.push(verdict(some(related.errors, error), stated.errors.size > 0));
   if (options.stream ?? options.status ?? options.apiVersion ?? options.slowerThan) verdicts.push('open');
   return verdicts;
 }
@@ -103,24 +98,18 @@ function matchedNames(scope: Scope, filter: Filter): Names {
   for (const connection of filter.isNetworkOnly ? cluster.connections.watched.facts() : []) {
     if (!scope.hasOccurrence(connection)) continue;
     names.clients.add(hostOf(connection.client));
-    names.servers.add(connection.server);
+    names.servers.add(serverAt(cluster, connection.server, connection.stream));
   }
   return names;
 }
 
-const listenersByNode = derived(({ servers, brokers }) => indexed(servers.byAddress.keys(), (server) => String(brokers.nodeAt(server))));
-
 /** A broker is its node id and all its listeners, and a connection has its addresses before and after translation. */
-function withAliases(names: Names, { cluster, matches }: Scope): Names {
-  const { brokers } = cluster;
-  const [known] = names.servers;
-  for (const server of names.servers) if (brokers.nodeAt(server) !== null) names.of(BROKER).add(String(brokers.nodeAt(server)));
-  for (const node of names.of(BROKER)) {
-    for (const server of listenersByNode(cluster).get(node) ?? [])
-      if (brokers.mayBeOneCluster(server, known ?? server)) names.servers.add(server);
-  }
+function withAliases(names: Names, brokers: readonly Broker[], { cluster, matches }: Scope): Names {
+  const nodes = [...names.servers].map((server) => brokerAt(cluster, server));
+  for (const { nodeId } of nodes) if (nodeId !== null) names.of(BROKER).add(String(nodeId));
+  for (const { servers } of [...nodes, ...brokers]) for (const server of servers) names.servers.add(server);
   for (const { twin, client, server } of matches.twins.values()) {
-    if (twin && names.servers.has(twin.server)) names.servers.add(server);
+    if (twin && names.servers.has(serverAt(cluster, twin.server, twin.stream))) names.servers.add(serverAt(cluster, server));
     if (twin && (names.clients.has(twin.client) || names.clients.has(hostOf(twin.client)))) names.clients.add(client);
   }
   return names;

@@ -3,6 +3,7 @@ import type { KafkaConnection } from '../../kafka/exchange.ts';
 import { MAX_CLIENTS, MAX_TOPIC_NAMES } from '../../limits.ts';
 import { BoundedMap, type Limits } from '../model/bounded.ts';
 import type { Client } from '../model/clients.ts';
+import type { Server } from '../model/server.ts';
 
 /** The exchanges that a filter matched, and who and what took part in them. */
 export class Matches {
@@ -11,7 +12,7 @@ export class Matches {
   /** Those of them that also name a chosen resource or key, without Produce and Fetch. */
   readonly namingPackets = new WeakSet<PacketTime>();
   readonly clients: BoundedMap<Client, true>;
-  readonly servers: BoundedMap<string, true>;
+  readonly servers: BoundedMap<Server, true>;
   /** Names or ids. */
   readonly topics: BoundedMap<string, true>;
   readonly groups: BoundedMap<string, true>;

@@ -1,18 +1,26 @@
 import type { Resource } from '../../decode/resources.ts';
 import type { Message } from '../../printed/message.ts';
+import { codeNamed } from '../../schema/codes.ts';
 import { BROKER, GROUP, resourceTypes, TOPIC } from '../../schema/enums.ts';
+import { errorNames } from '../../schema/error-codes.ts';
+import { Group } from '../entities/groups.ts';
+import { serverAt } from '../entities/servers.ts';
+import { Topic } from '../entities/topics.ts';
 import type { Finding, Subject } from '../findings/rule.ts';
 import type { Owned } from '../model/bounded.ts';
 import type { Origin } from '../model/clients.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { Server } from '../model/server.ts';
 
 /** Who and what something concerns, in the kinds that filters ask for. */
 export class Names {
   readonly clientIds = new Set<string | null>();
   /** Addresses, with or without a port. */
   readonly clients = new Set<string>();
-  readonly servers = new Set<string>();
+  readonly servers = new Set<Server>();
   readonly keys = new Set<string>();
-  readonly errors = new Set<string>();
+  /** Error codes. */
+  readonly errors = new Set<number>();
   /** Names by resource type. */
   readonly resources = new Map<number, Set<string>>();
 
@@ -40,49 +48,68 @@ export function resourceOf(resource: NonNullable<Owned['resource']>): Resource {
   return { type: typesByName.get(typeName) ?? Number(/-?\d+/.exec(typeName)?.[0] ?? 0), name };
 }
 
-/** What a finding is about: its sentence, its client and its resource. A filter for another one of these kinds excludes it. */
-export function statedNames({ message, clientId, client, resourceTypeName, resourceName }: Finding): Names {
+/** What a finding is about. A filter for another one of these kinds excludes it. */
+export function statedNames(cluster: Cluster, { about = {}, message, clientId, resourceTypeName, resourceName }: Finding): Names {
+  const {
+    brokers = [],
+    servers = [],
+    topics = [],
+    groups = [],
+    clients = [],
+    hosts = [],
+    resources = [],
+    errors = [],
+    configKeys = [],
+  } = about;
   const names = new Names();
-  addParts(names, message);
-  // A sentence doesn't say which end an address is.
-  if (client && names.servers.delete(client)) names.clients.add(client);
+  if (message) addParts(cluster, names, message);
+  for (const { nodeId, servers } of brokers) {
+    if (nodeId !== null) names.of(BROKER).add(String(nodeId));
+    else for (const server of servers) names.servers.add(server);
+  }
+  for (const server of servers) names.servers.add(server);
+  for (const { name } of topics) names.of(TOPIC).add(name);
+  for (const { id } of groups) names.of(GROUP).add(id);
+  for (const { id } of clients) names.clientIds.add(id);
+  for (const host of hosts) names.clients.add(host);
+  for (const resource of resources) names.add(resource);
+  for (const code of errors) names.errors.add(code);
+  for (const key of configKeys) names.keys.add(key);
   if (clientId !== undefined) names.clientIds.add(clientId);
   if (resourceTypeName && typeof resourceName === 'string') names.add({ typeName: resourceTypeName, name: resourceName });
   return names;
 }
 
 /** Those, and what else it touches. Its `client` and `server` are only the first of perhaps many, so these exclude nothing. */
-export function relatedNames(finding: Finding): Names {
-  const names = statedNames(finding);
+export function relatedNames(cluster: Cluster, finding: Finding): Names {
+  const names = statedNames(cluster, finding);
   if (finding.client) names.clients.add(finding.client);
   if (finding.server) names.servers.add(finding.server);
+  for (const { host } of finding.about?.clients ?? []) names.clients.add(host);
   for (const subject of finding.subjects ?? []) addSubject(names, subject);
   return names;
 }
 
-function addParts(names: Names, message: Message): void {
+/** LEGACY */
+function addParts(cluster: Cluster, names: Names, message: Message): void {
   for (const part of message) {
     if (typeof part === 'string') continue;
-    if (part.kind === 'omitted') addParts(names, part.parts);
+    if (part.kind === 'omitted') addParts(cluster, names, part.parts);
     else if (part.kind === 'client') names.clientIds.add(part.value);
     else if (part.kind === 'host') names.clients.add(part.value);
-    else if (part.kind === 'endpoint') names.servers.add(part.value);
+    else if (part.kind === 'endpoint') names.servers.add(serverAt(cluster, part.value));
     else if (part.kind === 'topic') names.of(TOPIC).add(part.value);
     else if (part.kind === 'group') names.of(GROUP).add(part.value);
     else if (part.kind === 'broker') names.of(BROKER).add(part.name);
     else if (part.kind === 'config') names.keys.add(part.name);
-    else if (part.kind === 'error') names.errors.add(part.name);
+    else if (part.kind === 'error') names.errors.add(codeNamed(errorNames, part.name));
   }
 }
 
 function addSubject(names: Names, subject: Subject): void {
-  if (typeof subject === 'string') {
-    const [kind, name = ''] = subject.split(' ');
-    if (kind === 'topic' || kind === 'partition') names.of(TOPIC).add(name);
-    else if (kind === 'group') names.of(GROUP).add(subject.slice('group '.length));
-    return;
-  }
-  const { origin, resource, key }: Owned & { readonly origin?: Origin; readonly key?: unknown } = subject;
+  const { origin, resource, key, topic = subject }: Owned & { readonly origin?: Origin; readonly key?: unknown } = subject;
+  if (topic instanceof Topic) names.of(TOPIC).add(topic.name);
+  if (subject instanceof Group) names.of(GROUP).add(subject.id);
   if (resource) names.add(resource);
   if (resource && typeof key === 'string') names.keys.add(key);
   if (!origin) return;

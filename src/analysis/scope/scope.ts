@@ -147,8 +147,8 @@ export class Scope {
 }
 
 /** An empty model that knows the names that `whole` knows. */
-function tallyOf({ limits, brokers, clients, servers, topics }: Cluster): Cluster {
+function tallyOf({ limits, directory, brokers, clients, servers, topics }: Cluster): Cluster {
   const tally = new Cluster();
   tally.limits.priorityOf = (item) => limits.priorityOf(item);
-  return Object.assign(tally, { brokers, clients, servers, topics, traffic: new Traffic(tally.limits, topics) });
+  return Object.assign(tally, { directory, brokers, clients, servers, topics, traffic: new Traffic(tally.limits, topics) });
 }

@@ -1,61 +1,126 @@
 import type { PacketTime } from '../../capture/packet.ts';
 import { exactPattern } from '../../printed/exact-pattern.ts';
 import { isoTime } from '../../printed/time.ts';
+import { apiKeysOf, apiNames, PRODUCE } from '../../schema/api-keys.ts';
 import { TOPIC } from '../../schema/enums.ts';
-import { filterWords, type OptionWords, withOptions } from '../../text/filter-words.ts';
+import { errorNames } from '../../schema/error-codes.ts';
+import { filterWords, type OptionWords, spelt, withoutOptions } from '../../text/filter-words.ts';
+import { Group } from '../entities/groups.ts';
+import { Topic } from '../entities/topics.ts';
+import type { Evidence } from '../findings/evidence.ts';
 import type { Finding } from '../findings/rule.ts';
 import { elapsed } from '../instants.ts';
 import { derived } from '../model/cluster.ts';
 import { RECOVERY_MILLIS } from '../timings.ts';
-import { statedNames } from './names.ts';
+import { suggestion as legacySuggestion } from './legacy-suggestion.ts';
+import { resourceOf, statedNames } from './names.ts';
 import { QUICK_MILLIS, type Scope } from './scope.ts';
 
 /** `--since 18:15` means a time within so long after the capture's start. */
 const UNAMBIGUOUS_MILLIS = 22 * 3_600_000;
 /** Their exchanges always name their topics. A Fetch in a session doesn't (KIP-227). */
-const TOPIC_APIS = /^((Produce|Metadata|DescribeTopicPartitions|AlterPartition|(Txn)?OffsetCommit|ListOffsets|(Create|Delete)Topics),?)+$/;
+const topicApis = apiKeysOf(
+  'Produce',
+  'Metadata',
+  'DescribeTopicPartitions',
+  'AlterPartition',
+  'OffsetCommit',
+  'TxnOffsetCommit',
+  'ListOffsets',
+  'CreateTopics',
+  'DeleteTopics',
+);
 
-/** They sum up a span of time, so a filter's time is kept only if the whole finding lies in it. */
-const ROW_COMMANDS = ['summary', 'timeline', 'traffic'];
-
-/** Completes a rule's command: it begins at the evidence, has the finding's topic, and keeps the filters that let the evidence through. */
+/** The arguments of the command that shows a finding's evidence. It begins at the cause, and keeps the user's filters that let the evidence through. */
 export function suggestion(finding: Finding, scope: Scope): string[] {
-  const { see, first, proof } = finding;
-  if (see.length === 0) return [];
-  const evidence = proof ?? first;
+  if (finding.evidence === undefined) return legacySuggestion(finding, scope);
+  const { evidence, first, last, proof } = finding;
+  if (evidence === null) return [];
+  const at = proof ?? first;
   const { since, until, localTime, resource, topic, group, key, nonDefault, ...ofExchanges } = scope.filter?.options ?? {};
-  const isChosen = evidence !== null && scope.hasPacket(evidence);
-  const kept = filterWords({ ...(isChosen ? ofExchanges : addressesOf(finding, scope)), localTime });
-  if (!ROW_COMMANDS.includes(see[0] ?? ''))
-    return withOptions(see, [...widthOf(see), ...topicOf(finding, scope), ...kept, ...timeOf(finding, scope)]);
-  const words = withOptions(see, [...kept, ...filterWords(scope.overlaps(finding.last, first) ? { since, until } : {})]);
-  const isOfOneServer = /^(path|tls|notKafka)$/.test(see[2] ?? '') && statedNames(finding).servers.size === 1;
-  return isOfOneServer && finding.server ? withOptions(words, [['--server', finding.server]]) : words;
+  const filters = filterWords({ ...(at !== null && scope.hasPacket(at) ? ofExchanges : addressesOf(finding, scope)), localTime });
+  const own = selectionWords(evidence);
+  switch (evidence.view) {
+    case 'lines': {
+      const apis = [...new Set(evidence.apis)];
+      const names = apis.map((apiKey) => apiNames.get(apiKey));
+      const command = ['-f', 'line', '--api', names.length === 0 || names.includes(undefined) ? 'all' : names.join()];
+      return commandOf(command, own, [
+        ...widthOf(evidence),
+        ...topicOf(finding, apis, scope),
+        ...filters,
+        ...timeOf(finding, evidence, scope),
+      ]);
+    }
+    case 'trace':
+      return commandOf(['trace'], own, [...filters, ...timeOf(finding, evidence, scope)]);
+    default: {
+      // These views sum up a span of time, so a filter's time is kept only if the whole finding lies in it.
+      const command = 'rows' in evidence ? [evidence.view, '--rows', evidence.rows] : [evidence.view];
+      return commandOf(command, own, [...filters, ...filterWords(scope.overlaps(last, first) ? { since, until } : {})]);
+    }
+  }
+}
+
+/** The evidence's own options win over the added ones. */
+function commandOf(command: readonly string[], own: readonly OptionWords[], added: readonly OptionWords[]): string[] {
+  return [...command, ...spelt([...own, ...withoutOptions(added, own)])];
+}
+
+function selectionWords({
+  clients = [],
+  host,
+  server,
+  resource,
+  configKey,
+  errors = [],
+  isUnanswered,
+  slowerThanSeconds,
+}: Evidence): OptionWords[] {
+  const [id, ...otherIds] = new Set(clients.map((client) => client.id));
+  return filterWords({
+    clientId: Boolean(id) && otherIds.length === 0 && exactPattern(id ?? ''),
+    client: host,
+    server: server?.address,
+    ...(resource && resourceFilter(resource)),
+    key: configKey && exactPattern(configKey),
+    error: errors.length > 0 && [...new Set(errors)].map((code) => errorNames.get(code) ?? code).join(),
+    status: isUnanswered && 'unanswered',
+    slowerThan: slowerThanSeconds && `${slowerThanSeconds}s`,
+  });
+}
+
+function resourceFilter(resource: NonNullable<Evidence['resource']>): object {
+  if (resource instanceof Topic) return { topic: exactPattern(resource.name) };
+  if (resource instanceof Group) return { group: exactPattern(resource.id) };
+  const { typeName, name } = resource;
+  if (typeName === 'TOPIC') return { topic: exactPattern(name) };
+  const type = typeName.startsWith('UNKNOWN') ? resourceOf(resource).type : typeName.toLowerCase();
+  return { resource: `${type}:${name === '' && typeName === 'BROKER' ? '' : exactPattern(name)}` };
 }
 
 /** A line that is cut to the terminal's width keeps its error and latency, but not addresses, ISRs or settings. */
-function widthOf(see: readonly string[]): OptionWords[] {
-  return see[1] === 'line' && !see.some((word) => /^--(error|status|slower-than)/.test(word)) ? [['--full']] : [];
+function widthOf({ errors = [], isUnanswered, slowerThanSeconds }: Evidence): OptionWords[] {
+  return errors.length > 0 || isUnanswered || slowerThanSeconds ? [] : [['--full']];
 }
 
 /** For evidence that is no chosen exchange: the filters that the finding's own members pass. */
 function addressesOf({ client, server, clientId }: Finding, { filter }: Scope): object {
   return {
     ...(client && filter?.head.client?.(client) && { client: filter.options.client }),
-    ...(server && filter?.head.server?.(server) && { server: filter.options.server }),
+    ...(server && filter?.head.server?.(server.address) && { server: filter.options.server }),
     ...(clientId && filter?.head.clientId?.(clientId) && { clientId: filter.options.clientId }),
   };
 }
 
 /** The only topic of the finding, or of those that were asked for. */
-function topicOf(finding: Finding, scope: Scope): OptionWords[] {
-  const { see } = finding;
-  if (!TOPIC_APIS.test(see[see.indexOf('--api') + 1] ?? '')) return [];
-  const [name, ...others] = statedNames(finding).of(TOPIC);
+function topicOf(finding: Finding, apis: readonly number[], scope: Scope): OptionWords[] {
+  if (apis.length === 0 || !apis.every((apiKey) => topicApis.has(apiKey))) return [];
+  const [name, ...others] = statedNames(scope.cluster, finding).of(TOPIC);
   if (name === undefined) return [];
   const asked = scope.filter?.topics ? [name, ...others].filter((each) => scope.hasResource({ type: TOPIC, name: each })) : [];
   const { resource, topic } = scope.filter?.options ?? {};
-  if (hasBareIds(scope.cluster) && see.some((word) => word.includes('Produce')))
+  if (hasBareIds(scope.cluster) && apis.includes(PRODUCE))
     return asked.length === 1 || others.length === 0 ? byNameAndId(asked[0] ?? name, scope) : [];
   return filterWords(asked.length > 0 ? { resource, topic } : { topic: others.length === 0 && exactPattern(name) });
 }
@@ -69,12 +134,12 @@ function byNameAndId(name: string, { cluster: { topics, traffic } }: Scope): Opt
 }
 
 /** From the request of the evidence until clients have had time to recover. An end of the capture needs no option. */
-function timeOf({ see, first, last, proof }: Finding, scope: Scope): OptionWords[] {
+function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidence, scope: Scope): OptionWords[] {
   const { start, end } = scope.cluster.capture;
   const evidence = proof ?? first;
   if (evidence === null || start === null || end === null || isoTime(evidence) === null) return [];
   // A trace also shows what led up to the proof.
-  const from = see[0] === 'trace' && first !== null && elapsed(first, evidence) > 0 ? first : evidence;
+  const from = cause ?? (view === 'trace' && first !== null && elapsed(first, evidence) > 0 ? first : evidence);
   const began = millisOf(scope.slowRequests.get(from) ?? from) - QUICK_MILLIS;
   let since = Math.floor(began / QUICK_MILLIS) * QUICK_MILLIS;
   let until = Math.ceil((Math.max(millisOf(last ?? end), millisOf(evidence)) + RECOVERY_MILLIS) / 1000) * 1000;

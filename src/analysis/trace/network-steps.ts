@@ -1,10 +1,10 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { clauses, joined } from '../../describe/words.ts';
 import { STALL_LABEL } from '../../printed/step-words.ts';
-import type { ConnectionFacts, Stall } from '../../tcp/connection-facts.ts';
 import { durationText, many } from '../../text/quantities.ts';
 import type { TlsAlert } from '../../tls/tls-facts.ts';
-import { carriesKafka, isForKafka, isIgnored, isTls, otherSide, tcpConnections } from '../findings/tcp.ts';
+import type { Connection, Stall } from '../entities/connections.ts';
+import { carriesKafka, isForKafka, isIgnored, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
 import { elapsed, inOrder } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { stalls } from '../rules/network/shared/paths.ts';
@@ -18,7 +18,7 @@ export interface NetworkEntry extends Entry {
 /** Time for a TLS handshake and a failed login, but not for work. */
 const BRIEF_MILLIS = 2000;
 
-type Ends = Pick<ConnectionFacts, 'stream' | 'client' | 'server'>;
+type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
 
 /** What only headers show, in order of time: stalls, TLS alerts, and the connections without a readable request. */
 export function networkEntries(
@@ -56,14 +56,14 @@ function entry(
   last: PacketPosition,
   text: (count: number) => string,
 ): NetworkEntry {
-  return { ...happeningEntry(text(1), folding, { client, server, first, last }, { text, notes: [] }), stream };
+  return { ...happeningEntry(text(1), folding, { client, server: server.address, first, last }, { text, notes: [] }), stream };
 }
 
 function times(text: string, count: number): string {
   return count === 1 ? text : `${text} (${many(count, 'time')})`;
 }
 
-function unreadEntries(facts: ConnectionFacts): NetworkEntry[] {
+function unreadEntries(facts: Connection): NetworkEntry[] {
   const { first, last, answer, attempts, clientBytes, serverBytes, clientBegins, ended, endedBy, isReset } = facts;
   if (answer === 'refused') return [entry(facts, foldings.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
   if (isIgnored(facts)) return [entry(facts, foldings.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];

@@ -9,6 +9,9 @@ import { apiKeysOf, apiNames, JOIN_GROUP, SYNC_GROUP } from '../../schema/api-ke
 import { codeName } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
 import { durationText } from '../../text/quantities.ts';
+import { brokerAt } from '../entities/brokers.ts';
+import { resolved } from '../entities/connections.ts';
+import { serverAt } from '../entities/servers.ts';
 import { lacksPackets } from '../findings/coverage.ts';
 import { compareTimes, elapsed, isAfter, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -50,7 +53,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
       clientId,
       client,
       server,
-      brokers: unique([...servers], (each) => String((isOneCluster ? cluster.brokers.nodeAt(each) : null) ?? each)),
+      brokers: unique([...servers], (each) => String((isOneCluster ? brokerAt(cluster, serverAt(cluster, each)).nodeId : null) ?? each)),
       apiName: apiKey === null ? null : codeName(apiNames, apiKey),
       errorName: errorCode === 0 ? null : codeName(errorNames, errorCode),
       maxLatencyMs: step.maxLatencyMillis,
@@ -89,7 +92,11 @@ function networkClients(tracer: Tracer, cluster: Cluster): Iterable<Client> {
   const { clientByStream, stoppedAt, scope } = tracer;
   const chosenHosts = new Set([...tracer.clients.values()].flatMap(({ host, folder }) => (folder.steps.length > 0 ? host : [])));
   const clients = new Map<TracedClient | string, Client>();
-  for (const entry of networkEntries(cluster, tracer.alerts, (stream) => clientByStream[stream] !== undefined)) {
+  for (const entry of networkEntries(
+    cluster,
+    Array.from(tracer.alerts.values(), (each) => resolved(cluster, each)),
+    (stream) => clientByStream[stream] !== undefined,
+  )) {
     const { stream, client, server, first, last, folding } = entry;
     if (stoppedAt !== null && isAfter(first, stoppedAt)) break;
     const connection = { stream, client, server, fromStart: false };

@@ -161,7 +161,7 @@ export class Tracer {
   #clientOn(link: Link, connection: KafkaConnection, id: Uint8Array | null, at: PacketPosition): TracedClient {
     // A request that was cut before its client id has none.
     if (link.client !== null && (link.clientId === id || id === null)) return link.client;
-    const host = hostOf(connection.client);
+    const host = hostOf(connection.proxiedFor ?? connection.client);
     const clientId = id && utf8Text(id);
     const key = `${host} ${JSON.stringify(clientId)}`;
     const client = this.clients.get(key) ?? { host, clientId, folder: new StepMerger(), rhythms: new Map(), lastTransfer: null };

@@ -1,6 +1,7 @@
 import test from 'ava';
 import { Limits } from '../../../src/analysis/model/bounded.ts';
 import { Brokers } from '../../../src/analysis/model/brokers.ts';
+import { Server } from '../../../src/analysis/model/server.ts';
 
 type Advertised = readonly [nodeId: number, host: string, port?: number, clusterId?: string | null];
 
@@ -40,20 +41,22 @@ const names: readonly (readonly [title: string, listeners: readonly Advertised[]
 
 for (const [title, listeners, server, name] of names) {
   test(`a server is named ${title}`, (t) => {
-    t.is(brokersOf(...listeners).of(server).name, name);
+    t.is(brokersOf(...listeners).of(new Server(server)).name, name);
   });
 }
 
 test('two listeners of a node are one broker, and nodes of two clusters are two', (t) => {
   const brokers = brokersOf([1, '10.0.0.1'], [1, '10.0.0.1', 9094], [1, '10.0.0.2', 9092, 'b']);
-  t.is(brokers.of('10.0.0.1:9092').id, brokers.of('10.0.0.1:9094').id);
-  t.not(brokers.of('10.0.0.1:9092').id, brokers.of('10.0.0.2:9092').id);
+  t.is(brokers.of(new Server('10.0.0.1:9092')).id, brokers.of(new Server('10.0.0.1:9094')).id);
+  t.not(brokers.of(new Server('10.0.0.1:9092')).id, brokers.of(new Server('10.0.0.2:9092')).id);
   t.deepEqual([...brokers.clusterIds.keys()], ['a', 'b']);
 });
 
 test("a server that describes broker N on N's port is N", (t) => {
   const brokers = brokersOf([1, 'kafka-1']);
-  const servers = Object.entries({ '10.0.0.1:9093': '1', '10.0.0.2:9092': '2', '10.0.0.1:9092': '1' });
+  const servers = Object.entries({ '10.0.0.1:9093': '1', '10.0.0.2:9092': '2', '10.0.0.1:9092': '1' }).map(
+    ([address, nodeId]) => [new Server(address), nodeId] as const,
+  );
   for (const [server, nodeId] of servers) brokers.answersFor(server, nodeId);
   t.deepEqual(
     servers.map(([server]) => brokers.of(server).nodeId),

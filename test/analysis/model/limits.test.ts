@@ -1,6 +1,7 @@
 import test from 'ava';
 import { BoundedMap, Limits } from '../../../src/analysis/model/bounded.ts';
 import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import { Server } from '../../../src/analysis/model/server.ts';
 import {
   MAX_BROKER_ADDRESSES,
   MAX_CLIENTS,
@@ -17,7 +18,7 @@ import { scratchFile } from '../../helpers/scratch.ts';
 import { captureOf, describe } from '../lab.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
-const server = '10.0.0.1:9092';
+const server = new Server('10.0.0.1:9092');
 const origin = {
   client: new Cluster().clients.of('app', '10.0.0.9'),
   endpoint: '10.0.0.9:1',
@@ -50,7 +51,7 @@ const stores: readonly (readonly [what: string, limit: number, add: (cluster: Cl
   [
     'connections that are not Kafka',
     MAX_SUMMARY_ROWS,
-    ({ connections }) => connections.foreign.push({ client: 'c', server, protocol: 'TLS', at }),
+    ({ connections }) => connections.foreign.push({ client: 'c', server: server.address, protocol: 'TLS', at }),
   ],
   ['clients of DescribeConfigs', MAX_SUMMARY_CLIENTS, ({ requests }, n) => requests.ofConfigClient(`${n}`)],
   [

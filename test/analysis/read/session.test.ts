@@ -1,11 +1,12 @@
 import test from 'ava';
+import { Server } from '../../../src/analysis/model/server.ts';
 import { ClusterReader } from '../../../src/analysis/read/cluster-reader.ts';
 import { Session } from '../../../src/analysis/read/session.ts';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { captureOf, observe, saslAuthenticate, saslHandshake } from '../lab.ts';
 
 function session(fromStart = true): Session {
-  return new Session({ stream: 0, client: '10.0.0.9:40000', server: '10.0.0.1:9092', fromStart });
+  return new Session({ stream: 0, client: '10.0.0.9:40000', server: '10.0.0.1:9092', fromStart }, new Server('10.0.0.1:9092'));
 }
 
 const plain = Buffer.from('\0alice\0pass');

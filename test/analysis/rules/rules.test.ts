@@ -4,18 +4,29 @@ import type { FindingCode } from '../../../src/printed/findings.ts';
 import { findingCodes } from '../../../src/printed/findings.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
-import { findingsIn } from './scene.ts';
+import { analysed, findingsIn } from './scene.ts';
 import { scenes } from './scenes.ts';
+import { unstatedNames, wordingFaults, wordsOf } from './wording.ts';
 
-for (const { code, about, trigger, says, nearMiss } of scenes) {
+for (const { code, about, trigger, says, also = [], nearMiss } of scenes) {
   test(`${code}: ${about}`, async (t) => {
-    const all = await findingsIn(trigger);
+    const analysis = await analysed(trigger);
+    const all = analysis.found.map(({ row }) => row);
     const found = all.find((row) => row.code === code);
     if (found === undefined) return t.fail(`found only: ${all.map(({ text }) => text).join('\n')}`);
-    if (typeof says === 'string') t.is(`${found.severity}: ${found.text}`, says);
-    else t.regex(`${found.severity}: ${found.text}`, says);
-    const redacted = redactRow(found, new Pseudonyms('key')).text;
-    const names = found.text.match(/"(?:[^"\\]|\\.)*"|\d+\.\d+\.\d+\.\d+/g) ?? [];
+    const isLegacy = rules.find((rule) => rule.code === code)?.docs.title === undefined;
+    const said = `${found.severity}: ${found.title} | ${found.text}`;
+    if (isLegacy) t.pass();
+    else if (typeof says === 'string') t.is(said, says);
+    else t.regex(said, says);
+    if (!isLegacy) t.deepEqual(new Set(all.map((row) => row.code)), new Set([code, ...also]), 'the trigger has other findings');
+    for (const each of analysis.found.filter(({ row }) => row.code === code && !isLegacy)) {
+      t.deepEqual(wordingFaults(each.row), []);
+      // A cause also tells the harm of its symptoms.
+      if (each.linked.symptoms.length === 0) t.deepEqual(unstatedNames(analysis.cluster, each), [], '`about` lacks what the text names');
+    }
+    const redacted = wordsOf(redactRow(found, new Pseudonyms('key')));
+    const names = wordsOf(found).match(/"(?:[^"\\]|\\.)*"|\d+\.\d+\.\d+\.\d+/g) ?? [];
     t.deepEqual(
       names.filter((name) => !/^"(\d*|User:ANONYMOUS)"$/.test(name) && redacted.includes(name)),
       [],

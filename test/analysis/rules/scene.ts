@@ -1,4 +1,9 @@
+import { PacketNames } from '../../../src/analysis/instants.ts';
+import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts';
 import { summary } from '../../../src/index.ts';
+import { answerRows } from '../../../src/library/answer.ts';
+import { summaryAnswer } from '../../../src/library/summary.ts';
+import { captureInputs } from '../../../src/platform/given-capture.ts';
 import type { FindingCode } from '../../../src/printed/findings.ts';
 import type { FindingRow } from '../../../src/printed/rows.ts';
 import { captureOf, type Talk } from '../lab.ts';
@@ -12,8 +17,10 @@ export interface Scene<Input = Capture> {
   readonly code: FindingCode;
   readonly about: string;
   readonly trigger: Input;
-  /** `severity: text` of the first finding with that code. */
+  /** `severity: title | text` of the first finding with that code. */
   readonly says: string | RegExp;
+  /** The codes of all other findings of the trigger. */
+  readonly also?: readonly FindingCode[];
   readonly nearMiss: Input;
 }
 
@@ -25,4 +32,11 @@ export function inputOf(capture: Captures): readonly (string | Uint8Array)[] {
 export async function findingsIn(capture: Captures): Promise<FindingRow[]> {
   const rows = await summary(inputOf(capture));
   return rows.filter((row) => row.type === 'finding');
+}
+
+/** The findings as the rules made them, beside their rows. */
+export async function analysed(capture: Captures) {
+  const answer = summaryAnswer(['-'], {});
+  await answerRows(captureInputs(inputOf(capture)), {}, answer);
+  return { cluster: answer.scope.cluster, found: foundIn(answer.scope, new PacketNames(['-'])) };
 }

@@ -1,5 +1,6 @@
 import test from 'ava';
 import type { Origin } from '../../../src/analysis/model/clients.ts';
+import { Server } from '../../../src/analysis/model/server.ts';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { Filter } from '../../../src/filters/filter.ts';
 import { summary } from '../../../src/index.ts';
@@ -14,7 +15,7 @@ function originIn({ cluster }: Scope): Origin {
     client: cluster.clients.of('a', '10.0.0.9'),
     endpoint: '10.0.0.9:1',
     principal: null,
-    server: '10.0.0.1:9092',
+    server: new Server('10.0.0.1:9092'),
     apiKey: 0,
     first: at,
     last: at,

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { Cluster } from '../../../src/analysis/model/cluster.ts';
+import { Server } from '../../../src/analysis/model/server.ts';
 import { summary } from '../../../src/index.ts';
 import { MAX_STORE_TEXT } from '../../../src/limits.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
@@ -82,7 +83,15 @@ test('--redact leaves no name in an account', async (t) => {
 test('a shared subscription counts once towards MAX_STORE_TEXT, and beyond it the oldest members are dropped', (t) => {
   const { groups, clients, limits } = new Cluster();
   const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
-  const origin = { client: clients.of('worker', ''), endpoint: '', principal: null, server: '', apiKey: 11, first: at, last: at };
+  const origin = {
+    client: clients.of('worker', ''),
+    endpoint: '',
+    principal: null,
+    server: new Server(''),
+    apiKey: 11,
+    first: at,
+    last: at,
+  };
   const { group } = groups.seen(origin, 'billing', 'a', 1);
   const subscribe = (id: string, letter: string) =>
     groups.participants.learned(origin, group, 1, id, { topics: [letter.repeat(MAX_STORE_TEXT / 2)] });

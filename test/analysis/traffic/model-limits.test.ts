@@ -3,6 +3,7 @@ import type { Origin } from '../../../src/analysis/model/clients.ts';
 import { Cluster } from '../../../src/analysis/model/cluster.ts';
 import { Retries } from '../../../src/analysis/model/retries.ts';
 import { Counter, Gauge, Resolution } from '../../../src/analysis/model/series.ts';
+import { Server } from '../../../src/analysis/model/server.ts';
 import { noBatches } from '../../../src/decode/records/batch-headers.ts';
 import {
   MAX_COMMITTED_OFFSETS,
@@ -20,7 +21,7 @@ const origin: Origin = {
   client: new Cluster().clients.of('app', 'h'),
   endpoint: 'h:1',
   principal: null,
-  server: 's:1',
+  server: new Server('s:1'),
   apiKey: 0,
   first: at(1),
   last: at(2),
@@ -91,7 +92,7 @@ test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its c
   const cluster = new Cluster();
   const { fetchers, producers, limits } = cluster;
   const round = { minBytes: 1, maxWaitMs: 500, isReadCommitted: false, sessionEpoch: -1, addsSession: false, errorCode: 0 };
-  const stopped = fetchers.began(-1, { ...round, origin: { ...origin, server: 's:2' } });
+  const stopped = fetchers.began(-1, { ...round, origin: { ...origin, server: new Server('s:2') } });
   for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
     const now = { ...origin, last: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
     fetchers.position(fetchers.began(stream, { ...round, origin: now }), topic, 0);

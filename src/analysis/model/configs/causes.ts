@@ -4,13 +4,14 @@ import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../../schema/api-ke
 import { BROKER, BROKER_LOGGER, TOPIC } from '../../../schema/enums.ts';
 import { compareTimes, elapsed, inOrder, isAfter } from '../../instants.ts';
 import type { Brokers } from '../brokers.ts';
+import type { Server } from '../server.ts';
 import { type Cause, type ConfigResource, type ConfigWrite, type Description, LOOK_BACK, MAX_LAG_MILLIS } from './facts.ts';
 import { fallbackKeys } from './synonyms.ts';
 import { afterEdit, agree, type ConfigEdit, type ConfigValue, mayResultFrom, reported, UNKNOWN } from './values.ts';
 
 /** A new value that a server showed at `notAfter`, and not yet at `notBefore`. */
 export interface ValueTransition {
-  readonly server: string;
+  readonly server: Server;
   readonly to: ConfigValue;
   readonly notBefore: PacketPosition;
   readonly notAfter: PacketPosition;
@@ -83,7 +84,7 @@ export class Causes {
     return { by: by.slice(-1).filter(isRecent), inherited: inherited.slice(-1).filter(isRecent) };
   }
 
-  #parents(resource: ConfigResource, server: string): readonly ConfigResource[] {
+  #parents(resource: ConfigResource, server: Server): readonly ConfigResource[] {
     if (resource.type === BROKER_LOGGER) return [resource];
     const { name, nodeId } = this.#brokers.of(server);
     // Clients send a broker's configs to that broker (`KafkaAdminClient.nodeFor`).

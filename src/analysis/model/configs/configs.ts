@@ -5,6 +5,7 @@ import { elapsed, inOrder, isAfter } from '../../instants.ts';
 import { Capacity, type Limits, type Priority, textLength } from '../bounded.ts';
 import type { Brokers } from '../brokers.ts';
 import { type Origin, originText } from '../clients.ts';
+import type { Server } from '../server.ts';
 import { type ConfigSet, ConfigSets } from './config-set.ts';
 import { type ConfigChange, type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, type MetadataLog } from './facts.ts';
 import { ConfigHistory, type DatedValue } from './history.ts';
@@ -99,7 +100,7 @@ export class Configs {
   }
 
   /** With a server, only the facts of its cluster. */
-  get(type: number, name: string, server?: string): ConfigResource | undefined {
+  get(type: number, name: string, server?: Server): ConfigResource | undefined {
     const resource = this.#resources.get(type)?.get(name);
     if (resource === undefined || server === undefined) return resource;
     const { servers } = this.history;
@@ -128,7 +129,7 @@ export class Configs {
   }
 
   /** The value in effect at a time, by default at the end; null where the capture doesn't show it. */
-  valueAt({ type, name }: Resource, key: string, at?: PacketPosition, server?: string): DatedValue | null {
+  valueAt({ type, name }: Resource, key: string, at?: PacketPosition, server?: Server): DatedValue | null {
     const resource = this.get(type, name, server);
     return resource === undefined ? null : this.history.valueAt(resource, key, at ?? null, server);
   }

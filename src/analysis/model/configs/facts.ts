@@ -2,6 +2,7 @@ import type { PacketPosition } from '../../../capture/packet.ts';
 import type { Resource } from '../../../decode/resources.ts';
 import type { ConfigEffect, ConfigEvidence } from '../../../printed/rows.ts';
 import type { Origin } from '../clients.ts';
+import type { Server } from '../server.ts';
 import type { ConfigSet } from './config-set.ts';
 import type { ConfigEdit, ConfigValue } from './values.ts';
 
@@ -21,7 +22,7 @@ export interface ConfigResource extends Resource {
 
 /** Equal DescribeConfigs results from one server. Positions are the responses' last packets. */
 export interface Description {
-  readonly server: string;
+  readonly server: Server;
   readonly configs: ConfigSet;
   /** All keys were requested, so a key that is missing doesn't exist. */
   readonly isComplete: boolean;
@@ -63,7 +64,7 @@ export interface TopicLayout {
 /** The metadata log of one cluster. */
 export interface MetadataLog {
   readonly clusterId: string | null;
-  readonly server: string;
+  readonly server: Server;
   /** The least time from a record's timestamp to its packet: about the skew between the controller's clock and the capture's. */
   skewMillis: number;
 }
@@ -102,7 +103,7 @@ export interface ConfigChange {
   readonly inherited: readonly Cause[];
   /** The request, else the first sight of the new value; `server` received the one or sent the other. */
   readonly at: PacketPosition;
-  readonly server: string;
+  readonly server: Server;
   notBefore: PacketPosition;
   notAfter: PacketPosition;
   evidence: readonly ConfigEvidence[];

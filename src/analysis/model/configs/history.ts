@@ -7,6 +7,7 @@ import { isMisplaced } from '../../../schema/config-keys.ts';
 import { BROKER, DYNAMIC_BROKER_CONFIG } from '../../../schema/enums.ts';
 import { compareTimes, elapsed, isAfter } from '../../instants.ts';
 import type { Brokers } from '../brokers.ts';
+import type { Server } from '../server.ts';
 import { Causes, countUntil, isAccepted, isCreation } from './causes.ts';
 import { Defaults } from './defaults.ts';
 import type { ConfigChange, ConfigResource } from './facts.ts';
@@ -18,7 +19,7 @@ import { agree, type ConfigValue, completed, isClusterDefault, isSameValue, UNSE
 export interface DatedValue extends ConfigValue {
   readonly value: string;
   readonly at: PacketPosition;
-  readonly server: string;
+  readonly server: Server;
 }
 
 /** A config at a time; null is the end of the capture. */
@@ -31,7 +32,7 @@ export class ConfigHistory {
   readonly #resources: readonly ConfigResource[];
   readonly #defaults = new Map<string, Defaults>();
   readonly #hasDefaultWrites: boolean;
-  #brokerNames: ReadonlyMap<string, string> | null = null;
+  #brokerNames: ReadonlyMap<Server, string> | null = null;
   #changes: ConfigChange[] | null = null;
   /** By key, then by resource; filled for the keys that {@link valueAt} is asked for. */
   readonly #byKey = new Map<string, Map<string, ConfigChange[]>>();
@@ -53,17 +54,17 @@ export class ConfigHistory {
   }
 
   /** The name of the broker resource behind an address. Without Metadata it is the one described there: a broker describes only itself. */
-  brokerAt(server: string): string {
+  brokerAt(server: Server): string {
     this.#brokerNames ??= new Map(
       this.#resources.flatMap(({ type, name, descriptions }) =>
         type === BROKER && name ? descriptions.map((each) => [each.server, name] as const) : [],
       ),
     );
-    return String(this.servers.of(server).nodeId ?? this.#brokerNames.get(server) ?? server);
+    return String(this.servers.of(server).nodeId ?? this.#brokerNames.get(server) ?? server.address);
   }
 
   /** The changes of a config that brokers applied: in the cluster of `server`, or in all. */
-  changesOf({ type, name }: Resource, key: string, server?: string): readonly ConfigChange[] {
+  changesOf({ type, name }: Resource, key: string, server?: Server): readonly ConfigChange[] {
     const changes = this.#changesOf(key).get(`${type} ${name}`) ?? [];
     return server === undefined
       ? changes
@@ -71,7 +72,7 @@ export class ConfigHistory {
   }
 
   /** `at` null is the end of the capture. */
-  valueAt(resource: ConfigResource, key: string, at: PacketPosition | null, server?: string): DatedValue | null {
+  valueAt(resource: ConfigResource, key: string, at: PacketPosition | null, server?: Server): DatedValue | null {
     const changes = this.changesOf(resource, key, server);
     const count = at === null ? changes.length : countUntil(changes, at, orderOf);
     const change = changes[Math.max(0, count - 1)];
@@ -123,7 +124,7 @@ export class ConfigHistory {
     return inherited.value === null ? state : inherited;
   }
 
-  #defaultsOf(server: string): Defaults {
+  #defaultsOf(server: Server): Defaults {
     if (this.#defaults.size === 0) {
       const parts = this.#resources.flatMap((resource) => [...this.servers.split(resource)]);
       for (const group of grouped(parts, ([cluster]) => cluster))

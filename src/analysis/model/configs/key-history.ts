@@ -3,6 +3,7 @@ import type { ConfigEvidence } from '../../../printed/rows.ts';
 import { DYNAMIC_BROKER_CONFIG, TOPIC } from '../../../schema/enums.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
+import type { Server } from '../server.ts';
 import { type Causes, isCreation, type ValueTransition } from './causes.ts';
 import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS } from './facts.ts';
 import type { Servers } from './servers.ts';
@@ -11,7 +12,7 @@ import { afterEdit, agree, type ConfigValue, completed, isSameValue, mayResultFr
 /** A config's value as one server reported it. */
 export interface ReportedValue {
   readonly state: ConfigValue;
-  readonly server: string;
+  readonly server: Server;
   readonly at: PacketPosition;
   readonly brokerKey?: string | undefined;
 }

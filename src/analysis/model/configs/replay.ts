@@ -1,5 +1,6 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import { compareTimes } from '../../instants.ts';
+import type { Server } from '../server.ts';
 import { type Causes, isAccepted, isCreation, leftOut, replacesAll } from './causes.ts';
 import { type ConfigEntry, type ConfigSet, inMillis } from './config-set.ts';
 import type { ConfigChange, ConfigResource, ConfigWrite, LogRecord } from './facts.ts';
@@ -57,7 +58,7 @@ class Player {
   /** Keys that may have an override now. */
   readonly #overridden = new Set<string>();
   /** The cluster-wide defaults that each server listed last. */
-  readonly #listed = new Map<string, ConfigSet>();
+  readonly #listed = new Map<Server, ConfigSet>();
   /** The last entry of each key that has synonyms or is sensitive. */
   readonly #entries = new Map<string, ConfigEntry>();
   /** Begins the history of a key that hasn't come up yet, from the last fact that said that it has no override. */

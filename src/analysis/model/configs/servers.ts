@@ -1,5 +1,6 @@
 import { grouped, sumOf } from '../../../printed/grouped.ts';
-import type { Broker, Brokers } from '../brokers.ts';
+import type { BrokerIdentity, Brokers } from '../brokers.ts';
+import type { Server } from '../server.ts';
 import { isCreation } from './causes.ts';
 import type { ConfigResource, Description } from './facts.ts';
 import { runsOf, varyingKeys } from './series.ts';
@@ -12,7 +13,7 @@ export class Servers {
    * Addresses that claim to be the same node, and keep contradicting each other. They are two clusters: all containers of Kafka's image have the same
    * cluster id by default.
    */
-  readonly #namesakes = new Set<string>();
+  readonly #namesakes = new Set<Server>();
 
   constructor(resources: readonly ConfigResource[], brokers: Brokers) {
     this.#brokers = brokers;
@@ -25,33 +26,34 @@ export class Servers {
     }
   }
 
-  of(server: string): Broker {
+  of(server: Server): BrokerIdentity {
     const broker = this.#brokers.of(server);
-    return this.#namesakes.has(server) ? { ...broker, id: server, name: server } : broker;
+    return this.#namesakes.has(server) ? { ...broker, id: String(server), name: server.address } : broker;
   }
 
   /** The cluster id, where it is known or the capture shows only one. */
-  clusterIdOf(server: string): string | null {
+  clusterIdOf(server: Server): string | null {
     if (this.#clusterIds.length < 2) return this.#clusterIds[0] ?? null;
     return this.#brokers.clusterOf(server);
   }
 
   /** The same text for all servers that share their configs. Among several clusters, a server of unknown cluster stands alone. */
-  clusterOf(server: string): string {
-    return this.#namesakes.has(server) ? server : (this.clusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server));
+  clusterOf(server: Server): string {
+    if (this.#namesakes.has(server)) return server.address;
+    return this.clusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server.address);
   }
 
   /** Whether the capture shows, rather than suggests, that two servers are of one cluster. */
-  isOneCluster(one: string, other: string): boolean {
+  isOneCluster(one: Server, other: Server): boolean {
     const [oneId, otherId] = [one, other].map((server) => this.#brokers.clusterOf(server));
     return one === other || (Boolean(oneId) && oneId === otherId);
   }
 
   /** A resource's facts, for each cluster that has one of its name. */
   split(resource: ConfigResource): Map<string, ConfigResource> {
-    if (this.#clusterIds.length < 2 && this.#namesakes.size === 0) return new Map([[this.clusterOf(''), resource]]);
+    if (this.#clusterIds.length < 2 && this.#namesakes.size === 0) return new Map([[this.#clusterIds[0] ?? '', resource]]);
     const parts = new Map<string, ConfigResource>();
-    const partOf = (server: string) => {
+    const partOf = (server: Server) => {
       const part = parts.get(this.clusterOf(server)) ?? { ...resource, descriptions: [], writes: [], records: [] };
       parts.set(this.clusterOf(server), part);
       return part;

@@ -2,6 +2,7 @@ import { grouped, maxOf } from '../../../printed/grouped.ts';
 import type { Chart, Lane } from '../../../printed/overview.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
+import type { Server } from '../../model/server.ts';
 import { type Outage, outages } from '../../rules/brokers/shared/outages.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
@@ -16,10 +17,10 @@ const outageTexts: Readonly<Record<Outage['kind'], string>> = { shutdown: 'shut 
 function brokersOf(canvas: Canvas, { servers }: Activity) {
   // Listeners that failed together are one broker, also where no message says so.
   const failed = new Map(outages(canvas.cluster).flatMap((outage) => outage.servers.map((server) => [server, outage])));
-  const labelOf = (address: string) => canvas.broker(failed.get(address)?.seenAt ?? address, failed.get(address)?.nodeId);
-  const all = Array.from(servers, ([address, server]) => ({
-    ...server,
-    label: address === OTHERS ? OTHERS_LABEL : labelOf(address),
+  const labelOf = (server: Server) => canvas.broker(failed.get(server)?.seenAt ?? server, failed.get(server)?.nodeId);
+  const all = Array.from(servers, ([server, series]) => ({
+    ...series,
+    label: server === OTHERS ? OTHERS_LABEL : labelOf(server),
   }));
   const drawn = all.filter(({ isController, label }) => !isController || canvas.isFeatured(label.subject));
   return grouped(drawn.length > 0 ? drawn : all, ({ label }) => label.subject).map((listeners) => ({ ...listeners[0].label, listeners }));

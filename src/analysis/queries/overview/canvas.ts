@@ -1,6 +1,9 @@
 import { type Message, typed } from '../../../printed/message.ts';
 import type { Chart, Series, SubjectKey, Values } from '../../../printed/overview.ts';
+import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
+import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { Server } from '../../model/server.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { TrafficQuery } from '../traffic.ts';
 import type { Axis } from './axis.ts';
@@ -59,11 +62,15 @@ export class Canvas {
     return this.cluster.traffic.isId(topic) && this.cluster.topics.name(topic) === topic;
   }
 
-  /** The node at an address, or another node of its cluster. */
-  broker(address: string, nodeId = this.cluster.brokers.nodeAt(address)): Label {
-    const clusterId = this.cluster.brokers.clusterOf(address);
-    const ofCluster = clusterId !== null && this.cluster.brokers.clusterIds.size > 1 ? ` of ${this.text(typed('cluster', clusterId))}` : '';
-    const id = nodeId === null ? this.text(typed('endpoint', address, address)) : `${nodeId}${ofCluster}`;
+  /** The node behind a server, or another node of its cluster. */
+  broker(server: Server, nodeId: number | null = null): Label {
+    return this.brokerLabel(nodeId === null ? brokerAt(this.cluster, server) : brokerWithId(this.cluster, nodeId, server));
+  }
+
+  brokerLabel(broker: Broker): Label {
+    const { nodeId, clusterId } = broker;
+    const ofCluster = clusterId === null ? '' : ` of ${this.text(typed('cluster', clusterId))}`;
+    const id = nodeId === null ? this.text(say.listed(broker.servers.map(say.server))) : `${nodeId}${ofCluster}`;
     return { name: nodeId === null ? id : `broker ${id}`, subject: `broker ${id}` };
   }
 

@@ -1,10 +1,10 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
-import { hostOf } from '../../../printed/address.ts';
 import { grouped } from '../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../printed/message.ts';
 import type { Band, Lane, Mark, OverviewFinding } from '../../../printed/overview.ts';
 import { TOPIC } from '../../../schema/enums.ts';
+import { brokerWithId } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
 import { compareTimes, isAfter } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
@@ -102,8 +102,8 @@ export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): M
 function senderName(canvas: Canvas, by: Origin): string {
   const { id, host, nodeId } = by.client;
   if (nodeId !== null) return canvas.broker(by.server, nodeId).name;
-  const address = /^\d+$/.test(id ?? '') ? canvas.cluster.brokers.addressOf(Number(id)) : undefined;
-  return address !== undefined && hostOf(address) === host ? canvas.broker(address).name : canvas.text(say.sender(by));
+  const broker = /^\d+$/.test(id ?? '') ? brokerWithId(canvas.cluster, Number(id), by.server) : undefined;
+  return broker?.servers.some((server) => server.host === host) ? canvas.brokerLabel(broker).name : canvas.text(say.sender(by));
 }
 
 /** `retention.ms from 7 days to 1 hour, topic "orders"` */

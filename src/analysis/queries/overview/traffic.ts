@@ -1,8 +1,8 @@
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { grouped, indexed, maxOf, sumOf } from '../../../printed/grouped.ts';
 import type { Chart, TopicTraffic, Values } from '../../../printed/overview.ts';
+import { type CommittedOffset, knownSince, lagOverTime, lagSums } from '../../entities/traffic.ts';
 import type { Flow } from '../../model/traffic.ts';
-import { type CommittedOffset, knownSince, lagOverTime, lagSums } from '../../model/traffic-view.ts';
 import type { Canvas, Label } from './canvas.ts';
 
 /** The producers and consumers of all topics share so many lines of the table. */

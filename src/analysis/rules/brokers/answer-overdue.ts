@@ -3,6 +3,7 @@ import { FETCH } from '../../../schema/api-keys.ts';
 import { attributed } from '../../findings/coverage.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as see from '../../findings/see.ts';
+import { Server } from '../../model/server.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 import { waitsByCause } from './shared/outages.ts';
@@ -25,7 +26,7 @@ export const answerOverdue: Rule = {
       const { servers, apis, clients, longest, members } = describeWaits([wait, ...others]);
       const when = message`by the end of the capture, after ${longest}`;
       const what =
-        typeof cause !== 'string' && 'paths' in cause
+        !(cause instanceof Server) && 'paths' in cause
           ? message`${apis} of ${clients} had no response ${when}`
           : attributed(cluster, wait.origin.server, {
               blamed: message`${servers} had not answered ${apis} of ${clients} ${when}`,
@@ -34,7 +35,7 @@ export const answerOverdue: Rule = {
       yield {
         ...members,
         message: what,
-        see: see.lines('all', ['--status', 'unanswered'], typeof cause === 'string' ? ['--server', cause] : []),
+        see: see.lines('all', ['--status', 'unanswered'], cause instanceof Server ? ['--server', cause.address] : []),
         explainedBy: [cause],
       };
     }

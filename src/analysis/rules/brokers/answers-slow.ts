@@ -6,6 +6,7 @@ import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { Server } from '../../model/server.ts';
 import type { PartitionChange, PartitionState } from '../../model/topics.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
@@ -45,12 +46,12 @@ export const answersSlow: Rule = {
       yield {
         ...members,
         message: message`${say.counted(members.count, 'response')} to ${apis} of ${clients} came late, by up to ${longest}`,
-        see: see.lines('all', ['--slower-than', '1s', '--server', wait.origin.server]),
+        see: see.lines('all', ['--slower-than', '1s', '--server', wait.origin.server.address]),
         explainedBy: [fault],
       };
     }
     for (const [cause, all] of waitsByCause(cluster)) {
-      const isExplained = typeof cause !== 'string';
+      const isExplained = !(cause instanceof Server);
       // The finding of an outage says what was late at the broker itself.
       const counts = ({ origin }: Wait) => (isExplained ? !cause.servers.includes(origin.server) : promptApis.has(origin.apiKey));
       const [wait, ...others] = all.filter((each) => each.outcome === 'late' && counts(each));
@@ -61,7 +62,7 @@ export const answersSlow: Rule = {
       const needIsr = wait.needsIsr && others.every(({ needsIsr }) => needsIsr);
       const shrunk = needIsr && !isExplained ? shrunkAfter(cluster, wait) : [];
       const { server } = wait.origin;
-      const broker = say.broker(cluster.brokers.nodeAt(server), server);
+      const broker = say.brokerNode(cluster.brokers.nodeAt(server), server);
       const seen = message`${say.counted(members.count, 'response')} of ${broker} to ${apis} came late, by up to ${longest}`;
       const hint = needIsr ? '; they wait for the whole ISR, so a follower may be the slow one' : '';
       yield {
@@ -69,7 +70,7 @@ export const answersSlow: Rule = {
         message: isExplained
           ? message`${servers} waited for that follower: ${say.counted(members.count, 'response')} to ${apis} took up to ${longest}`
           : attributed(cluster, server, { blamed: message`${seen}${hint}`, seen }),
-        see: see.lines('all', ['--slower-than', '1s', '--server', server]),
+        see: see.lines('all', ['--slower-than', '1s', '--server', server.address]),
         harm: isOften || shrunk.length > 0 ? members.harm : null,
         subjects: [wait, ...others].map(({ origin }) => origin.client),
         explainedBy: [cause, ...shrunk, ...(needIsr ? belowMinIsr(cluster, wait) : [])],

@@ -38,7 +38,7 @@ export const brokerStopped: Rule = {
         ),
         count: closed.length || 1,
         ...(closed[0] && { client: closed[0].client }),
-        see: see.steps(['--server', outage.seenAt]),
+        see: see.steps(['--server', outage.seenAt.address]),
         harm: delay ?? (isHarmless ? null : { kind: 'blocked', clients: clients, millis }),
       };
     }
@@ -61,7 +61,7 @@ function howItStopped(cluster: Cluster, outage: Outage): Message {
 
 /** The servers that transferred records, and whether the cluster has only one broker. */
 const service = derived((cluster) => ({
-  serving: [...cluster.servers.byAddress.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)),
+  serving: [...cluster.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)),
   isAlone: cluster.brokers.count === 1,
 }));
 
@@ -70,7 +70,7 @@ function mayBeReplaced(cluster: Cluster, outage: Outage, failedAttempts: number)
   const { serving, isAlone } = service(cluster);
   const wasIdle = outage.stops.length > 0 && !outage.stops.some(({ wasBusy }) => wasBusy);
   const isServedElsewhere =
-    wasIdle && serving.some(({ address, lastResponse }) => !outage.servers.includes(address) && elapsed(outage.first, lastResponse) > 0);
+    wasIdle && serving.some(({ server, lastResponse }) => !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0);
   const isUnclear = outage.stops.length > 0 && failedAttempts === 0 && !outage.stops.some(({ isAbrupt }) => isAbrupt);
   const mayBePlanned = outage.kind === 'shutdown' || isUnclear || isServedElsewhere || beganTooLate(cluster, outage);
   return (mayBePlanned && (failedAttempts === 0 || !isAlone)) || isController(cluster, outage);
@@ -78,8 +78,7 @@ function mayBeReplaced(cluster: Cluster, outage: Outage, failedAttempts: number)
 
 function isController(cluster: Cluster, { servers }: Outage): boolean {
   return (
-    servers.length > 0 &&
-    servers.every((server) => [...quorumApis].some((apiKey) => cluster.servers.byAddress.get(server)?.apis.has(apiKey)))
+    servers.length > 0 && servers.every((server) => [...quorumApis].some((apiKey) => cluster.servers.states.get(server)?.apis.has(apiKey)))
   );
 }
 

@@ -30,7 +30,7 @@ export const brokerUnresponsive: Rule = {
         ...members,
         message: say.joined('; ', message`${broker} ${what}`, delay?.effect, outage.back && message`then it recovered`),
         count: 1,
-        see: outage.servers.length > 0 ? see.steps(['--server', outage.seenAt]) : see.lines('all', ['--slower-than', '2s']),
+        see: outage.servers.length > 0 ? see.steps(['--server', outage.seenAt.address]) : see.lines('all', ['--slower-than', '2s']),
         harm: { kind: 'blocked', clients: clients, millis },
       };
     }

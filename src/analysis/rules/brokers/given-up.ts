@@ -2,6 +2,7 @@ import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
+import { Server } from '../../model/server.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 import { waitsByCause } from './shared/outages.ts';
@@ -23,7 +24,7 @@ export const givenUp: Rule = {
       yield {
         ...members,
         message: message`${clients} gave up waiting for ${apis} from ${servers} after ${longest}, ${say.times(members.count)}`,
-        see: see.lines('all', ['--status', 'unanswered'], typeof cause === 'string' ? ['--server', cause] : []),
+        see: see.lines('all', ['--status', 'unanswered'], cause instanceof Server ? ['--server', cause.address] : []),
         explainedBy: [cause],
       };
     }

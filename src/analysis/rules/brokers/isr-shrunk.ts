@@ -1,10 +1,10 @@
 import { indexed } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
-import { clusterIdOf } from '../../model/traffic-view.ts';
 import { adminOperations } from '../requests/shared/operations.ts';
 import { type OutOfSyncPeriod, outOfSyncPeriods } from './shared/isr.ts';
 import { outageBehind } from './shared/outages.ts';
@@ -32,7 +32,7 @@ export const isrShrunk: Rule = {
       const isBack = group.every(({ back }) => back !== null);
       const verb = group.some(({ hasLeft }) => hasLeft) ? 'left' : 'was missing from';
       yield {
-        message: message`${say.broker(nodeId)} ${verb} the ISR of ${say.partitions(group)}${isBack ? ', and rejoined it' : ''}`,
+        message: message`${say.brokerNode(nodeId)} ${verb} the ISR of ${say.partitionsByName(group)}${isBack ? ', and rejoined it' : ''}`,
         count: group.length,
         ...span,
         ...aboutResource({ typeName: 'TOPIC', name: topic }),

@@ -1,12 +1,12 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import { grouped, indexed, maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
 import type { PartitionChange, PartitionState } from '../../model/topics.ts';
-import { clusterIdOf } from '../../model/traffic-view.ts';
 import { adminOperations } from '../requests/shared/operations.ts';
 import { outageBehind } from './shared/outages.ts';
 
@@ -40,11 +40,11 @@ export const leaderChanged: Rule = {
       const away = cause !== undefined && 'nodeId' in cause ? cause.nodeId : null;
       for (const group of grouped(all, ({ to }) => [to.leader < 0, to.leader === away, clusterIdOf(cluster, to.server)])) {
         const brokers = (side: 'from' | 'to') =>
-          say.listed([...new Set(group.map((each) => each[side].leader))].map((nodeId) => say.broker(nodeId)));
+          say.listed([...new Set(group.map((each) => each[side].leader))].map((nodeId) => say.brokerNode(nodeId)));
         const isOffline = group[0].to.leader < 0;
         const sentence = isOffline
-          ? message`${say.partitions(group)} had no leader after ${brokers('from')}`
-          : message`The leader of ${say.partitions(group)} moved from ${brokers('from')} to ${brokers('to')}`;
+          ? message`${say.partitionsByName(group)} had no leader after ${brokers('from')}`
+          : message`The leader of ${say.partitionsByName(group)} moved from ${brokers('from')} to ${brokers('to')}`;
         yield {
           message: sentence,
           count: group.length,

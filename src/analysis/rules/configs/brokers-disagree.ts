@@ -10,6 +10,7 @@ import { type ConfigResource, LOOK_BACK } from '../../model/configs/facts.ts';
 import { type Run, runsOf, varyingKeys } from '../../model/configs/series.ts';
 import type { Servers } from '../../model/configs/servers.ts';
 import { isSameValue } from '../../model/configs/values.ts';
+import type { Server } from '../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { resourcesMessage } from './shared/config-changes.ts';
 import { sourcedMessage } from './shared/config-values.ts';
@@ -32,7 +33,7 @@ export const brokersDisagree: Rule = {
       const reports = sides.map(({ server, ...state }, index) => {
         const { nodeId } = servers.of(server);
         const value = sourcedMessage(resource, key, state, null, sides[1 - index]?.value);
-        return message`${nodeId === null ? say.endpoint(server) : say.broker(nodeId)} reports ${value}`;
+        return message`${nodeId === null ? say.server(server) : say.brokerNode(nodeId)} reports ${value}`;
       });
       yield {
         message: message`Brokers disagree on ${say.configKey(key)} of ${resourcesMessage(group)}: ${say.joined(', ', ...reports)}`,
@@ -46,7 +47,7 @@ export const brokersDisagree: Rule = {
   },
 };
 
-type BrokerRun = Run & { readonly server: string; readonly isOnly: boolean };
+type BrokerRun = Run & { readonly server: Server; readonly isOnly: boolean };
 
 function* disagreements(resource: ConfigResource, servers: Servers) {
   const keys = varyingKeys(resource.descriptions.map(({ configs }) => configs));

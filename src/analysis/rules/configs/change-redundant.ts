@@ -12,6 +12,6 @@ export const changeRedundant: Rule = {
   },
   *find(cluster) {
     for (const changes of repeatsAmong(cluster.configs.changes(), cluster))
-      yield { ...aboutChanges(changes), message: message`${authorMessage(changes[0])} ${repeatsAction(changes)}` };
+      yield { ...aboutChanges(cluster, changes), message: message`${authorMessage(changes[0])} ${repeatsAction(changes)}` };
   },
 };

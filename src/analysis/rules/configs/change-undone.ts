@@ -24,7 +24,7 @@ export const changeUndone: Rule = {
       const count = maxOf(group, ({ length }) => Math.floor(length / 2));
       const what = message`${keysMessage(changes)} of ${resourcesMessage(changes)}`;
       yield {
-        ...aboutChanges(changes),
+        ...aboutChanges(cluster, changes),
         count,
         message: message`${authorMessage(other)} undoes what ${authorMessage(one)} sets, ${say.times(count)}, first after ${say.duration(elapsed(one.at, other.at))}: ${what}`,
         harm: { kind: 'failed', count },

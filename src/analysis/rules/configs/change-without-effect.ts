@@ -36,7 +36,7 @@ export const changeWithoutEffect: Rule = {
     for (const changes of grouped(futile, identity)) {
       // Without a request it is a leftover in the metadata log, which nobody is waiting for.
       const harm = changes[0].by === null ? null : ({ kind: 'failed', count: changes.length } as const);
-      yield { ...aboutChanges(changes), message: message`${actionOf(changes)}${outcomeOf(changes)}`, harm };
+      yield { ...aboutChanges(cluster, changes), message: message`${actionOf(changes)}${outcomeOf(changes)}`, harm };
     }
     const missing = all.filter((change) => isMissing(change, cluster));
     for (const changes of grouped(missing, ({ by, resource, key }) => [
@@ -47,7 +47,7 @@ export const changeWithoutEffect: Rule = {
       const misplaced = misplacedText(changes[0].resource.type, changes[0].key);
       const hint = misplaced ? plain(`; it is ${misplaced}`) : '';
       const reason = message`accepted, but missing from a later description of all configs${hint}`;
-      yield { ...aboutChanges(changes), message: message`${actionOf(changes)}, likely with no effect: ${reason}` };
+      yield { ...aboutChanges(cluster, changes), message: message`${actionOf(changes)}, likely with no effect: ${reason}` };
     }
   },
 };

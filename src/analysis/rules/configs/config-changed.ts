@@ -14,7 +14,7 @@ export const configChanged: Rule = {
     const fought = new Set(conflictingWrites(cluster).flat());
     const harmless = alterations(cluster).filter((change) => change.op !== 'RESET' && !fought.has(change) && !isHarmful(change, cluster));
     return batches(harmless).map((batch) => ({
-      ...aboutChanges(batch.changes),
+      ...aboutChanges(cluster, batch.changes),
       message: message`${batchMessage(batch)}${remarkOn(batch.changes)}`,
     }));
   },

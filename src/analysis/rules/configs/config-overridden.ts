@@ -2,7 +2,8 @@ import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { topicKeyOf } from '../../../schema/config-keys.ts';
 import { BROKER, TOPIC } from '../../../schema/enums.ts';
-import { type Rule, subject } from '../../findings/rule.ts';
+import { topicAt } from '../../entities/topics.ts';
+import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -56,9 +57,9 @@ export const configOverridden: Rule = {
           ? message`. Keep the override of a compacted topic: without it, retention deletes even the latest record of a key`
           : '';
         yield {
-          ...aboutChanges(changes),
+          ...aboutChanges(cluster, changes),
           message: message`${authorMessage(change)} ${did}, which has no effect on ${resourcesMessage(overrides)}: ${own}${warning}`,
-          subjects: type === TOPIC ? overrides.map(({ resource }) => subject('topic', resource.name)) : [],
+          subjects: type === TOPIC ? overrides.map(({ resource }) => topicAt(cluster, resource.name, change.server)) : [],
           see: ['timeline', ...see.byKey(key)],
         };
       }

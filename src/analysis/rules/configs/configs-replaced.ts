@@ -30,7 +30,10 @@ export const configsReplaced: Rule = {
       const [first] = writes;
       const named = first.edits.length === 0 ? message`no configs` : message`only ${keysMessage(first.edits)}`;
       yield {
-        ...aboutChanges(writes.map((by) => ({ by, resource: by.resource, key: '', at: by.first, server: by.server }))),
+        ...aboutChanges(
+          cluster,
+          writes.map((by) => ({ by, resource: by.resource, key: '', at: by.first, server: by.server })),
+        ),
         message: message`${say.sender(first)} replaced all configs of ${resourcesMessage(writes)}: its AlterConfigs named ${named}, so any other override is back to the default`,
         see: first.forwardedIn === first.first ? see.lines('Envelope') : see.lines('AlterConfigs', see.byClient(first.client.id)),
       };

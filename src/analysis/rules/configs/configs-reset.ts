@@ -35,7 +35,7 @@ export const configsReset: Rule = {
           isUndo && ((by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client) || named.length === 0),
       );
       yield {
-        ...aboutChanges(changes),
+        ...aboutChanges(cluster, changes),
         message: message`${what} of ${resourcesMessage(changes)} to the default: ${why}${risk ? message`; ${risk}` : ''}${undoneMessage(changes)}`,
         harm: isMeant ? null : { kind: isCut ? 'records-lost' : 'data-at-risk', count: changes.length },
       };

@@ -28,7 +28,7 @@ export const replicasShort: Rule = {
       const [{ name, server, has, wants }] = group;
       const isOneSource = group.every((each) => each.wants.source === wants.source);
       const value = isOneSource ? sourcedMessage({ type: TOPIC, name }, KEY, wants) : valueMessage(KEY, wants.value);
-      const where = message`topic ${say.listed(group.map((each) => say.topic(each.name)))}, with only ${say.counted(has, 'replica')}`;
+      const where = message`topic ${say.listed(group.map((each) => say.topicName(each.name)))}, with only ${say.counted(has, 'replica')}`;
       yield {
         message: message`${say.configKey(KEY)} is ${value} for ${where}: brokers before Kafka 3.7 refuse acks=all there`,
         count: group.length,

@@ -13,7 +13,7 @@ export const retentionCut: Rule = {
   },
   find: (cluster) =>
     batches(alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster))).map((batch) => ({
-      ...aboutChanges(batch.changes),
+      ...aboutChanges(cluster, batch.changes),
       message: message`${batchMessage(batch, 'cut')}${undoneMessage(batch.changes)}`,
       until: instantAt(secondsOf(batch.changes[0].at) + DELETION_MILLIS / 1000),
       harm: { kind: 'records-lost', count: batch.changes.length },

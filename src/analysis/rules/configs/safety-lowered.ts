@@ -20,7 +20,7 @@ export const safetyLowered: Rule = {
     for (const batch of grouped(risky, (change) => riskOf(change, cluster)).flatMap(batches)) {
       const { changes } = batch;
       yield {
-        ...aboutChanges(changes),
+        ...aboutChanges(cluster, changes),
         message: message`${batchMessage(batch)}: ${riskOf(changes[0], cluster) ?? ''}${undoneMessage(changes)}`,
         explainedBy: changes.every((change) => blamedChanges(cluster).has(change)) ? changes : [],
         harm: { kind: 'data-at-risk', count: changes.length },

@@ -44,6 +44,7 @@ export const topicDiffers: Rule = {
       const text = say.listed(differences.map((each) => each.text));
       const key = differences.length === 1 ? (differences[0]?.key ?? '') : '';
       const about = aboutChanges(
+        cluster,
         writes.map((write) => ({ by: write, resource: write.resource, key, at: write.first, server: write.server })),
       );
       const topics = resourcesMessage(writes);

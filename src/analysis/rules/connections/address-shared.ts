@@ -31,7 +31,7 @@ export const addressShared: Rule = {
         count: nodeIds.length,
         ...spanOf([origin, ...misdirected]),
         server: origin.server,
-        see: ['-f', 'line', '--api', 'Metadata', '--server', origin.server],
+        see: ['-f', 'line', '--api', 'Metadata', '--server', origin.server.address],
         harm: count === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.origin, each.latest])),
         subjects: misdirected,
       };
@@ -44,11 +44,11 @@ export const addressShared: Rule = {
       for (const [server, { ids }] of [...identities].filter(([, { alternates }]) => alternates)) {
         const names = say.listed(ids.map(({ id }) => (kind === 'brokers' ? plain(id) : typed('cluster', id))));
         yield {
-          message: message`${say.endpoint(server)} leads to several ${kind}, ${names}, in turn: a load balancer, most likely; a request for one of them may reach another`,
+          message: message`${say.server(server)} leads to several ${kind}, ${names}, in turn: a load balancer, most likely; a request for one of them may reach another`,
           count: ids.length,
           ...spanOf(ids.map(({ origin }) => origin.last)),
           server,
-          see: see.lines(kind === 'brokers' ? 'DescribeConfigs' : 'Metadata', ['--server', server]),
+          see: see.lines(kind === 'brokers' ? 'DescribeConfigs' : 'Metadata', ['--server', server.address]),
         };
       }
     }

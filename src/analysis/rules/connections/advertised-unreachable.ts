@@ -2,6 +2,7 @@ import { isIP } from '../../../platform/node.ts';
 import { hostOf, isLoopback } from '../../../printed/address.ts';
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message, plain } from '../../../printed/message.ts';
+import { flowsOf } from '../../entities/traffic.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
@@ -9,7 +10,6 @@ import { elapsed, spanOf } from '../../instants.ts';
 import type { Bootstrap } from '../../model/bootstraps.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { dnsName, type FailedLookup } from '../../model/lookups.ts';
-import { flowsOf } from '../../model/traffic-view.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../timings.ts';
 
 /** A client that can't reach a broker asks again within seconds; others wait for minutes (`metadata.max.age.ms`). */
@@ -43,7 +43,7 @@ export const advertisedUnreachable: Rule = {
         : "a name that clients can't resolve or reach, most likely";
       const clients = say.listed(group.map(({ origin: { client } }) => message`${say.clientId(client.id)} (${say.host(client.host)})`));
       yield {
-        message: message`${say.endpoint(origin.server)} advertises brokers at ${say.listed(addresses.map(say.endpoint))} (advertised.listeners), ${why}: ${clients} never connected to any of them`,
+        message: message`${say.server(origin.server)} advertises brokers at ${say.listed(addresses.map(say.endpoint))} (advertised.listeners), ${why}: ${clients} never connected to any of them`,
         count: group.length,
         ...spanOf(group.map((each) => each.origin.last)),
         ...sentBy(origin),
@@ -73,7 +73,7 @@ function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: re
   return {
     message: say.joined(
       '; ',
-      message`${say.endpoint(origin.server)} advertises ${names} (advertised.listeners), which ${hosts} can't resolve: ${responses}`,
+      message`${say.server(origin.server)} advertises ${names} (advertised.listeners), which ${hosts} can't resolve: ${responses}`,
       stuck.length > 0 && message`the capture has no Produce or Fetch of ${say.listed(stuck.map(({ id }) => say.clientId(id)))}`,
     ),
     count,
@@ -88,7 +88,7 @@ function isStranded({ bootstraps }: Cluster, { origin, addresses, requests, last
   const { client, server } = origin;
   if (addresses.length === 0) return false;
   // `localhost` works through a forwarded port, but then some remote client gets past its bootstrap.
-  if (addresses.every(isLoopback)) return !isLoopback(client.host) && client.host !== hostOf(server) && !bootstraps.reached.has(server);
+  if (addresses.every(isLoopback)) return !isLoopback(client.host) && client.host !== server.host && !bootstraps.reached.has(server);
   return (
     requests >= MIN_REQUESTS &&
     elapsed(origin.last, last) < requests * RETRY_MILLIS &&

@@ -11,16 +11,16 @@ export const apiNotOffered: Rule = {
     action: "Use the service's own way to read and change configs.",
   },
   *find({ servers }) {
-    for (const { address: server, offer } of servers.byAddress.values()) {
+    for (const { server, offer } of servers.states.values()) {
       if (!offer?.versions.has(METADATA) || offer.versions.has(DESCRIBE_CONFIGS)) continue;
       const missing = [DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS].filter((apiKey) => !offer.versions.has(apiKey));
       yield {
-        message: message`${say.endpoint(server)} does not offer ${say.listed(missing.map(say.api))}: its ApiVersions lists ${say.counted(offer.versions.size, 'other API')}`,
+        message: message`${say.server(server)} does not offer ${say.listed(missing.map(say.api))}: its ApiVersions lists ${say.counted(offer.versions.size, 'other API')}`,
         count: 1,
         first: offer.at,
         last: offer.at,
         server,
-        see: ['-f', 'line', '--api', 'ApiVersions', '--server', server],
+        see: ['-f', 'line', '--api', 'ApiVersions', '--server', server.address],
       };
     }
   },

@@ -1,8 +1,9 @@
 import { maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { hasForeignPort, perServer } from '../../findings/tcp.ts';
 import { serverName } from '../network/shared/path-words.ts';
+import { perServer } from './shared/per-server.ts';
 import { unexplainedTls } from './shared/short-connections.ts';
 
 /** The server's flight of the handshake, and its alert. */
@@ -18,7 +19,7 @@ export const closedAfterHandshake: Rule = {
     action: 'Look for "Failed authentication" in the broker\'s log. Check the client\'s credentials, sasl.mechanism and certificate.',
   },
   find(cluster) {
-    const dismissed = unexplainedTls(cluster, 'dismissed').filter(({ server }) => !hasForeignPort(server));
+    const dismissed = unexplainedTls(cluster, 'dismissed').filter(({ server }) => !hasForeignPort(server.address));
     return perServer(dismissed, ({ clients, some }, group) => {
       const closed = message`${some} of ${clients} to ${serverName(cluster, group[0].server)} were closed`;
       const why =

@@ -14,7 +14,7 @@ export const clustersMixed: Rule = {
   *find({ bootstraps }) {
     for (const [client, { ids, alternates }] of bootstraps.clustersOf) {
       if (ids.length < 2 || client.id === null || ids.some(({ origin }) => bootstraps.clustersAt.get(origin.server)?.alternates)) continue;
-      const clusters = say.listed(ids.map(({ id, origin }) => message`${typed('cluster', id)} (${say.endpoint(origin.server)})`));
+      const clusters = say.listed(ids.map(({ id, origin }) => message`${typed('cluster', id)} (${say.server(origin.server)})`));
       yield {
         message: message`${say.clientId(client.id)} at ${say.host(client.host)} got metadata from ${ids.length} clusters, ${clusters}: its bootstrap.servers mix them, unless ${alternates ? 'it works with both on purpose' : 'it was moved'} or several programs share the id`,
         count: ids.length,

@@ -1,11 +1,12 @@
 import { maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import type { ConnectionFacts } from '../../../tcp/connection-facts.ts';
+import type { Connection } from '../../entities/connections.ts';
+import { hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { hasForeignPort, perServer } from '../../findings/tcp.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { clientsOn, serverName } from '../network/shared/path-words.ts';
+import { perServer } from './shared/per-server.ts';
 import { shortConnections } from './shared/short-connections.ts';
 
 /** So many within a minute are more than a cron job, a probe or a deployment makes. */
@@ -22,7 +23,7 @@ export const connectionChurn: Rule = {
       'each thread.',
   },
   find(cluster) {
-    const churning = shortConnections(cluster, 'done').filter((group) => !hasForeignPort(group[0].server) && isFrequent(group));
+    const churning = shortConnections(cluster, 'done').filter((group) => !hasForeignPort(group[0].server.address) && isFrequent(group));
     return perServer(churning.flat(), ({ some }, group) => {
       const { first, last } = spanOf(group);
       const single = group.filter(({ stream }) => cluster.network.byStream.get(stream)?.produces === 1).length;
@@ -42,6 +43,6 @@ export const connectionChurn: Rule = {
   },
 };
 
-function isFrequent(group: readonly ConnectionFacts[]): boolean {
+function isFrequent(group: readonly Connection[]): boolean {
   return group.some(({ first }, index) => elapsed(first, group[index + MIN_CONNECTIONS - 1]?.first ?? null) <= WINDOW_MILLIS);
 }

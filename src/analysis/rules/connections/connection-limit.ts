@@ -1,8 +1,8 @@
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { perServer } from '../../findings/tcp.ts';
 import { clientsOn, serverName } from '../network/shared/path-words.ts';
+import { perServer } from './shared/per-server.ts';
 import { shortConnections } from './shared/short-connections.ts';
 
 export const connectionLimit: Rule = {

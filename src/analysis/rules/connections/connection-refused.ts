@@ -1,12 +1,15 @@
-import { hostOf, portOf } from '../../../printed/address.ts';
+import { hostOf } from '../../../printed/address.ts';
 import { message } from '../../../printed/message.ts';
+import { isForKafka, tcpConnections } from '../../entities/connections.ts';
+import { serverAt } from '../../entities/servers.ts';
+import { flowsOf } from '../../entities/traffic.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { isForKafka, perServer, tcpConnections } from '../../findings/tcp.ts';
 import { elapsed, spanOf } from '../../instants.ts';
-import { flowsOf } from '../../model/traffic-view.ts';
+import type { Server } from '../../model/server.ts';
 import { isrExits } from '../brokers/shared/isr.ts';
 import { isDuring, outageConnections, outages } from '../brokers/shared/outages.ts';
+import { perServer } from './shared/per-server.ts';
 
 export const connectionRefused: Rule = {
   code: 'connection-refused',
@@ -23,7 +26,7 @@ export const connectionRefused: Rule = {
       (each) =>
         each.answer === 'refused' &&
         isForKafka(cluster, each.server) &&
-        !lastAccepted.has(otherLocalhost(each.server)) &&
+        !lastAccepted.has(serverAt(cluster, otherLocalhost(each.server))) &&
         !outageConnections(cluster).has(each),
     );
     const served = new Set(flowsOf(cluster).map(({ origin }) => origin.client.host));
@@ -34,7 +37,7 @@ export const connectionRefused: Rule = {
       const outage = outages(cluster).find(
         (each) =>
           ((each.kind !== 'unresponsive' && each.nodeId === (nodeId ?? -1)) ||
-            each.stops.some((stop) => hostOf(stop.server) === hostOf(address))) &&
+            each.stops.some((stop) => stop.server.host === address.host)) &&
           group.every((attempt) => isDuring(cluster, each, address, attempt.first)),
       );
       if (outage !== undefined && (nodeId ?? outage.nodeId) === outage.nodeId) return { message: what, harm: null, explainedBy: [outage] };
@@ -46,17 +49,17 @@ export const connectionRefused: Rule = {
       const exits = isrExits(cluster, address, first, last);
       if (exits.length > 0)
         return {
-          message: message`${say.broker(nodeId, address)} was down: it refused ${some} of ${clients}, and left the ISR`,
+          message: message`${say.brokerNode(nodeId, address)} was down: it refused ${some} of ${clients}, and left the ISR`,
           subjects: exits,
         };
-      const though = nodeId === null ? '' : message`, though ${say.broker(nodeId)} advertises that address (advertised.listeners)`;
+      const though = nodeId === null ? '' : message`, though ${say.brokerNode(nodeId)} advertises that address (advertised.listeners)`;
       return { message: message`${what}: nothing listens there, most likely${though}` };
     });
   },
 };
 
 /** `localhost` has two addresses: a client that is refused at one tries the other. */
-function otherLocalhost(server: string): string {
-  const host = hostOf(server);
-  return host === '::1' ? `127.0.0.1:${portOf(server)}` : host === '127.0.0.1' ? `[::1]:${portOf(server)}` : '';
+function otherLocalhost(server: Server): string {
+  const host = server.host;
+  return host === '::1' ? `127.0.0.1:${server.port}` : host === '127.0.0.1' ? `[::1]:${server.port}` : '';
 }

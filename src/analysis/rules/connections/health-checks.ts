@@ -1,8 +1,9 @@
 import { hostOf } from '../../../printed/address.ts';
 import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { isForKafka, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { isForKafka, perServer, tcpConnections } from '../../findings/tcp.ts';
+import { perServer } from './shared/per-server.ts';
 
 const MIN_CONNECTIONS = 3;
 

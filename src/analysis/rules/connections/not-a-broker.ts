@@ -2,13 +2,14 @@ import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { apiNames } from '../../../schema/api-keys.ts';
 import { int16, int32 } from '../../../wire/bytes.ts';
+import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { beginsWith, connectionOf, perServer, tcpConnections } from '../../findings/tcp.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
+import { perServer } from './shared/per-server.ts';
 
 export const notABroker: Rule = {
   code: 'not-a-broker',
@@ -43,11 +44,11 @@ export const notABroker: Rule = {
     for (const origins of grouped(astray.filter(hasGivenUp), ({ server }) => server)) {
       const [{ server }] = origins;
       yield {
-        message: message`${say.endpoint(server)} is a KRaft controller, and has no metadata for ${say.clients(origins)}: bootstrap.servers needs a broker's address`,
+        message: message`${say.server(server)} is a KRaft controller, and has no metadata for ${say.clientIds(origins)}: bootstrap.servers needs a broker's address`,
         count: origins.length,
         ...spanOf(origins.map(({ last }) => last)),
         ...sentBy(origins[0]),
-        see: ['-f', 'line', '--api', 'ApiVersions', '--server', server],
+        see: ['-f', 'line', '--api', 'ApiVersions', '--server', server.address],
         harm: blockedDuring(origins),
       };
     }

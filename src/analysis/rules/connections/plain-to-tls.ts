@@ -1,8 +1,9 @@
 import { indexed } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { isProxyHeader, isTls, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { isProxyHeader, isTls, perServer, tcpConnections } from '../../findings/tcp.ts';
+import { perServer } from './shared/per-server.ts';
 
 export const plainToTls: Rule = {
   code: 'plain-to-tls',
@@ -21,7 +22,7 @@ export const plainToTls: Rule = {
     const requests = indexed(cluster.connections.unanswered.values(), ({ origin }) => origin.endpoint);
     return perServer(wrong, ({ server, clients, some }, group) => {
       const origins = group.flatMap(({ client }) => requests.get(client)?.[0].origin ?? []);
-      const who = origins.length === 0 ? clients : message`${say.clients(origins)} (${clients})`;
+      const who = origins.length === 0 ? clients : message`${say.clientIds(origins)} (${clients})`;
       return {
         message: message`${server} speaks TLS, but ${who} spoke plaintext to it, on ${some}: it needs security.protocol=SSL or SASL_SSL`,
         see: ['summary', '--rows', 'tls'],

@@ -1,6 +1,7 @@
 import { message } from '../../../printed/message.ts';
+import { closedAt, isProxyHeader, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { closedAt, isProxyHeader, perServer, tcpConnections } from '../../findings/tcp.ts';
+import { perServer } from './shared/per-server.ts';
 
 export const proxyHeader: Rule = {
   code: 'proxy-header',

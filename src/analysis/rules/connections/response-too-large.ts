@@ -1,9 +1,9 @@
 import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { connectionOf } from '../../entities/connections.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
-import { connectionOf } from '../../findings/tcp.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 
 /** A client closes as soon as it has read the size. */

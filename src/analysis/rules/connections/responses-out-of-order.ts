@@ -17,13 +17,13 @@ export const responsesOutOfOrder: Rule = {
     for (const group of grouped([...connections.overtaken.values(), ...skipped], (each) => [each.origin.server, 'reason' in each])) {
       const [first] = group;
       const origins = group.map(({ origin }) => origin);
-      const requests = message`${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))} of ${say.clients(origins)}`;
+      const requests = message`${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))} of ${say.clientIds(origins)}`;
       const what =
         'reason' in first
           ? message`never responded to ${requests}, though it did to later requests`
           : message`responded out of order to ${requests} (correlation id ${first.correlationId} after a later one)`;
       yield {
-        message: message`${say.endpoint(first.origin.server)} ${what}, ${say.times(group.length)}`,
+        message: message`${say.server(first.origin.server)} ${what}, ${say.times(group.length)}`,
         count: group.length,
         ...spanOf(origins),
         ...sentBy(first.origin),

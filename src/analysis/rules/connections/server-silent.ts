@@ -1,10 +1,11 @@
 import { sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { isForKafka, isIgnored, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { isForKafka, isIgnored, perServer, tcpConnections } from '../../findings/tcp.ts';
 import { outageConnections } from '../brokers/shared/outages.ts';
 import { pathKey, paths } from '../network/shared/paths.ts';
+import { perServer } from './shared/per-server.ts';
 
 export const serverSilent: Rule = {
   code: 'server-silent',
@@ -23,7 +24,7 @@ export const serverSilent: Rule = {
       const why =
         nodeId === null
           ? ''
-          : message`: ${say.broker(nodeId)} advertises that address (advertised.listeners), and is down or unreachable from there`;
+          : message`: ${say.brokerNode(nodeId)} advertises that address (advertised.listeners), and is down or unreachable from there`;
       return {
         subjects: group.flatMap((connection) => paths(cluster).get(pathKey(connection)) ?? []),
         message: message`${server} gave no reply to ${sumOf(group, ({ attempts }) => attempts)} SYNs of ${clients}, for ${some}${why}`,

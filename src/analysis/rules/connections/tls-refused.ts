@@ -1,7 +1,8 @@
 import { message, plain } from '../../../printed/message.ts';
+import { carriesKafka, closedAt, hasForeignPort, isTls, resolved, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { carriesKafka, closedAt, hasForeignPort, isTls, perServer, tcpConnections } from '../../findings/tcp.ts';
+import { perServer } from './shared/per-server.ts';
 import { unexplainedTls } from './shared/short-connections.ts';
 
 export const tlsRefused: Rule = {
@@ -19,12 +20,12 @@ export const tlsRefused: Rule = {
         .map(({ server }) => server),
     );
     for (const { facts, connections, last, hasOtherHosts } of cluster.connections.tls.values()) {
-      const { client, server, version, alert, first } = facts;
+      const { client, server, version, alert, first } = resolved(cluster, facts);
       if (alert === null || (version === null && alert.from === 'client' && plaintext.has(server))) continue;
-      if (hasForeignPort(server) && !carriesKafka(cluster, server)) continue;
+      if (hasForeignPort(server.address) && !carriesKafka(cluster, server)) continue;
       const some = message`${say.counted(connections, 'connection')} of ${hasOtherHosts ? 'several hosts' : say.host(client)}`;
       yield {
-        message: message`TLS with ${say.endpoint(server)} failed on ${some}: the ${alert.from} ${plain(alert.words)}`,
+        message: message`TLS with ${say.server(server)} failed on ${some}: the ${alert.from} ${plain(alert.words)}`,
         count: connections,
         first,
         last,

@@ -1,7 +1,9 @@
 import { message } from '../../../printed/message.ts';
+import { closedAt, isForKafka, isTls, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { closedAt, isForKafka, isTls, perServer, speaksPlaintextKafka, tcpConnections } from '../../findings/tcp.ts';
+import type { Server } from '../../model/server.ts';
 import { outageConnections } from '../brokers/shared/outages.ts';
+import { perServer } from './shared/per-server.ts';
 import { shortConnections } from './shared/short-connections.ts';
 
 export const tlsToPlain: Rule = {
@@ -13,7 +15,7 @@ export const tlsToPlain: Rule = {
   },
   find(cluster) {
     const rejected = new Set(shortConnections(cluster, 'rejected').map(([{ server }]) => server));
-    const isLimited = (server: string) => rejected.has(server) && !speaksPlaintextKafka(cluster, server);
+    const isLimited = (server: Server) => rejected.has(server) && !speaksPlaintextKafka(cluster, server);
     const closed = tcpConnections(cluster).filter(
       (each) =>
         closedAt(isTls, each) && !isLimited(each.server) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),

@@ -29,7 +29,7 @@ export const versionRefused: Rule = {
     for (const group of grouped(refused, ({ origin, apiVersion, why }) => [versionKey(origin, apiVersion), origin.server, why])) {
       const [{ origin, apiVersion, why }] = group;
       yield {
-        message: message`${say.clientId(origin.client.id)} (${say.host(origin.endpoint)}) sent ${say.api(origin.apiKey)} version ${apiVersion} to ${say.endpoint(origin.server)}, which closed the connection, ${say.times(group.length)}: ${reasons[why as keyof typeof reasons]}`,
+        message: message`${say.clientId(origin.client.id)} (${say.host(origin.endpoint)}) sent ${say.api(origin.apiKey)} version ${apiVersion} to ${say.server(origin.server)}, which closed the connection, ${say.times(group.length)}: ${reasons[why as keyof typeof reasons]}`,
         count: group.length,
         ...spanOf(group.map((each) => each.origin)),
         ...sentBy(origin),

@@ -1,12 +1,12 @@
 import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { partitionOf } from '../../entities/traffic.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byClient, lines } from '../../findings/see.ts';
 import { isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { GroupStart } from '../../model/group-starts.ts';
-import { partitionOf } from '../../model/traffic-view.ts';
 import { aboutTopic, consumer, partitionsIn, positionsOfReader } from './shared/consumers.ts';
 
 export const beganAtEnd: Rule = {

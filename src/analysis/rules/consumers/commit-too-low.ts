@@ -1,12 +1,13 @@
 import { indexed, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { groupAt } from '../../entities/groups.ts';
+import type { CommittedOffset } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import { type Rule, sentBy, subject } from '../../findings/rule.ts';
+import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byResource } from '../../findings/see.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import type { CommittedOffset } from '../../model/traffic-view.ts';
 import { lagsByGroup, partitionsIn, positionsOfGroup } from './shared/consumers.ts';
 
 /** One or two records may just have taken long. */
@@ -35,7 +36,7 @@ export const commitTooLow: Rule = {
         const count = rereads + sumOf(lags, (each) => countRests(each, secondsAt(cluster.capture.end)));
         if (!lag?.committer || count < MIN_SIGNS) continue;
         const offset = lag.committed.value ?? 0;
-        const who = message`${say.sender(lag.committer)} of group ${say.group(group)}`;
+        const who = message`${say.sender(lag.committer)} of group ${say.groupName(group)}`;
         const example = message`it read partition ${lag.partition} up to offset ${offset} and committed ${offset}, not ${offset + 1}`;
         yield {
           message: say.joined(
@@ -51,7 +52,7 @@ export const commitTooLow: Rule = {
           resourceTypeName: 'GROUP',
           resourceName: group,
           see: ['traffic', '--rows', 'lag', ...byResource('GROUP', lag.group)],
-          subjects: [subject('group', group)],
+          subjects: [groupAt(cluster, group, lag.server)],
         };
       }
     }

@@ -1,7 +1,10 @@
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { type Message, message } from '../../../printed/message.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { knownSince } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import { type Finding, latestRequest, type Rule, subject } from '../../findings/rule.ts';
+import { type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byResource, lines } from '../../findings/see.ts';
 import type { Origin } from '../../model/clients.ts';
@@ -10,7 +13,6 @@ import { POLL_INTERVAL_MILLIS } from '../../model/groups.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import { knownSince } from '../../model/traffic-view.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 import { type CommitStall, lengthOf, stallsOf } from './shared/commit-stalls.ts';
 import { lagsByGroup, memberName, partitionsIn, positionsOfGroup, RESTART_SECONDS } from './shared/consumers.ts';
@@ -124,7 +126,7 @@ function findingOf(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   );
   const millis = lengthOf(stall) * 1000;
   const place = lags.length === 1 ? message`at offset ${offset} of ${where}` : message`in ${where}`;
-  const effect = message`group ${say.group(lag.group)} did not advance ${place} for ${say.duration(millis)}`;
+  const effect = message`group ${say.groupName(lag.group)} did not advance ${place} for ${say.duration(millis)}`;
   const rhythm = usual === null ? '' : message` (usually ${say.duration(Math.max(1, Math.ceil(usual)) * 1000)} at most)`;
   // Whether an open transaction is a problem is for its own finding to say.
   const isHeldBack = positionsOfGroup(cluster, lag)
@@ -148,6 +150,10 @@ function findingOf(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
     resourceName: lag.group,
     see: lines('OffsetCommit,TxnOffsetCommit,OffsetFetch,LeaveGroup', byResource('GROUP', lag.group)),
     harm: isHarmful ? { kind: 'blocked', clients: new Set(stalls.map(({ owner }) => owner)).size, millis, effect } : null,
-    subjects: [subject('group', lag.group), ...origins.map(({ client }) => client), ...lags.map(({ topic }) => subject('topic', topic))],
+    subjects: [
+      groupAt(cluster, lag.group, lag.server),
+      ...origins.map(({ client }) => client),
+      ...lags.map(({ topic }) => topicAt(cluster, topic, lag.server)),
+    ],
   };
 }

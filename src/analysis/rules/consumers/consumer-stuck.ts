@@ -1,7 +1,9 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { type Finding, type Rule, sentBy, subject } from '../../findings/rule.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { type CommittedOffset, partitionOf } from '../../entities/traffic.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byClient, byResource, lines } from '../../findings/see.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
@@ -9,7 +11,6 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition, Reread } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
-import { type CommittedOffset, partitionOf } from '../../model/traffic-view.ts';
 import { aboutTopic, lagsOfReader, partitionsIn, positionsOf, positionsOfReader, readerKey } from './shared/consumers.ts';
 
 /** Rebalances and a few retries read an offset less often, or for a shorter time. */
@@ -114,7 +115,7 @@ function findingOf(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
   const waiting = (partitionOf(cluster, topic, partition, origin.server)?.highWatermark.value ?? offset) - offset;
   const others = new Set(same.map((each) => each.position.partition)).size - 1;
   const millis = elapsed(first, last);
-  const who = group === null ? say.sender(origin) : message`${say.sender(origin)} of group ${say.group(group)}`;
+  const who = group === null ? say.sender(origin) : message`${say.sender(origin)} of group ${say.groupName(group)}`;
   const reads = message`it ${isRestart ? 'started over at' : 'fetched'} that offset ${say.times(count)} in ${say.duration(millis)}`;
   const guess = isRestart || !isRebalancing(cluster, group, count) ? ', most likely failing on a record' : '';
   return {
@@ -130,6 +131,6 @@ function findingOf(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
     ...aboutTopic(topic),
     see: lines('Fetch', isRestart ? byResource('TOPIC', topic) : byClient(origin.client.id)),
     harm: isOver && millis < RETRY_MILLIS ? null : { kind: 'blocked', clients: 1, millis },
-    subjects: [origin.client, ...(group === null ? [] : [subject('group', group)])],
+    subjects: [origin.client, ...(group === null ? [] : [groupAt(cluster, group, origin.server)])],
   };
 }

@@ -39,7 +39,7 @@ function* lost(fetchers: readonly Fetcher[], kind: 'sessionsEvicted' | 'wrongEpo
   const count = sumOf(losses, (each) => each.count);
   const who = say.listed(losses.map((each) => say.sender(each.origin)));
   yield {
-    message: message`${who} lost ${say.counted(count, 'fetch session')} at ${say.endpoint(origin.server)} (${plain(error)}): ${why}`,
+    message: message`${who} lost ${say.counted(count, 'fetch session')} at ${say.server(origin.server)} (${plain(error)}): ${why}`,
     count,
     ...spanOf(losses),
     ...sentBy(origin),

@@ -1,15 +1,16 @@
 import { grouped, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { partitionOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import { type Rule, sentBy, subject } from '../../findings/rule.ts';
+import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byClient, lines } from '../../findings/see.ts';
-import { connectionOf } from '../../findings/tcp.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition } from '../../model/fetch-position.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import { partitionOf } from '../../model/traffic-view.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 import { INTERVALS, MIN_RECORDS } from './shared/commit-stalls.ts';
 import { aboutTopic, consumer, grewAt, lagsOfReader, partitionsIn, positionsIn, positionsOf } from './shared/consumers.ts';
@@ -44,7 +45,7 @@ export const fetchingStopped: Rule = {
         ...sentBy(position.origin),
         ...aboutTopic(topic),
         see: lines('Fetch', byClient(position.origin.client.id)),
-        subjects: [position.origin.client, subject('topic', topic)],
+        subjects: [position.origin.client, topicAt(cluster, topic, position.origin.server)],
       };
     }
   },

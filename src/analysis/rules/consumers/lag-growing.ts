@@ -1,7 +1,10 @@
 import { grouped, groupedWithin, maxOf, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { knownSince, lagAt, lagsOf, partitionOf } from '../../entities/traffic.ts';
 import { countClients } from '../../findings/harm.ts';
-import { type Finding, latestRequest, type Rule, sentBy, subject } from '../../findings/rule.ts';
+import { type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byClient, byResource, lines } from '../../findings/see.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../findings/trend.ts';
@@ -11,7 +14,6 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition } from '../../model/fetch-position.ts';
 import { instantAt, type Point, secondsOf } from '../../model/series.ts';
 import type { PartitionLog } from '../../model/traffic.ts';
-import { knownSince, lagAt, lagsOf, partitionOf } from '../../model/traffic-view.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 import { aboutTopic, lagsOfReader, positionsOf } from './shared/consumers.ts';
 
@@ -60,7 +62,7 @@ export const lagGrowing: Rule = {
       const pollSeconds = (peak.time - from.time) / points.filter(({ time }) => time > from.time && time <= peak.time).length;
       const jitterSeconds = Math.max(MIN_GROWTH_SECONDS, BUFFERED_POLLS * pollSeconds);
       if (produced > 0 && peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, jitterSeconds * perSecond))
-        yield findingOf(reading, rise, produced);
+        yield findingOf(cluster, reading, rise, produced);
     }
   },
 };
@@ -122,19 +124,24 @@ function byProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[
   return grouped(positions, ({ partition }) => partition).some(overlap) ? grouped(positions, ({ origin }) => origin.endpoint) : [positions];
 }
 
-function findingOf({ origins, group, topic, partitions }: Reading, { from, peak, end, latest }: Rise, produced: number): Finding {
-  const who = group === null ? say.sender(origins[0]) : message`group ${say.group(group)}`;
+function findingOf(
+  cluster: Cluster,
+  { origins, group, topic, partitions }: Reading,
+  { from, peak, end, latest }: Rise,
+  produced: number,
+): Finding {
+  const who = group === null ? say.sender(origins[0]) : message`group ${say.groupName(group)}`;
   const millis = (peak.time - from.time) * 1000;
   // The tables give the lag at the start and the end of the capture, which differs by what was written since a commit.
   const measured = group === null ? '' : ' (measured at its commits)';
   const isRecovering = latest.value < (from.value + peak.value) / 2;
-  const effect = message`${who} fell ${say.counted(peak.value, 'record')} behind on topic ${say.topic(topic)}`;
+  const effect = message`${who} fell ${say.counted(peak.value, 'record')} behind on topic ${say.topicName(topic)}`;
   const growthOf = ({ lag }: Reading['partitions'][number]) => maxOf(lag, ({ value }) => value) - (lag[0]?.value ?? 0);
   const mostlyIn = partitions.find((each) => growthOf(each) > 0.8 * (peak.value - from.value))?.log;
   return {
     message: say.joined(
       '; ',
-      message`${who} fell behind on topic ${say.topic(topic)}: its lag grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}, while ${say.number(produced)} were written`,
+      message`${who} fell behind on topic ${say.topicName(topic)}: its lag grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}, while ${say.number(produced)} were written`,
       end
         ? message`it caught up ${say.duration((end.time - peak.time) * 1000)} later`
         : isRecovering && message`it has fallen to ${say.number(latest.value)} since`,
@@ -148,9 +155,9 @@ function findingOf({ origins, group, topic, partitions }: Reading, { from, peak,
     harm: isRecovering ? null : { kind: 'blocked', clients: countClients(origins), millis, effect },
     subjects: [
       ...origins.map(({ client }) => client),
-      ...(group === null ? [] : [subject('group', group)]),
-      ...(mostlyIn ? [subject('partition', topic, mostlyIn.partition)] : []),
-      subject('topic', topic),
+      ...(group === null ? [] : [groupAt(cluster, group, origins[0].server)]),
+      ...(mostlyIn ? [topicAt(cluster, topic, origins[0].server).partition(mostlyIn.partition)] : []),
+      topicAt(cluster, topic, origins[0].server),
     ],
   };
 }

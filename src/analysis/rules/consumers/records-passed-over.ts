@@ -1,13 +1,14 @@
 import { grouped, sumOf } from '../../../printed/grouped.ts';
 import { type Message, message } from '../../../printed/message.ts';
-import { type Rule, sentBy, subject } from '../../findings/rule.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { partitionOf } from '../../entities/traffic.ts';
+import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byClient, lines } from '../../findings/see.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition, Reset } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
-import { partitionOf } from '../../model/traffic-view.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { aboutTopic, consumer, likelyName, partitionsIn, positionsOf, positionsOfReader, readerKey } from './shared/consumers.ts';
 
@@ -51,7 +52,7 @@ export const recordsPassedOver: Rule = {
         ...aboutTopic(topic),
         see: lines('Fetch,ListOffsets,OffsetFetch', byClient(origin.client.id)),
         harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
-        subjects: [subject('topic', likelyName(cluster, topic))],
+        subjects: [topicAt(cluster, likelyName(cluster, topic), origin.server)],
       };
     }
   },

@@ -1,15 +1,16 @@
 import { grouped, indexed, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { partitionOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
 import { countClients } from '../../findings/harm.ts';
-import { type Finding, type Rule, sentBy, subject } from '../../findings/rule.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byClient, lines } from '../../findings/see.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type FetchPosition, type Wait, waitMillis } from '../../model/fetch-position.ts';
 import type { TransactionalWriter } from '../../model/producers.ts';
-import { partitionOf } from '../../model/traffic-view.ts';
 import { INTERVALS } from './shared/commit-stalls.ts';
 import { aboutTopic, consumer, partitionKey, partitionsIn, positionsOf, RESTART_SECONDS } from './shared/consumers.ts';
 
@@ -112,7 +113,7 @@ function findingOf(cluster: Cluster, same: readonly [Blocked, ...Blocked[]]): Fi
         : null,
     subjects: [
       ...[...(owner ? [owner] : []), ...positions].map(({ origin }) => origin.client),
-      ...groups.map((group) => subject('group', group)),
+      ...groups.map((group) => groupAt(cluster, group, position.origin.server)),
     ],
   };
 }

@@ -39,13 +39,13 @@ export const assignmentEmpty: Rule = {
       const [member] = idle;
       if (member === undefined) continue;
       const who = say.listed(idle.map((each) => memberName(cluster, each)));
-      const subscribed = message`${say.plural(names.length, 'topic')} ${say.listed(names.map(say.topic))}`;
+      const subscribed = message`${say.plural(names.length, 'topic')} ${say.listed(names.map(say.topicName))}`;
       const why =
         present > partitions
           ? message`: the group has ${present} members for ${say.counted(partitions, 'partition')} of ${subscribed}`
           : message`, which subscribes to ${subscribed}`;
       yield {
-        message: message`No partition was assigned to ${who} in group ${say.group(group.id)}${why}`,
+        message: message`No partition was assigned to ${who} in group ${say.groupName(group.id)}${why}`,
         count: idle.length,
         first: member.assignment?.since ?? since,
         last: member.latest.last,

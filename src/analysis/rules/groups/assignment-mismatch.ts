@@ -1,6 +1,7 @@
 import { unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { type Rule, subject } from '../../findings/rule.ts';
+import { groupAt } from '../../entities/groups.ts';
+import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -33,14 +34,14 @@ export const assignmentMismatch: Rule = {
       const nobody = message`nobody was assigned ${say.listed(unassigned.map((topic) => say.resource('TOPIC', topic)))}`;
       const what = say.joined('; ', strays[0]?.clause, unassigned.length > 0 && nobody);
       yield {
-        message: message`group ${say.group(group.id)} has an assignment that does not fit its subscriptions: ${what}`,
+        message: message`group ${say.groupName(group.id)} has an assignment that does not fit its subscriptions: ${what}`,
         count: strays.length + unassigned.length,
         first: rebalance.first,
         last: group.latest.last,
         proof: rebalance.leader?.sync?.first ?? null,
         ...aboutGroup(group),
         harm: { kind: 'blocked', clients: strays.length, millis },
-        subjects: [subject('group', group.id)],
+        subjects: [groupAt(cluster, group.id, group.latest.server)],
       };
     }
   },
@@ -62,7 +63,9 @@ function strayOf(cluster: Cluster, { group, member, memberId, topics, assignment
     stray.topic,
     stray.partitions.map((partition) => ({ partition })),
   );
-  return { clause: message`${who} subscribes to ${topics.length === 0 ? 'nothing' : say.listed(topics.map(say.topic))} but got ${got}` };
+  return {
+    clause: message`${who} subscribes to ${topics.length === 0 ? 'nothing' : say.listed(topics.map(say.topicName))} but got ${got}`,
+  };
 }
 
 /** Existing topics that only members other than the leader subscribe to. */

@@ -21,7 +21,7 @@ export const clientsFenced: Rule = {
       const shared =
         group === null
           ? message`transactional.id ${say.quoted(id)}`
-          : message`group.instance.id ${say.quoted(id)} in group ${say.group(group)}`;
+          : message`group.instance.id ${say.quoted(id)} in group ${say.groupName(group)}`;
       const count = sumOf(fencings, (each) => each.count);
       const fenced = say.listed(fencings.map((each) => say.clientId(each.origin.client.id)));
       yield {

@@ -1,5 +1,6 @@
 import { type Message, message } from '../../../printed/message.ts';
-import { type Rule, subject } from '../../findings/rule.ts';
+import { groupAt } from '../../entities/groups.ts';
+import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
@@ -30,7 +31,7 @@ export const groupUnsettled: Rule = {
         ...rebalances,
         ...aboutGroup(group),
         harm: keepsUp ? null : { kind: 'blocked', clients: loops.length, millis: during, effect: rebalanced(id, rebalances) },
-        subjects: [subject('group', id), ...clients],
+        subjects: [groupAt(cluster, id, group.latest.server), ...clients],
       };
     }
   },

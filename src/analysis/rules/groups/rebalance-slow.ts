@@ -1,7 +1,8 @@
 import { grouped, sumOf } from '../../../printed/grouped.ts';
 import { type Message, message } from '../../../printed/message.ts';
+import { groupAt } from '../../entities/groups.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import { type Rule, subject } from '../../findings/rule.ts';
+import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -35,7 +36,7 @@ export const rebalanceSlow: Rule = {
         other.millis > one.millis ? other : one,
       );
       const waited = message`${generation === null ? 'has been waiting' : 'waited'} ${say.duration(millis)}`;
-      const effect = message`group ${say.group(group.id)} ${waited} in a rebalance`;
+      const effect = message`group ${say.groupName(group.id)} ${waited} in a rebalance`;
       const harm = { kind: 'blocked', clients: participants.length, millis: sumOf(same, (each) => each.millis), effect } as const;
       yield {
         message: say.joined('; ', message`${effect} for ${whom}`, same.length > 1 && message`${same.length} of its rebalances were slow`),
@@ -45,8 +46,8 @@ export const rebalanceSlow: Rule = {
         ...aboutGroup(group),
         harm: millis >= RESTART_SECONDS * 1000 ? harm : null,
         subjects: [
-          subject('group', group.id),
-          subject('server', group.latest.server),
+          groupAt(cluster, group.id, group.latest.server),
+          group.latest.server,
           ...[...late, ...absent].map(({ origin }) => origin.client),
         ],
       };

@@ -1,9 +1,9 @@
 import { sumOf } from '../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../printed/message.ts';
 import { bytesText } from '../../../text/quantities.ts';
+import { captureLosses } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { captureLosses } from '../../findings/tcp.ts';
 
 const losses = [
   ['packets-dropped', 'packets that the capturing program dropped'],

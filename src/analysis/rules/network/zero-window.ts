@@ -1,7 +1,6 @@
 import { maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { subject } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../timings.ts';
 import { faultsOf, runsOf } from './shared/path-faults.ts';
@@ -37,7 +36,7 @@ export const zeroWindow: Rule = {
         ),
         harm: millis >= (pauses < RHYTHM_PAUSES ? TIMEOUT_MILLIS : REQUEST_TIMEOUT_MILLIS) ? { ...blocked, millis } : null,
         // No broker makes a client stop reading.
-        ...(isClient ? { explainedBy: [] } : { subjects: [...members.subjects, subject('server', members.server)] }),
+        ...(isClient ? { explainedBy: [] } : { subjects: [...members.subjects, members.server] }),
       };
     }
   },

@@ -1,12 +1,14 @@
 import { grouped, indexed, maxOf, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { type Rule, sentBy, subject } from '../../findings/rule.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { flowsOf, partitionsOf } from '../../entities/traffic.ts';
+import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byResource } from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { PartitionLog } from '../../model/traffic.ts';
-import { clusterIdOf, flowsOf, partitionsOf } from '../../model/traffic-view.ts';
 import { aboutTopic, partitionsIn } from '../consumers/shared/consumers.ts';
 
 const MIN_RECORDS = 200;
@@ -62,7 +64,7 @@ export const partitionHot: Rule = {
         ...sentBy(origin.client === producer.client ? producer : origin),
         ...aboutTopic(topic),
         see: ['traffic', '--rows', 'partition', ...byResource('TOPIC', topic)],
-        subjects: [subject('partition', topic, partition)],
+        subjects: [topicAt(cluster, topic, hot.server).partition(partition)],
       };
     }
   },

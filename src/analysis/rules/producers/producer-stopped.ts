@@ -2,6 +2,7 @@ import { grouped, indexed, maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { PRODUCE } from '../../../schema/api-keys.ts';
 import { errorFacts } from '../../../schema/error-table.ts';
+import { flowsOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
 import { countClients } from '../../findings/harm.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
@@ -10,7 +11,6 @@ import * as see from '../../findings/see.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Flow } from '../../model/traffic.ts';
-import { flowsOf } from '../../model/traffic-view.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../timings.ts';
 import { reportableErrors } from '../requests/shared/triage.ts';
 

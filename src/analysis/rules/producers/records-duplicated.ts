@@ -1,6 +1,6 @@
 import { grouped, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { aboutResource, type Rule, sentBy, subject } from '../../findings/rule.ts';
+import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
@@ -39,7 +39,7 @@ export const recordsDuplicated: Rule = {
         ...aboutResource({ typeName: 'TOPIC', name: topics.name(retry.topic) }),
         see: see.request(origin),
         harm: isProven ? { kind: 'data-at-risk', count: records, effect } : null,
-        subjects: [origin.client, subject('server', origin.server)],
+        subjects: [origin.client, origin.server],
       };
     }
   },

@@ -14,6 +14,6 @@ export const clusterChanged: Rule = {
   },
   find(cluster) {
     const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
-    return [...replacements(cluster, true), ...operationFindings(adminOperations(cluster).filter(isShown))];
+    return [...replacements(cluster, true), ...operationFindings(cluster, adminOperations(cluster).filter(isShown))];
   },
 };

@@ -23,7 +23,7 @@ export const loginRefused: Rule = {
       const mechanism = login?.mechanism ? message` with ${plain(login.mechanism)}` : '';
       yield {
         ...members,
-        message: message`${say.endpoint(origin.server)} refused the login of ${clients}${user}${mechanism} ${often}: ${errors}, ${reasonMessage(group[0].failure)}`,
+        message: message`${say.server(origin.server)} refused the login of ${clients}${user}${mechanism} ${often}: ${errors}, ${reasonMessage(group[0].failure)}`,
       };
     }
   },

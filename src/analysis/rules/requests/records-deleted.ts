@@ -1,11 +1,11 @@
 import { indexed } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import { flowsOf } from '../../entities/traffic.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { connectionOf } from '../../findings/tcp.ts';
 import { elapsed } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Operation } from '../../model/operations.ts';
-import { flowsOf } from '../../model/traffic-view.ts';
 import { blamedChanges } from './shared/blame.ts';
 import { adminOperations, isTemporaryTopic, neighbours, operationFindings } from './shared/operations.ts';
 
@@ -25,9 +25,9 @@ export const recordsDeleted: Rule = {
         ? !isTemporaryTopic(cluster, each) && !blamedChanges(cluster).has(each) && neighbours(cluster).get(each)?.next === undefined
         : each.kind === 'records-deleted' || each.kind === 'unclean-election';
     const byDoubt = indexed(adminOperations(cluster).filter(losesRecords), (each) => mayBeTrial(cluster, each));
-    for (const finding of operationFindings(byDoubt.get(false) ?? []))
+    for (const finding of operationFindings(cluster, byDoubt.get(false) ?? []))
       yield { ...finding, harm: { kind: 'records-lost', count: finding.count } };
-    for (const finding of operationFindings(byDoubt.get(true) ?? []))
+    for (const finding of operationFindings(cluster, byDoubt.get(true) ?? []))
       yield { ...finding, doubt: message`the capture begins too late to tell whether it had just created that itself` };
   },
 };

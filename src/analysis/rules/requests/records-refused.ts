@@ -1,11 +1,11 @@
 import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { errorCodesOf } from '../../../schema/error-codes.ts';
+import { connectionOf } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
-import { connectionOf } from '../../findings/tcp.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { outageConnections } from '../brokers/shared/outages.ts';
@@ -57,9 +57,9 @@ function* refusedByClosing(cluster: Cluster): Generator<Finding> {
   for (const group of grouped(closed, ({ topics }) => topics)) {
     const [{ origin, topics }] = group;
     const origins = group.map((each) => each.origin);
-    const names = say.listed(topics.map((topic) => say.topic(cluster.topics.name(topic))));
+    const names = say.listed(topics.map((topic) => say.topicName(cluster.topics.name(topic))));
     yield {
-      message: message`${say.endpoint(origin.server)} closed the connection of ${say.clients(origins)} right after a Produce with acks=0 to topic ${names}, ${say.times(group.length)}: it refused the records, most likely, and they are lost`,
+      message: message`${say.server(origin.server)} closed the connection of ${say.clientIds(origins)} right after a Produce with acks=0 to topic ${names}, ${say.times(group.length)}: it refused the records, most likely, and they are lost`,
       count: group.length,
       ...spanOf(origins),
       ...sentBy(origin),

@@ -34,7 +34,7 @@ export const requestRefused: Rule = {
         ? message` for ${resources}`
         : details.group === null
           ? ''
-          : message` in group ${say.listed(group.map((each) => say.group(each.failure.details.group ?? '')))}`;
+          : message` in group ${say.listed(group.map((each) => say.groupName(each.failure.details.group ?? '')))}`;
       // A broker's message about configs is specific; that about a coordinator only repeats the error.
       const reason = reasonMessage(failure, details.message !== null && origin.apiKey === DESCRIBE_CONFIGS ? null : hint(failure));
       yield {

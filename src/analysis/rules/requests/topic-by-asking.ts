@@ -27,7 +27,7 @@ export const topicByAsking: Rule = {
     for (const group of grouped(firstAskers, ({ origin }) => origin.client.id)) {
       const [{ origin, resource }] = group;
       yield {
-        message: message`${say.sender(origin)} auto-created topic ${say.listed(group.map((each) => say.topic(each.resource?.name ?? '')))} by asking for its metadata, most likely (auto.create.topics.enable)`,
+        message: message`${say.sender(origin)} auto-created topic ${say.listed(group.map((each) => say.topicName(each.resource?.name ?? '')))} by asking for its metadata, most likely (auto.create.topics.enable)`,
         count: group.length,
         ...spanOf(group.map(({ first }) => first)),
         ...sentBy(origin),

@@ -2,6 +2,7 @@ import type { PacketPosition } from '../../../../capture/packet.ts';
 import type { Instant } from '../../../../printed/time.ts';
 import { type Interval, Intervals, interval } from '../../../findings/intervals.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { Server } from '../../../model/server.ts';
 import type { PartitionState } from '../../../model/topics.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
 
@@ -42,14 +43,14 @@ export const outOfSyncPeriods = derived(({ topics }): OutOfSyncPeriod[] => {
 const byBeginning = derived((cluster) => new Intervals(outOfSyncPeriods(cluster), ({ state: { since } }) => interval(since, since)));
 
 /** Those in the cluster of a server that were first seen within an interval. */
-export function outOfSyncPeriodsWithin(cluster: Cluster, server: string, span: Interval): OutOfSyncPeriod[] {
+export function outOfSyncPeriodsWithin(cluster: Cluster, server: Server, span: Interval): OutOfSyncPeriod[] {
   return byBeginning(cluster)
     .overlapping(span)
     .filter(({ state }) => cluster.brokers.mayBeOneCluster(server, state.server));
 }
 
 /** The states with which the broker at an address left ISRs between two times, or soon after. */
-export function isrExits(cluster: Cluster, server: string, first: Instant, last: Instant | null): PartitionState[] {
+export function isrExits(cluster: Cluster, server: Server, first: Instant, last: Instant | null): PartitionState[] {
   const own = cluster.brokers.nodeAt(server);
   const all = own === null ? [] : outOfSyncPeriodsWithin(cluster, server, interval(first, last, 0, PROPAGATION_MILLIS));
   return all.flatMap(({ nodeId, hasLeft, state }) => (hasLeft && nodeId === own ? state : []));

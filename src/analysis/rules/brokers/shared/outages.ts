@@ -1,13 +1,14 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
-import { hostOf } from '../../../../printed/address.ts';
 import { indexed, lastWhere } from '../../../../printed/grouped.ts';
 import type { Instant } from '../../../../printed/time.ts';
+import { brokerWithId } from '../../../entities/brokers.ts';
+import { connectionOf } from '../../../entities/connections.ts';
 import { lacksPackets, wouldShow, wouldShowResponse } from '../../../findings/coverage.ts';
 import { Intervals, interval } from '../../../findings/intervals.ts';
-import { connectionOf } from '../../../findings/tcp.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
+import type { Server } from '../../../model/server.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
 import type { PartitionState } from '../../../model/topics.ts';
 import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../../timings.ts';
@@ -28,9 +29,9 @@ export interface Outage {
   kind: 'shutdown' | 'stopped' | 'unresponsive';
   nodeId: number | null;
   /** Empty if the broker is seen only as the client of others. */
-  readonly servers: string[];
+  readonly servers: Server[];
   /** A server of its cluster. */
-  readonly seenAt: string;
+  readonly seenAt: Server;
   first: PacketPosition;
   back: PacketPosition | null;
   readonly stops: Stop[];
@@ -63,7 +64,7 @@ function byTime(all: readonly Outage[]): Intervals<Outage> {
 }
 
 function signs(cluster: Cluster): Sign[] {
-  const at = (server: string) => ({ nodeId: cluster.brokers.nodeAt(server), servers: [server], seenAt: server });
+  const at = (server: Server) => ({ nodeId: cluster.brokers.nodeAt(server), servers: [server], seenAt: server });
   const stopped = stops(cluster).map((stop): Sign => {
     const { server, handover, back, isProven } = stop;
     const kind = handover ? 'shutdown' : 'stopped';
@@ -90,7 +91,7 @@ function merged({ brokers }: Cluster, all: readonly Sign[]): Outage[] {
   for (const sign of [...proven, ...all.filter(({ isProven }) => !isProven)]) {
     const { seenAt, nodeId, kind, isProven } = sign;
     const isSame = (other: Outage) => {
-      const isOneBroker = nodeId === null ? hostOf(other.seenAt) === hostOf(seenAt) : other.nodeId === nodeId;
+      const isOneBroker = nodeId === null ? other.seenAt.host === seenAt.host : other.nodeId === nodeId;
       if (!kept.has(other) || !isOneBroker || !brokers.mayBeOneCluster(other.seenAt, seenAt)) return false;
       // A connection whose FIN the capture lacks seems to wait for the stopped broker.
       if (kind === 'unresponsive' && other.kind !== kind) return elapsed(sign.first, startOf(other)) < SILENCE_MILLIS;
@@ -128,16 +129,16 @@ function silencesWith(cluster: Cluster, { first, stops, seenAt }: Outage) {
  * Where brokers are advertised by host name: the only node that working brokers lost as a follower, or else from their ISRs, at that time.
  */
 function missingNode(cluster: Cluster, outage: Outage, all: Intervals<Outage>): number | null {
-  const { brokers, servers } = cluster;
+  const { servers } = cluster;
   const { first, back, seenAt } = outage;
-  const works = (server: string) =>
+  const works = (server: Server) =>
     elapsed(first, servers.of(server).lastResponse) > SILENCE_MILLIS &&
     all.findLast(interval(first, first), (each) => each.servers.includes(server)) === undefined;
   const silent = silencesWith(cluster, outage).filter(({ lastFetch }) => works(lastFetch.server));
   const suspects = silent.length > 0 ? silent : outOfSyncPeriodsWithin(cluster, seenAt, interval(first, back, EARLY_MILLIS));
   const [nodeId, ...others] = new Set(suspects.map((each) => each.nodeId));
   if (nodeId === undefined || others.length > 0) return null;
-  return hostOf(brokers.addressOf(nodeId) ?? seenAt) === hostOf(seenAt) ? nodeId : null;
+  return (brokerWithId(cluster, nodeId, seenAt).servers[0] ?? seenAt).host === seenAt.host ? nodeId : null;
 }
 
 /** A broker repeats its wish to shut down until the controller has moved its leaderships (KIP-631). */
@@ -201,7 +202,7 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
 }
 
 /** Whether something at a server of the same cluster happened during an outage, or so soon after it. */
-export function isDuring({ brokers }: Cluster, outage: Outage, server: string, at: Instant, graceMillis = 0): boolean {
+export function isDuring({ brokers }: Cluster, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
   return (
     elapsed(outage.first, at) > -EARLY_MILLIS && !(elapsed(outage.back, at) > graceMillis) && brokers.mayBeOneCluster(outage.seenAt, server)
   );
@@ -210,7 +211,7 @@ export function isDuring({ brokers }: Cluster, outage: Outage, server: string, a
 /** The latest outage that passes a test, during which something happened at a server of its cluster. */
 export function outageAt(
   cluster: Cluster,
-  server: string,
+  server: Server,
   at: Instant,
   test: (outage: Outage) => boolean,
   graceMillis = 0,

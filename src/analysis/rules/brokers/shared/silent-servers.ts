@@ -1,10 +1,9 @@
-import { hostOf } from '../../../../printed/address.ts';
 import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../../printed/grouped.ts';
 import { message } from '../../../../printed/message.ts';
-import type { Stall } from '../../../../tcp/connection-facts.ts';
-import { type Finding, subject } from '../../../findings/rule.ts';
+import type { Stall } from '../../../entities/connections.ts';
+import { isTls, tcpConnections } from '../../../entities/connections.ts';
+import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
-import { isTls, tcpConnections } from '../../../findings/tcp.ts';
 import { inOrder, spanOf } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
@@ -44,7 +43,7 @@ export const serverSilences = derived((cluster): NonEmpty<Stall>[] => {
 
 export function silentServers(cluster: Cluster): Finding[] {
   // Listeners of one host that fall silent together are one broker.
-  const byHost = grouped(inOrder(serverSilences(cluster).flat()), ({ server }) => hostOf(server));
+  const byHost = grouped(inOrder(serverSilences(cluster).flat()), ({ server }) => server.host);
   return byHost
     .flatMap((all) => runsOf(all, -EARLY_MILLIS))
     .map((run) => {
@@ -65,9 +64,9 @@ export function silentServers(cluster: Cluster): Finding[] {
         count: 1,
         ...spanOf(run),
         server,
-        see: ['trace', '--server', server],
+        see: ['trace', '--server', server.address],
         harm: { kind: 'blocked', clients, millis },
-        subjects: servers.map((each) => subject('server', each)),
+        subjects: servers,
       };
     });
 }

@@ -1,14 +1,15 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
 import { indexed, lastWhere, type NonEmpty } from '../../../../printed/grouped.ts';
 import { recordApis } from '../../../../schema/api-keys.ts';
-import type { ConnectionFacts } from '../../../../tcp/connection-facts.ts';
+import type { Connection } from '../../../entities/connections.ts';
+import { connectionOf, isForKafka, isIgnored, tcpConnections } from '../../../entities/connections.ts';
 import { lacksPackets, wouldShow } from '../../../findings/coverage.ts';
 import { interval } from '../../../findings/intervals.ts';
-import { connectionOf, isForKafka, isIgnored, tcpConnections } from '../../../findings/tcp.ts';
 import { compareTimes, elapsed, isAfter } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { isClosed } from '../../../model/connections.ts';
+import type { Server } from '../../../model/server.ts';
 import { SILENCE_MILLIS, type Silence } from '../../../model/servers.ts';
 import { EARLY_MILLIS } from '../../../timings.ts';
 import { outOfSyncPeriodsWithin } from './isr.ts';
@@ -27,16 +28,16 @@ export const HANDOVER_MILLIS = 5000;
 /** A listener closed all its connections. */
 interface Closure {
   readonly at: PacketPosition;
-  readonly closed: readonly ConnectionFacts[];
+  readonly closed: readonly Connection[];
   /** Connections that it never served as it went down: the kernel accepts them until the listening socket is closed. */
-  readonly backlog: readonly ConnectionFacts[];
+  readonly backlog: readonly Connection[];
   /** Attempts to connect until it was back. */
-  readonly failed: readonly ConnectionFacts[];
+  readonly failed: readonly Connection[];
   readonly back: PacketPosition | null;
 }
 
 export interface Stop extends Closure {
-  readonly server: string;
+  readonly server: Server;
   /** False where it may have closed idle connections: then it counts only together with another listener's stop. */
   readonly isProven: boolean;
   /** When it sent clients to other leaders just before, if it led nothing at the end. */
@@ -57,17 +58,17 @@ export const stops = derived((cluster): Stop[] =>
 );
 
 /** Whether the server fell silent while a connection was open, in a capture that may lack the proof of a stop. */
-export function mayBeOfStop(cluster: Cluster, { server, first, ended, last }: ConnectionFacts): boolean {
+export function mayBeOfStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
   return lacksPackets(cluster) && elapsed(first, silenceAt(cluster, server, ended ?? last)?.from ?? null) > -STOP_MILLIS;
 }
 
 /** The latest silence of a server that had begun by the end of a closure. */
-function silenceAt(cluster: Cluster, server: string, at: PacketPosition): Silence | undefined {
+function silenceAt(cluster: Cluster, server: Server, at: PacketPosition): Silence | undefined {
   return lastWhere(history(cluster).silences.get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
 }
 
 /** A connection whose FIN is missing seems to outlive a stop. Then the server's silence decides. */
-function seemsStopped(cluster: Cluster, server: string, at: PacketPosition, closed: number): boolean {
+function seemsStopped(cluster: Cluster, server: Server, at: PacketPosition, closed: number): boolean {
   const silence = lacksPackets(cluster) && closed >= MIN_CONNECTIONS ? silenceAt(cluster, server, at) : undefined;
   return Boolean(silence?.from) && elapsed(at, silence?.to ?? cluster.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
 }
@@ -81,7 +82,7 @@ const history = derived((cluster) => ({
   silences: indexed(cluster.servers.silences(), ({ server }) => server),
 }));
 
-function stopOf(cluster: Cluster, server: string, closure: Closure): Stop {
+function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
   const { at, closed, failed } = closure;
   const { unanswered, redirects } = history(cluster);
   const cutOff = closed.flatMap((connection) => unanswered.get(connection) ?? []).filter(({ first }) => isAfter(at, first));
@@ -105,7 +106,7 @@ function stopOf(cluster: Cluster, server: string, closure: Closure): Stop {
 }
 
 /** A controlled shutdown takes a broker out of every ISR while it still runs; a crash does so only afterwards. */
-function hasLeftIsr(cluster: Cluster, server: string, at: PacketPosition, lastProduce: PacketPosition | null): boolean {
+function hasLeftIsr(cluster: Cluster, server: Server, at: PacketPosition, lastProduce: PacketPosition | null): boolean {
   return outOfSyncPeriodsWithin(cluster, server, interval(at, at, SHUTDOWN_MILLIS)).some(({ nodeId, state, back }) => {
     const wasActiveAgain = elapsed(back, at) > 0 || elapsed(state.since, lastProduce) > EARLY_MILLIS;
     return nodeId === cluster.brokers.nodeAt(server) && !wasActiveAgain;
@@ -113,8 +114,8 @@ function hasLeftIsr(cluster: Cluster, server: string, at: PacketPosition, lastPr
 }
 
 /** The moments at which a server closed connections, and none that was open lived on. `all` are in the order in which they began. */
-function* closuresOf(cluster: Cluster, all: NonEmpty<ConnectionFacts>): Generator<Closure> {
-  const endOf = ({ ended, last }: ConnectionFacts) => ended ?? last;
+function* closuresOf(cluster: Cluster, all: NonEmpty<Connection>): Generator<Closure> {
+  const endOf = ({ ended, last }: Connection) => ended ?? last;
   const closings = all
     .filter((each) => each.endedBy === 'server' && isServed(each))
     .sort((one, other) => compareTimes(endOf(one), endOf(other)));
@@ -124,10 +125,10 @@ function* closuresOf(cluster: Cluster, all: NonEmpty<ConnectionFacts>): Generato
   let servedUntil: PacketPosition | null = null;
   for (let index = 0; index < closings.length; ) {
     const from = index++;
-    const at = endOf(closings[from] as ConnectionFacts);
-    while (index < closings.length && elapsed(at, endOf(closings[index] as ConnectionFacts)) < STOP_MILLIS) index++;
+    const at = endOf(closings[from] as Connection);
+    while (index < closings.length && elapsed(at, endOf(closings[index] as Connection)) < STOP_MILLIS) index++;
     const closed = closings.slice(from, index);
-    const end = endOf(closed.at(-1) as ConnectionFacts);
+    const end = endOf(closed.at(-1) as Connection);
     for (let next = all[begun]; next !== undefined && !isAfter(next.first, end); next = all[++begun]) {
       if (!isServed(next)) continue;
       lastServed = begun;
@@ -138,7 +139,7 @@ function* closuresOf(cluster: Cluster, all: NonEmpty<ConnectionFacts>): Generato
     if (isStillDown || !(closedAll || seemsStopped(cluster, all[0].server, at, closed.length))) continue;
     stoppedAfter = lastServed;
     let again = begun;
-    while (again < all.length && !isServed(all[again] as ConnectionFacts)) again++;
+    while (again < all.length && !isServed(all[again] as Connection)) again++;
     const attempts = all.slice(lastServed + 1, again).filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
     const failed = attempts.some((each) => each.answer === 'refused' || isIgnored(each)) ? attempts : [];
     const backlog = attempts.filter(({ first }) => elapsed(at, first) < STOP_MILLIS);
@@ -149,7 +150,7 @@ function* closuresOf(cluster: Cluster, all: NonEmpty<ConnectionFacts>): Generato
 }
 
 /** A lone reset is a refusal whose SYN is missing. */
-function isServed({ answer, serverBytes, attempts, endedBy, isReset, first, ended }: ConnectionFacts): boolean {
+function isServed({ answer, serverBytes, attempts, endedBy, isReset, first, ended }: Connection): boolean {
   const isLoneReset = isReset && first.number === ended?.number;
   return answer === 'accepted' && (serverBytes > 0 || (attempts === 0 && !isLoneReset) || endedBy !== 'server');
 }

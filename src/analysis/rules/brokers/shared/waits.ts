@@ -1,11 +1,11 @@
 import { indexed, maxOf, type NonEmpty, unique } from '../../../../printed/grouped.ts';
 import { message } from '../../../../printed/message.ts';
 import type { Instant } from '../../../../printed/time.ts';
+import { connectionOf } from '../../../entities/connections.ts';
 import { capturedUntil } from '../../../findings/coverage.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
-import { connectionOf } from '../../../findings/tcp.ts';
 import { compareTimes, elapsed, spanOf } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
@@ -77,7 +77,7 @@ export function describeWaits(group: NonEmpty<Wait>) {
   const origins = group.map(({ origin }) => origin);
   const millis = maxOf(group, (wait) => wait.millis);
   const words = {
-    servers: say.listed(unique(origins, ({ server }) => server).map((server) => say.endpoint(server))),
+    servers: say.listed(unique(origins, ({ server }) => server).map((server) => say.server(server))),
     apis: say.listed(unique(origins, ({ apiKey }) => apiKey).map((apiKey) => say.api(apiKey))),
     clients: say.listed(unique(origins, ({ client }) => client.id).map((id) => say.clientId(id))),
     longest: say.duration(millis),

@@ -3,7 +3,8 @@ import { grouped } from '../../../../printed/grouped.ts';
 import { type Message, message, plain, typed } from '../../../../printed/message.ts';
 import { codeName, resourceTypes, TOPIC } from '../../../../schema/enums.ts';
 import { configQuantity } from '../../../../text/config-values.ts';
-import { type Finding, sentBy, subject } from '../../../findings/rule.ts';
+import { topicAt } from '../../../entities/topics.ts';
+import { type Finding, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import * as see from '../../../findings/see.ts';
 import { elapsed, isAfter } from '../../../instants.ts';
@@ -70,6 +71,7 @@ export function undoneMessage(changes: Changes): Message {
 
 /** The members of a finding about some changes, the first of which stands for all. */
 export function aboutChanges(
+  cluster: Cluster,
   changes: readonly Pick<ConfigChange, 'resource' | 'key' | 'by' | 'at' | 'server'>[],
 ): Omit<Finding, 'message'> {
   const { resource, key, by, at, server } = changes[0] as ConfigChange;
@@ -82,7 +84,7 @@ export function aboutChanges(
     ...(by === null ? { server } : sentBy(by)),
     resourceTypeName,
     resourceName: resource.name,
-    subjects: resource.type === TOPIC ? Array.from(names, (name) => subject('topic', name)) : [],
+    subjects: resource.type === TOPIC ? Array.from(names, (name) => topicAt(cluster, name, server)) : [],
     see: [
       'timeline',
       ...(names.size === 1 ? see.byResource(resourceTypeName, resource.name) : []),

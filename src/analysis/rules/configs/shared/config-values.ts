@@ -14,6 +14,7 @@ import type { Cluster } from '../../../model/cluster.ts';
 import { allDescriptions } from '../../../model/configs/causes.ts';
 import { MAX_LAG_MILLIS } from '../../../model/configs/facts.ts';
 import { type ConfigValue, isSameValue } from '../../../model/configs/values.ts';
+import type { Server } from '../../../model/server.ts';
 import { resourcesMessage, valueMessage } from './config-changes.ts';
 
 /** The values of so many of a finding's topics are looked up. */
@@ -33,11 +34,28 @@ export function sourcedMessage(
   return message`${valueMessage(key, value ?? '', rival)} (${say.joined('; ', plain(origin), remark)})`;
 }
 
-/** A finding, with the value and source of each broker or topic config that its sentence or its errors name, where the capture has them. */
+/** A finding, with a sentence on the value and source of each config in its `showValuesOf` that the capture has. */
 export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
+  if (finding.message) return legacyValues(cluster, { ...finding, message: finding.message });
+  const { first, proof, server, about, text = [], showValuesOf = [] } = finding;
+  if (showValuesOf.length === 0 || cluster.configs.resources().next().done) return finding;
+  const topics = [...new Set(about?.topics)].slice(0, LOOKED_UP_TOPICS).map(({ name }) => name);
+  const place = { cluster, at: first !== null && 'number' in first ? first : (proof ?? undefined), server };
+  const known = [...new Set(showValuesOf)]
+    .map((key) => ({ key, sentence: keyMessage(key, topics, place) }))
+    .filter(({ sentence }) => sentence);
+  return {
+    ...finding,
+    text: [...text, ...known.map(({ sentence }) => sentence)],
+    about: { ...about, configKeys: [...(about?.configKeys ?? []), ...known.map(({ key }) => key)] },
+  };
+}
+
+/** LEGACY */
+function legacyValues(cluster: Cluster, finding: Finding & { message: Message }): Finding {
   const { first, proof, server } = finding;
   // A finding about a config's history, or with a value in it, says enough.
-  if (finding.see[0] === 'timeline' || cluster.configs.resources().next().done) return finding;
+  if (finding.see?.[0] === 'timeline' || cluster.configs.resources().next().done) return finding;
   const [words, topics] = [[] as string[], new Set<string>()];
   for (const part of finding.message) {
     if (typeof part === 'string') words.push(part);
@@ -55,7 +73,7 @@ export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
 interface Place {
   readonly cluster: Cluster;
   readonly at: PacketPosition | undefined;
-  readonly server: string | undefined;
+  readonly server: Server | undefined;
 }
 
 function keyMessage(key: string, topics: readonly string[], place: Place): Message | null {

@@ -1,14 +1,14 @@
-import { hostOf } from '../../../../printed/address.ts';
 import { grouped } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
 import { API_VERSIONS } from '../../../../schema/api-keys.ts';
-import { type ConnectionFacts, STALL_MILLIS } from '../../../../tcp/connection-facts.ts';
+import { STALL_MILLIS } from '../../../../tcp/connection-facts.ts';
+import type { Connection } from '../../../entities/connections.ts';
+import { closedAt, connectionOf, isProxyHeader, isTls } from '../../../entities/connections.ts';
 import { attributed, wouldShowResponse } from '../../../findings/coverage.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
 import { type Finding, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import * as see from '../../../findings/see.ts';
-import { closedAt, connectionOf, isProxyHeader, isTls } from '../../../findings/tcp.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { isClosed, type Unanswered } from '../../../model/connections.ts';
@@ -56,7 +56,7 @@ export const closings = derived((cluster): Closing[] => {
     const afterMillis = elapsed(first, connection?.ended ?? null);
     if (request.isUnsupported) return [{ ...request, why: 'version', afterMillis }];
     // A proxy whose own request failed only passes that on.
-    const isProxy = client.host !== hostOf(server) && clientHosts.has(hostOf(server));
+    const isProxy = client.host !== server.host && clientHosts.has(server.host);
     if (connection?.endedBy !== 'server' || isProxy || outageConnections(cluster).has(connection)) return [];
     if (afterMillis >= STALL_MILLIS && faultBehind(cluster, request.origin, connection.ended, afterMillis) !== null) return [];
     if (connection.serverBytes === 0 && limited.has(pathKey(connection))) return [];
@@ -69,7 +69,7 @@ export const closings = derived((cluster): Closing[] => {
   });
 });
 
-function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempts }: ConnectionFacts): Closing['why'] {
+function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempts }: Connection): Closing['why'] {
   const { origin, bytes, isSentWhole } = request;
   const server = cluster.servers.of(origin.server);
   if (cluster.requests.belowKafka4.get(versionKey(origin, request.apiVersion))?.answered === 0) return 'old-version';
@@ -92,8 +92,8 @@ export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first
     const count = new Set(origins.map((each) => connectionOf(cluster, each))).size;
     const apis = say.listed(origins.map(({ apiKey }) => say.api(apiKey)));
     const after = afterMillis >= 1000 ? message` after ${say.duration(afterMillis)}` : '';
-    const server = say.endpoint(origin.server);
-    const connections = message`${say.counted(count, 'connection')} of ${say.clients(origins)}`;
+    const server = say.server(origin.server);
+    const connections = message`${say.counted(count, 'connection')} of ${say.clientIds(origins)}`;
     const blamed = message`${server} closed ${connections} at ${apis}${after}${explain(group[0])}`;
     const seen = message`${connections} to ${server} ended at ${apis}${after} without a response`;
     const mayBeNetwork = UNPROVOKED.includes(why) && origins.some((each) => connectionOf(cluster, each)?.isReset);
@@ -102,7 +102,7 @@ export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first
       count,
       ...spanOf(origins),
       ...sentBy(origin),
-      see: see.steps(['--server', group[0].origin.server], see.byClient(origins.map(({ client }) => client.id))),
+      see: see.steps(['--server', group[0].origin.server.address], see.byClient(origins.map(({ client }) => client.id))),
       harm: why === 'stale' ? null : blockedDuring(origins),
     };
   });

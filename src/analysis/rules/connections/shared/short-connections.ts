@@ -1,8 +1,8 @@
 import { indexed, type NonEmpty } from '../../../../printed/grouped.ts';
 import { API_VERSIONS } from '../../../../schema/api-keys.ts';
-import type { ConnectionFacts } from '../../../../tcp/connection-facts.ts';
 import { uint16 } from '../../../../wire/bytes.ts';
-import { carriesKafka, isTls, speaksPlaintextKafka, tcpConnections } from '../../../findings/tcp.ts';
+import type { Connection } from '../../../entities/connections.ts';
+import { carriesKafka, isTls, speaksPlaintextKafka, tcpConnections } from '../../../entities/connections.ts';
 import { elapsed, isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { TIMEOUT_MILLIS } from '../../../timings.ts';
@@ -32,7 +32,7 @@ type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
 const byEnding = derived((cluster) => {
   const all = tcpConnections(cluster).filter(({ server }) => carriesKafka(cluster, server));
   const groups = [...indexed(all, pathKey).values()].flatMap((ofPath) => {
-    let older: ConnectionFacts | null = null;
+    let older: Connection | null = null;
     const endings = indexed(ofPath, (connection) => {
       const ending = endingOf(cluster, connection, older);
       if (connection.serverBytes > 0 && outlives(connection, older)) older = connection;
@@ -45,7 +45,7 @@ const byEnding = derived((cluster) => {
 });
 
 /** The connections of each path that ended again and again in one way. */
-export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<ConnectionFacts>[] {
+export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<Connection>[] {
   return (
     byEnding(cluster)
       .get(ending)
@@ -53,7 +53,7 @@ export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<Con
   );
 }
 
-function outlives({ ended }: ConnectionFacts, other: ConnectionFacts | null): boolean {
+function outlives({ ended }: Connection, other: Connection | null): boolean {
   return other === null || (other.ended !== null && (ended === null || isAfter(ended, other.ended)));
 }
 
@@ -61,7 +61,7 @@ function outlives({ ended }: ConnectionFacts, other: ConnectionFacts | null): bo
  * A refused client may be the first to close. Its connections are as long as those that the server closed. Where the server closed only a few
  * of these, it refused none.
  */
-function joinRefused(endings: Map<Ending | null, NonEmpty<ConnectionFacts>>): void {
+function joinRefused(endings: Map<Ending | null, NonEmpty<Connection>>): void {
   const [dismissed, done] = [endings.get('dismissed'), endings.get('done')];
   if (dismissed === undefined || done === undefined || dismissed.length < MIN_REPEATS) return;
   const alike = indexed(done, ({ serverBytes }) => Math.abs(serverBytes - dismissed[0].serverBytes) <= FINISHED_BYTES);
@@ -76,7 +76,7 @@ function joinRefused(endings: Map<Ending | null, NonEmpty<ConnectionFacts>>): vo
 }
 
 /** `older` is the earlier connection of the path that was served longest. */
-function endingOf(cluster: Cluster, connection: ConnectionFacts, older: ConnectionFacts | null): Ending | null {
+function endingOf(cluster: Cluster, connection: Connection, older: Connection | null): Ending | null {
   const { attempts, answer, first, ended, endedBy, serverBytes, clientBegins, serverBegins } = connection;
   const millis = elapsed(first, ended);
   const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
@@ -87,7 +87,7 @@ function endingOf(cluster: Cluster, connection: ConnectionFacts, older: Connecti
   return isTls(clientBegins) && isTls(serverBegins) ? encryptedEnding(connection) : null;
 }
 
-function encryptedEnding({ clientBytes, clientBegins, endedBy, firstToAlert, responses }: ConnectionFacts): Ending | null {
+function encryptedEnding({ clientBytes, clientBegins, endedBy, firstToAlert, responses }: Connection): Ending | null {
   const afterHello = clientBytes - TLS_RECORD_HEAD - uint16(clientBegins, 3);
   if (afterHello < FINISHED_BYTES) return afterHello >= ALERT_BYTES ? 'aborted' : null;
   // The FIN that answers a close_notify may come before that of its sender (RFC 8446, section 6.1).
@@ -97,23 +97,23 @@ function encryptedEnding({ clientBytes, clientBegins, endedBy, firstToAlert, res
   return closedBy === 'server' && responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES ? 'dismissed' : null;
 }
 
-function isRejected({ first, ended, endedBy }: ConnectionFacts, older: ConnectionFacts): boolean {
+function isRejected({ first, ended, endedBy }: Connection, older: Connection): boolean {
   // A server that shuts down closes the older ones next.
   const isOlderKept = older.ended === null || elapsed(ended, older.ended) > (older.endedBy === 'server' ? TIMEOUT_MILLIS : 0);
   return endedBy === 'server' && elapsed(first, ended) < REJECTION_MILLIS && isOlderKept;
 }
 
 /** Whether the client gave the server no reason to close. */
-function beginsWell(cluster: Cluster, { clientBegins, clientBytes, server }: ConnectionFacts, older: ConnectionFacts): boolean {
+function beginsWell(cluster: Cluster, { clientBegins, clientBytes, server }: Connection, older: Connection): boolean {
   if (clientBytes === 0) return true;
   if (!speaksPlaintextKafka(cluster, server)) return isTls(clientBegins);
   // A broker before 0.10 closes at ApiVersions.
-  const takesIt = older.attempts === 0 || cluster.servers.byAddress.get(server)?.apis.has(API_VERSIONS) === true;
+  const takesIt = older.attempts === 0 || cluster.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
   return takesIt && uint16(clientBegins, 0) === 0 && uint16(clientBegins, 4) === API_VERSIONS;
 }
 
 /** Those of a host and server between which no TLS alert could be read. */
-export function unexplainedTls(cluster: Cluster, ending: Ending): ConnectionFacts[] {
+export function unexplainedTls(cluster: Cluster, ending: Ending): Connection[] {
   const { alerted } = cluster.network;
   return shortConnections(cluster, ending).flatMap((group) => (group.some(({ stream }) => alerted.has(stream)) ? [] : group));
 }

@@ -1,13 +1,13 @@
 import { hostOf, isLoopback } from '../../../../printed/address.ts';
 import { indexed, lastWhere, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
+import { connectionOf, tcpConnections } from '../../../entities/connections.ts';
+import { type CommittedOffset, firstWaiting, knownSince } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
-import { connectionOf, tcpConnections } from '../../../findings/tcp.ts';
 import { elapsed } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Member } from '../../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../../model/offsets.ts';
 import { instantAt, secondsAt, secondsOf } from '../../../model/series.ts';
-import { type CommittedOffset, firstWaiting, knownSince } from '../../../model/traffic-view.ts';
 import { IDLE_MILLIS } from '../../../timings.ts';
 import { rebalancesOf } from '../../groups/shared/rebalances.ts';
 import { isGone } from '../../groups/shared/rejoins.ts';

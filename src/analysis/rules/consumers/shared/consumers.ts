@@ -1,6 +1,7 @@
-import { hostOf } from '../../../../printed/address.ts';
 import { indexed, unique } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
+import { clusterIdOf } from '../../../entities/brokers.ts';
+import { type CommittedOffset, flowsOf, lagsOf } from '../../../entities/traffic.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import type { Origin } from '../../../model/clients.ts';
@@ -10,7 +11,6 @@ import type { Member } from '../../../model/members.ts';
 import { secondsAt, secondsOf } from '../../../model/series.ts';
 import { byPartition, candidates, indexOf, itemsOf, type SmallIndex } from '../../../model/small-index.ts';
 import type { PartitionEvent } from '../../../model/traffic-events.ts';
-import { type CommittedOffset, clusterIdOf, flowsOf, lagsOf } from '../../../model/traffic-view.ts';
 
 // Who a consumer is: a member of a group, or a connection. A client id only relates the two, since a Fetch names no group.
 
@@ -103,7 +103,7 @@ export function grewAt(cluster: Cluster, { origin, topic, partition }: FetchPosi
   const name = likelyName(cluster, topic);
   return [topic, name, cluster.topics.id(name, origin.server) ?? name]
     .flatMap((key) => cluster.traffic.logsOf(key, partition))
-    .some(({ server, highWatermark: end }) => hostOf(server) === hostOf(origin.server) && end.at(from + third) !== end.at(to - third));
+    .some(({ server, highWatermark: end }) => server.host === origin.server.host && end.at(from + third) !== end.at(to - third));
 }
 
 const withSharedId = derived(({ groups }) => {
@@ -139,14 +139,14 @@ export function likelyName(cluster: Cluster, topic: string): string {
 /** `"worker-1" of group "billing"` */
 export function consumer({ groups }: Cluster, { origin, topic }: { readonly origin: Origin; readonly topic: string }): Message {
   const group = groups.groupOf(origin.client, topic);
-  return group === null ? say.sender(origin) : message`${say.sender(origin)} of group ${say.group(group)}`;
+  return group === null ? say.sender(origin) : message`${say.sender(origin)} of group ${say.groupName(group)}`;
 }
 
 /** `topic "orders" partitions 0 and 2` */
 export function partitionsIn(topic: string, items: readonly { readonly partition: number }[]): Message {
   const numbers = [...new Set(items.map(({ partition }) => partition))].sort((one, other) => one - other);
   const listed = say.listed(numbers.map((each) => message`${each}`));
-  return message`topic ${say.topic(topic)} ${say.plural(numbers.length, 'partition')} ${listed}`;
+  return message`topic ${say.topicName(topic)} ${say.plural(numbers.length, 'partition')} ${listed}`;
 }
 
 export function aboutTopic(topic: string): Pick<Finding, 'resourceTypeName' | 'resourceName'> {

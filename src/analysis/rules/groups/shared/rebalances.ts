@@ -7,6 +7,7 @@ import { elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Group, Member } from '../../../model/members.ts';
 import { type Participant, PENDING } from '../../../model/participants.ts';
+import type { Server } from '../../../model/server.ts';
 
 /** Requests within this time of each other came together. */
 const TOGETHER_MILLIS = 1000;
@@ -16,7 +17,7 @@ const SYNC_MILLIS = 5000;
 /** The account of one generation or epoch of a group. */
 export interface Rebalance {
   readonly group: Group;
-  readonly server: string;
+  readonly server: Server;
   /** Null if it had not completed when the capture ended. */
   readonly generation: number | null;
   readonly isClassic: boolean;

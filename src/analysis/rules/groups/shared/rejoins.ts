@@ -1,5 +1,6 @@
 import { grouped, lastWhere } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
+import { type CommittedOffset, knownSince } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -9,7 +10,6 @@ import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Group, Member } from '../../../model/members.ts';
 import { secondsOf } from '../../../model/series.ts';
-import { type CommittedOffset, knownSince } from '../../../model/traffic-view.ts';
 import { lagsByGroup, MARKERS } from '../../consumers/shared/consumers.ts';
 
 /** Joins further apart are separate events: three times the default `max.poll.interval.ms`. */
@@ -147,5 +147,5 @@ export function aboutGroup({ id, latest }: Group): Pick<Finding, 'server' | 'res
 
 /** `group "billing" rebalanced 3 times in 2 minutes` */
 export function rebalanced(id: string, { count, first, last }: NonNullable<Group['rebalances']>): Message {
-  return message`group ${say.group(id)} rebalanced ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
+  return message`group ${say.groupName(id)} rebalanced ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
 }

@@ -1,21 +1,22 @@
 import { hostOf } from '../../../../printed/address.ts';
 import { indexed, sumOf, unique } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
-import type { Stall } from '../../../../tcp/connection-facts.ts';
+import type { Stall } from '../../../entities/connections.ts';
 import * as say from '../../../findings/say.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
+import type { Server } from '../../../model/server.ts';
 import type { PathFault } from './path-faults.ts';
 import { isServedWithin, type Path, paths } from './paths.ts';
 
 /** `broker 1 (10.0.0.1:9092)`; `server 10.0.0.1:9093` where nothing proves it a broker. */
-export function serverName({ brokers, servers }: Cluster, server: string): Message {
+export function serverName({ brokers, servers }: Cluster, server: Server): Message {
   const nodeId = brokers.nodeAt(server);
   return nodeId !== null
-    ? say.broker(nodeId, server)
-    : message`${servers.byAddress.has(server) ? 'broker' : 'server'} ${say.endpoint(server)}`;
+    ? say.brokerNode(nodeId, server)
+    : message`${servers.states.has(server) ? 'broker' : 'server'} ${say.server(server)}`;
 }
 
 /** `"a" and "b" (10.0.0.9)`, or the hosts alone. */

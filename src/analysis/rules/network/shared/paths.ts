@@ -1,13 +1,15 @@
 import type { PacketTime } from '../../../../capture/packet.ts';
 import { hostOf } from '../../../../printed/address.ts';
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
-import type { DirectionFacts, PathFacts, Stall } from '../../../../tcp/connection-facts.ts';
-import { carriesKafka, isReversed, otherSide, pathFacts } from '../../../findings/tcp.ts';
+import type { DirectionFacts, PathFacts } from '../../../../tcp/connection-facts.ts';
+import type { Stall } from '../../../entities/connections.ts';
+import { carriesKafka, isReversed, otherSide, pathFacts, resolved } from '../../../entities/connections.ts';
 import { inOrder } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
 import { derived } from '../../../model/cluster.ts';
 import { PathMeter } from '../../../model/network.ts';
 import { type Counter, secondsOf } from '../../../model/series.ts';
+import type { AtServer, Server } from '../../../model/server.ts';
 
 export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
   /** Its bytes over time are the sum of these. */
@@ -15,8 +17,10 @@ export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
 }
 
 /** The network between a client host and a server. */
-export interface Path extends Pick<PathFacts, 'server' | 'connections' | 'resets' | 'taps' | 'episodes'> {
+export interface Path extends Pick<PathFacts, 'connections' | 'resets' | 'taps' | 'episodes'> {
   readonly host: string;
+  /** The address as a whole: its TLS server names share one path. */
+  readonly server: Server;
   /** Empty where Kafka can't be read. */
   readonly clients: readonly Client[];
   /** The least round trip. */
@@ -29,7 +33,7 @@ export interface Path extends Pick<PathFacts, 'server' | 'connections' | 'resets
 
 /** `client` may have a port. */
 export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): string {
-  return `${hostOf(client)} ${server}`;
+  return `${hostOf(client)} ${server.address}`;
 }
 
 /** The stalls of connections that may be Kafka's, in order of time. */
@@ -38,16 +42,17 @@ export const stalls = derived((cluster): Stall[] => {
     if (!isReversed(cluster, stall)) return stall;
     return stall.kind === 'unanswered' ? [] : { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
   });
-  return inOrder(all.filter(({ server }) => carriesKafka(cluster, server)));
+  return inOrder(all.map((stall) => resolved(cluster, stall)).filter(({ server }) => carriesKafka(cluster, server)));
 });
 
 /** The paths to servers that may be Kafka's, by {@link pathKey}. */
 export const paths = derived((cluster): Map<string, Path> => {
   const all = pathFacts(cluster)
     .map((facts) => (isReversed(cluster, facts) ? reversed(facts) : facts))
+    .map((facts) => resolved(cluster, facts))
     .filter(({ server }) => carriesKafka(cluster, server));
   const stallsByPath = indexed(stalls(cluster), pathKey);
-  const pathOf = (key: string, parts: NonEmpty<PathFacts>): Path => {
+  const pathOf = (key: string, parts: NonEmpty<AtServer<PathFacts>>): Path => {
     const [host, server] = [hostOf(parts[0].client), parts[0].server];
     const toServer = sum(parts.map((part) => part.toServer));
     const toClient = sum(parts.map((part) => part.toClient));

@@ -50,7 +50,7 @@ export function hintOf(cluster: Cluster, { code, origin, resource, details }: Fa
     return resource.typeName === 'TOPIC' || details.message !== null ? null : message`the broker may be too old for resources of this type`;
   const { nodeId } = cluster.brokers.of(origin.server);
   if (!/^\d+$/.test(resource.name) || resource.name === String(nodeId)) return null;
-  return message`asked of broker ${nodeId === null ? say.endpoint(origin.server) : say.node(nodeId)}: a broker tells of its own configs alone, so that ${plain(resource.name)} must be asked itself`;
+  return message`asked of broker ${nodeId === null ? say.server(origin.server) : say.node(nodeId)}: a broker tells of its own configs alone, so that ${plain(resource.name)} must be asked itself`;
 }
 
 /** `LogConfig.validateNames` */

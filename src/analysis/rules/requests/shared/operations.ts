@@ -1,6 +1,7 @@
 import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
 import { type Message, message, plain, typed } from '../../../../printed/message.ts';
-import { aboutResource, type Finding, sentBy, subject } from '../../../findings/rule.ts';
+import { topicAt } from '../../../entities/topics.ts';
+import { aboutResource, type Finding, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import * as see from '../../../findings/see.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
@@ -72,7 +73,7 @@ function actionsMessage(alike: NonEmpty<Action>): Message {
       return message`increased ${it} to ${action.count} partitions, so keys now map to different partitions`;
     case 'offsets-set':
     case 'offsets-deleted': {
-      const offsets = message`the offsets of ${it} in topic ${say.listed(action.topics.map(say.topic))}`;
+      const offsets = message`the offsets of ${it} in topic ${say.listed(action.topics.map(say.topicName))}`;
       return message`${action.kind === 'offsets-set' ? 'reset' : 'deleted'} ${offsets}${action.moved ? moveMessage(action.moved) : ''}`;
     }
     case 'acl-created':
@@ -125,7 +126,7 @@ export function isTemporaryTopic(cluster: Cluster, deletion: Operation): boolean
 }
 
 /** One finding for what each client did by each API. */
-export function operationFindings(operations: readonly Operation[]): Finding[] {
+export function operationFindings(cluster: Cluster, operations: readonly Operation[]): Finding[] {
   return grouped(operations, ({ origin }) => [origin.client.serial, origin.apiKey]).map((group) => {
     const [{ origin }] = group;
     const alike = grouped(group, (each) => ({ ...each, origin: null, topic: null, group: null }));
@@ -136,7 +137,7 @@ export function operationFindings(operations: readonly Operation[]): Finding[] {
       ...sentBy(origin),
       ...aboutResource(resourceOfAction(group[0])),
       see: see.request(origin),
-      subjects: group.flatMap((each) => ('topic' in each ? [each, each.origin.first, subject('topic', each.topic)] : [])),
+      subjects: group.flatMap((each) => ('topic' in each ? [each, each.origin.first, topicAt(cluster, each.topic, origin.server)] : [])),
     };
   });
 }
@@ -151,13 +152,13 @@ export function* replacements(cluster: Cluster, areTrials: boolean): Generator<F
     if (deleted.kind !== 'topic-deleted' || created?.kind !== 'topic-created' || isTemporaryTopic(cluster, deleted) !== areTrials) continue;
     const changed = (configs.get(deleted.topic) ?? []).filter(({ by }) => by?.first.number === created.origin.first.number);
     if (areTrials && changed.length === 0) continue;
-    const [finding] = operationFindings([deleted]) as [Finding];
+    const [finding] = operationFindings(cluster, [deleted]) as [Finding];
     const who = created.origin.client === deleted.origin.client ? '' : message`${say.sender(created.origin)} `;
     const values = say.listed(changed.map((each) => message`${say.configKey(each.key)} went${valuesMessage(each)}`));
     const after = say.duration(elapsed(deleted.origin.first, created.origin.first));
     yield {
       ...finding,
-      message: message`${finding.message}, and ${who}created it again ${after} later: its records are gone${changed.length > 0 ? message`, and ${values}` : ''}`,
+      message: message`${finding.message ?? ''}, and ${who}created it again ${after} later: its records are gone${changed.length > 0 ? message`, and ${values}` : ''}`,
       see: see.lines('DeleteTopics,CreateTopics'),
     };
   }

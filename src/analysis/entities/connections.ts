@@ -1,13 +1,16 @@
 import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../printed/address.ts';
-import { grouped, indexed, type NonEmpty, sumOf } from '../../printed/grouped.ts';
-import type { Message } from '../../printed/message.ts';
+import { indexed, sumOf } from '../../printed/grouped.ts';
 import type { Losses } from '../../printed/records.ts';
-import type { ConnectionFacts, Side } from '../../tcp/connection-facts.ts';
-import { elapsed, isAfter, spanOf } from '../instants.ts';
+import type { ConnectionFacts, Side, Stall as StallFacts } from '../../tcp/connection-facts.ts';
+import { isAfter } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
-import type { Finding } from './rule.ts';
-import * as say from './say.ts';
+import type { AtServer, Server } from '../model/server.ts';
+import { serverAt } from './servers.ts';
+
+/** A TCP connection, whatever it speaks. */
+export type Connection = AtServer<ConnectionFacts>;
+export type Stall = AtServer<StallFacts>;
 
 /** SSH, HTTP and HTTPS. */
 const FOREIGN_PORTS = ['22', '80', '443'];
@@ -23,7 +26,7 @@ const knownServers = derived((cluster) => {
   );
   const byServer = indexed(all, ({ server }) => server);
   return new Set([
-    ...cluster.servers.byAddress.keys(),
+    ...Array.from(cluster.servers.states.keys(), ({ address }) => address),
     ...[...byServer].flatMap(([server, [one, other]]) => (one.isServerCertain || one.connections > 1 || other ? server : [])),
     // A client may use one port for several servers.
     ...[...guessed].flatMap(([client, group]) => (group.length > 1 && !group.some(({ server }) => isUsualServer(server)) ? client : [])),
@@ -48,17 +51,25 @@ export function oriented<Ends extends Pick<ConnectionFacts, 'client' | 'server'>
   return isReversed(cluster, ends) ? { ...ends, client: ends.server, server: ends.client } : ends;
 }
 
+/** Replaces the server's address in what TCP or TLS analysis says of a connection. */
+export function resolved<Facts extends { readonly server: string; readonly stream?: number }>(
+  cluster: Cluster,
+  facts: Facts,
+): AtServer<Facts> {
+  return { ...facts, server: serverAt(cluster, facts.server, facts.stream) };
+}
+
 export function otherSide<Other>(side: Side | Other): Side | Other {
   return side === 'client' ? 'server' : side === 'server' ? 'client' : side;
 }
 
 /** The TCP connections, in the order in which they began. */
-export const tcpConnections = derived((cluster): ConnectionFacts[] =>
+export const tcpConnections = derived((cluster): Connection[] =>
   cluster.connections.watched.facts().flatMap((facts) => {
-    if (facts.attempts > 0) return facts;
+    if (facts.attempts > 0) return resolved(cluster, facts);
     const { client: server, server: client, clientBytes: serverBytes, serverBytes: clientBytes, endedBy } = facts;
     const turned = isReversed(cluster, facts) ? { ...facts, client, server, clientBytes, serverBytes, endedBy: otherSide(endedBy) } : facts;
-    return carriesKafka(cluster, turned.server) ? turned : [];
+    return kafkaServers(cluster).has(turned.server) ? resolved(cluster, turned) : [];
   }),
 );
 
@@ -74,18 +85,18 @@ export const captureLosses = derived((cluster): Losses => {
 const byEndpoints = derived((cluster) => indexed(tcpConnections(cluster), ({ client, server }) => `${client} ${server}`));
 
 /** The connection of a request: a port may be used again. */
-export function connectionOf(cluster: Cluster, { endpoint, server, first }: Origin): ConnectionFacts | undefined {
+export function connectionOf(cluster: Cluster, { endpoint, server, first }: Origin): Connection | undefined {
   return byEndpoints(cluster)
     .get(`${endpoint} ${server}`)
     ?.findLast((connection) => !isAfter(connection.first, first));
 }
 
-export function speaksPlaintextKafka({ servers }: Cluster, server: string): boolean {
-  return servers.byAddress.get(server)?.isPlaintext === true;
+export function speaksPlaintextKafka({ servers }: Cluster, server: Server): boolean {
+  return servers.states.get(server)?.isPlaintext === true;
 }
 
 const kafkaPortsAndHosts = derived(({ servers, brokers }) => {
-  const addresses = [...servers.byAddress.values()].filter(({ apis }) => apis.size > 0).map(({ address }) => address);
+  const addresses = [...servers.states.values()].filter(({ apis }) => apis.size > 0).map(({ server }) => server.address);
   return new Set([...addresses.map(portOf), ...brokers.ports(), ...addresses.map(hostOf).filter((host) => !isLoopback(host))]);
 });
 
@@ -93,10 +104,10 @@ const kafkaPortsAndHosts = derived(({ servers, brokers }) => {
  * Whether clients expected Kafka at an address: it shares its port or its host with a listener. A capture of a whole host has databases and web servers
  * too; one without any Kafka was taken for the sake of what it does have.
  */
-export function isForKafka(cluster: Cluster, server: string): boolean {
+export function isForKafka(cluster: Cluster, server: Server): boolean {
   const known = kafkaPortsAndHosts(cluster);
-  if (hasForeignPort(server)) return carriesKafka(cluster, server);
-  return known.size === 0 || known.has(portOf(server)) || known.has(hostOf(server));
+  if (hasForeignPort(server.address)) return carriesKafka(cluster, server);
+  return known.size === 0 || known.has(server.port) || known.has(server.host);
 }
 
 const kafkaServers = derived((cluster) => {
@@ -107,13 +118,16 @@ const kafkaServers = derived((cluster) => {
   const known = kafkaPortsAndHosts(cluster);
   const isListener = (server: string) =>
     hasKafkaPort(server) || known.has(portOf(server)) || (encrypted.has(server) && (known.size === 0 || known.has(hostOf(server))));
-  const likely = [...servers.byAddress.keys(), ...all.filter((server) => !hasForeignPort(server) && isListener(server))];
+  const likely = [
+    ...Array.from(servers.states.keys(), ({ address }) => address),
+    ...all.filter((server) => !hasForeignPort(server) && isListener(server)),
+  ];
   return new Set(likely.length > 0 ? likely : all.filter((server) => portOf(server) !== '22'));
 });
 
 /** Whether the traffic of a server is Kafka, or may be though it can't be read. Kafka behind port 443 counts if there is no other. */
-export function carriesKafka(cluster: Cluster, server: string): boolean {
-  return kafkaServers(cluster).has(server);
+export function carriesKafka(cluster: Cluster, server: Server): boolean {
+  return kafkaServers(cluster).has(server.address);
 }
 
 export function isTls(bytes: Uint8Array): boolean {
@@ -129,40 +143,11 @@ export function isProxyHeader(bytes: Uint8Array): boolean {
 }
 
 /** Whether the server closed a connection without a byte, after the client began it in a certain way. */
-export function closedAt(begins: (bytes: Uint8Array) => boolean, { clientBegins, serverBytes, endedBy }: ConnectionFacts): boolean {
+export function closedAt(begins: (bytes: Uint8Array) => boolean, { clientBegins, serverBytes, endedBy }: Connection): boolean {
   return serverBytes === 0 && endedBy === 'server' && begins(clientBegins);
 }
 
 /** A SYN that was sent again and got no reply. In a capture of one direction the client goes on to speak. */
-export function isIgnored({ answer, attempts, clientBytes }: ConnectionFacts): boolean {
+export function isIgnored({ answer, attempts, clientBytes }: Connection): boolean {
   return answer === null && attempts > 1 && clientBytes === 0;
-}
-
-/** The connections of one server in a sentence. */
-export interface ConnectionWords {
-  readonly server: Message;
-  readonly clients: Message;
-  /** `3 connections` */
-  readonly some: Message;
-}
-
-/** One finding for each server that has such connections. They count as failed unless `describe` says otherwise. */
-export function perServer(
-  connections: readonly ConnectionFacts[],
-  describe: (words: ConnectionWords, group: NonEmpty<ConnectionFacts>) => Pick<Finding, 'message'> & Partial<Finding>,
-): Finding[] {
-  return grouped(connections, ({ server }) => server).map((group) => {
-    const [{ client, server }] = group;
-    const clients = say.listed(group.map((each) => say.host(each.client)));
-    const span = spanOf(group.map(({ first }) => first));
-    return {
-      count: group.length,
-      ...span,
-      client,
-      server,
-      see: ['trace', '--server', server, '--client', hostOf(client)],
-      harm: { kind: 'blocked', clients: new Set(group.map((each) => hostOf(each.client))).size, millis: elapsed(span.first, span.last) },
-      ...describe({ server: say.endpoint(server), clients, some: say.counted(group.length, 'connection') }, group),
-    };
-  });
 }

@@ -1,11 +1,13 @@
 import { isAfter } from '../instants.ts';
-import type { Origin } from './clients.ts';
-import { type Cluster, derived } from './cluster.ts';
-import type { GroupOffset } from './offsets.ts';
-import { byTime, type Point } from './series.ts';
-import { nextRecord } from './skipped-offsets.ts';
-import { byPartition, candidates, indexOf, itemsOf, type SmallIndex } from './small-index.ts';
-import type { Flow, PartitionLog } from './traffic.ts';
+import type { Origin } from '../model/clients.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { GroupOffset } from '../model/offsets.ts';
+import { byTime, type Point } from '../model/series.ts';
+import type { Server } from '../model/server.ts';
+import { nextRecord } from '../model/skipped-offsets.ts';
+import { byPartition, candidates, indexOf, itemsOf, type SmallIndex } from '../model/small-index.ts';
+import type { Flow, PartitionLog } from '../model/traffic.ts';
+import { clusterIdOf } from './brokers.ts';
 
 // Traffic as rules and queries see it: topics have their names where these are known, and the brokers of a cluster are joined.
 // Only what has to be renamed or joined is copied.
@@ -31,7 +33,7 @@ export const flowsOf = derived((cluster): readonly Flow[] => {
 export const partitionsOf = derived((cluster): readonly PartitionLog[] => [...partitionIndex(cluster).values()].flatMap(itemsOf));
 
 /** A partition by the name or id of its topic. Where a capture has several clusters, `server` says of which. */
-export function partitionOf(cluster: Cluster, topic: string, partition: number, server = ''): PartitionLog | undefined {
+export function partitionOf(cluster: Cluster, topic: string, partition: number, server: Server): PartitionLog | undefined {
   const logs = candidates(partitionIndex(cluster).get(cluster.topics.name(topic)), partition);
   return logs.find((log) => log.partition === partition && clusterIdOf(cluster, log.server) === clusterIdOf(cluster, server));
 }
@@ -40,7 +42,7 @@ export function partitionOf(cluster: Cluster, topic: string, partition: number, 
 export const lagsOf = derived((cluster): readonly CommittedOffset[] => {
   const offsets = [...cluster.offsets.all()];
   /** By group; null where it had several. */
-  const coordinators = new Map<string, string | null>();
+  const coordinators = new Map<string, Server | null>();
   for (const offset of offsets) {
     const { group, topic, partition, server } = offset;
     offset.log = partitionOf(cluster, topic, partition, server);
@@ -51,11 +53,6 @@ export const lagsOf = derived((cluster): readonly CommittedOffset[] => {
     late.has(topic) || coordinators.get(group) === null ? [clusterIdOf(cluster, server), partition, topic, group].join(' ') : null;
   return joined(cluster, offsets, keyOf, joinLags);
 });
-
-/** The cluster of a server, where a capture has several; else null. */
-export function clusterIdOf({ brokers }: Cluster, server: string): string | null {
-  return brokers.clusterIds.size > 1 ? brokers.clusterOf(server) : null;
-}
 
 /** The group has committed in transactions whose ends the capture lacks, so that its known offset may be long out of date. */
 export function isInDoubt({ commits, unsettledCommits }: CommittedOffset): boolean {

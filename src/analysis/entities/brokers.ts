@@ -1,0 +1,58 @@
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { Server } from '../model/server.ts';
+import { interned } from './interned.ts';
+import { serverAt } from './servers.ts';
+
+/** A node of a cluster with all its listeners, or a single server where the capture doesn't show the node. One object for each. */
+export interface Broker {
+  readonly nodeId: number | null;
+  /** Null unless the capture has several clusters. */
+  readonly clusterId: string | null;
+  /** Those that it advertises by address, then the others that the capture shows. Empty if only its node id is known. */
+  readonly servers: readonly Server[];
+}
+
+const nodes = derived((cluster) => {
+  const advertised = Array.from(cluster.brokers.addresses(), (address) => serverAt(cluster, address));
+  const all = new Map<string, Broker & { readonly servers: Server[] }>();
+  for (const server of new Set([...advertised, ...cluster.directory.all()])) {
+    const [nodeId, clusterId] = [cluster.brokers.nodeAt(server), clusterIdOf(cluster, server)];
+    if (nodeId === null) continue;
+    const broker = all.get(`${nodeId} ${clusterId}`) ?? { nodeId, clusterId, servers: [] };
+    broker.servers.push(server);
+    all.set(`${nodeId} ${clusterId}`, broker);
+  }
+  return all;
+});
+
+const withoutNodeId = derived(() => new Map<Server, Broker>());
+
+/** The broker behind a server. */
+export function brokerAt(cluster: Cluster, server: Server): Broker {
+  const nodeId = cluster.brokers.nodeAt(server);
+  if (nodeId !== null) return brokerWithId(cluster, nodeId, server);
+  return interned(withoutNodeId(cluster), server, () => ({ nodeId, clusterId: clusterIdOf(cluster, server), servers: [server] }));
+}
+
+/** The broker with a node id, in the cluster of the server that mentioned it. */
+export function brokerWithId(cluster: Cluster, nodeId: number, seenAt: Server): Broker {
+  const clusterId = clusterIdOf(cluster, seenAt);
+  return interned(nodes(cluster), `${nodeId} ${clusterId}`, () => ({ nodeId, clusterId, servers: [] }));
+}
+
+/** How many brokers were advertised. */
+export const brokerCount = derived(({ brokers }) => brokers.count);
+
+export function hasSeveralClusters({ brokers }: Cluster): boolean {
+  return brokers.clusterIds.size > 1;
+}
+
+/** False only if the servers are known to be of two clusters. */
+export function mayBeOneCluster({ brokers }: Cluster, one: Server, other: Server): boolean {
+  return brokers.mayBeOneCluster(one, other);
+}
+
+/** The cluster of a server, where a capture has several; else null. */
+export function clusterIdOf(cluster: Cluster, server: Server): string | null {
+  return hasSeveralClusters(cluster) ? cluster.brokers.clusterOf(server) : null;
+}

@@ -1,0 +1,11 @@
+import { type Cluster, derived } from '../model/cluster.ts';
+import { Server } from '../model/server.ts';
+import { interned } from './interned.ts';
+
+/** Servers that only TCP analysis knows: they had neither a Kafka request nor a TLS handshake. */
+const otherServers = derived(() => new Map<string, Server>());
+
+/** The server at an address. Where several share it, `stream` says of which connection. */
+export function serverAt(cluster: Cluster, address: string, stream?: number): Server {
+  return cluster.directory.find(address, stream) ?? interned(otherServers(cluster), address, () => new Server(address));
+}

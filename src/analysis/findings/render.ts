@@ -1,0 +1,23 @@
+import type { Message } from '../../printed/message.ts';
+import type { Linked } from './link.ts';
+import { joined } from './say.ts';
+
+/** The words of a finding. They stay messages, so that the page and `--redact` can replace the names in them. */
+export interface Wording {
+  readonly title: Message;
+  readonly text: Message;
+}
+
+/** The only place where a finding becomes text: the terminal, NDJSON, the page and `--redact` all show this. */
+export function render({ finding, cause }: Linked): Wording {
+  const { title = finding.message ?? [], text = [finding.message], doubt, harm } = finding;
+  const sentences = [...text, !harm && cause === null && doubt].map((sentence) => sentence && [...capitalized(sentence), '.']);
+  return { title: capitalized(title), text: joined(' ', ...sentences) };
+}
+
+/** Only our own words: a config key or a name from the capture keeps its case. */
+function capitalized(words: Message): Message {
+  const [first, ...rest] = words.filter((part) => part !== '');
+  if (typeof first !== 'string' || !/^[a-z]+(?![.=\w])/.test(first)) return words;
+  return [first.charAt(0).toUpperCase() + first.slice(1), ...rest];
+}

@@ -1,0 +1,106 @@
+import { MAX_BROKER_ADDRESSES, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
+import { hostOf, isLoopback, portOf } from '../../printed/address.ts';
+import { BoundedMap, Limits } from './bounded.ts';
+
+/**
+ * What a client connects to: an address, a port and, under TLS, a server name. Confluent Cloud and Kubernetes ingresses put all brokers
+ * behind one address, and route by that name (RFC 6066, section 3). There is one object for each server, so `===` compares them.
+ */
+export class Server {
+  /** `192.0.2.1:9092`, `[2001:db8::1]:9092`: the `server` member of rows. */
+  readonly address: string;
+  readonly host: string;
+  readonly port: string;
+  /** The name that its clients asked for in their TLS handshakes. */
+  name: string | null = null;
+  /** Other servers have the same address. */
+  isShared = false;
+  readonly #key: string;
+
+  constructor(address: string, key = address) {
+    this.address = address;
+    this.host = hostOf(address);
+    this.port = portOf(address);
+    this.#key = key;
+  }
+
+  get isLoopback(): boolean {
+    return isLoopback(this.host);
+  }
+
+  /** Unique for each server, for composite keys. */
+  toString(): string {
+    return this.#key;
+  }
+
+  toJSON(): string {
+    return this.#key;
+  }
+}
+
+/** A record of an earlier stage, with a {@link Server} in place of its address. */
+export type AtServer<Facts extends { readonly server: string }> = Omit<Facts, 'server'> & { readonly server: Server };
+
+/**
+ * Makes the one object for each server. While an address has only one name, it is one server, also for the connections whose handshake
+ * the capture lacks. Once it has several, those connections can't be assigned, and belong to a further server without a name.
+ */
+export class ServerDirectory {
+  readonly #servers: BoundedMap<string, Server>;
+  /** Servers with requests of connections that gave no name. */
+  readonly #usedWithoutName = new WeakSet<Server>();
+  /** The servers of the connections that gave a name, by stream. TCP analysis reports the same limit. */
+  readonly #byStream = new BoundedMap<number, Server>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
+
+  constructor(limits: Limits) {
+    this.#servers = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
+  }
+
+  /** For readers: the server of a connection that has Kafka requests. */
+  connected(address: string, stream: number, name: string | null): Server {
+    const server = this.seen(address, stream, name);
+    if (name === null) this.#usedWithoutName.add(server);
+    return server;
+  }
+
+  /** For readers: the server of any connection. */
+  seen(address: string, stream: number, name: string | null): Server {
+    const first = this.#servers.ensure(address, () => new Server(address));
+    if (name === null) return this.#withoutName(first);
+    const server = this.#withName(first, name.toLowerCase());
+    this.#byStream.set(stream, server);
+    return server;
+  }
+
+  /** The server of a connection, or of an address as a whole. Undefined if no reader has met it. */
+  find(address: string, stream?: number): Server | undefined {
+    const named = stream === undefined ? undefined : this.#byStream.get(stream);
+    if (named?.address === address) return named;
+    const first = this.#servers.get(address);
+    return first && this.#withoutName(first);
+  }
+
+  all(): Iterable<Server> {
+    return this.#servers.values();
+  }
+
+  #withoutName(first: Server): Server {
+    return first.isShared ? (this.#servers.get(`${first.address} `) ?? first) : first;
+  }
+
+  #withName(first: Server, name: string): Server {
+    if (!first.isShared) first.name ??= name;
+    if (first.name === name) return first;
+    if (!first.isShared) {
+      first.isShared = true;
+      // Those requests may have gone to any of the names.
+      if (this.#usedWithoutName.has(first)) first.name = null;
+      else this.#further(first, null);
+    }
+    return this.#further(first, name);
+  }
+
+  #further({ address }: Server, name: string | null): Server {
+    return this.#servers.ensure(`${address} ${name ?? ''}`, (key) => Object.assign(new Server(address, key), { name, isShared: true }));
+  }
+}

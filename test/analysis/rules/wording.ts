@@ -1,0 +1,41 @@
+import type { Cluster } from '../../../src/analysis/model/cluster.ts';
+import type { Found } from '../../../src/analysis/queries/findings.ts';
+import { statedNames } from '../../../src/analysis/scope/names.ts';
+import type { FindingRow } from '../../../src/printed/rows.ts';
+import { codeNamed } from '../../../src/schema/codes.ts';
+import { GROUP, TOPIC } from '../../../src/schema/enums.ts';
+import { errorNames } from '../../../src/schema/error-codes.ts';
+
+const MAX_TITLE_WORDS = 16;
+const MAX_SENTENCE_WORDS = 30;
+
+export const wordsOf = ({ title, text }: FindingRow) => `${title} ${text}`;
+
+const countWords = (text: string) => text.split(' ').length;
+
+export function longSentences(text: string): string[] {
+  return text.split(/(?<=\.)\s+/).filter((sentence) => countWords(sentence) > MAX_SENTENCE_WORDS);
+}
+
+/** Where a finding breaks the rules for its title and its sentences. Quoted texts are the capture's, and count as one word. */
+export function wordingFaults({ title = '', text }: FindingRow): string[] {
+  const [ownTitle = '', ownText = ''] = [title, text].map((words) => words.replace(/"(?:[^"\\]|\\.)*"/g, 'NAME'));
+  return [
+    ...(ownTitle === '' || ownTitle.endsWith('.') || countWords(ownTitle) > MAX_TITLE_WORDS ? [`title: ${title}`] : []),
+    ...longSentences(ownText).map((sentence) => `too long: ${sentence}`),
+    ...(/\.\.|most likely[.,]| {2}|\[object/.test(`${ownTitle} ${ownText}`) ? [`badly joined: ${title} ${text}`] : []),
+  ];
+}
+
+/** The topics, groups, clients, errors and config keys that a finding's words name, and that a filter would not find it by. */
+export function unstatedNames(cluster: Cluster, { linked, wording }: Found) {
+  const names = statedNames(cluster, linked.finding);
+  return [...wording.title, ...wording.text].filter((part) => {
+    if (typeof part === 'string') return false;
+    if (part.kind === 'topic') return !names.of(TOPIC).has(part.value);
+    if (part.kind === 'group') return !names.of(GROUP).has(part.value);
+    if (part.kind === 'client') return !names.clientIds.has(part.value);
+    if (part.kind === 'error') return !names.errors.has(codeNamed(errorNames, part.name));
+    return part.kind === 'config' && !names.keys.has(part.name);
+  });
+}
