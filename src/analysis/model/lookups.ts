@@ -1,8 +1,13 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { isIP } from '../../platform/node.ts';
+import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
+import { Recent } from './recent.ts';
+
+/** How long a resolver waits for its name servers (`timeout` in resolv.conf(5)). */
+const RESOLVER_TIMEOUT_MILLIS = 5000;
 
 /** The DNS errors that a host got for an advertised name since it last resolved it. */
 export interface FailedLookup {
@@ -16,10 +21,12 @@ export interface FailedLookup {
   count: number;
 }
 
-/** DNS lookups of the names that brokers advertise. Other names are not kept. */
+/** DNS lookups of the names that brokers advertise. */
 export class Lookups {
   readonly advertised: BoundedMap<string, Origin>;
   readonly failures: BoundedMap<string, FailedLookup>;
+  /** When each host last resolved each name. A bootstrap server's name is resolved before it is advertised. */
+  readonly #resolvedAt = new Recent<string, PacketPosition>();
 
   constructor(limits: Limits) {
     this.advertised = new BoundedMap(limits, 'names of brokers', MAX_BROKER_ADDRESSES, originText);
@@ -33,15 +40,21 @@ export class Lookups {
   failed(host: string, asked: string, error: string, at: PacketPosition): void {
     const name = dnsName(asked);
     const origin = this.advertised.get(name);
-    if (origin === undefined) return;
-    const failure = this.failures.ensure(`${host} ${name}`, () => ({ host, name, error, origin, first: at, last: at, count: 0 }));
+    const key = `${host} ${name}`;
+    // musl asks all name servers at once and takes the first answer (`res_msend.c`), so a slower server's error has no effect.
+    if (origin === undefined || elapsed(this.#resolvedAt.get(key) ?? null, at) < RESOLVER_TIMEOUT_MILLIS) return;
+    const failure = this.failures.ensure(key, () => ({ host, name, error, origin, first: at, last: at, count: 0 }));
     failure.last = at;
     failure.count++;
   }
 
   /** A resolver also tries a name with each search domain behind it (resolv.conf(5)). */
-  resolved(host: string, asked: string): void {
-    for (const labels = dnsName(asked).split('.'); labels.length > 0; labels.pop()) this.failures.delete(`${host} ${labels.join('.')}`);
+  resolved(host: string, asked: string, at: PacketPosition): void {
+    for (const labels = dnsName(asked).split('.'); labels.length > 0; labels.pop()) {
+      const key = `${host} ${labels.join('.')}`;
+      this.failures.delete(key);
+      this.#resolvedAt.set(key, at);
+    }
   }
 }
 

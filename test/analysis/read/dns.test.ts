@@ -7,6 +7,7 @@ import { findingsIn } from '../rules/scene.ts';
 import { fetch } from '../traffic-lab.ts';
 
 const [A, AAAA, NOERROR, SERVFAIL, NXDOMAIN] = [1, 28, 0, 2, 3];
+const FILE_HEADER_BYTES = 24;
 const NAME = 'kafka-1.example';
 
 function response(name: string, rcode: number, type = A): Uint8Array {
@@ -14,16 +15,21 @@ function response(name: string, rcode: number, type = A): Uint8Array {
   return concat([0, 1, 0x81, 0x80 + rcode, 0, 1, 0, Number(rcode === NOERROR), 0, 0, 0, 0], labels, [0, ...bigEndian(type, 2), 0, 1]);
 }
 
+function packet(message: Uint8Array, second: number) {
+  return {
+    bytes: ethernet(ipv4(udp(message, 53, 50_000), { protocol: 17, source: '10.0.0.53', destination: '10.0.0.9' })),
+    seconds: 1_700_000_000 + second,
+  };
+}
+
 /** Metadata that advertises the name, then DNS responses 10 seconds apart. */
 function captured(messages: readonly Uint8Array[], ...more: Said[]): Uint8Array {
-  const packets = messages.map((message, index) => ({
-    bytes: ethernet(ipv4(udp(message, 53, 50_000), { protocol: 17, source: '10.0.0.53', destination: '10.0.0.9' })),
-    seconds: 1_700_000_010 + 10 * index,
-  }));
-  return concat(captureOf({ says: [metadata(1, [[1, NAME, 9092]]), ...more] }), pcapFile(packets).subarray(24));
+  const packets = messages.map((message, index) => packet(message, 10 + 10 * index));
+  return concat(captureOf({ says: [metadata(1, [[1, NAME, 9092]]), ...more] }), pcapFile(packets).subarray(FILE_HEADER_BYTES));
 }
 
 const failure = response(NAME, NXDOMAIN);
+const success = response(NAME, NOERROR);
 const works = fetch(2, { 'orders-0': {} }, {}, { clientId: 'tool' });
 
 for (const [title, capture, expected] of [
@@ -55,3 +61,20 @@ test('malformed DNS changes no finding', async (t) => {
   const noisy = captured([failure, ...fc.sample(damaged, { seed: 1, numRuns: 3000 })]);
   t.deepEqual(await findingsIn(noisy), await findingsIn(captured([failure, ...Array(3000).fill(other)])));
 });
+
+for (const [title, resolvedAt, failedAt, expected] of [
+  ['is ignored right after an answer with the address', 2, 3, []],
+  ['is ignored where that answer preceded the Metadata', 0, 3, []],
+  ["counts after the resolver's timeout", 2, 8, ['advertised-unreachable']],
+] as const) {
+  test(`the error of a second name server ${title}`, async (t) => {
+    const [before, after] = resolvedAt === 0 ? [[packet(success, 0)], []] : [[], [packet(success, resolvedAt)]];
+    const kafka = captureOf({ says: [metadata(1, [[1, NAME, 9092]])] });
+    const rest = pcapFile([...after, packet(failure, failedAt)]);
+    const findings = await findingsIn(concat(pcapFile(before), kafka.subarray(FILE_HEADER_BYTES), rest.subarray(FILE_HEADER_BYTES)));
+    t.deepEqual(
+      findings.map(({ code }) => code),
+      [...expected],
+    );
+  });
+}
