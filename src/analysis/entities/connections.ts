@@ -8,9 +8,20 @@ import { type Cluster, derived } from '../model/cluster.ts';
 import type { AtServer, Server } from '../model/server.ts';
 import { serverAt } from './servers.ts';
 
+interface Endpoints {
+  readonly client: string;
+  readonly server: string;
+  readonly stream?: number;
+}
+
+type Resolved<Facts extends Endpoints> = AtServer<Facts> & {
+  /** The client's host: the source in the PROXY header where that is known, else the TCP peer's host. */
+  readonly host: string;
+};
+
 /** A TCP connection, whatever it speaks. */
-export type Connection = AtServer<ConnectionFacts>;
-export type Stall = AtServer<StallFacts>;
+export type Connection = Resolved<ConnectionFacts>;
+export type Stall = Resolved<StallFacts>;
 
 /** SSH, HTTP and HTTPS. */
 const FOREIGN_PORTS = ['22', '80', '443'];
@@ -51,12 +62,11 @@ export function oriented<Ends extends Pick<ConnectionFacts, 'client' | 'server'>
   return isReversed(cluster, ends) ? { ...ends, client: ends.server, server: ends.client } : ends;
 }
 
-/** Replaces the server's address in what TCP or TLS analysis says of a connection. */
-export function resolved<Facts extends { readonly server: string; readonly stream?: number }>(
-  cluster: Cluster,
-  facts: Facts,
-): AtServer<Facts> {
-  return { ...facts, server: serverAt(cluster, facts.server, facts.stream) };
+/** Resolves the server and the client's host in what TCP or TLS analysis says of a connection. */
+export function resolved<Facts extends Endpoints>(cluster: Cluster, facts: Facts): Resolved<Facts> {
+  const { client, server, stream } = facts;
+  const sender = stream === undefined ? undefined : cluster.network.byStream.get(stream)?.client;
+  return { ...facts, server: serverAt(cluster, server, stream), host: sender?.host ?? hostOf(client) };
 }
 
 export function otherSide<Other>(side: Side | Other): Side | Other {
