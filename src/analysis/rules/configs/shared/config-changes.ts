@@ -1,5 +1,5 @@
 import type { Resource } from '../../../../decode/resources.ts';
-import { grouped } from '../../../../printed/grouped.ts';
+import { grouped, unique } from '../../../../printed/grouped.ts';
 import { type Message, message, plain, typed } from '../../../../printed/message.ts';
 import { codeName, resourceTypes, TOPIC } from '../../../../schema/enums.ts';
 import { configQuantity } from '../../../../text/config-values.ts';
@@ -45,21 +45,24 @@ export function valuesMessage({ key, from, to, edit, isSecret }: ConfigChange): 
   return message` by ${edit.op === 'APPEND' ? 'adding' : 'removing'} ${valueMessage(key, edit.value)}`;
 }
 
-/** `topic "a", topic "b", topic "c" and 7 more` */
+/** `topics "a", "b", "c" and 7 more`, `broker 1`, `all brokers` */
 export function resourcesMessage(items: readonly { readonly resource: Resource }[]): Message {
-  const names = [...new Set(items.map(({ resource }) => resource.name))];
-  const typeName = codeName(resourceTypes, items[0]?.resource.type ?? TOPIC);
-  return say.listed(names.map((name) => say.resource(typeName, name)));
+  const names = unique(items, ({ resource }) => resource.name);
+  const type = items[0]?.resource.type ?? TOPIC;
+  if (type === TOPIC) return message`${say.plural(names.length, 'topic')} ${say.listed(names.map((name) => typed('topic', name)))}`;
+  return say.listed(names.map((name) => say.resource(codeName(resourceTypes, type), name)));
 }
 
+/** Who made a change, to stand before a verb. With "probably" where no response confirms the request. */
 export function authorMessage({ by }: ConfigChange): Message {
-  if (by === null) return plain('Somebody whose request was not seen');
-  return message`${say.sender(by)}${isAccepted(by) ? '' : ' (likely: no response confirms it)'}`;
+  if (by === null) return plain('somebody whose request was not seen');
+  return message`${say.actor(by)}${isAccepted(by) ? '' : ' probably'}`;
 }
 
-/** `"ops" changed retention.ms of topic "orders" from 7 days to 1 hour` */
+/** `client "ops" changed retention.ms of topic "orders" from 7 days to 1 hour` */
 export function changeMessage(change: ConfigChange): Message {
-  return batchMessage({ changes: [change], parts: [change] });
+  const isUnconfirmed = change.by !== null && !isAccepted(change.by);
+  return message`${batchMessage({ changes: [change], parts: [change] })}${isUnconfirmed ? ' (no response confirms it)' : ''}`;
 }
 
 /** `; "oncall" undid it 12 seconds later`, where all of the changes were undone. */

@@ -31,7 +31,7 @@ export function sourcedMessage(
 ): Message {
   const isForeign = isForeignDefault(type, key, value, source);
   const origin = isForeign ? "the broker's default" : sourceText(source ? codeName(configSources, source) : null);
-  return message`${valueMessage(key, value ?? '', rival)} (${say.joined('; ', plain(origin), remark)})`;
+  return message`${valueMessage(key, value ?? '', rival)} (${say.joined(', ', plain(origin), remark)})`;
 }
 
 /** A finding, with a sentence on the value and source of each config in its `showValuesOf` that the capture has. */
@@ -42,11 +42,11 @@ export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
   const topics = [...new Set(about?.topics)].slice(0, LOOKED_UP_TOPICS).map(({ name }) => name);
   const place = { cluster, at: first !== null && 'number' in first ? first : (proof ?? undefined), server };
   const known = [...new Set(showValuesOf)]
-    .map((key) => ({ key, sentence: keyMessage(key, topics, place) }))
-    .filter(({ sentence }) => sentence);
+    .map((key) => ({ key, sentences: valueSentences(key, topics, place) }))
+    .filter(({ sentences }) => sentences.length > 0);
   return {
     ...finding,
-    text: [...text, ...known.map(({ sentence }) => sentence)],
+    text: [...text, ...known.flatMap(({ sentences }) => sentences)],
     about: { ...about, configKeys: [...(about?.configKeys ?? []), ...known.map(({ key }) => key)] },
   };
 }
@@ -66,7 +66,7 @@ function legacyValues(cluster: Cluster, finding: Finding & { message: Message })
     else words.push(' ');
   }
   const place = { cluster, at: first !== null && 'number' in first ? first : (proof ?? undefined), server: server ?? undefined };
-  const clauses = Array.from(new Set(words.join('').match(DOTTED_NAME)), (key) => keyMessage(key, [...topics], place));
+  const clauses = Array.from(new Set(words.join('').match(DOTTED_NAME)), (key) => valueSentences(key, [...topics], place)).flat();
   return clauses.some(Boolean) ? { ...finding, message: say.joined('; ', finding.message, ...clauses) } : finding;
 }
 
@@ -76,34 +76,34 @@ interface Place {
   readonly server: Server | undefined;
 }
 
-function keyMessage(key: string, topics: readonly string[], place: Place): Message | null {
+/** One sentence for each different value of a key. None where the capture lacks it. */
+function valueSentences(key: string, topics: readonly string[], place: Place): Message[] {
   // Where clients have a key of the same name, theirs may be meant.
-  if (configKeys().get(key)?.some(isClientKey) !== false) return null;
+  if (configKeys().get(key)?.some(isClientKey) !== false) return [];
   const topicKey = configKey(TOPIC, key);
-  if (topicKey === undefined) return brokerMessage(key, place);
+  if (topicKey === undefined) return brokerSentences(key, place);
   const found = topics.flatMap((name) => {
     const resource = { type: TOPIC, name };
     const value = valueAt(resource, key, place);
     return value === null ? [] : { resource, value };
   });
-  const clauses = grouped(found, ({ value }) => messageText(value)).map(
-    (alike) => message`of ${resourcesMessage(alike)} was ${alike[0].value}`,
+  if (found.length === 0)
+    return brokerSentences(topicKey.fallbacks[0] ?? '', place).map((sentence) => message`${sentence}, which a topic may override`);
+  return grouped(found, ({ value }) => messageText(value)).map(
+    (alike) => message`for ${resourcesMessage(alike)}, ${say.configKey(key)} was ${alike[0].value}`,
   );
-  if (clauses.length > 0) return message`${say.configKey(key)} ${say.joined(', ', ...clauses)}`;
-  const fallback = brokerMessage(topicKey.fallbacks[0] ?? '', place);
-  return fallback && message`${fallback}, which a topic may override`;
 }
 
 /** Of the broker that responded, else of another one of its cluster. */
-function brokerMessage(key: string, place: Place): Message | null {
+function brokerSentences(key: string, place: Place): Message[] {
   const { cluster, server } = place;
   const own = server === undefined ? undefined : cluster.configs.get(BROKER, cluster.configs.history.brokerAt(server));
   const [some] = cluster.configs.resources(BROKER);
   for (const resource of [own, cluster.configs.get(BROKER, ''), some]) {
     const value = resource && valueAt(resource, key, place);
-    if (value) return message`${say.configKey(key)} of ${resourcesMessage([{ resource }])} was ${value}`;
+    if (value) return [message`for ${resourcesMessage([{ resource }])}, ${say.configKey(key)} was ${value}`];
   }
-  return null;
+  return [];
 }
 
 function valueAt(resource: Resource, key: string, place: Place): Message | null {
