@@ -12,14 +12,12 @@ import { clusterIdOf } from './brokers.ts';
 // Traffic as rules and queries see it: topics have their names where these are known, and the brokers of a cluster are joined.
 // Only what has to be renamed or joined is copied.
 
-/** A group's committed offset beside its partition. */
+/** A group's committed offset in one partition. {@link logOf} finds that partition. */
 export type CommittedOffset = Readonly<GroupOffset>;
 
 /** One for each client, topic and role. */
 export const flowsOf = derived((cluster): readonly Flow[] => {
   const flows = [...cluster.traffic.topics()].flatMap((traffic) => itemsOf(traffic.flows));
-  for (const flow of flows)
-    flow.group = flow.shareGroup ?? (flow.role === 'consumer' ? cluster.groups.groupOf(flow.origin.client, flow.topic) : null);
   const late = lateNames(cluster, flows);
   return joined(
     cluster,
@@ -28,6 +26,11 @@ export const flowsOf = derived((cluster): readonly Flow[] => {
     joinFlows,
   );
 });
+
+/** The group in which a client reads the topic; null for producers and followers, and where the capture shows none or several. */
+export function groupOfFlow({ groups }: Cluster, { shareGroup, role, origin, topic }: Flow): string | null {
+  return shareGroup ?? (role === 'consumer' ? groups.groupOf(origin.client, topic) : null);
+}
 
 /** One for each partition of each cluster. */
 export const partitionsOf = derived((cluster): readonly PartitionLog[] => [...partitionIndex(cluster).values()].flatMap(itemsOf));
@@ -38,16 +41,18 @@ export function partitionOf(cluster: Cluster, topic: string, partition: number, 
   return logs.find((log) => log.partition === partition && clusterIdOf(cluster, log.server) === clusterIdOf(cluster, server));
 }
 
+/** The partition of a committed offset, if it had traffic. */
+export function logOf(cluster: Cluster, { topic, partition, server }: CommittedOffset): PartitionLog | undefined {
+  return partitionOf(cluster, topic, partition, server);
+}
+
 /** One for each group and partition. */
 export const lagsOf = derived((cluster): readonly CommittedOffset[] => {
   const offsets = [...cluster.offsets.all()];
   /** By group; null where it had several. */
   const coordinators = new Map<string, Server | null>();
-  for (const offset of offsets) {
-    const { group, topic, partition, server } = offset;
-    offset.log = partitionOf(cluster, topic, partition, server);
+  for (const { group, server } of offsets)
     coordinators.set(group, coordinators.has(group) && coordinators.get(group) !== server ? null : server);
-  }
   const late = lateNames(cluster, offsets);
   const keyOf = ({ group, topic, partition, server }: CommittedOffset) =>
     late.has(topic) || coordinators.get(group) === null ? [clusterIdOf(cluster, server), partition, topic, group].join(' ') : null;
@@ -60,55 +65,56 @@ export function isInDoubt({ commits, unsettledCommits }: CommittedOffset): boole
 }
 
 /** The offset of the oldest record that the group has not committed. */
-export function firstWaiting({ committed, log }: CommittedOffset): number {
-  return nextRecord(log?.skipped, committed.value ?? 0);
+export function firstWaiting(cluster: Cluster, lag: CommittedOffset): number {
+  return nextRecord(logOf(cluster, lag)?.skipped, lag.committed.value ?? 0);
 }
 
 /** From when both of its offsets are known; null if one never is. */
-export function knownSince(lag: CommittedOffset): number | null {
-  const { committed, log } = lag;
-  const [commit, watermark] = [committed.first, log?.highWatermark.first];
+export function knownSince(cluster: Cluster, lag: CommittedOffset): number | null {
+  const [commit, watermark] = [lag.committed.first, logOf(cluster, lag)?.highWatermark.first];
   return commit && watermark && !isInDoubt(lag) ? Math.max(commit.time, watermark.time) : null;
 }
 
 /** The lag at a time; before {@link knownSince}, the first one, so that a sum doesn't grow as partitions become known. */
-export function lagAt(lag: CommittedOffset, time: number): number {
-  return knownLagAt(lag, Math.max(time, knownSince(lag) ?? time));
+export function lagAt(cluster: Cluster, lag: CommittedOffset, time: number): number {
+  return knownLagAt(lag, logOf(cluster, lag), Math.max(time, knownSince(cluster, lag) ?? time));
 }
 
-function knownLagAt({ log, committed }: CommittedOffset, time: number): number {
+function knownLagAt({ committed }: CommittedOffset, log: PartitionLog | undefined, time: number): number {
   return Math.max(0, (log?.highWatermark.at(time) ?? 0) - (committed.at(time) ?? Number.POSITIVE_INFINITY));
 }
 
 /** The sum of some lags at each of some times; null before any is known. */
-export function lagSums(lags: readonly CommittedOffset[], times: readonly number[]): (number | null)[] {
+export function lagSums(cluster: Cluster, lags: readonly CommittedOffset[], times: readonly number[]): (number | null)[] {
   const sums = new Float64Array(times.length);
   let earliest = Number.POSITIVE_INFINITY;
   for (const lag of lags) {
-    const since = knownSince(lag);
+    const since = knownSince(cluster, lag);
     if (since === null) continue;
+    const log = logOf(cluster, lag);
     earliest = Math.min(earliest, since);
-    const lastChange = Math.max(lag.committed.last?.time ?? since, lag.log?.highWatermark.last?.time ?? since);
-    const [first, last] = [knownLagAt(lag, since), knownLagAt(lag, lastChange)];
+    const lastChange = Math.max(lag.committed.last?.time ?? since, log?.highWatermark.last?.time ?? since);
+    const [first, last] = [knownLagAt(lag, log, since), knownLagAt(lag, log, lastChange)];
     for (let at = 0; at < times.length; at++) {
       const time = times[at] as number;
-      (sums[at] as number) += time <= since ? first : time >= lastChange ? last : knownLagAt(lag, time);
+      (sums[at] as number) += time <= since ? first : time >= lastChange ? last : knownLagAt(lag, log, time);
     }
   }
   return times.map((time, at) => (time < earliest ? null : (sums[at] as number)));
 }
 
 /** The sum of some lags, at each change. */
-export function lagOverTime(lags: readonly CommittedOffset[]): Point[] {
+export function lagOverTime(cluster: Cluster, lags: readonly CommittedOffset[]): Point[] {
   const changes: Point[] = [];
   let sum = 0;
   for (const lag of lags) {
-    const since = knownSince(lag);
+    const since = knownSince(cluster, lag);
     if (since === null) continue;
-    let before = lagAt(lag, since);
+    const log = logOf(cluster, lag);
+    let before = knownLagAt(lag, log, since);
     sum += before;
-    for (const { time } of [...lag.committed.points(), ...(lag.log?.highWatermark.points() ?? [])].sort(byTime)) {
-      const now = lagAt(lag, time);
+    for (const { time } of [...lag.committed.points(), ...(log?.highWatermark.points() ?? [])].sort(byTime)) {
+      const now = knownLagAt(lag, log, Math.max(time, since));
       if (time === since || now !== before) changes.push({ time, value: now - before });
       before = now;
     }

@@ -5,7 +5,7 @@ import type { Client, Origin } from './clients.ts';
 import type { Member } from './members.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
 import type { Server } from './server.ts';
-import { observe, type PartitionLog } from './traffic.ts';
+import { observe } from './traffic.ts';
 import type { Committed } from './traffic-events.ts';
 
 /** Longer than a rebalance or a quick restart takes. */
@@ -65,8 +65,6 @@ export interface GroupOffset {
   pause: Pause | null;
   /** TxnOffsetCommit requests since the offset was last certain. EndTxn goes to another coordinator, which may not be captured. */
   unsettledCommits: number;
-  /** Its partition, if that had traffic. Filled in by traffic-view.ts for each query. */
-  log: PartitionLog | undefined;
 }
 
 export interface Producer {
@@ -187,7 +185,6 @@ export class Offsets {
       commits: 0,
       pause: null,
       unsettledCommits: 0,
-      log: undefined,
     });
     return this.#offsets.ensure([server, partition, topic, group].join(' '), create);
   }

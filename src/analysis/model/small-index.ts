@@ -1,7 +1,7 @@
 import { indexed } from '../../printed/grouped.ts';
 
 /** Up to so many items are searched one by one. */
-const MOST_LISTED = 8;
+export const MOST_LISTED = 8;
 
 /** Items by a number that several may share. A few are just a list: a Map takes 200 bytes, and there are several for each topic. */
 export type SmallIndex<Item> = readonly Item[] | Map<number, readonly Item[]>;

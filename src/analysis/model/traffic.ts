@@ -40,8 +40,6 @@ export interface Flow {
   principal: string | null;
   /** Only a ShareFetch names its group. */
   shareGroup: string | null;
-  /** Filled in by traffic-view.ts for each query. */
-  group: string | null;
   requests: number;
   /** Of a producer, the accepted and the unconfirmed ones. */
   records: number;
@@ -319,7 +317,6 @@ function newFlow(origin: Origin, role: Role, topic: string, resolution: Resoluti
     first: origin.first,
     principal: null,
     shareGroup: null,
-    group: null,
     requests: 0,
     records: 0,
     bytes: 0,

@@ -18,10 +18,12 @@ import {
   type CommittedOffset,
   firstWaiting,
   flowsOf,
+  groupOfFlow,
   isInDoubt,
   lagAt,
   lagSums,
   lagsOf,
+  logOf,
   partitionOf,
   partitionsOf,
   plus,
@@ -45,6 +47,9 @@ export class TrafficQuery {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #flows: readonly Flow[];
+  readonly #groupOf: (flow: Flow) => string | null;
+  /** The model as it was at the end of the chosen time: the source of `#lags` and of their partitions. */
+  readonly #offsets: Cluster;
   readonly #lags: readonly CommittedOffset[];
   /** Those after `--until`, by partition and topic. */
   readonly #laterChanges: ReadonlyMap<string, NonEmpty<PartitionChange>>;
@@ -55,16 +60,18 @@ export class TrafficQuery {
   constructor(scope: Scope) {
     this.#cluster = scope.cluster;
     this.#scope = scope;
-    this.#flows = countedFlows(scope)
-      .filter(({ topic, group }) => this.#isChosen(topic, group))
+    this.#groupOf = groupsOfFlows(scope.cluster);
+    this.#offsets = scope.filteredCounts.offsets;
+    this.#flows = flowsOf(scope.filteredCounts.volumes)
+      .filter((flow) => this.#isChosen(flow.topic, this.#groupOf(flow)))
       .sort((one, other) => other.bytes - one.bytes);
     const { start, end } = scope.span;
     this.#span = start && end && { start: secondsOf(start), end: secondsOf(end) };
     const { exchanges, matches } = scope;
-    const fetching = new Set(exchanges && this.#flows.map(({ group }) => group));
+    const fetching = new Set(exchanges && this.#flows.map(this.#groupOf));
     const tookPart = (group: string) =>
       exchanges === null || (exchanges.isTimeOnly ? start !== null : matches.groups.has(group) || fetching.has(group));
-    this.#lags = lagsOf(scope.filteredCounts.offsets).filter(({ topic, group }) => this.#isChosen(topic, group) && tookPart(group));
+    this.#lags = lagsOf(this.#offsets).filter(({ topic, group }) => this.#isChosen(topic, group) && tookPart(group));
     const { topics } = scope.cluster;
     const later = topics.changes.all().filter(({ to }) => !scope.overlaps(to.since, null));
     this.#laterChanges = indexed(later, ({ topic, partition, to }) => `${partition} ${topics.key(topics.name(topic), to.server)}`);
@@ -112,7 +119,7 @@ export class TrafficQuery {
 
   *flows(flows = this.#flows): Generator<FlowRow> {
     for (const flow of flows) {
-      const { role, origin, principal, group, requests, uncounted, acks, batches } = flow;
+      const { role, origin, principal, requests, uncounted, acks, batches } = flow;
       const codecs = [...compressionTypes].filter(([code]) => (flow.codecs >> code) & 1).map(([, name]) => name.toLowerCase());
       yield {
         type: 'flow',
@@ -120,7 +127,7 @@ export class TrafficQuery {
         clientId: origin.client.id,
         client: origin.client.host.includes(':') ? `[${origin.client.host}]` : origin.client.host,
         principal,
-        group,
+        group: this.#groupOf(flow),
         ...this.#topicMembers(flow.topic, origin.server),
         requests,
         records: total([flow], role, 'records'),
@@ -173,9 +180,9 @@ export class TrafficQuery {
 
   *groups(most?: number): Generator<GroupRow> {
     const groups = grouped(this.#lags, (lag) => [lag.group, this.#topicKey(lag)]);
-    for (const lags of largestFirst(groups, (each) => each.map(lagOf).reduce(plus) ?? -1).slice(0, most)) {
+    for (const lags of largestFirst(groups, (each) => this.#lagSum(each) ?? -1).slice(0, most)) {
       const [{ group, topic, server }] = lags;
-      const known = lags.filter((lag) => lagOf(lag) !== null);
+      const known = lags.filter((lag) => this.#lagOf(lag) !== null);
       yield {
         type: 'group',
         group,
@@ -189,8 +196,9 @@ export class TrafficQuery {
   }
 
   *lags(): Generator<LagRow> {
-    for (const lag of largestFirst(this.#lags, (each) => lagOf(each) ?? -1)) {
-      const { group, committed, log } = lag;
+    for (const lag of largestFirst(this.#lags, (each) => this.#lagOf(each) ?? -1)) {
+      const { group, committed } = lag;
+      const log = logOf(this.#offsets, lag);
       yield {
         type: 'lag',
         group,
@@ -199,14 +207,14 @@ export class TrafficQuery {
         committedTime: committed.seen && isoTime(committed.seen),
         highWatermark: log?.highWatermark.value ?? null,
         highWatermarkTime: log?.highWatermark.seen ? isoTime(log.highWatermark.seen) : null,
-        ...this.#lagMembers(lagOf(lag) === null ? [] : [lag]),
+        ...this.#lagMembers(this.#lagOf(lag) === null ? [] : [lag]),
       };
     }
   }
 
-  /** What the filter chose, as the model has it. */
-  get chosen(): { readonly flows: readonly Flow[]; readonly lags: readonly CommittedOffset[] } {
-    return { flows: this.#flows, lags: this.#lags };
+  /** What the filter chose, as the model has it. `offsets` is the model that has the partitions of `lags`. */
+  get chosen() {
+    return { flows: this.#flows, groupOf: this.#groupOf, lags: this.#lags, offsets: this.#offsets };
   }
 
   #flowsByTopic(): NonEmpty<Flow>[] {
@@ -247,15 +255,27 @@ export class TrafficQuery {
     return (isNewer ? brokers.of(producer.server).nodeId : null) ?? stated?.leader ?? null;
   }
 
+  #lagOf(lag: CommittedOffset): number | null {
+    const committed = lag.committed.value;
+    const end = logOf(this.#offsets, lag)?.highWatermark.value ?? null;
+    return committed === null || end === null || end < committed || isInDoubt(lag) ? null : end - committed;
+  }
+
+  #lagSum(lags: readonly CommittedOffset[]): number | null {
+    return lags.map((lag) => this.#lagOf(lag)).reduce(plus);
+  }
+
   #lagMembers(known: readonly CommittedOffset[]): LagMembers {
     if (known.length === 0) return { lag: null, firstLag: null, lagSeconds: null, lagSecondsAtLeast: null };
     const end = this.#span?.end ?? null;
-    const behind = known.filter((lag) => firstWaiting(lag) < (lag.log?.highWatermark.value ?? 0));
-    const arrival = (lag: CommittedOffset) => lag.log?.highWatermark.passed(firstWaiting(lag)) ?? null;
-    const atLeast = end && rounded(maxOf(behind, (lag) => end - (arrival(lag) ?? lag.log?.highWatermark.first?.time ?? end)));
+    const offsets = this.#offsets;
+    const highWatermarkOf = (lag: CommittedOffset) => logOf(offsets, lag)?.highWatermark;
+    const behind = known.filter((lag) => firstWaiting(offsets, lag) < (highWatermarkOf(lag)?.value ?? 0));
+    const arrival = (lag: CommittedOffset) => highWatermarkOf(lag)?.passed(firstWaiting(offsets, lag)) ?? null;
+    const atLeast = end && rounded(maxOf(behind, (lag) => end - (arrival(lag) ?? highWatermarkOf(lag)?.first?.time ?? end)));
     return {
-      lag: known.map(lagOf).reduce(plus),
-      firstLag: end && sumOf(known, (lag) => lagAt(lag, this.#span?.start ?? 0)),
+      lag: this.#lagSum(known),
+      firstLag: end && sumOf(known, (lag) => lagAt(offsets, lag, this.#span?.start ?? 0)),
       lagSeconds: behind.every((lag) => arrival(lag) !== null) ? atLeast : null,
       lagSecondsAtLeast: atLeast,
     };
@@ -266,7 +286,7 @@ export class TrafficQuery {
     if (this.#span === null || known.length === 0) return null;
     const { start, end } = this.#span;
     const times = Array.from({ length: TIME_PARTS }, (_, part) => end - ((end - start) * (TIME_PARTS - 1 - part)) / TIME_PARTS);
-    return lagSums(known, times);
+    return lagSums(this.#offsets, known, times);
   }
 
   #bytesOverTime(flows: readonly Flow[]): number[] | null {
@@ -275,19 +295,12 @@ export class TrafficQuery {
   }
 }
 
-/** A flow's group shows in other exchanges than those that are counted. */
-function countedFlows({ cluster, filteredCounts: { volumes } }: Scope): readonly Flow[] {
-  if (volumes === cluster) return flowsOf(cluster);
+/** Finds the group of a counted flow in the whole model, since it may show only in exchanges that the filter left out. */
+function groupsOfFlows(cluster: Cluster): (flow: Flow) => string | null {
   const keyOf = ({ origin, role, topic }: Flow) => `${origin.client.serial} ${role} ${topic}`;
-  const groups = new Map(flowsOf(cluster).flatMap((flow) => (flow.group === null ? [] : [[keyOf(flow), flow.group]])));
-  for (const flow of flowsOf(volumes)) flow.group = groups.get(keyOf(flow)) ?? flow.group;
-  return flowsOf(volumes);
-}
-
-function lagOf(lag: CommittedOffset): number | null {
-  const { committed, log } = lag;
-  const end = log?.highWatermark.value ?? null;
-  return committed.value === null || end === null || end < committed.value || isInDoubt(lag) ? null : end - committed.value;
+  const ofShareGroups = flowsOf(cluster).filter(({ shareGroup }) => shareGroup !== null);
+  const shareGroups = new Map(ofShareGroups.map((flow) => [keyOf(flow), flow.shareGroup]));
+  return (flow) => (shareGroups.size > 0 ? shareGroups.get(keyOf(flow)) : null) ?? groupOfFlow(cluster, flow);
 }
 
 /** Without a batch, only whole exchanges show that there was none. */

@@ -11,8 +11,8 @@ const MOST_LINES_OF_A_CELL = 20;
 
 type Item = Flow | CommittedOffset;
 const flowsIn = (items: readonly Item[], role: Flow['role']) => items.filter((item): item is Flow => 'role' in item && item.role === role);
-const lagsIn = (items: readonly Item[]) =>
-  items.filter((item): item is CommittedOffset => 'committed' in item && knownSince(item) !== null);
+const lagsIn = ({ traffic }: Canvas, items: readonly Item[]) =>
+  items.filter((item): item is CommittedOffset => 'committed' in item && knownSince(traffic.offsets, item) !== null);
 const recordsOf = (items: readonly Item[]) => sumOf(items, (item) => ('records' in item ? item.records : 0));
 const volumesOf = (flows: readonly Flow[]) => flows.map(({ volume }) => volume);
 const byTopic = <Each extends Item>(items: readonly Each[]) => [...indexed(items, ({ topic }) => topic).values()];
@@ -37,9 +37,9 @@ export function throughputChart(canvas: Canvas): Chart[] {
 }
 
 export function lagChart(canvas: Canvas): Chart[] {
-  const groups = grouped(lagsIn(canvas.traffic.lags), ({ group }) => group).map((lags) => ({
+  const groups = grouped(lagsIn(canvas, canvas.traffic.lags), ({ group }) => group).map((lags) => ({
     ...canvas.label('group', lags[0].group),
-    weight: maxOf(lagOverTime(lags), ({ value }) => value),
+    weight: maxOf(lagOverTime(canvas.traffic.offsets, lags), ({ value }) => value),
     values: () => lagValues(canvas, lags),
   }));
   return canvas.chart('lag', groups);
@@ -53,10 +53,11 @@ export function topicTraffic(canvas: Canvas): TopicTraffic[] {
   const candidates = byTopic(all).map((own) => candidate(canvas.label('topic', own[0].topic), own));
   const topics = canvas.take(canvas.ranked(candidates), MAX_PAGE_ROWS, 'topic');
   const lines = Math.min(MOST_LINES_OF_A_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
-  const clientLabel = (item: Item) =>
-    'origin' in item && (item.group === null || item.role === 'producer')
-      ? canvas.label('client', item.origin.client.id)
-      : canvas.label('group', item.group);
+  const clientLabel = (item: Item) => {
+    if ('committed' in item) return canvas.label('group', item.group);
+    const group = traffic.groupOf(item);
+    return group === null ? canvas.label('client', item.origin.client.id) : canvas.label('group', group);
+  };
   const seriesOf = ({ name, subject, own }: Label & { own: readonly Item[] }, role: Flow['role']) => ({
     name,
     subject,
@@ -72,7 +73,7 @@ export function topicTraffic(canvas: Canvas): TopicTraffic[] {
       producers: canvas.take(ranked(producers, clientLabel), lines, 'producer').map((each) => seriesOf(each, 'producer')),
       consumers: canvas
         .take(ranked(consumers, clientLabel), lines, 'consumer')
-        .map((each) => ({ ...seriesOf(each, 'consumer'), lag: lagValues(canvas, lagsIn(each.own)) })),
+        .map((each) => ({ ...seriesOf(each, 'consumer'), lag: lagValues(canvas, lagsIn(canvas, each.own)) })),
     };
   });
 }
@@ -86,6 +87,6 @@ export function topicNames(canvas: Canvas): Record<string, string> {
 }
 
 /** At the end of each interval. */
-function lagValues({ axis }: Canvas, lags: readonly CommittedOffset[]): Values {
-  return lags.length === 0 ? [] : lagSums(lags, axis.edges.slice(1));
+function lagValues({ axis, traffic }: Canvas, lags: readonly CommittedOffset[]): Values {
+  return lags.length === 0 ? [] : lagSums(traffic.offsets, lags, axis.edges.slice(1));
 }

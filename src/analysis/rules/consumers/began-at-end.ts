@@ -7,7 +7,8 @@ import { byClient, lines } from '../../findings/see.ts';
 import { isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { GroupStart } from '../../model/group-starts.ts';
-import { aboutTopic, consumer, partitionsIn, positionsOfReader } from './shared/consumers.ts';
+import { aboutTopic, consumer, partitionsIn } from './shared/consumers.ts';
+import { positionsOfReader } from './shared/readers.ts';
 
 export const beganAtEnd: Rule = {
   code: 'began-at-end',

@@ -1,14 +1,15 @@
 import { indexed, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { groupAt } from '../../entities/groups.ts';
-import type { CommittedOffset } from '../../entities/traffic.ts';
+import { type CommittedOffset, logOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byResource } from '../../findings/see.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import { lagsByGroup, partitionsIn, positionsOfGroup } from './shared/consumers.ts';
+import { lagsByGroup, partitionsIn } from './shared/consumers.ts';
+import { positionsOfGroup } from './shared/readers.ts';
 
 /** One or two records may just have taken long. */
 const MIN_SIGNS = 3;
@@ -26,14 +27,18 @@ export const commitTooLow: Rule = {
   },
   *find(cluster) {
     for (const [group, all] of lagsByGroup(cluster)) {
-      const moved = all.filter(({ commits, log }) => commits > 1 && log?.highWatermark.seen);
+      const moved = all.filter((lag) => lag.commits > 1 && logOf(cluster, lag)?.highWatermark.seen);
       for (const [topic, ofTopic] of indexed(moved, (lag) => lag.topic)) {
         // In a topic with transactions the last offset is a marker.
-        if (!ofTopic.some(endsOneShort) || ofTopic.some((lag) => lag.log?.skipped || everCaughtUp(lag))) continue;
-        const lags = ofTopic.filter((lag) => endsOneShort(lag) && hasFetchedLast(cluster, lag));
+        if (
+          !ofTopic.some((lag) => endsOneShort(cluster, lag)) ||
+          ofTopic.some((lag) => logOf(cluster, lag)?.skipped || everCaughtUp(cluster, lag))
+        )
+          continue;
+        const lags = ofTopic.filter((lag) => endsOneShort(cluster, lag) && hasFetchedLast(cluster, lag));
         const [lag] = lags;
         const rereads = sumOf(lags, (each) => countRereads(cluster, each));
-        const count = rereads + sumOf(lags, (each) => countRests(each, secondsAt(cluster.capture.end)));
+        const count = rereads + sumOf(lags, (each) => countRests(cluster, each));
         if (!lag?.committer || count < MIN_SIGNS) continue;
         const offset = lag.committed.value ?? 0;
         const who = message`${say.sender(lag.committer)} of group ${say.groupName(group)}`;
@@ -60,14 +65,16 @@ export const commitTooLow: Rule = {
 };
 
 /** The first value may be older than the bug, or than any record. */
-function everCaughtUp({ committed, log }: CommittedOffset): boolean {
+function everCaughtUp(cluster: Cluster, lag: CommittedOffset): boolean {
+  const { committed } = lag;
+  const log = logOf(cluster, lag);
   if (committed.value === log?.highWatermark.value) return true;
   return committed.points().some(({ time, value }, at) => at > 0 && value >= (log?.highWatermark.at(time) ?? Number.NaN));
 }
 
 /** The latest commit names what was the last record of the log. */
-function endsOneShort({ committed, committer, log }: CommittedOffset): boolean {
-  return log?.highWatermark.at(secondsAt(committer?.last)) === (committed.value ?? 0) + 1;
+function endsOneShort(cluster: Cluster, lag: CommittedOffset): boolean {
+  return logOf(cluster, lag)?.highWatermark.at(secondsAt(lag.committer?.last)) === (lag.committed.value ?? 0) + 1;
 }
 
 /** The consumer got that record and did not seek back to it, and none of its commits is missing. */
@@ -80,8 +87,10 @@ function hasFetchedLast(cluster: Cluster, lag: CommittedOffset): boolean {
 }
 
 /** Commits of the last record's offset that stood until the log grew. */
-function countRests({ committed, log }: CommittedOffset, end: number): number {
-  const points = committed.points();
+function countRests(cluster: Cluster, lag: CommittedOffset): number {
+  const log = logOf(cluster, lag);
+  const end = secondsAt(cluster.capture.end);
+  const points = lag.committed.points();
   return points.filter(({ time, value }, at) => {
     if (at === 0 || log?.highWatermark.at(time) !== value + 1) return false;
     return points[at + 1]?.value === value + 1 || (log.highWatermark.passed(value + 1) ?? end) - time > COMMIT_SECONDS;

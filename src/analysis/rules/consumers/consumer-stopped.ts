@@ -2,7 +2,7 @@ import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped
 import { type Message, message } from '../../../printed/message.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { topicAt } from '../../entities/topics.ts';
-import { knownSince } from '../../entities/traffic.ts';
+import { knownSince, logOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
 import { type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -14,8 +14,10 @@ import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { type CommitStall, lengthOf, stallsOf } from './shared/commit-stalls.ts';
-import { lagsByGroup, memberName, partitionsIn, positionsOfGroup, RESTART_SECONDS } from './shared/consumers.ts';
+import { lengthOf } from './shared/commit-rhythm.ts';
+import { type CommitStall, stallsOf } from './shared/commit-stalls.ts';
+import { lagsByGroup, memberName, partitionsIn, RESTART_SECONDS } from './shared/consumers.ts';
+import { positionsOfGroup } from './shared/readers.ts';
 
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */
 const RARE_COMMIT_SECONDS = 150;
@@ -47,19 +49,20 @@ export const consumerStopped: Rule = {
   ],
   *find(cluster) {
     const stalls = [...stallsOf(cluster)]
-      .filter((stall) => stall.usual !== null || !stall.isFetching || lengthOf(stall) >= RARE_COMMIT_SECONDS)
+      .filter((stall) => stall.usualSeconds !== null || !stall.isFetching || lengthOf(stall) >= RARE_COMMIT_SECONDS)
       .sort((one, other) => lengthOf(other) - lengthOf(one));
-    for (const same of grouped(stalls, (stall) => [stall.lag.group, stall.state, doubtOf(stall)])) yield findingOf(cluster, same);
+    for (const same of grouped(stalls, (stall) => [stall.lag.group, stall.state, doubtOf(cluster, stall)])) yield findingOf(cluster, same);
   },
 };
 
 /** Why the capture can't tell that something is wrong; null if it can. */
-function doubtOf(stall: CommitStall): Message | null {
-  const { state, usual, owner, isFetching, lag } = stall;
-  if (state === 'resumed') return isBetweenRuns(stall) ? message`the capture is too short to tell whether it is a scheduled job` : null;
+function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
+  const { state, usualSeconds: usual, owner, isFetching, lag } = stall;
+  if (state === 'resumed')
+    return isBetweenRuns(cluster, stall) ? message`the capture is too short to tell whether it is a scheduled job` : null;
   if (stall.isUnconfirmed) return message`a consumer outside the capture may have taken over`;
   const isGone = state === 'left' || state === 'silent';
-  if (isGone && mayBeJob(stall, owner, lag.committer))
+  if (isGone && mayBeJob(cluster, stall, owner, lag.committer))
     return message`the capture is too short to tell whether it is a job that will run again`;
   if (usual === null && isFetching) return message`the capture is too short to tell whether it just commits rarely`;
   const patience = usual === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000 : 0;
@@ -68,18 +71,18 @@ function doubtOf(stall: CommitStall): Message | null {
 }
 
 /** The consumer before a pause left, or was no member and came back on another connection. */
-function isBetweenRuns(stall: CommitStall): boolean {
+function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
   if (stall.lag.pause === null) return false;
   const { before, endedBy } = stall.lag.pause;
   const hasGone = before.member === null ? before.committer?.endpoint !== endedBy.endpoint : before.member.end?.how === 'left';
-  return hasGone && mayBeJob(stall, before.member, before.committer);
+  return hasGone && mayBeJob(cluster, stall, before.member, before.committer);
 }
 
 /** A job goes once it has read what there is. A service stays on, and one that hangs goes long after its last commit. */
-function mayBeJob({ lag, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
+function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
-  const since = Math.max(knownSince(lag) ?? 0, secondsAt(owner?.origin.first));
-  const drainedAt = Math.max(since, lag.committed.passed((lag.log?.highWatermark.at(since) ?? 0) - 1) ?? 0);
+  const since = Math.max(knownSince(cluster, lag) ?? 0, secondsAt(owner?.origin.first));
+  const drainedAt = Math.max(since, lag.committed.passed((logOf(cluster, lag)?.highWatermark.at(since) ?? 0) - 1) ?? 0);
   const isService = owner?.group.isNew !== true && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
   return !isService && goneAt - from < RESTART_SECONDS;
 }
@@ -114,7 +117,7 @@ function idleMembers(cluster: Cluster, group: string): Message | null {
 
 function findingOf(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   const [stall] = stalls;
-  const { from, to, offset, usual, lag } = stall;
+  const { from, to, offset, usualSeconds: usual, lag } = stall;
   const lags = stalls.flatMap((each) => each.lags);
   const origins = stalls.flatMap((each) => each.lag.committer ?? each.owner?.latest ?? []);
   const count = sumOf(stalls, ({ records }) => records);
@@ -132,7 +135,7 @@ function findingOf(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   const isHeldBack = positionsOfGroup(cluster, lag)
     .flatMap(({ wait, longestWait }) => [wait, longestWait])
     .some((wait) => wait && Math.min(to, secondsAt(wait.until.last)) - Math.max(from, secondsAt(wait.first)) > lengthOf(stall) / 2);
-  const doubt = doubtOf(stall);
+  const doubt = doubtOf(cluster, stall);
   const isHarmful = doubt === null && !isHeldBack && lengthOf(stall) >= RESTART_SECONDS;
   return {
     message: say.joined(

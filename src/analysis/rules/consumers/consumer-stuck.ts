@@ -2,7 +2,7 @@ import type { PacketPosition } from '../../../capture/packet.ts';
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { groupAt } from '../../entities/groups.ts';
-import { type CommittedOffset, partitionOf } from '../../entities/traffic.ts';
+import { type CommittedOffset, logOf, partitionOf } from '../../entities/traffic.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byClient, byResource, lines } from '../../findings/see.ts';
@@ -11,7 +11,8 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition, Reread } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
-import { aboutTopic, lagsOfReader, partitionsIn, positionsOf, positionsOfReader, readerKey } from './shared/consumers.ts';
+import { aboutTopic, partitionsIn, positionsOf, readerKey } from './shared/consumers.ts';
+import { lagsOfReader, positionsOfReader } from './shared/readers.ts';
 
 /** Rebalances and a few retries read an offset less often, or for a shorter time. */
 const MIN_READS = 5;
@@ -103,7 +104,7 @@ function* restarting(cluster: Cluster): Generator<Stuck> {
     // One that commits the last record's own offset gets that record at each start, and is done with it.
     const isCommitted =
       lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).origin.last);
-    if (position.deliveredTo - nextRecord(lag.log?.skipped, offset) <= (isCommitted ? 1 : 0)) continue;
+    if (position.deliveredTo - nextRecord(logOf(cluster, lag)?.skipped, offset) <= (isCommitted ? 1 : 0)) continue;
     yield { offset, count: same.length, ...span, position, group: lag.group, isRestart: true, isOver: lag.committed.value !== offset };
   }
 }

@@ -12,8 +12,10 @@ import type { FetchPosition } from '../../model/fetch-position.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { INTERVALS, MIN_RECORDS } from './shared/commit-stalls.ts';
-import { aboutTopic, consumer, grewAt, lagsOfReader, partitionsIn, positionsIn, positionsOf } from './shared/consumers.ts';
+import { MIN_INTERVALS, STALL_FACTOR } from './shared/commit-rhythm.ts';
+import { MIN_RECORDS } from './shared/commit-stalls.ts';
+import { aboutTopic, consumer, grewAt, partitionsIn, positionsOf } from './shared/consumers.ts';
+import { lagsOfReader, startsIn } from './shared/readers.ts';
 
 export const fetchingStopped: Rule = {
   code: 'fetching-stopped',
@@ -54,10 +56,10 @@ export const fetchingStopped: Rule = {
 function stopOf(cluster: Cluster, position: FetchPosition) {
   const { origin, topic, partition, deliveredTo, catchUps, longestPauseMillis } = position;
   const seen = position.behind?.seen;
-  const patience = Math.max(MIN_STALL_SECONDS, (INTERVALS * longestPauseMillis) / 1000);
+  const patience = Math.max(MIN_STALL_SECONDS, (STALL_FACTOR * longestPauseMillis) / 1000);
   if (!seen || secondsAt(cluster.capture.end) - secondsAt(seen) < patience) return null;
   // A consumer with a backlog stops fetching whenever its buffer is full.
-  if (catchUps <= INTERVALS || position.wait !== null || position.errorCode !== 0) return null;
+  if (catchUps <= MIN_INTERVALS || position.wait !== null || position.errorCode !== 0) return null;
   const end = partitionOf(cluster, topic, partition, origin.server)?.highWatermark;
   if (end === undefined || secondsAt(end.seen) - secondsAt(seen) < patience) return null;
   const closed = connectionOf(cluster, origin)?.ended ?? null;
@@ -68,6 +70,6 @@ function stopOf(cluster: Cluster, position: FetchPosition) {
   if (!grewAt(cluster, position, from, to) || lagsOfReader(cluster, position).length > 0) return null;
   const group = cluster.groups.groupOf(origin.client, topic);
   const rebalancedAt = secondsAt(group === null ? null : cluster.groups.membersOf(group)[0]?.group.rebalances?.last);
-  const isTakenOver = positionsIn(cluster, position).some(({ since }) => secondsAt(since) > secondsAt(seen));
+  const isTakenOver = startsIn(cluster, position).latest > secondsAt(seen);
   return isTakenOver || rebalancedAt > secondsAt(seen) ? null : { position, from, to, records: (end.at(to) ?? 0) - deliveredTo };
 }

@@ -2,7 +2,7 @@ import { grouped, groupedWithin, maxOf, type NonEmpty, sumOf } from '../../../pr
 import { message } from '../../../printed/message.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { topicAt } from '../../entities/topics.ts';
-import { knownSince, lagAt, lagsOf, partitionOf } from '../../entities/traffic.ts';
+import { knownSince, lagAt, lagsOf, logOf, partitionOf } from '../../entities/traffic.ts';
 import { countClients } from '../../findings/harm.ts';
 import { type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -15,7 +15,8 @@ import type { FetchPosition } from '../../model/fetch-position.ts';
 import { instantAt, type Point, secondsOf } from '../../model/series.ts';
 import type { PartitionLog } from '../../model/traffic.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { aboutTopic, lagsOfReader, positionsOf } from './shared/consumers.ts';
+import { aboutTopic, positionsOf } from './shared/consumers.ts';
+import { lagsOfReader } from './shared/readers.ts';
 
 /** Lag must grow by what is produced in so many seconds, and by so many records: less is the jitter of polls and batches. */
 const MIN_GROWTH_SECONDS = 3;
@@ -78,7 +79,7 @@ function endAt(log: PartitionLog | undefined, time: number): number {
 
 /** Between two commits the lag of any group rises: only what a commit leaves behind counts. */
 function* byCommits(cluster: Cluster): Generator<Reading> {
-  const lags = lagsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(lag) !== null);
+  const lags = lagsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(cluster, lag) !== null);
   for (const same of groupedWithin(
     lags,
     ({ topic }) => topic,
@@ -87,9 +88,9 @@ function* byCommits(cluster: Cluster): Generator<Reading> {
     const [origin, ...others] = same.flatMap(({ committer }) => committer ?? []);
     const partitions = same.map((lag) => {
       const times = [...lag.committed.points().map(({ time }) => time), lag.committer ? secondsOf(lag.committer.last) : 0];
-      const since = knownSince(lag) ?? 0;
+      const since = knownSince(cluster, lag) ?? 0;
       const known = times.filter((time, index) => time >= since && time > (times[index - 1] ?? 0));
-      return { log: lag.log, lag: known.map((time) => ({ time, value: lagAt(lag, time) })) };
+      return { log: logOf(cluster, lag), lag: known.map((time) => ({ time, value: lagAt(cluster, lag, time) })) };
     });
     if (origin !== undefined) yield { origins: [origin, ...others], group: same[0].group, topic: same[0].topic, partitions };
   }

@@ -10,7 +10,8 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition, Reset } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { aboutTopic, consumer, likelyName, partitionsIn, positionsOf, positionsOfReader, readerKey } from './shared/consumers.ts';
+import { aboutTopic, consumer, likelyName, partitionsIn, positionsOf, readerKey } from './shared/consumers.ts';
+import { positionsOfReader } from './shared/readers.ts';
 
 /** A reset, with what other connections add to it. Offsets that the capture doesn't show are -1. */
 interface Jump extends Reset {

@@ -11,7 +11,7 @@ import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type FetchPosition, type Wait, waitMillis } from '../../model/fetch-position.ts';
 import type { TransactionalWriter } from '../../model/producers.ts';
-import { INTERVALS } from './shared/commit-stalls.ts';
+import { STALL_FACTOR } from './shared/commit-rhythm.ts';
 import { aboutTopic, consumer, partitionKey, partitionsIn, positionsOf, RESTART_SECONDS } from './shared/consumers.ts';
 
 /** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */
@@ -94,7 +94,7 @@ function findingOf(cluster: Cluster, same: readonly [Blocked, ...Blocked[]]): Fi
   const open = message`${transaction} ${wait.isOver ? 'was' : 'has been'} open for at least ${say.duration(millis)}`;
   const records = say.counted(count, 'record');
   const effect = wait.isOver ? message`could not read ${records} until it ended` : message`cannot read ${records}`;
-  const isRegular = millis <= INTERVALS * wait.otherMillis;
+  const isRegular = millis <= STALL_FACTOR * wait.otherMillis;
   const regular = isRegular ? message`; another took ${say.duration(wait.otherMillis)}` : '';
   const isUnusual = isAbandoned ?? (!wait.isOver && wait.otherMillis > 0 && millis >= RESTART_SECONDS * 1000);
   return {

@@ -1,256 +1,212 @@
-import { hostOf, isLoopback } from '../../../../printed/address.ts';
-import { indexed, lastWhere, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
-import { connectionOf, tcpConnections } from '../../../entities/connections.ts';
-import { type CommittedOffset, firstWaiting, knownSince } from '../../../entities/traffic.ts';
+import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
+import { type CommittedOffset, firstWaiting, knownSince, logOf } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
-import { elapsed } from '../../../instants.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { Cluster } from '../../../model/cluster.ts';
 import type { Member } from '../../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../../model/offsets.ts';
 import { instantAt, secondsAt, secondsOf } from '../../../model/series.ts';
-import { IDLE_MILLIS } from '../../../timings.ts';
-import { rebalancesOf } from '../../groups/shared/rebalances.ts';
 import { isGone } from '../../groups/shared/rejoins.ts';
-import { grewAt, lagsByGroup, MARKERS, ownerOf, positionsIn, positionsOfGroup } from './consumers.ts';
+import { confirmedUntil, wouldShowAllMembers, wouldShowRequests } from './commit-coverage.ts';
+import {
+  lengthOf,
+  longestWait,
+  MIN_INTERVALS,
+  middleOf,
+  movedAt,
+  type Span,
+  STALL_FACTOR,
+  showsUsualInterval,
+  workedOnBacklog,
+} from './commit-rhythm.ts';
+import { grewAt, lagsByGroup, MARKERS, ownerOf } from './consumers.ts';
+import { positionsOfGroup, startsIn } from './readers.ts';
 
-// Committed offsets that stood still while records waited. Times are those of series.
+// Finds committed offsets that stood still while records waited. Times are seconds since 1970, as in series.
+//
+// An offset is stalled if at least MIN_RECORDS waited, for at least MIN_STALL_SECONDS and more than STALL_FACTOR times as long as
+// they did otherwise. Only time in which the capture would have shown a commit counts, except in the rows with a star.
+// The first row that fits decides; test/analysis/rules/progress.test.ts has a capture for each.
+//
+//   signs                                                                                   verdict
+//   --------------------------------------------------------------------------------------  ----------------------
+//   The offset moved again later, and
+//     the usual interval is unknown, or the consumer worked on a backlog meanwhile          no stall
+//     otherwise                                                                             resumed
+//   Nobody is known to own the partition, and it has few commits or none                    no stall: no longer read
+//   The consumer left or sends nothing, the group no longer fetches the partition, and
+//     the group rebalanced since, or a consumer of no known group began to fetch it         decided by the rows below
+//   * nobody listed the offset since, and the group may have members outside the capture    left or silent, unconfirmed
+//   * otherwise                                                                             left or silent
+//   The consumer committed records of other partitions that were written much later         overtaken
+//   The consumer committed only older records of other partitions                           no stall: it has a backlog
+//   The consumer committed nothing new, and it
+//     left the group                                                                        left
+//     is a member that sends nothing                                                        silent
+//     otherwise                                                                             present
 
-/** So many waits show a rhythm, and a stall is so many times as long as the longest. */
-export const INTERVALS = 3;
 export const MIN_RECORDS = 5;
-/** A consumer that works through a backlog shows its rhythm in this time. */
-const BACKLOG_SECONDS = 60;
-/** A stall is known up to the first missing packet, which is searched for in so many steps. */
-const STEPS = 32;
 
-interface Span {
-  readonly from: number;
-  readonly to: number;
-}
-
+/** A time in which the offset of one partition stood still. */
 interface Standstill extends Span {
   readonly lag: CommittedOffset;
   readonly offset: number;
-  /** What its consumer did meanwhile. `overtaken`: it committed younger records of other partitions. */
+  /** The verdict of the table above. */
   readonly state: 'present' | 'overtaken' | 'left' | 'silent' | 'resumed';
   /** A member outside the capture may have taken over. */
   readonly isUnconfirmed?: boolean;
 }
 
-/** The partitions of a topic that stood still at one consumer, with the times of the longest. */
+/** The partitions of a topic that stood still at one consumer, with the times of the longest standstill. */
 export interface CommitStall extends Standstill {
   readonly lags: readonly CommittedOffset[];
   readonly owner: Member | null;
   readonly records: number;
-  /** The longest that records waited otherwise; null where the capture shows no rhythm. */
-  readonly usual: number | null;
+  /** The longest that records waited otherwise; null where the capture has too few commits to tell. */
+  readonly usualSeconds: number | null;
   readonly isFetching: boolean;
 }
 
-export function lengthOf({ from, to }: Span): number {
-  return to - from;
+interface GroupState {
+  readonly isEmpty: boolean;
+  /** It is empty, and the capture would show any other member. */
+  readonly isCertainlyEmpty: boolean;
+  readonly rebalancedAt: number;
+  /** Whether a member with an unknown assignment may read a topic. Groups keep the offsets of topics that they no longer read. */
+  mayRead(topic: string): boolean;
+}
+
+interface Consumer {
+  readonly group: GroupState;
+  /** Null if it is no member, or the capture doesn't show which. */
+  readonly owner: Member | null;
+  /** When it last advanced in any partition. */
+  readonly advancedAt: number;
+  /** When the newest record that it committed was written. */
+  readonly newestWrittenAt: number;
 }
 
 export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
-  const end = secondsAt(cluster.capture.end);
-  const mayStand = (lag: CommittedOffset) => {
-    const span = lag.unsettledCommits === 0 ? waiting(lag, firstWaiting(lag), movedAt(lag), end) : null;
-    return span !== null && lengthOf(span) > INTERVALS * longestWait(lag, null);
-  };
   for (const lags of lagsByGroup(cluster).values()) {
-    const candidates = new Set(lags.filter((lag) => mayStand(lag) || pastStandstill(cluster, lag)));
+    const candidates = new Set(lags.filter((lag) => mayStillStand(cluster, lag) || pastStandstill(cluster, lag)));
     if (candidates.size === 0) continue;
     const group = stateOfGroup(cluster, lags);
-    for (const [consumer, own] of indexed(lags, (lag) => ownerOf(cluster, lag) ?? lag.committer?.endpoint)) {
+    for (const [memberOrEndpoint, own] of indexed(lags, (lag) => ownerOf(cluster, lag) ?? lag.committer?.endpoint)) {
       if (!own.some((lag) => candidates.has(lag))) continue;
-      const owner = typeof consumer === 'object' ? consumer : null;
-      const progress = progressOf(consumer === undefined ? lags : own);
+      const owner = typeof memberOrEndpoint === 'object' ? memberOrEndpoint : null;
+      const consumer = { group, owner, ...progressOf(cluster, memberOrEndpoint === undefined ? lags : own) };
       for (const ofTopic of indexed(own, ({ topic }) => topic).values()) {
         const standing = ofTopic.filter((lag) => candidates.has(lag));
-        const present = standing.filter(mayStand).flatMap((lag) => standstill(cluster, lag, owner, group, progress) ?? []);
+        const current = standing.flatMap((lag) => currentStandstill(cluster, lag, consumer) ?? []);
         const past = standing.flatMap((lag) => pastStandstill(cluster, lag) ?? []);
-        for (const same of indexed([...present, ...past], ({ state }) => state).values()) yield* unusual(cluster, same, owner, ofTopic);
+        for (const same of indexed([...current, ...past], ({ state }) => state).values()) yield* unusual(cluster, same, owner, ofTopic);
       }
     }
   }
 }
 
-function movedAt({ committed }: CommittedOffset): number {
-  return committed.last?.time ?? 0;
+/** A cheap first test: the offset has not moved for unusually long at the end of the capture. */
+function mayStillStand(cluster: Cluster, lag: CommittedOffset): boolean {
+  if (lag.unsettledCommits > 0) return false;
+  const span = whileWaiting(cluster, lag, firstWaiting(cluster, lag), movedAt(lag), secondsAt(cluster.capture.end));
+  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(cluster, lag, null);
 }
 
 /** The part of a time in which records from an offset on were waiting; null if it is short. */
-function waiting(lag: CommittedOffset, offset: number, since: number, to: number): Span | null {
-  const end = lag.log?.highWatermark;
+function whileWaiting(cluster: Cluster, lag: CommittedOffset, offset: number, since: number, to: number): Span | null {
+  const end = logOf(cluster, lag)?.highWatermark;
   if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MARKERS) return null;
-  const from = Math.max(since, end.passed(offset + MARKERS) ?? knownSince(lag) ?? to);
+  const from = Math.max(since, end.passed(offset + MARKERS) ?? knownSince(cluster, lag) ?? to);
   return to - from >= MIN_STALL_SECONDS ? { from, to } : null;
 }
 
-function stateOfGroup(cluster: Cluster, lags: NonEmpty<CommittedOffset>) {
+function stateOfGroup(cluster: Cluster, lags: NonEmpty<CommittedOffset>): GroupState {
   const members = cluster.groups.membersOf(lags[0].group);
   const topics = new Set(lags.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
   const isEmpty = members.every(isGone);
-  const hasUnknownOwner = members.some(
+  const hasUnknownAssignment = members.some(
     ({ isNew, assignment, origin, latest }) =>
       !isNew && assignment === null && secondsOf(latest.last) - secondsOf(origin.first) >= MIN_STALL_SECONDS,
   );
   return {
     isEmpty,
-    /** The capture had all its members, and would show a new one. */
-    isSeenEmpty: isEmpty && capturedBrokers(cluster).has(lags[0].server) && !lacksMembers(cluster, lags),
+    isCertainlyEmpty: isEmpty && wouldShowAllMembers(cluster, lags),
     rebalancedAt: secondsAt(members[0]?.group.rebalances?.last),
-    /** Of a partition without commits or a known owner. Groups keep the offsets of topics that they no longer read. */
-    mayRead: (topic: string) => hasUnknownOwner && (topics.size === 0 || topics.has(topic)),
+    mayRead: (topic) => hasUnknownAssignment && (topics.size === 0 || topics.has(topic)),
   };
 }
 
-/** A rebalance names a member whose requests are missing, or none of those seen commits some partition of their topics. */
-function lacksMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
-  const committed = indexed(
-    lags.filter(({ commits }) => commits > 0),
-    ({ topic }) => topic,
-  );
-  const isPartial = ([topic, same]: [string, NonEmpty<CommittedOffset>]) =>
-    same.length < (cluster.topics.partitionCount(topic, same[0].server) ?? 0);
-  return partlySeenGroups(cluster).has(lags[0].group) || [...committed].some(isPartial);
-}
-
-const partlySeenGroups = derived((cluster) => {
-  const partial = rebalancesOf(cluster).filter(
-    ({ isClassic, leader, participants }) => isClassic && !(leader && participants.every(({ member }) => member)),
-  );
-  return new Set(partial.map(({ group }) => group.id));
-});
-
-/** When a consumer last advanced in any partition, and when the youngest record that it committed was written. */
-function progressOf(lags: readonly CommittedOffset[]) {
+function progressOf(cluster: Cluster, lags: readonly CommittedOffset[]): Pick<Consumer, 'advancedAt' | 'newestWrittenAt'> {
   const moved = lags.filter(({ committed }) => committed.first?.value !== committed.value);
-  const writtenAt = ({ log, committed }: CommittedOffset) => log?.highWatermark.passed((committed.value ?? 0) - 1) ?? 0;
-  return { at: maxOf(moved, movedAt), reached: maxOf(moved, writtenAt) };
+  const writtenAt = (lag: CommittedOffset) => logOf(cluster, lag)?.highWatermark.passed((lag.committed.value ?? 0) - 1) ?? 0;
+  return { advancedAt: maxOf(moved, movedAt), newestWrittenAt: maxOf(moved, writtenAt) };
 }
 
-function standstill(
-  cluster: Cluster,
-  lag: CommittedOffset,
-  owner: Member | null,
-  group: ReturnType<typeof stateOfGroup>,
-  progress: ReturnType<typeof progressOf>,
-): Standstill | null {
-  if (owner === null && lag.commits <= INTERVALS && !group.mayRead(lag.topic)) return null;
-  const offset = firstWaiting(lag);
+/** The standstill of an offset that did not move again. */
+function currentStandstill(cluster: Cluster, lag: CommittedOffset, consumer: Consumer): Standstill | null {
+  const { group, owner } = consumer;
+  if (!mayStillStand(cluster, lag)) return null;
+  if (owner === null && lag.commits <= MIN_INTERVALS && !group.mayRead(lag.topic)) return null;
+
+  const offset = firstWaiting(cluster, lag);
   const confirmed = confirmedUntil(cluster, lag, owner);
+  const idleSince = Math.max(movedAt(lag), consumer.advancedAt);
   const heardAt = secondsAt((owner?.latest ?? lag.committer)?.last);
-  const logSeen = secondsAt(lag.log?.highWatermark.seen);
+  const logSeen = secondsAt(logOf(cluster, lag)?.highWatermark.seen);
   const hasLeft = owner?.end?.how === 'left';
-  const isSilent = (hasLeft || logSeen - heardAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, lag, owner);
-  const mayBeReplaced = !group.isEmpty && group.rebalancedAt > heardAt;
-  const absence = isSilent && !mayBeReplaced ? waiting(lag, offset, Math.max(movedAt(lag), progress.at), logSeen) : null;
+  const isAbsent = (hasLeft || logSeen - heardAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, lag, owner);
+  const hasRebalanced = !group.isEmpty && group.rebalancedAt > heardAt;
+
+  const absence = isAbsent && !hasRebalanced ? whileWaiting(cluster, lag, offset, idleSince, logSeen) : null;
   if (absence !== null && ceasedFetching(cluster, lag, absence, hasLeft)) {
-    const isUnconfirmed = confirmed < absence.to - lengthOf(absence) / 2 && !group.isSeenEmpty;
+    const isUnconfirmed = confirmed < middleOf(absence) && !group.isCertainlyEmpty;
     return { ...absence, lag, offset, state: hasLeft ? 'left' : 'silent', isUnconfirmed };
   }
-  const own = waiting(lag, offset, movedAt(lag), confirmed);
-  if (own !== null && !hasLeft && progress.reached > own.to - lengthOf(own) / 2) return { ...own, lag, offset, state: 'overtaken' };
-  // With a backlog a consumer works through one partition at a time.
-  const all = waiting(lag, offset, Math.max(movedAt(lag), progress.at), confirmed);
-  return all && { ...all, lag, offset, state: hasLeft ? 'left' : isSilent && owner !== null ? 'silent' : 'present' };
+
+  const ofPartition = whileWaiting(cluster, lag, offset, movedAt(lag), confirmed);
+  if (ofPartition !== null && !hasLeft && consumer.newestWrittenAt > middleOf(ofPartition))
+    return { ...ofPartition, lag, offset, state: 'overtaken' };
+
+  // With a backlog a consumer works through one partition at a time, so only the time without any progress counts.
+  const ofConsumer = whileWaiting(cluster, lag, offset, idleSince, confirmed);
+  return ofConsumer && { ...ofConsumer, lag, offset, state: hasLeft ? 'left' : isAbsent && owner !== null ? 'silent' : 'present' };
 }
 
-/** Until when the offset is known to be unchanged: it was listed or repeated, or the member that has the partition sent no commit. */
-function confirmedUntil(cluster: Cluster, lag: CommittedOffset, owner: Member | null): number {
-  const { seen } = lag.committed;
-  if (owner === null || seen === null || secondsOf(owner.steadySince) > secondsOf(seen)) return secondsAt(seen);
-  // In a transaction the producer commits, on a connection of its own.
-  const places = [owner.latest, ...(lag.member === owner && lag.committer ? [lag.committer] : [])];
-  const [from, to] = [secondsOf(seen), Math.max(secondsOf(seen), secondsOf(owner.latest.last))];
-  const times = Array.from({ length: STEPS }, (_, step) => to - ((to - from) * (STEPS - 1 - step)) / STEPS);
-  return lastWhere(times, (time) => places.every((place) => wouldShow(cluster, place, seen, instantAt(time)))) ?? from;
-}
-
-/** Requests also vanish from a capture when the coordinator moves or stops. */
-function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner: Member | null): boolean {
-  const latest = owner?.latest ?? lag.committer;
-  if (latest === null) return false;
-  const connection = connectionOf(cluster, latest);
-  if (connection?.endedBy === 'server' && elapsed(latest.last, connection.ended) < IDLE_MILLIS) return false;
-  return !owner?.hasLostCoordinator && wouldShow(cluster, latest, lag.committed.seen ?? latest.last, null);
-}
-
-/** The group fetched nothing. Unless its member left, the log must have grown at a broker that it used to fetch from. */
+/** The group fetched nothing. Unless its member left, the log must have grown at a broker that the group used to fetch from. */
 function ceasedFetching(cluster: Cluster, lag: CommittedOffset, span: Span, hasLeft: boolean): boolean {
-  // A consumer of no known group that began since may have replaced a member.
-  const isReplaced = positionsIn(cluster, lag).some(
-    ({ origin, topic, since }) => secondsOf(since) > movedAt(lag) && cluster.groups.groupOf(origin.client, topic) === null,
-  );
+  // A Fetch names no group, so a consumer of no known group that began since may have replaced the member.
+  const isReplaced = startsIn(cluster, lag).latestWithoutGroup > movedAt(lag);
   const hasGrown = positionsOfGroup(cluster, lag).some((position) => grewAt(cluster, position, span.from, span.to));
   return (hasLeft || hasGrown) && !isReplaced && !isFetching(cluster, lag, span);
 }
 
 function isFetching(cluster: Cluster, lag: CommittedOffset, span: Span): boolean {
-  return positionsOfGroup(cluster, lag).some(
-    ({ behind, offset }) => secondsAt(behind?.seen) > span.to - lengthOf(span) / 2 || offset === lag.log?.highWatermark.value,
-  );
+  const logEnd = logOf(cluster, lag)?.highWatermark.value;
+  return positionsOfGroup(cluster, lag).some(({ behind, offset }) => secondsAt(behind?.seen) > middleOf(span) || offset === logEnd);
 }
 
-/** The servers at which the capture was taken, rather than at one of their clients. */
-const capturedBrokers = derived((cluster) => {
-  const byServer = [...indexed(tcpConnections(cluster), ({ server }) => server).values()];
-  const own = byServer.filter((all) => all.some(({ client }) => isLoopback(hostOf(client)) || hostOf(client) !== hostOf(all[0].client)));
-  return new Set(own.map(([{ server }]) => server));
-});
-
+/** The longest standstill after which the offset moved again. */
 function pastStandstill(cluster: Cluster, lag: CommittedOffset): Standstill | null {
   if (lag.pause === null) return null;
   const { offset, from, confirmed, endedBy, isOneMember } = lag.pause;
-  const whole = waiting(lag, offset, from, secondsOf(endedBy.last));
-  if (whole === null || lengthOf(whole) <= INTERVALS * longestWait(lag, whole)) return null;
+  const whole = whileWaiting(cluster, lag, offset, from, secondsOf(endedBy.last));
+  if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(cluster, lag, whole)) return null;
   const isCovered = isOneMember && wouldShow(cluster, endedBy, instantAt(from), endedBy.last);
-  const span = isCovered ? whole : waiting(lag, offset, from, secondsOf(confirmed));
+  const span = isCovered ? whole : whileWaiting(cluster, lag, offset, from, secondsOf(confirmed));
   return span && { ...span, lag, offset, state: 'resumed' };
 }
 
-/** Compares standstills with the rhythm of their consumer, which has `siblings` in the topic. */
+/** Compares standstills with the usual interval of their consumer, whose offsets in the topic are `siblings`. */
 function unusual(cluster: Cluster, all: NonEmpty<Standstill>, owner: Member | null, siblings: readonly CommittedOffset[]): CommitStall[] {
   const longest = all.reduce((one, other) => (lengthOf(other) > lengthOf(one) ? other : one));
   const isOver = longest.state === 'resumed';
   const fetching = !isOver && isFetching(cluster, longest.lag, longest);
-  // A sink that commits a partition whenever a file is full has a rhythm for each.
+  // A sink that commits a partition whenever a file is full has another interval for each partition.
   const peers = fetching ? all.map(({ lag }) => lag) : siblings;
-  const usual = maxOf(peers, (lag) => longestWait(lag, isOver ? longest : null));
-  const isKnown = peers.some(showsRhythm);
-  const standing = all.filter((each) => lengthOf(each) > INTERVALS * usual);
-  const records = sumOf(standing, ({ lag, offset, to }) => (lag.log?.highWatermark.at(to) ?? offset) - offset);
-  if (records < MIN_RECORDS || (isOver && (!isKnown || wasBusy(siblings, longest)))) return [];
-  return [{ ...longest, lags: standing.map(({ lag }) => lag), owner, records, usual: isKnown ? usual : null, isFetching: fetching }];
-}
-
-/** In the middle of a time the consumer committed records that were older than it. */
-function wasBusy(lags: readonly CommittedOffset[], span: Span): boolean {
-  const [from, to] = [span.from + lengthOf(span) / 3, span.to - lengthOf(span) / 3];
-  const hasBacklog = ({ committed, log }: CommittedOffset) =>
-    (committed.at(to) ?? 0) < (log?.highWatermark.at(from) ?? Number.POSITIVE_INFINITY);
-  return lags.some((lag) => lag.committed.at(from) !== lag.committed.at(to) && hasBacklog(lag));
-}
-
-/** The longest time that the offset stood before it moved, not counting the time without records. */
-function longestWait({ committed, log }: CommittedOffset, except: Span | null): number {
-  let longest = 0;
-  let before = committed.first;
-  for (const move of committed.points()) {
-    const { time, value } = before ?? move;
-    const isExcepted = except !== null && time < except.to && move.time > except.from;
-    if (move.time - time > longest && !isExcepted)
-      longest = Math.max(longest, move.time - Math.max(time, log?.highWatermark.passed(value) ?? 0));
-    before = move;
-  }
-  return longest;
-}
-
-/** A few quick commits of a backlog don't show how often a consumer comes back for more. */
-function showsRhythm(lag: CommittedOffset): boolean {
-  const [first, ...moves] = lag.committed.points();
-  if (first === undefined || moves.length < INTERVALS) return false;
-  const backlogEnd = lag.log?.highWatermark.at(knownSince(lag) ?? 0) ?? Number.POSITIVE_INFINITY;
-  return moves.filter(({ value }) => value > backlogEnd).length >= INTERVALS || movedAt(lag) - (moves[0] ?? first).time >= BACKLOG_SECONDS;
+  const usual = maxOf(peers, (lag) => longestWait(cluster, lag, isOver ? longest : null));
+  const isKnown = peers.some((lag) => showsUsualInterval(cluster, lag));
+  const standing = all.filter((each) => lengthOf(each) > STALL_FACTOR * usual);
+  const records = sumOf(standing, ({ lag, offset, to }) => (logOf(cluster, lag)?.highWatermark.at(to) ?? offset) - offset);
+  if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(cluster, siblings, longest)))) return [];
+  const lags = standing.map(({ lag }) => lag);
+  return [{ ...longest, lags, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
 }

@@ -1,6 +1,5 @@
 import { indexed, unique } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
-import { clusterIdOf } from '../../../entities/brokers.ts';
 import { type CommittedOffset, flowsOf, lagsOf } from '../../../entities/traffic.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -9,7 +8,7 @@ import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { FetchPosition } from '../../../model/fetch-position.ts';
 import type { Member } from '../../../model/members.ts';
 import { secondsAt, secondsOf } from '../../../model/series.ts';
-import { byPartition, candidates, indexOf, itemsOf, type SmallIndex } from '../../../model/small-index.ts';
+import { itemsOf } from '../../../model/small-index.ts';
 import type { PartitionEvent } from '../../../model/traffic-events.ts';
 
 // Who a consumer is: a member of a group, or a connection. A client id only relates the two, since a Fetch names no group.
@@ -18,9 +17,6 @@ import type { PartitionEvent } from '../../../model/traffic-events.ts';
 export const RESTART_SECONDS = 60;
 /** Offsets of transaction markers, which the capture shows only where they are fetched. */
 export const MARKERS = 2;
-
-/** A partition, with a server of its cluster. */
-type Place = CommittedOffset | PartitionEvent;
 
 /** Of all consumers, in the order of their connections. */
 export const positionsOf = derived(({ fetchers }): FetchPosition[] =>
@@ -37,45 +33,7 @@ export function readerKey(cluster: Cluster, event: PartitionEvent): string {
   return `${event.origin.client.serial} ${event.partition} ${likelyName(cluster, event.topic)}`;
 }
 
-/** Finds items by their partition. A topic is indexed when it is first asked for. */
-function lookup<Item extends Place>(itemsIn: (cluster: Cluster) => readonly Item[]): (cluster: Cluster, place: Place) => Item[] {
-  const topicsOf = derived(
-    (cluster): Map<string, SmallIndex<Item>> => indexed(itemsIn(cluster), ({ topic }) => likelyName(cluster, topic)),
-  );
-  return (cluster, place) => {
-    const [topics, topic] = [topicsOf(cluster), likelyName(cluster, place.topic)];
-    const kept = topics.get(topic);
-    if (kept !== undefined && !(kept instanceof Map)) topics.set(topic, indexOf(kept, byPartition));
-    const clusterOf = (each: Place) => clusterIdOf(cluster, 'server' in each ? each.server : each.origin.server);
-    return candidates(topics.get(topic), place.partition).filter(
-      (each) => each.partition === place.partition && clusterOf(each) === clusterOf(place),
-    );
-  };
-}
-
-/** Of all consumers, one for each connection. */
-export const positionsIn = lookup(positionsOf);
-const lagsIn = lookup(lagsOf);
 export const lagsByGroup = derived((cluster) => indexed(lagsOf(cluster), ({ group }) => group));
-
-/** Of the connections that have one client id and host. */
-export function positionsOfReader(cluster: Cluster, event: PartitionEvent): FetchPosition[] {
-  return positionsIn(cluster, event).filter(({ origin }) => origin.client === event.origin.client);
-}
-
-/** Of the connections that may fetch for a group. */
-export function positionsOfGroup(cluster: Cluster, lag: CommittedOffset): FetchPosition[] {
-  return positionsIn(cluster, lag).filter(({ origin }) => mayFetchFor(cluster, origin, lag));
-}
-
-/** The offsets of the groups that a connection may fetch for: several, where applications on its host share its client id. */
-export function lagsOfReader(cluster: Cluster, event: PartitionEvent): CommittedOffset[] {
-  return lagsIn(cluster, event).filter((lag) => mayFetchFor(cluster, event.origin, lag));
-}
-
-function mayFetchFor({ groups }: Cluster, { client }: Origin, { group, committer }: CommittedOffset): boolean {
-  return committer?.client === client || groups.isMember(client, group);
-}
 
 const assigneesByGroup = derived(() => new Map<string, Map<string, Member>>());
 

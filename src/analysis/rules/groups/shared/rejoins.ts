@@ -1,6 +1,6 @@
 import { grouped, lastWhere } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
-import { type CommittedOffset, knownSince } from '../../../entities/traffic.ts';
+import { type CommittedOffset, knownSince, logOf } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -70,14 +70,14 @@ function loopsOf(cluster: Cluster, { id }: Group): Loop[] {
     .sort((one, other) => other.length - one.length);
   if (runs.length === 0) return [];
   const lastOf = (run: readonly Rejoin[]) => run.at(-1) as Rejoin;
-  const lags = (lagsByGroup(cluster).get(id) ?? []).filter((lag) => knownSince(lag) !== null);
+  const lags = (lagsByGroup(cluster).get(id) ?? []).filter((lag) => knownSince(cluster, lag) !== null);
   // Members that stay do the work of one that fails, and each of its visits interrupts them.
   const hasStayingMember = stayingMemberTest(members);
   const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
   const verdicts = new Map<Rejoin, boolean | null>();
   // Consumers of the same generations share the partitions, so they are judged together.
   for (const together of grouped(alone, ({ before, after }) => `${before.generation} ${after.generation}`)) {
-    const verdict = hasDrained(lags, together);
+    const verdict = hasDrained(cluster, lags, together);
     for (const rejoin of together) verdicts.set(rejoin, verdict);
   }
   return runs.map((run) => {
@@ -102,11 +102,11 @@ function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => bool
 }
 
 /** The next member's OffsetFetch shows a commit that the capture lost. */
-function hasDrained(lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
+function hasDrained(cluster: Cluster, lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
   const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.origin.first, last: after.latest.last })));
-  const isDrained = ({ committed, log }: CommittedOffset) => {
-    const end = log?.highWatermark.at(secondsOf(first)) ?? 0;
-    return (committed.at(secondsOf(last)) ?? end) >= end - MARKERS;
+  const isDrained = (lag: CommittedOffset) => {
+    const end = logOf(cluster, lag)?.highWatermark.at(secondsOf(first)) ?? 0;
+    return (lag.committed.at(secondsOf(last)) ?? end) >= end - MARKERS;
   };
   return lags.length === 0 ? null : lags.every(isDrained);
 }

@@ -4,7 +4,7 @@ import { apiKeysOf } from '../../../../schema/api-keys.ts';
 import { topicKeyOf } from '../../../../schema/config-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../../schema/enums.ts';
 import { errorCodesOf, isAuthorizationError } from '../../../../schema/error-codes.ts';
-import { flowsOf, lagsOf } from '../../../entities/traffic.ts';
+import { flowsOf, groupOfFlow, lagsOf } from '../../../entities/traffic.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
 import type { Client, Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
@@ -279,7 +279,6 @@ function hadAccess(cluster: Cluster, client: Client, { typeName, name, operation
   const committed = (commitsByClient(cluster).get(client) ?? []).filter(
     (lag) => operation !== 'WRITE' && lag.committed.at(secondsOf(before)) !== null,
   );
-  return [...committed, ...flows.filter(({ role }) => role !== otherRole)].some(
-    ({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name,
-  );
+  const used = flows.filter(({ role }) => role !== otherRole).map((flow) => ({ topic: flow.topic, group: groupOfFlow(cluster, flow) }));
+  return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name);
 }

@@ -1,0 +1,65 @@
+import { hostOf, isLoopback } from '../../../../printed/address.ts';
+import { indexed, lastWhere, type NonEmpty } from '../../../../printed/grouped.ts';
+import { connectionOf, tcpConnections } from '../../../entities/connections.ts';
+import type { CommittedOffset } from '../../../entities/traffic.ts';
+import { wouldShow } from '../../../findings/coverage.ts';
+import { elapsed } from '../../../instants.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { Member } from '../../../model/members.ts';
+import { instantAt, secondsAt, secondsOf } from '../../../model/series.ts';
+import { IDLE_MILLIS } from '../../../timings.ts';
+import { rebalancesOf } from '../../groups/shared/rebalances.ts';
+
+// Whether the capture would have shown a commit, a request of a member, or a new member.
+
+/** The time of the first missing packet is searched for among this many points in time. */
+const SEARCH_STEPS = 32;
+
+/** Until when the offset is known to be unchanged: it was listed or repeated, or the member that has the partition sent no commit. */
+export function confirmedUntil(cluster: Cluster, lag: CommittedOffset, owner: Member | null): number {
+  const { seen } = lag.committed;
+  if (owner === null || seen === null || secondsOf(owner.steadySince) > secondsOf(seen)) return secondsAt(seen);
+  // In a transaction the producer commits, on a connection of its own.
+  const places = [owner.latest, ...(lag.member === owner && lag.committer ? [lag.committer] : [])];
+  const [from, to] = [secondsOf(seen), Math.max(secondsOf(seen), secondsOf(owner.latest.last))];
+  const times = Array.from({ length: SEARCH_STEPS }, (_, step) => to - ((to - from) * (SEARCH_STEPS - 1 - step)) / SEARCH_STEPS);
+  return lastWhere(times, (time) => places.every((place) => wouldShow(cluster, place, seen, instantAt(time)))) ?? from;
+}
+
+/** A consumer's requests also vanish from a capture when its coordinator moves or stops. */
+export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner: Member | null): boolean {
+  const latest = owner?.latest ?? lag.committer;
+  if (latest === null) return false;
+  const connection = connectionOf(cluster, latest);
+  if (connection?.endedBy === 'server' && elapsed(latest.last, connection.ended) < IDLE_MILLIS) return false;
+  return !owner?.hasLostCoordinator && wouldShow(cluster, latest, lag.committed.seen ?? latest.last, null);
+}
+
+/** Whether the capture has all members of the group with these offsets, and would show a new one. */
+export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
+  const [{ server, group }] = lags;
+  return capturedServers(cluster).has(server) && !partlySeenGroups(cluster).has(group) && !lacksCommits(cluster, lags);
+}
+
+/** The servers at which the capture was taken, rather than at one of their clients. */
+const capturedServers = derived((cluster) => {
+  const byServer = [...indexed(tcpConnections(cluster), ({ server }) => server).values()];
+  const own = byServer.filter((all) => all.some(({ client }) => isLoopback(hostOf(client)) || hostOf(client) !== hostOf(all[0].client)));
+  return new Set(own.map(([{ server }]) => server));
+});
+
+/** Groups with a rebalance that names a member whose requests are not in the capture. */
+const partlySeenGroups = derived((cluster) => {
+  const partial = rebalancesOf(cluster).filter(
+    ({ isClassic, leader, participants }) => isClassic && !(leader && participants.every(({ member }) => member)),
+  );
+  return new Set(partial.map(({ group }) => group.id));
+});
+
+/** The group commits some partitions of a topic in the capture, but not all. */
+function lacksCommits(cluster: Cluster, lags: readonly CommittedOffset[]): boolean {
+  const committed = lags.filter(({ commits }) => commits > 0);
+  return [...indexed(committed, ({ topic }) => topic)].some(
+    ([topic, same]) => same.length < (cluster.topics.partitionCount(topic, same[0].server) ?? 0),
+  );
+}
