@@ -5,7 +5,8 @@ import test from 'ava';
 import { Gauge } from '../../src/analysis/model/series.ts';
 import { RecordReader } from '../../src/capture/record-reader.ts';
 import { summary } from '../../src/index.ts';
-import { by, changed, join, leave, range } from '../analysis/group-lab.ts';
+import { reads } from '../analysis/consumer-lab.ts';
+import { by, changed, join, leave, listOffsets, offsetFetch, range } from '../analysis/group-lab.ts';
 import { captureOf, describe } from '../analysis/lab.ts';
 import { commit, fetch } from '../analysis/traffic-lab.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
@@ -45,6 +46,39 @@ for (const { recordsRead, isUnsettled } of [
     },
   );
 }
+
+/** Each group has one member, which begins at the end of the same partition, reads twice and commits. */
+function groupsOnOnePartition(count: number): Uint8Array {
+  const member = (group: number) => {
+    const [at, groupId] = [group / 1000, `group-${group}`];
+    const ofGroup = [join(at, 1), offsetFetch(at + 1, -1)].map((said) => changed(said, { groupId }));
+    const fetches = [listOffsets(at + 2, -1, 50), reads(at + 3, 50, 5, 60), reads(at + 30, 55, 5, 90)];
+    return by(`app-${group}`, group, ofGroup, fetches, commit(at + 31, groupId, { 'orders-0': { committedOffset: 60 } }));
+  };
+  return captureOf(...range(count).map(member));
+}
+
+test.serial('a consumer is related to its group without going through all readers of the partition', async (t) => {
+  const { filter } = Array.prototype;
+  t.teardown(() => Object.assign(Array.prototype, { filter }));
+  let items = 0;
+  // `mock.method` refuses arrays, and Array.prototype is one.
+  Object.assign(Array.prototype, {
+    filter(this: unknown[], test: () => boolean) {
+      items += this.length;
+      return filter.call(this, test);
+    },
+  });
+  const itemsFiltered = async (groups: number) => {
+    const capture = groupsOnOnePartition(groups);
+    items = 0;
+    const rows = await summary(capture);
+    t.is(rows.filter((row) => row.type === 'finding' && row.code === 'began-at-end').length, groups);
+    return items;
+  };
+  const [few, many] = [await itemsFiltered(COUNT / 4), await itemsFiltered(COUNT)];
+  t.true(many < 5 * few, `${few} items, and ${many} for four times as many groups`);
+});
 
 test.serial('the progress of many overlapping captures is known without asking each of them', async (t) => {
   const folder = scratchFolder(t);

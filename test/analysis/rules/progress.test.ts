@@ -1,6 +1,6 @@
 import test from 'ava';
-import { commits, commitsAll, each, endAt, keepsUp, reader, reads } from '../consumer-lab.ts';
-import { by, changed, heartbeat, join, leave, offsetFetch, sync } from '../group-lab.ts';
+import { commits, commitsAll, each, endAt, keepsUp, outOfRange, reader, reads } from '../consumer-lab.ts';
+import { by, changed, heartbeat, join, leave, listOffsets, offsetFetch, range, sync } from '../group-lab.ts';
 import { captureOf, type Said, type Talk } from '../lab.ts';
 import { batch, commit, produce } from '../traffic-lab.ts';
 import { type Capture, findingsIn } from './scene.ts';
@@ -33,6 +33,9 @@ const run = (connection: number, at: number, memberId: string, seconds = 5) =>
 const waitsAt = (at: number, lastStableOffset: number) =>
   changed(reads(at, lastStableOffset, 0, 500, { lastStableOffset }), { isolationLevel: 1 });
 const setsOffset = (at: number, offset: number) => changed(commits(at, offset), { memberId: '', generationIdOrMemberEpoch: -1 });
+/** Six processes in turn get the last record of the log, at offset 9. */
+const restarts = (said: (at: number) => Said) =>
+  range(6).map((n) => by('reader', n, join(9 * n, n + 1), reads(9 * n + 1, 9, 1, 10), said(9 * n + 2)));
 const describes: Said = { api: 15, version: 0, at: 0, request: { groups: ['billing'] }, response: { groups: [] } };
 const purges = (name: string): Said => {
   const body = { topics: [{ name, partitions: [{ partitionIndex: 0, offset: 5, lowWatermark: 5, errorCode: 0 }] }] };
@@ -145,6 +148,36 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   ],
   'a service that leaves after 59 seconds': [[writer(130), reader(works(59), leave(59.5))], /^notice: .* a job that will run again$/],
   'a service that leaves after a minute': [[writer(130), reader(works(61), leave(61))], /^problem: .* "reader" left the group$/],
+  'a member that is killed': [[writer(40), reader(works(5))], /^notice: .* fell silent/],
+  'a member whose partition a consumer of no known group takes over': [
+    [writer(40), reader(works(5)), by('successor', 1, each(40, keepsUp).slice(10))],
+    null,
+  ],
+  'a member that is killed before a rebalance': [[writer(40), reader(works(5)), by('successor', 1, join(10, 2, 'member-2'))], null],
+  'a member that is killed while a monitor lists its offset': [
+    [writer(40), reader(works(5)), by('successor', 1, join(10, 2, 'member-2')), exporter(endAt(4), 40)],
+    /^notice: .* fell silent/,
+  ],
+  'a pause in one partition while the consumer works on the backlog of another': [
+    [
+      writer(70),
+      reader(
+        works(10),
+        each(71, (n) => commitsOther(n + 0.6, n)),
+        commitsAll(70),
+      ),
+    ],
+    /^problem: Group "billing" fell behind [^\n]*$/,
+  ],
+  'a hang that ends after two moves': [[writer(70), reader(works(2), beats(70), commitsAll(70))], null],
+  'a group that waits for a transaction of over a minute': [
+    [reader(works(10), waitsAt(10, 100), waitsAt(75, 100), beats(75))],
+    /^notice: A transaction has been open .*\nnotice: Group "billing" did not advance /,
+  ],
+  'restarts at the last record, which is never committed': [restarts((at) => offsetFetch(at, 9)), /^problem: .* is stuck at offset 9 /m],
+  'restarts at the last record, whose own offset is committed': [restarts((at) => commits(at, 9)), /^(?![^]* stuck )[^]* one too low/],
+  'an offset above a recent high watermark': [[reader(listOffsets(1, -1, 125), outOfRange(2, 126))], /beyond the end of the log, 125/],
+  'an offset above an old high watermark': [[reader(listOffsets(1, -1, 125), outOfRange(61, 126))], /does not show whether/],
   'a transaction of two minutes': [[reader(waitsAt(0, 50), waitsAt(120, 50))], /^notice: .* commits that rarely$/],
   'a longer transaction': [[reader(waitsAt(0, 50), waitsAt(121, 50))], /^problem: A transaction has been open/],
   'regular long transactions': [[reader(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))], /^notice: .* took 50 s$/],
