@@ -175,7 +175,7 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
     /^notice: A transaction has been open .*\nnotice: Group "billing" did not advance /,
   ],
   'restarts at the last record, which is never committed': [restarts((at) => offsetFetch(at, 9)), /^problem: .* is stuck at offset 9 /m],
-  'restarts at the last record, whose own offset is committed': [restarts((at) => commits(at, 9)), /^(?![^]* stuck )[^]* one too low/],
+  'restarts at the last record, whose own offset is committed': [restarts((at) => commits(at, 9)), /^(?!.* stuck ).* one too low/s],
   'an offset above a recent high watermark': [[reader(listOffsets(1, -1, 125), outOfRange(2, 126))], /beyond the end of the log, 125/],
   'an offset above an old high watermark': [[reader(listOffsets(1, -1, 125), outOfRange(61, 126))], /does not show whether/],
   'a transaction of two minutes': [[reader(waitsAt(0, 50), waitsAt(120, 50))], /^notice: .* commits that rarely$/],

@@ -13,11 +13,11 @@ import { positionsOfReader } from './shared/readers.ts';
 export const beganAtEnd: Rule = {
   code: 'began-at-end',
   docs: {
-    what: 'A consumer whose group had no committed offset began at the end of the log, and does not read the earlier records.',
-    routineWhen: 'The application wants new records only.',
+    what: "A consumer's group had no committed offset, so the consumer began at the end of the log. It does not read the earlier records.",
+    routineWhen: 'The application wants only new records.',
     action:
-      'If the group needs the older records, and can process the newer ones twice, ' +
-      'stop it and reset its offsets with kafka-consumer-groups (--dry-run first). Set auto.offset.reset=earliest for the future.',
+      'If the group needs the older records and can process the newer ones twice, stop it. ' +
+      'Then reset its offsets with kafka-consumer-groups (--dry-run first). For the future, set auto.offset.reset=earliest.',
   },
   *find(cluster) {
     const all = cluster.groupStarts.all().filter((start) => skipsRecords(cluster, start));

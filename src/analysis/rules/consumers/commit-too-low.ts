@@ -20,10 +20,12 @@ export const commitTooLow: Rule = {
   code: 'commit-too-low',
   docs: {
     what:
-      'A consumer commits the offset of the last record that it processed, where Kafka expects that of the next one. ' +
-      'Its lag never reaches 0, and after each restart or rebalance it processes one record of each partition again.',
+      'A consumer commits the offset of the last record that it processed, but Kafka expects the offset of the next record. ' +
+      'The lag never reaches 0. After each restart or rebalance, the consumer processes one record of each partition again.',
     routineWhen: 'The application holds back the last record on purpose.',
-    action: "Check that the application commits a record's offset only after processing it. If so, commit that offset plus one.",
+    action:
+      "Check that the application commits a record's offset only after processing the record. " +
+      'If it does, commit that offset plus one.',
   },
   *find(cluster) {
     for (const [group, all] of lagsByGroup(cluster)) {

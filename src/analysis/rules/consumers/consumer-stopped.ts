@@ -26,12 +26,12 @@ export const consumerStopped: Rule = {
   code: 'consumer-stopped',
   docs: {
     what:
-      "A group's committed offset in a partition stood still for much longer than usual, although records were waiting. " +
-      'It is a notice where the capture is too short to tell a hang from a slow poll, a deployment or a scheduled job.',
+      "A group's committed offset in a partition did not advance for much longer than usual, although records were waiting. " +
+      'The finding is only a notice if the capture is too short to tell a hang from a slow poll, a deployment or a scheduled job.',
     routineWhen: 'The application was stopped or paused on purpose.',
     action:
       'If the group has no members, start the application. If the member still sends heartbeats, take a thread dump. ' +
-      'If its other partitions advance, look for a pause() without a resume().',
+      "If the member's other partitions advance, look for a pause() without a resume().",
   },
   causedBy: [
     'consumer-stuck',

@@ -30,11 +30,11 @@ interface Stuck extends Reread {
 export const consumerStuck: Rule = {
   code: 'consumer-stuck',
   docs: {
-    what: 'A consumer fetches the same offset again and again. Usually it fails on one record, and seeks back or restarts.',
-    routineWhen: 'It retries a few times and then moves on.',
+    what: 'A consumer fetches the same offset again and again. Usually it fails on one record, and then seeks back or restarts.',
+    routineWhen: 'The consumer retries a few times and then moves on.',
     action:
-      "Look for that offset in the consumer's log, and fix the handler or send the record to a dead letter topic. To skip it, " +
-      'first save a copy and stop the group; then move the offset of that partition alone.',
+      "Look for that offset in the consumer's log. Fix the handler, or send the record to a dead letter topic. " +
+      'To skip the record, first save a copy of it and stop the group. Then move the offset of that partition alone.',
   },
   causedBy: ['group-unsettled'],
   *find(cluster) {

@@ -13,9 +13,9 @@ const MOMENT_MILLIS = 5000;
 export const fetchBusyLoop: Rule = {
   code: 'fetch-busy-loop',
   docs: {
-    what: 'A consumer sends Fetch requests without pause and gets empty responses at once, which costs broker CPU and network.',
+    what: 'A consumer sends Fetch requests without a pause and gets empty responses at once. This costs broker CPU and network bandwidth.',
     routineWhen: 'Never, though one such consumer does little harm. A long poll returns records just as quickly.',
-    action: 'Set fetch.min.bytes to at least 1, and fetch.max.wait.ms (fetch.wait.max.ms in librdkafka) to 100 or more.',
+    action: 'Set fetch.min.bytes to at least 1. Set fetch.max.wait.ms (fetch.wait.max.ms in librdkafka) to 100 or more.',
   },
   *find({ fetchers }) {
     const loops = fetchers

@@ -13,9 +13,13 @@ const MIN_LEAKED = 10;
 export const fetchSessionsLost: Rule = {
   code: 'fetch-sessions-lost',
   docs: {
-    what: "Clients keep losing their fetch sessions, usually because the broker's cache is full and evicts them (KIP-227). Each loss costs a full Fetch, but no records.",
-    routineWhen: 'It happens once, after a broker restart or a long pause of the consumer.',
-    action: 'Upgrade a client that opens a session with each Fetch. Otherwise raise max.incremental.fetch.session.cache.slots.',
+    what:
+      'Clients keep losing their fetch sessions (KIP-227). Usually the broker evicts them because its session cache is full. ' +
+      'Each loss costs a full Fetch, but no records are lost.',
+    routineWhen: 'A session is lost once, after a broker restart or a long pause of the consumer.',
+    action:
+      'If a client opens a new session with each Fetch, upgrade that client. ' +
+      'Otherwise raise max.incremental.fetch.session.cache.slots on the broker.',
   },
   *find({ fetchers, brokers }) {
     for (const atBroker of grouped(fetchers.all(), ({ latest }) => brokers.of(latest.origin.server).id)) {

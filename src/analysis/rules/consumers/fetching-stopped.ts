@@ -20,10 +20,10 @@ import { lagsOfReader, startsIn } from './shared/readers.ts';
 export const fetchingStopped: Rule = {
   code: 'fetching-stopped',
   docs: {
-    what: 'A consumer whose commits are not in the capture stayed connected, but stopped fetching a partition that kept growing.',
+    what: 'A consumer stayed connected, but stopped fetching a partition that kept growing. The capture has no commits of this consumer.',
     routineWhen:
-      'It paused the partition on purpose, has read all that it wanted, or lost the partition to a consumer outside the capture.',
-    action: 'Take a thread dump of the application. If it still fetches other partitions, look for a pause() without a resume().',
+      'The consumer paused the partition on purpose, has read all that it wanted, or lost the partition to a consumer outside the capture.',
+    action: 'Take a thread dump of the application. If the consumer still fetches other partitions, look for a pause() without a resume().',
   },
   causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {

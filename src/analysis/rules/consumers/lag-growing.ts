@@ -35,9 +35,11 @@ interface Reading {
 export const lagGrowing: Rule = {
   code: 'lag-growing',
   docs: {
-    what: 'A group or consumer reads a topic more slowly than it is written, so its lag keeps growing. Lag is taken at each commit, or at each fetch where the capture has no commits.',
-    routineWhen: 'A batch job writes a burst, and the consumers catch up afterwards.',
-    action: 'Speed up the processing or add consumers, up to one for each partition, before retention deletes unread records.',
+    what:
+      'A group or a consumer reads a topic more slowly than the topic is written, so its lag keeps growing. ' +
+      'Lag is measured at each commit, or at each Fetch if the capture has no commits.',
+    routineWhen: 'A batch job writes a burst of records, and the consumers catch up afterwards.',
+    action: 'Speed up the processing, or add consumers up to one for each partition. Do so before retention deletes unread records.',
   },
   causedBy: [
     'consumer-stuck',

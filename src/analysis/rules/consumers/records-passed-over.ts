@@ -24,13 +24,16 @@ interface Jump extends Reset {
 export const recordsPassedOver: Rule = {
   code: 'records-passed-over',
   docs: {
-    what: 'A consumer fetched an offset that the broker does not have (OFFSET_OUT_OF_RANGE). Usually retention deleted records before it read them.',
-    routineWhen: 'The records were purged, or the topic recreated, on purpose.',
+    what:
+      'A consumer fetched an offset that the broker does not have, and got OFFSET_OUT_OF_RANGE. ' +
+      'Usually retention deleted the records before the consumer read them.',
+    routineWhen: 'The records were purged on purpose, or the topic was recreated on purpose.',
     action:
       'Speed up the consumer, or raise the retention if the disks have room. ' +
-      'With auto.offset.reset=latest it also skipped what is left. If it can process records twice, ' +
-      "stop the group and reset that partition's offset to the earliest. " +
-      'An offset beyond the end comes from another cluster or an earlier topic of that name: correct it where the application stores it.',
+      'With auto.offset.reset=latest, the consumer also skipped the records that are left. ' +
+      "If it can process records twice, stop the group and reset that partition's offset to the earliest. " +
+      'An offset beyond the end of the log comes from another cluster, or from an earlier topic of that name. ' +
+      'Correct such an offset where the application stores it.',
   },
   causedBy: ['topic-replaced', 'records-deleted', 'retention-cut'],
   *find(cluster) {

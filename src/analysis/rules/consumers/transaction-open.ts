@@ -31,12 +31,15 @@ interface Blocked {
 export const transactionOpen: Rule = {
   code: 'transaction-open',
   docs: {
-    what: 'An open transaction holds back the last stable offset. Consumers with isolation.level=read_committed get nothing beyond it, whoever wrote it.',
-    routineWhen: 'The producer commits at long intervals by design, as at the checkpoints of a stream processor.',
+    what:
+      'An open transaction holds back the last stable offset of a partition. ' +
+      'Consumers with isolation.level=read_committed get no records beyond that offset, whichever producer wrote them.',
+    routineWhen: 'The producer commits at long intervals by design, such as at the checkpoints of a stream processor.',
     action:
-      "First check that the application can send the transaction's records again: its transaction.timeout.ms, " +
-      'or a restart of the producer, aborts them. If it outlasts transaction.max.timeout.ms, ' +
-      'run kafka-transactions.sh --bootstrap-server BROKER find-hanging --topic TOPIC, and abort only what that lists.',
+      "First check that the application can send the transaction's records again. " +
+      'They are aborted when transaction.timeout.ms expires or the producer restarts. ' +
+      'If the transaction outlasts transaction.max.timeout.ms, run kafka-transactions.sh --bootstrap-server BROKER find-hanging --topic TOPIC. ' +
+      'Abort only the transactions that this command lists.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive'],
   *find(cluster) {
