@@ -2,17 +2,19 @@ import { copyPosition, type PacketPosition, packetNamed } from '../capture/packe
 import type { DiagnosticSink } from '../diagnostics.ts';
 import type { Exchange, KafkaConnection, TrafficSink } from '../kafka/exchange.ts';
 import type { DissectOptions } from './contract.ts';
+import { ProxyLegs } from './proxy-legs.ts';
 
 /**
- * Connections that a capture has twice: before and after a host translated their addresses. Both are printed, but an observer counts one of them: the
+ * Connections that a capture has twice: before and after a host translated their addresses, or a proxy forwarded them. Both are printed, but an observer counts one of them: the
  * first, or whichever the filter lets through.
  */
 export class Twins {
   readonly #options: Pick<DissectOptions, 'filter' | 'observer'>;
+  readonly #legs = new ProxyLegs();
   #exchanges = 0;
   #first: PacketPosition | null = null;
-  /** Of the first exchange, which addresses are one's. */
-  #addresses = '';
+  /** Why the first exchange is there twice. */
+  #reason = '';
 
   constructor(options: Pick<DissectOptions, 'filter' | 'observer'>) {
     this.#options = options;
@@ -32,8 +34,15 @@ export class Twins {
     if (observer === undefined) return null;
     const isNew = (connection: KafkaConnection) => !this.isTold(connection);
     return {
-      request: (connection, apiKey, clientId, first) => isNew(connection) && observer.request(connection, apiKey, clientId, first),
-      call: (call) => isNew(call.connection) && observer.call(call),
+      request: (connection, head, first) => {
+        if (!observer.tellsTwinsApart) this.#legs.began(connection, head);
+        if (isNew(connection)) observer.request(connection, head, first);
+        else if (this.#legs.has(connection)) observer.forwarded?.(connection);
+      },
+      call: (call) => {
+        this.#legs.ended(call);
+        if (isNew(call.connection)) observer.call(call);
+      },
       gap: (connection) => isNew(connection) && observer.gap(connection),
       token: (connection, ...token) => isNew(connection) && observer.token(connection, ...token),
       tlsExpected: (connection, at) => isNew(connection) && observer.tlsExpected?.(connection, at),
@@ -46,11 +55,16 @@ export class Twins {
     const { twin, client, server } = connection;
     if (twin === undefined || this.#exchanges++ > 0) return;
     this.#first = copyPosition(request.first);
+    if (this.#legs.has(connection)) {
+      this.#reason = `on both sides of a proxy: ${twin.server} forwards to ${server}`;
+      return;
+    }
     const addresses = [
       ...(twin.client === client ? [] : [`${twin.client} and ${client} are one client`]),
       ...(twin.server === server ? [] : [`${twin.server} and ${server} are one server`]),
     ];
-    this.#addresses = addresses.join(', ') || `${client} → ${server} has two sets of sequence numbers`;
+    const translation = addresses.join(', ') || `${client} → ${server} has two sets of sequence numbers`;
+    this.#reason = `before and after address translation (NAT): ${translation}`;
   }
 
   /** Says how many exchanges were there twice. */
@@ -58,7 +72,7 @@ export class Twins {
     if (this.#first === null) return;
     diagnostics.report({
       code: 'exchanges-translated',
-      message: `${this.#exchanges} exchanges are there twice, before and after address translation (NAT): ${this.#addresses}`,
+      message: `${this.#exchanges} exchanges are there twice, ${this.#reason}`,
       ...packetNamed(this.#first),
     });
   }

@@ -16,8 +16,8 @@ export interface KafkaConnection extends ConnectionName {
   readonly proxiedFor?: string;
   /** Bytes of that header. */
   readonly headerBytes?: number;
-  /** The same connection at the other side of a translation of addresses (NAT): the capture has all of it twice, and this is the second time. */
-  readonly twin?: ConnectionName;
+  /** The same connection at the other side of a translation of addresses (NAT) or of a TCP proxy: the capture has all of it twice, and this is the second time. */
+  twin?: ConnectionName;
   /** The capture holds the connection's beginning (SYN). */
   readonly fromStart: boolean;
   /** The first packet of that handshake. */
@@ -142,10 +142,19 @@ export interface Call {
   readonly reason: Reason | null;
 }
 
+/** What the first bytes of a request say. */
+export interface RequestHead {
+  readonly apiKey: number;
+  readonly correlationId: number;
+  readonly clientId: Uint8Array | null;
+  /** Of the whole frame, with its size prefix. */
+  readonly bytes: number;
+}
+
 /** Takes the requests of all APIs as they are answered or given up, and what isn't Kafka. */
 export interface TrafficSink {
-  /** A request begins. `clientId` may be kept, `first` is borrowed. */
-  request(connection: KafkaConnection, apiKey: number, clientId: Uint8Array | null, first: PacketPosition): void;
+  /** A request begins. `head` and `first` are borrowed, but the head's `clientId` may be kept. */
+  request(connection: KafkaConnection, head: RequestHead, first: PacketPosition): void;
   /** A request was answered or given up. Comes before the exchange of an API that was asked for. */
   call(call: Call): void;
   /** Bytes of a connection are missing: requests, tokens or answers may be among them. */

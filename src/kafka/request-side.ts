@@ -155,7 +155,7 @@ export class RequestSide extends ConversationSide {
       isUnanswered: isUnanswered(bytes, start, available),
     };
     this.#request = request;
-    conversation.options.traffic?.request(conversation.connection, apiKey, request.clientId, frame.first);
+    conversation.options.traffic?.request(conversation.connection, request, frame.first);
     if (!request.isUnanswered) conversation.sent(request);
     if (apiKey === SASL_HANDSHAKE && apiVersion === 0) conversation.expectTokens();
     return request;

@@ -70,6 +70,8 @@ export class Network {
   );
   /** Streams with a TLS alert that could be read. */
   readonly alerted = new BoundedMap<number, true>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
+  /** Streams on which a proxy repeats the requests of another one. */
+  readonly forwarded = new BoundedMap<number, true>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
   readonly #paths = new BoundedMap<string, PathUse>(new Limits(), '', MAX_PATHS);
   #listedText = 0;
 

@@ -2,7 +2,7 @@ import { copyPosition, type PacketPosition } from '../../capture/packet.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { TrafficObserver } from '../../dissection/contract.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import type { Call, Closing, KafkaConnection } from '../../kafka/exchange.ts';
+import type { Call, Closing, KafkaConnection, RequestHead } from '../../kafka/exchange.ts';
 import type { ForeignProtocol } from '../../kafka/foreign-protocol.ts';
 import type { SummaryRecord } from '../../printed/records.ts';
 import { parseIsoTime } from '../../printed/time.ts';
@@ -70,7 +70,7 @@ export class ClusterReader implements TrafficObserver {
     this.#scope.start = start;
   }
 
-  request(connection: KafkaConnection, apiKey: number, clientId: Uint8Array | null, first: PacketPosition): void {
+  request(connection: KafkaConnection, { apiKey, clientId }: RequestHead, first: PacketPosition): void {
     const session = this.#sessions.of(connection);
     if (!session.hasRequest && !connection.fromStart) this.#cluster.connections.withoutBeginning++;
     session.hasRequest = true;
@@ -100,6 +100,10 @@ export class ClusterReader implements TrafficObserver {
     const isChosen = this.#matcher?.choose(exchange) ?? true;
     this.#hooksOf(connection).exchange(exchange);
     this.#matcher?.tally(exchange, isChosen);
+  }
+
+  forwarded({ stream }: KafkaConnection): void {
+    this.#cluster.network.forwarded.set(stream, true);
   }
 
   gap(connection: KafkaConnection): void {

@@ -95,7 +95,7 @@ function networkClients(tracer: Tracer, cluster: Cluster): Iterable<Client> {
   for (const entry of networkEntries(
     cluster,
     Array.from(tracer.alerts.values(), (each) => resolved(cluster, each)),
-    (stream) => clientByStream[stream] !== undefined,
+    (stream) => clientByStream[stream] !== undefined || cluster.network.forwarded.has(stream),
   )) {
     const { stream, client, server, first, last, folding } = entry;
     if (stoppedAt !== null && isAfter(first, stoppedAt)) break;

@@ -84,8 +84,8 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'Nothing.',
   },
   'exchanges-translated': {
-    what: 'The capture has the same exchanges before and after NAT.',
-    routineWhen: 'It was taken with -i any on a Docker or Kubernetes host.',
+    what: 'The capture has the same exchanges before and after NAT, or on both sides of a TCP proxy.',
+    routineWhen: 'It was taken with -i any on a Docker or Kubernetes host, or on a load balancer.',
     action: 'Choose one address with --server. summary, timeline and diff count them once.',
   },
   'connection-evicted': {

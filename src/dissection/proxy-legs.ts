@@ -1,0 +1,73 @@
+import type { Call, KafkaConnection, RequestHead } from '../kafka/exchange.ts';
+import { hostOf } from '../printed/address.ts';
+import { utf8Text } from '../wire/text.ts';
+
+/** So many of a connection's first requests are compared. Where all match, the rest is taken to match too. */
+const COMPARED = 8;
+/** A capture that begins late may show a few more requests on the client's leg, which the proxy had already forwarded. */
+const REMEMBERED = 2 * COMPARED;
+/** Requests in flight that are remembered at a time. A proxy forwards a request within milliseconds. */
+const MAX_IN_FLIGHT = 256;
+
+interface InFlight extends RequestHead {
+  readonly connection: KafkaConnection;
+}
+
+/**
+ * Finds the connections from a TCP proxy to a broker whose other leg, from the client to the proxy, is in the capture too. Such a connection
+ * repeats the requests of that leg while they wait for their responses there.
+ */
+export class ProxyLegs {
+  readonly #requests = new WeakMap<KafkaConnection, number>();
+  readonly #forwarded = new WeakSet<KafkaConnection>();
+  readonly #inFlight: InFlight[] = [];
+
+  /** Whether a connection is a proxy's leg to the broker, as far as its requests have shown. */
+  has(connection: KafkaConnection): boolean {
+    return this.#forwarded.has(connection);
+  }
+
+  /** Makes the client's leg the `twin` of a connection that repeats it, and takes that back at a request that doesn't. */
+  began(connection: KafkaConnection, head: RequestHead): void {
+    const earlier = this.#requests.get(connection) ?? 0;
+    if (earlier >= REMEMBERED || (connection.twin !== undefined && !this.has(connection))) return;
+    this.#requests.set(connection, earlier + 1);
+    // The client may have sent the first request before the capture began.
+    const isUndecided = this.has(connection) ? earlier < COMPARED : earlier < (connection.fromStart ? 1 : 2);
+    if (isUndecided) this.#compare(connection, head);
+    if (this.has(connection)) return;
+    const { apiKey, correlationId, bytes, clientId } = head;
+    if (this.#inFlight.push({ connection, apiKey, correlationId, bytes, clientId }) > MAX_IN_FLIGHT) this.#inFlight.shift();
+  }
+
+  ended({ connection, apiKey, requestBytes, response }: Call): void {
+    // A Produce with acks=0 ends before the proxy has forwarded it.
+    if (response === null || this.#inFlight.length === 0) return;
+    const index = this.#inFlight.findIndex(
+      (each) => each.connection === connection && each.apiKey === apiKey && each.bytes === requestBytes,
+    );
+    if (index >= 0) this.#inFlight.splice(index, 1);
+  }
+
+  #compare(connection: KafkaConnection, head: RequestHead): void {
+    const original = this.#inFlight.find((other) => isSameRequest(other, head) && forwards(connection, other.connection));
+    if (original !== undefined) {
+      const { stream, client, server } = original.connection;
+      connection.twin = { stream, client, server };
+      this.#forwarded.add(connection);
+    } else if (this.#forwarded.delete(connection)) delete connection.twin;
+  }
+}
+
+function isSameRequest(one: RequestHead, other: RequestHead): boolean {
+  if (one.correlationId !== other.correlationId || one.apiKey !== other.apiKey || one.bytes !== other.bytes) return false;
+  return one.clientId === null || other.clientId === null
+    ? one.clientId === other.clientId
+    : utf8Text(one.clientId) === utf8Text(other.clientId);
+}
+
+/** A PROXY header names the client's leg. Without one, the proxy must send from the address that the client connected to, on another host. */
+function forwards({ client, proxiedFor }: KafkaConnection, original: KafkaConnection): boolean {
+  if (proxiedFor !== undefined) return proxiedFor === original.client;
+  return hostOf(client) === hostOf(original.server) && hostOf(client) !== hostOf(original.client);
+}
