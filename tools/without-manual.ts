@@ -1,7 +1,7 @@
 import type { Plugin } from 'rolldown';
 import { Visitor } from 'rolldown/utils';
 
-const RULE_TEXTS = new Set(['what', 'routineWhen']);
+const RULE_TEXTS = new Set(['title', 'what', 'routineWhen']);
 const ERROR_KINDS = new Set(['success', 'retriable', 'failure']);
 
 /**

@@ -39,6 +39,7 @@ export interface Claim {
 }
 
 export interface OverviewFinding extends Claim, Pick<FindingRow, 'code' | 'severity' | 'see'> {
+  readonly title: string;
   readonly id: string;
   readonly causedBy: string | null;
   readonly span: TimeSpan | null;

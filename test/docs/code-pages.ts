@@ -8,7 +8,7 @@ export const codePages: Readonly<Record<string, string>> = {
   'docs/findings.md': page(
     'Findings',
     'What `kafka-dissect summary` looks for. [Output](output.md#findings) explains their severity and order.',
-    rules.map(({ code, docs }) => [`\`${code}\``, docs]),
+    rules.map(({ code, docs }) => [`\`${code}\`<br>${docs.title}`, docs]),
   ),
   'docs/diagnostics.md': page(
     'Diagnostics',

@@ -70,7 +70,7 @@ function FindingList({ findings, opened }: FindingListProps) {
 
 function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; readonly isOpened: boolean }) {
   const { report, view, browser, axis, highlight } = usePage();
-  const { id, causedBy, severity, text, span, at, see, action } = finding;
+  const { id, causedBy, severity, title, text, span, at, see, action } = finding;
   const chain = withSymptoms(finding, report.findings);
   const isChosen = view.finding === id;
   const isOpen = browser === null || isOpened || chain.some((each) => each.id === view.finding);
@@ -84,8 +84,11 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
         aria-expanded={isOpen}
         onClick={() => browser?.setView({ finding: isChosen ? (causedBy ?? NONE) : id })}
       >
-        <span class="severity">{causedBy === null ? severity : 'symptom'}</span> <bdi>{text}</bdi>
+        <span class="severity">{causedBy === null ? severity : 'symptom'}</span> <bdi>{title}</bdi>
       </button>
+      <p class="details">
+        <bdi>{text}</bdi>
+      </p>
       <p class="facts">
         {span && <span>{spanText(span)}</span>}
         {chain.length > 1 && <span>{many(chain.length - 1, 'symptom')}</span>}

@@ -28,6 +28,7 @@ function findingOf(canvas: Canvas, { linked: { rule, finding }, wording, row }: 
     code,
     severity,
     see,
+    title: canvas.text(wording.title),
     text: canvas.text(wording.text),
     at: at && { capture: at.capture, number: at.number },
     span: start === null ? null : { start, end: Math.max(start, end ?? start) },
