@@ -33,9 +33,6 @@ export class HeldStream implements StreamSink {
     this.#held.push((sink) => sink.gap(direction, length, cause, at));
   }
 
-  skip(): void {}
-  missing(): void {}
-
   suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
     const at = copyPosition(position);
     this.#held.push((sink) => sink.suspect(direction, suspicion, length, at));

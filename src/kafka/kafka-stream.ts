@@ -200,15 +200,6 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (direction !== sides.client) conversation.turns.forget();
   }
 
-  skip(direction: Direction, length: number): void {
-    if (this.#sides !== null) framedOf(this.#sides, direction).splitter.skip(length);
-    else this.#undecided?.gap(direction, length);
-  }
-
-  missing(direction: Direction, length: number, before: number, position: PacketPosition): void {
-    if (!this.ignoring) this.#report('gap', direction, length, position, before);
-  }
-
   suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
     if (!this.ignoring) this.#report(suspicion, direction, length, position);
   }
@@ -357,9 +348,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     return sides === null ? (this.#undecided?.passed(direction) ?? 0) : framedOf(sides, direction).splitter.passed;
   }
 
-  /** `before`: bytes from there to the next one of the direction. */
-  #report(what: Suspicion | GapCause, direction: Direction, bytes: number, position: PacketPosition, before = 0): void {
-    const passed = this.#passed(direction);
+  #report(what: Suspicion | GapCause, direction: Direction, bytes: number, position: PacketPosition): void {
     const { code, message } = reports[what];
     const client = this.#sides?.client ?? null;
     const side: Side | null = client === null ? null : direction === client ? 'client' : 'server';
@@ -370,7 +359,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       stream: this.#tcp.stream,
       connection: `${this.#tcp.endpoint(direction)} → ${this.#tcp.endpoint((1 - direction) as Direction)}`,
       ...(side === null ? {} : { side }),
-      streamOffset: passed - before,
+      streamOffset: this.#passed(direction),
       bytes,
     });
   }

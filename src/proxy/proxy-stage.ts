@@ -94,14 +94,6 @@ class FirstBytes implements StreamSink {
     this.#passOn().gap(direction, length, cause, position);
   }
 
-  skip(direction: Direction, length: number): void {
-    this.#passOn().skip(direction, length);
-  }
-
-  missing(direction: Direction, length: number, before: number, position: PacketPosition): void {
-    this.#passOn().missing(direction, length, before, position);
-  }
-
   suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
     this.#passOn().suspect(direction, suspicion, length, position);
   }

@@ -54,8 +54,6 @@ export class Connection implements TcpConnection {
   lastUsed = 0;
   /** What the reassembler last counted of {@link heldBytes}. */
   countedBytes = 0;
-  /** The reassembler looks at it now and then. */
-  isWatched = false;
   /** What its first segment had opened before, between other endpoints. */
   openedBefore: Connection | null = null;
   /** The stream number that its handshake took when it came again after its end; null where it didn't. */
@@ -236,11 +234,6 @@ export class Connection implements TcpConnection {
     return this.#delivery.waiting;
   }
 
-  /** Something is held, or was skipped and may still come. */
-  get unsettled(): boolean {
-    return this.#delivery.waiting || this.#delivery.hasSkipped;
-  }
-
   /** See {@link StreamSink.hasOpen}. */
   hasOpen(isAsked: PositionTest): boolean {
     return this.#delivery.hasOpen(isAsked);
@@ -286,10 +279,10 @@ export class Connection implements TcpConnection {
       segment.end - segment.start === segment.payloadLength &&
       other.open &&
       seqLe(segment.ack, other.next) &&
-      (isNext || this.#skipsTo(segment, half, direction))
+      isNext
     ) {
       this.#inOrder(segment, half, other, direction);
-      if (half.heldBytes === 0 && other.heldBytes === 0) return !isNext;
+      if (half.heldBytes === 0 && other.heldBytes === 0) return false;
       delivery.pump(segment.packet, this.#packets);
       return true;
     }
@@ -334,20 +327,6 @@ export class Connection implements TcpConnection {
       if (isWanted) delivery.passWanted(direction, segment.bytes, segment.start, segment.end, segment.packet, segment.payloadSum());
       else if (length > 0) delivery.passUnwanted(direction, segment.bytes, segment.start, segment.end, segment.packet);
     }
-  }
-
-  /**
-   * Passes over a hole before a segment, if it lies in a frame that nobody asked for: whether the bytes come late or never changes nothing but the
-   * account of what is missing. Else a capture that lost one packet in a hundred would have most of the others held
-   * and copied: `npm run bench -- --only lossy`.
-   */
-  #skipsTo(segment: Segment, half: HalfStream, direction: Direction): boolean {
-    const delivery = this.#delivery;
-    const bytes = seqDiff(segment.seq, half.next);
-    if (bytes <= 0 || segment.payloadLength === 0 || half.learning || !delivery.canSkip(direction, bytes)) return false;
-    if (this.#isDamaged(segment, half)) return false;
-    delivery.skip(direction, bytes, segment.packet, this.#packets);
-    return true;
   }
 
   #irregular(segment: Segment, direction: Direction): void {
@@ -584,7 +563,6 @@ export class Connection implements TcpConnection {
       this.#delivery.openSink().suspect(direction, 'late', late, segment.packet);
     }
     if (damaged && seqLe(end, half.next)) this.#delivery.openSink().suspect(direction, 'damaged-copy', length, segment.packet);
-    if (!damaged && half.skipped !== null) half.skipped.fill(seq, until);
     // One byte before the next one is a keep-alive's (RFC 9293, section 3.8.4), of any value.
     if (damaged || length === 1 || captured !== length || half.passed === null) return;
     const sum = half.passed.recall(seq, length);
@@ -605,15 +583,14 @@ export class Connection implements TcpConnection {
 
   #hold(segment: Segment, seq: number, damaged: boolean, direction: Direction): void {
     const half = this.#delivery.half(direction);
-    const bytes = half.heldContent.copy(segment.bytes, segment.start, segment.end);
+    const bytes = new Uint8Array(segment.bytes.subarray(segment.start, segment.end));
     if (half.hold(new HeldSegment(segment, seq, bytes, damaged, this.#packets)))
       this.#delivery.openSink().suspect(direction, 'conflict', segment.payloadLength, segment.packet);
   }
 
-  /** See {@link Delivery.pump} and {@link Delivery.settle}. */
+  /** See {@link Delivery.pump}. */
   pump(now: PacketPosition): void {
     this.#delivery.pump(now, this.#packets);
-    this.#delivery.settle(now, this.#packets);
   }
 
   /** See {@link Delivery.makeRoom}. */

@@ -1,5 +1,5 @@
-import { copyPosition, nanosBetween, type PacketPosition } from '../capture/packet.ts';
-import { MAX_SKIPPED_HOLES, WAIT_NANOS, WAIT_NANOS_ALONE, WAIT_NANOS_UNSEEN, WAIT_PACKETS, WAIT_PACKETS_ALONE } from '../limits.ts';
+import { nanosBetween, type PacketPosition } from '../capture/packet.ts';
+import { WAIT_NANOS, WAIT_NANOS_ALONE, WAIT_NANOS_UNSEEN, WAIT_PACKETS, WAIT_PACKETS_ALONE } from '../limits.ts';
 import { internetSum } from '../wire/checksum.ts';
 import type { TcpAnalysis } from './account/tcp-analysis.ts';
 import { GivenUpRanges } from './given-up-ranges.ts';
@@ -7,7 +7,6 @@ import { HalfStream } from './half-stream.ts';
 import type { HeldSegment } from './held-segment.ts';
 import { PassedSegments } from './passed-segments.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt, seqMin } from './seq.ts';
-import { SkippedHoles } from './skipped-holes.ts';
 import type { CloseCause, Direction, GapCause, PositionTest, StreamSink, StreamSinkFactory, TcpConnection } from './stream-sink.ts';
 
 type Connection = TcpConnection & { readonly analysis: TcpAnalysis | null };
@@ -116,8 +115,6 @@ export class Delivery {
   }
 
   close(cause: CloseCause): void {
-    this.#settle(0, null, 0);
-    this.#settle(1, null, 0);
     this.closed = true;
     this.dropAll();
     this.#wasIgnored = this.sink?.ignoring === true;
@@ -130,67 +127,6 @@ export class Delivery {
   dropAll(): void {
     this.#first.dropAll();
     this.#second.dropAll();
-  }
-
-  /** Something was skipped that may still come. */
-  get hasSkipped(): boolean {
-    return hasSkipped(this.#first) || hasSkipped(this.#second);
-  }
-
-  /**
-   * Nobody looks at the next `bytes` bytes of a direction. Where a frame ends with them, they must have been acknowledged besides: its end would
-   * be known if they came, so they had better be lost.
-   */
-  canSkip(direction: Direction, bytes: number): boolean {
-    const { sink } = this;
-    if (sink === null || sink.wants(direction, bytes)) return false;
-    const half = this.half(direction);
-    return !sink.wants(direction, bytes + 1) || (half.ackSeen && seqGe(half.acked, seqAdd(half.next, bytes)));
-  }
-
-  /** Passes over the next `bytes` bytes, which aren't there. See {@link canSkip}. */
-  skip(direction: Direction, bytes: number, position: PacketPosition, arrival: number): void {
-    const half = this.half(direction);
-    half.skipped ??= new SkippedHoles();
-    this.#settle(direction, position, arrival);
-    if (half.skipped.count === MAX_SKIPPED_HOLES) this.#giveUpSkipped(direction, half.skipped);
-    const from = half.next;
-    half.advanceTo(seqAdd(from, bytes));
-    half.holeAcked = null;
-    half.skipped.add({ from, to: half.next, position: copyPosition(position), arrival });
-    this.openSink().skip(direction, bytes);
-  }
-
-  /** Says what of the skipped bytes was waited for long enough. */
-  settle(now: PacketPosition, arrival: number): void {
-    this.#settle(0, now, arrival);
-    this.#settle(1, now, arrival);
-  }
-
-  /** `now` is null at the end: nothing more comes. */
-  #settle(direction: Direction, now: PacketPosition | null, arrival: number): void {
-    const half = this.half(direction);
-    const { skipped } = half;
-    if (skipped === null) return;
-    for (let hole = skipped.oldest; hole !== null; hole = skipped.oldest) {
-      if (now !== null) {
-        // As with a hole that is waited for: what wasn't acknowledged will be sent again.
-        const isAcked = half.ackSeen && seqGe(half.acked, hole.to);
-        if ((!isAcked && this.#maySendAgain(direction)) || !this.#isLong(hole.position, hole.arrival, now, arrival)) return;
-      }
-      this.#giveUpSkipped(direction, skipped);
-    }
-  }
-
-  #giveUpSkipped(direction: Direction, skipped: SkippedHoles): void {
-    const half = this.half(direction);
-    const hole = skipped.oldest;
-    if (hole === null) return;
-    skipped.dropOldest();
-    half.givenUp ??= new GivenUpRanges();
-    half.givenUp.add(hole.from, hole.to);
-    this.#connection.analysis?.gap(direction, hole.from, seqDiff(hole.to, hole.from));
-    this.openSink().missing(direction, seqDiff(hole.to, hole.from), seqDiff(half.next, hole.from), hole.position);
   }
 
   /** Passes bytes on that the sink wants, and remembers them by their sum. */
@@ -218,19 +154,9 @@ export class Delivery {
     if (half.held.length === 0 || (!half.open && !this.#start(half))) return false;
     this.#dropOver(direction);
     const segment = half.take(false);
-    if (segment === null) return this.#skipHeld(half, direction);
+    if (segment === null) return false;
     if (!this.#isCaused(segment, direction)) return false;
     this.#pass(segment, direction, segment.end);
-    return true;
-  }
-
-  /** Passes over a hole between held segments, if it can be. */
-  #skipHeld(half: HalfStream, direction: Direction): boolean {
-    const ahead = half.firstIntactAhead;
-    if (ahead === null) return false;
-    const bytes = seqDiff(ahead.seq, half.next);
-    if (!this.canSkip(direction, bytes)) return false;
-    this.skip(direction, bytes, ahead.position, ahead.arrival);
     return true;
   }
 
@@ -480,10 +406,6 @@ export class Delivery {
     if (missing > 1) this.#passGap(direction, until, 'gap', position);
     else if (missing === 1) half.advanceTo(until);
   }
-}
-
-function hasSkipped(half: HalfStream): boolean {
-  return half.skipped !== null && half.skipped.count > 0;
 }
 
 function firstIntact(half: HalfStream): HeldSegment | null {

@@ -2,11 +2,9 @@ import type { PacketPosition } from '../capture/packet.ts';
 import { MAX_HELD_BYTES } from '../limits.ts';
 import { Checksum, MAX_WINDOW_BYTES } from '../net/segment.ts';
 import type { GivenUpRanges } from './given-up-ranges.ts';
-import { HeldBytes } from './held-bytes.ts';
 import type { HeldSegment } from './held-segment.ts';
 import type { PassedSegments } from './passed-segments.ts';
 import { seqAdd, seqDiff, seqGt, seqLt, seqMax } from './seq.ts';
-import type { SkippedHoles } from './skipped-holes.ts';
 
 /** Checksums looked at before a direction's are believed to say something, or nothing. */
 const CHECKSUMS_TO_LEARN = 8;
@@ -48,7 +46,6 @@ export class HalfStream {
   #checksumsSeen = 0;
   /** Null until something was passed on, was skipped, or given up. */
   passed: PassedSegments | null = null;
-  skipped: SkippedHoles | null = null;
   givenUp: GivenUpRanges | null = null;
   /** Sequence number of the first byte that is passed on, once open. */
   first = 0;
@@ -69,8 +66,6 @@ export class HalfStream {
   dataSeen = false;
   /** Held segments by sequence number, then arrival. */
   readonly held: HeldSegment[] = [];
-  /** Where their bytes are. */
-  readonly heldContent = new HeldBytes();
   /** Since when the hole before the held segments is acknowledged: packets of the connection, and the packet; null while it isn't. */
   holeAckedArrival = 0;
   holeAcked: PacketPosition | null = null;
@@ -262,7 +257,6 @@ export class HalfStream {
 
   #nothingHeld(): void {
     this.holeAcked = null;
-    this.heldContent.clear();
   }
 
   /** The first intact segment held behind `next`; null where there is none. */

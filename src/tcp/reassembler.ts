@@ -261,7 +261,7 @@ export class Reassembler implements SegmentSink {
 
   /** Counts what a segment changed; most of what is watched only waits for skipped bytes, which aren't held. */
   #settle(connection: Connection, position: PacketPosition, direction: Direction): void {
-    if (connection.waiting || connection.countedBytes > 0 || connection.unsettled !== connection.isWatched) this.#limitHeld(connection);
+    if (connection.waiting || connection.countedBytes > 0) this.#limitHeld(connection);
     if (connection.bytesAfterEnd > 0) this.#reportAfterEnd(connection, position, direction);
     if (connection.closed) this.#remember(connection);
   }
@@ -282,8 +282,7 @@ export class Reassembler implements SegmentSink {
   #count(connection: Connection): void {
     this.#heldBytes += connection.heldBytes - connection.countedBytes;
     connection.countedBytes = connection.heldBytes;
-    connection.isWatched = connection.unsettled;
-    if (connection.isWatched) this.#waiting.add(connection);
+    if (connection.waiting) this.#waiting.add(connection);
     else this.#waiting.delete(connection);
   }
 

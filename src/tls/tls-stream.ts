@@ -122,10 +122,6 @@ export class TlsStream implements StreamSink {
     if (!this.ignoring) this.#splitters[direction].gap(length, cause, position);
   }
 
-  /** All bytes are wanted as long as any are: none are skipped. */
-  skip(): void {}
-  missing(): void {}
-
   suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
     this.#inner?.suspect(direction, suspicion, length, position);
   }

@@ -68,8 +68,6 @@ class Counter implements StreamSink {
     this.bytes += end - start;
   }
   gap(): void {}
-  skip(): void {}
-  missing(): void {}
   suspect(): void {}
   hasOpen(): boolean {
     return false;

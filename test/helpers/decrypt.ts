@@ -30,8 +30,6 @@ export function decrypt(pieces: Iterable<Piece>, keyLog: string, beginsWhole = t
       parts[direction].push(Buffer.concat([parts[direction].pop() ?? Buffer.alloc(0), bytes.subarray(start, end)]));
     },
     gap: (direction) => parts[direction].push(Buffer.alloc(0)),
-    skip() {},
-    missing() {},
     suspect() {},
     hasOpen: () => false,
     end() {},

@@ -30,7 +30,7 @@ export interface TableOptions {
  * (wrong checksum), `t=N` (seconds; without it a millisecond after the row before), `port=N` (another client), `host=N` (another address of the server), `file=N`, `isn=N` (changes the
  * sender's ISN from here on).
  *
- * What comes out: `>abc` bytes in one row a run, `>gap 3`, `>skip 3`, `>missing 3 of 9` (which were skipped 9 bytes ago), `>snaplen 3`, `>conflict 3`, `>end`, `closed`, each led by `#stream` where it isn't 0.
+ * What comes out: `>abc` bytes in one row a run, `>gap 3`, `>snaplen 3`, `>conflict 3`, `>end`, `closed`, each led by `#stream` where it isn't 0.
  */
 export function reassemble(rows: readonly string[], options: TableOptions = {}): string[] {
   return run(rows, options).events;
@@ -110,11 +110,6 @@ class Recorder {
         note(`${side(direction)}${cause} ${length}`, position.number);
       },
       suspect: (direction, finding, length, position) => note(`${side(direction)}${finding} ${length}`, position.number),
-      skip: (direction, length) => {
-        count(direction, length);
-        note(`${side(direction)}skip ${length}`, 0);
-      },
-      missing: (direction, length, before, position) => note(`${side(direction)}missing ${length} of ${before}`, position.number),
       wants: (direction, length) => {
         const { wanted, wants } = this.#options;
         const at = come[direction] ?? 0;

@@ -111,21 +111,6 @@ const ofDissect: Excesses = {
       }),
     LATE,
   ],
-  MAX_SKIPPED_HOLES: [
-    (limit) =>
-      longCapture((capture) => {
-        const head = Buffer.concat([request(100, 0, 2), Buffer.alloc(100)]);
-        head.writeInt32BE(1 << 20);
-        const link = exchange(capture.link().open()).send(0, head);
-        const firstHole = link.next[0];
-        for (const _ of range(limit + 1)) {
-          link.next[0] += 2;
-          link.send(0, Buffer.alloc(2));
-        }
-        link.sendAt(0, firstHole, Buffer.alloc(2));
-      }),
-    LATE,
-  ],
   MAX_EVICTED_CONNECTIONS: [
     (limit) =>
       longCapture((capture) => {

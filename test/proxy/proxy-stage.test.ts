@@ -75,8 +75,6 @@ function pass(pieces: readonly Uint8Array[], opener: Direction | null = 0) {
       said[direction] = concat(said[direction], bytes.subarray(start, end));
     },
     gap() {},
-    skip() {},
-    missing() {},
     suspect() {},
     hasOpen: () => false,
     end() {},

@@ -13,8 +13,6 @@ const ignoring: StreamSink = {
   ignoring: true,
   data: no,
   gap: no,
-  skip: no,
-  missing: no,
   suspect: no,
   wants: no,
   end: no,

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { MAX_SKIPPED_HOLES, WAIT_NANOS, WAIT_NANOS_ALONE, WAIT_NANOS_UNSEEN, WAIT_PACKETS, WAIT_PACKETS_ALONE } from '../../src/limits.ts';
+import { WAIT_NANOS, WAIT_NANOS_ALONE, WAIT_NANOS_UNSEEN, WAIT_PACKETS, WAIT_PACKETS_ALONE } from '../../src/limits.ts';
 import { run } from '../helpers/segment-table.ts';
 
 /** Three bytes are missing, and acknowledged at second 1. */
@@ -25,18 +25,6 @@ for (const { packets, seconds, givenUp } of [
 ]) {
   test(`after ${packets} packets and ${seconds} seconds an acknowledged hole is ${givenUp ? 'given up' : 'waited for'}`, (t) => {
     t.is(isGivenUp(packets, seconds), givenUp);
-  });
-}
-
-for (const { holes, givenUp } of [
-  { holes: MAX_SKIPPED_HOLES - 1, givenUp: 0 },
-  { holes: MAX_SKIPPED_HOLES, givenUp: 0 },
-  { holes: MAX_SKIPPED_HOLES + 1, givenUp: 1 },
-]) {
-  test(`of ${holes} holes in what nobody looks at ${givenUp} are given up`, (t) => {
-    const rows = Array.from({ length: holes }, (_, i) => `> ${3 + 2 * i} x`);
-    const { events, openAtEnd } = run(['> 0 SYN', '< 0 SYN', '> 1 x', ...rows], { wants: false });
-    t.is(events.slice(0, openAtEnd).filter((event) => event.startsWith('>missing')).length, givenUp);
   });
 }
 

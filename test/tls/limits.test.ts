@@ -30,8 +30,6 @@ function waitingStage(): { stage: TlsStage; secrets: SecretStore; passed: () => 
       ignoring: false,
       wants: () => true,
       gap: nothing,
-      skip: nothing,
-      missing: nothing,
       suspect: nothing,
       hasOpen: () => false,
       end: nothing,
