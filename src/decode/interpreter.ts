@@ -133,12 +133,7 @@ export class Interpreter {
     }
     const index = this.open(node, start, 0);
     if (index === FAILED) return FAILED;
-    const { fields } = node;
-    for (let i = 0; i < fields.length; i++) {
-      i = this.plainFields(fields, i, at);
-      at = this.next;
-      if (i === fields.length) break;
-      const field = fields[i] as PlanNode;
+    for (const field of node.fields) {
       at = this.field(field, at);
       if (at === FAILED) {
         this.failIn(field.jsonName);
@@ -146,32 +141,6 @@ export class Interpreter {
       }
     }
     return this.close(index, at);
-  }
-
-  /**
-   * Most fields have a fixed size or are empty tag sections: `npm run bench -- --only chatty`. Writes a run of them from `fields[from]` on, and returns
-   * the index of the first other one; `next` is behind them.
-   */
-  private plainFields(fields: readonly PlanNode[], from: number, start: number): number {
-    const { bytes, origin, end, tape } = this;
-    let entry = this.tapeLength;
-    let at = start;
-    let i = from;
-    for (; i < fields.length && entry < tape.length; i++, entry += WORDS) {
-      const field = fields[i] as PlanNode;
-      const { size } = field;
-      const behind = at + (size || 1);
-      if (behind > end || (size === 0 && (field.kind !== TAGS || bytes[at] !== 0))) break;
-      tape[entry] = field.id;
-      tape[entry + START] = at - origin;
-      tape[entry + END] = behind - origin;
-      tape[entry + AUX] = size === 0 ? 0 : this.fixedValue(field, at);
-      tape[entry + NEXT] = entry + WORDS;
-      at = behind;
-    }
-    this.tapeLength = entry;
-    this.next = at;
-    return i;
   }
 
   protected array(node: PlanNode, start: number): number {

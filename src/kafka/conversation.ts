@@ -1,13 +1,10 @@
 import { copyPosition, nanosBetween, type PacketPosition, packetNamed } from '../capture/packet.ts';
 import type { Diagnostic, DiagnosticSink, Side } from '../diagnostics.ts';
 import { MAX_KEPT_BYTES, MAX_PENDING_BYTES, MAX_PENDING_REQUESTS } from '../limits.ts';
-import { recordApis } from '../schema/api-keys.ts';
 import type { ScanStep } from '../schema/scan-steps.ts';
 import type { MessageSide } from '../schema/schemas.ts';
 import type { CloseCause, Direction, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
-import type { ClientIds } from './client-ids.ts';
 import type { Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
-import type { FrameCopies } from './frame-copies.ts';
 import type { FrameOracle } from './frame-finder.ts';
 import type { FrameFacts } from './frame-splitter.ts';
 import type { Keeper, KeptBytes } from './kept-bytes.ts';
@@ -52,8 +49,6 @@ export class Conversation implements Keeper {
   readonly turns = new Turns();
   readonly options: KafkaOptions;
   readonly counts: FrameCounts;
-  readonly clientIds: ClientIds;
-  readonly frames: FrameCopies;
   /** SaslHandshake 0 was sent: tokens follow, of any content and size, at least until the server has answered one. */
   tokensFollow = false;
   /** One was answered, or bytes may be missing: what looks like a request is one. */
@@ -85,8 +80,6 @@ export class Conversation implements Keeper {
     this.#tcp = tcp;
     this.#client = client;
     this.#kept = kept;
-    this.clientIds = kept.clientIds;
-    this.frames = kept.frames;
     this.connection = connection;
     this.options = options;
     this.counts = counts;
@@ -162,10 +155,7 @@ export class Conversation implements Keeper {
     if (frame === null) return;
     this.#count();
     if (request.frame === null) request.response = frame;
-    else {
-      this.#emit(request, request.frame, frame, null, waited);
-      if (recordApis.has(request.apiKey)) this.frames.release(request.frame.bytes);
-    }
+    else this.#emit(request, request.frame, frame, null, waited);
   }
 
   get keptBytes(): number {

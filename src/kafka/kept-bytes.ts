@@ -1,5 +1,3 @@
-import { ClientIds } from './client-ids.ts';
-import { FrameCopies } from './frame-copies.ts';
 import { SpareBuffers } from './spare-buffers.ts';
 
 /** Smaller changes of a keeper's memory aren't worth counting one by one. */
@@ -17,8 +15,6 @@ export interface Keeper {
 export class KeptBytes {
   /** Where keepers take memory from, and give it back. */
   readonly spare = new SpareBuffers();
-  readonly frames = new FrameCopies();
-  readonly clientIds = new ClientIds();
   readonly #limit: number;
   /** What each takes, the one silent for longest first. */
   readonly #taken = new Map<Keeper, number>();

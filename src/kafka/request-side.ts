@@ -1,7 +1,6 @@
 import { copyPosition, isSamePacket, type PacketPosition } from '../capture/packet.ts';
 import { apiFacts, SASL_HANDSHAKE } from '../schema/api-keys.ts';
 import { int16 } from '../wire/bytes.ts';
-import { MAX_REMEMBERED_ID_BYTES } from './client-ids.ts';
 import type { Conversation } from './conversation.ts';
 import { ConversationSide } from './conversation-side.ts';
 import type { Reason } from './exchange.ts';
@@ -22,6 +21,8 @@ import {
 
 /** The first byte of a GSSAPI token (RFC 2743, section 3.1), which clients of Kafka 0.9 sent without a handshake. */
 const GSSAPI_TOKEN = 0x60;
+/** A longer client id is not kept beyond its request, since there may be many connections. */
+const MAX_REMEMBERED_ID_BYTES = 512;
 
 /** Hears what the first bytes of a client are. */
 export interface FirstRequestListener {
@@ -130,9 +131,7 @@ export class RequestSide extends ConversationSide {
       return null;
     }
     const { conversation } = this;
-    const isAsked = conversation.options.asksFor(apiKey);
-    const isShown = isAsked || conversation.options.traffic !== null;
-    const clientId = this.#readClientId(bytes, start, available, clientIdLength, isShown);
+    const clientId = this.#readClientId(bytes, start, available, clientIdLength);
     const request: PendingRequest = {
       correlationId,
       isToken: false,
@@ -142,7 +141,7 @@ export class RequestSide extends ConversationSide {
       after: null,
       keptBytes: 0,
       apiKey,
-      isAsked: isAsked || conversation.options.asksOn?.(conversation.connection, apiKey) === true,
+      isAsked: conversation.options.asksFor(apiKey) || conversation.options.asksOn?.(conversation.connection, apiKey) === true,
       ordinal: this.#requests++,
       gapsBefore: conversation.responseGaps,
       last: null,
@@ -161,15 +160,13 @@ export class RequestSide extends ConversationSide {
     return request;
   }
 
-  /**
-   * Null where bytes of it are missing. Where it isn't shown it only helps to find requests again, and one that ends as the last one did is taken for
-   * that: `npm run bench -- --only small`.
-   */
-  #readClientId(bytes: Uint8Array, start: number, available: number, length: number, isShown: boolean): Uint8Array | null {
+  /** Null if bytes of it are missing. Requests with the same client id as the one before them share its copy. */
+  #readClientId(bytes: Uint8Array, start: number, available: number, length: number): Uint8Array | null {
     if (length < 0 || available < FIXED_HEAD_BYTES + length) return null;
+    const at = start + FIXED_HEAD_BYTES;
     const last = this.#finder.clientId;
-    if (!isShown && last?.length === length && endsAlike(bytes, start + FIXED_HEAD_BYTES + length, last)) return last;
-    const clientId = this.conversation.clientIds.of(bytes, start + FIXED_HEAD_BYTES, length, last);
+    if (last?.length === length && isAt(bytes, at, last)) return last;
+    const clientId = new Uint8Array(bytes.subarray(at, at + length));
     if (length <= MAX_REMEMBERED_ID_BYTES) this.#finder.clientId = clientId;
     return clientId;
   }
@@ -241,7 +238,7 @@ const tokenRequest = {
   ...notWaiting,
 } as const;
 
-/** Whether the two bytes before `end` are the last of `id`. */
-function endsAlike(bytes: Uint8Array, end: number, id: Uint8Array): boolean {
-  return id.length > 1 && bytes[end - 1] === id[id.length - 1] && bytes[end - 2] === id[id.length - 2];
+function isAt(bytes: Uint8Array, start: number, id: Uint8Array): boolean {
+  for (let i = 0; i < id.length; i++) if (bytes[start + i] !== id[i]) return false;
+  return true;
 }

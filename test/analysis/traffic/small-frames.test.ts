@@ -1,6 +1,5 @@
 import test from 'ava';
 import { traffic } from '../../../src/index.ts';
-import { FrameCopies } from '../../../src/kafka/frame-copies.ts';
 import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
 import { captureOf, frame } from '../lab.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
@@ -33,15 +32,4 @@ test('overlapping requests of one size keep their own bytes', async (t) => {
     says: [produce(at, { [`${topic}-0`]: { records: [batch(2)] } }, { takes: 2.5 })],
   }));
   t.deepEqual(await flowsIn(captureOf(...talks)), Object.fromEntries(topics.map((topic) => [topic, 2])));
-});
-
-test('a copy is reused only after its release, and only once', (t) => {
-  const copies = new FrameCopies();
-  const bytes = Uint8Array.of(1, 2, 3, 4);
-  const first = copies.copy(bytes, 0, 2);
-  t.not(copies.copy(bytes, 0, 2), first);
-  copies.release(first);
-  t.is(copies.copy(bytes, 2, 4), first);
-  t.not(copies.copy(bytes, 0, 2), first);
-  t.deepEqual([...first], [3, 4]);
 });
