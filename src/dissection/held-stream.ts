@@ -14,7 +14,7 @@ export class HeldStream implements StreamSink {
   /** Has all of it taken, and what comes from now on. */
   passTo(sinks: StreamSinkFactory): void {
     const sink = sinks.open(this.#connection);
-    this.#connection.passTo?.(sink);
+    this.#connection.replaceSink?.(sink);
     for (const pass of this.#held) pass(sink);
   }
 

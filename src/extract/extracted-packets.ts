@@ -1,6 +1,6 @@
 import type { ExtractNote } from '../capture/extract-note.ts';
 import { isLater, isSamePacket, type PacketPosition } from '../capture/packet.ts';
-import type { Exchange, Frame, KafkaConnection } from '../kafka/exchange.ts';
+import type { Closing, Exchange, Frame, KafkaConnection } from '../kafka/exchange.ts';
 import { hostPort } from '../net/address.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
 import { portOf } from '../printed/address.ts';
@@ -28,6 +28,8 @@ interface ExtractedConnection {
   /** Where the request begins that was chosen last, and whether that packet was taken. */
   lastRequest: PacketPosition;
   isWritten: boolean;
+  /** The packet that ended it; null if the first reading met none. */
+  end: PacketPosition | null;
 }
 
 /** What is taken of a segment: all of it where there is no note. */
@@ -37,9 +39,15 @@ export interface Taken {
 
 /** Tells the packets that carry chosen exchanges, with the handshakes and the ends of their connections, from all others. */
 export class ExtractedPackets {
+  /** False if the first reading may have stopped before the ends of connections. */
+  readonly #knowsAllEnds: boolean;
   readonly #connections = new Map<KafkaConnection, ExtractedConnection>();
   /** By source and destination port: all that is looked at of most segments. Connections one after the other may have the same. */
   readonly #byPorts = new Map<number, ExtractedConnection[]>();
+
+  constructor(knowsAllEnds: boolean) {
+    this.#knowsAllEnds = knowsAllEnds;
+  }
 
   /** Some of them can only be read with the secrets of their TLS connections. */
   get needKeyLog(): boolean {
@@ -61,6 +69,11 @@ export class ExtractedPackets {
     if (response !== null) addFrame(responses, response);
   }
 
+  closed(connection: KafkaConnection, { at }: Closing): void {
+    const extracted = this.#connections.get(connection);
+    if (extracted !== undefined) extracted.end = at;
+  }
+
   /** What to take of a segment; null where it is left out. Segments come in the order of the capture. */
   take(segment: Segment): Taken | null {
     const candidates = this.#byPorts.get(portsKey(segment.sourcePort, segment.destinationPort));
@@ -71,10 +84,16 @@ export class ExtractedPackets {
       ({ client, servers }) => (client === source && servers.includes(destination)) || (servers.includes(source) && client === destination),
     );
     const connection = ownerOf(segment, source, ours);
-    if (connection === undefined) return null;
+    if (connection === undefined || this.#isIgnoredReset(connection, segment)) return null;
     const taken = connection.isWhole ? { note: null } : takeOf(connection, segment, connection.client === source);
     if (taken !== null) for (const each of ours) each.isWritten ||= isSamePacket(segment.packet, each.lastRequest);
     return taken;
+  }
+
+  /** Without the packets around it, a reset that its receiver ignored would look like the end. */
+  #isIgnoredReset({ isWhole, end, last }: ExtractedConnection, { flags, packet }: Segment): boolean {
+    if (isWhole || (flags & TcpFlag.rst) === 0) return false;
+    return end === null ? this.#knowsAllEnds || isLater(last, packet) : isLater(end, packet);
   }
 
   /** Each connection was met again up to its last chosen request: not so where a file was overwritten meanwhile, as by `tcpdump -W`. */
@@ -87,7 +106,7 @@ export class ExtractedPackets {
     if (known !== undefined) return known;
     const { stream, client, tls, opened = at } = connection;
     const made: ExtractedConnection = {
-      ...{ client, servers, stream, isWhole: tls !== undefined, isOpen: false, isCurrent: true, isWritten: false },
+      ...{ client, servers, stream, isWhole: tls !== undefined, isOpen: false, isCurrent: true, isWritten: false, end: null },
       ...{ requests: new ExtractedDirection(), responses: new ExtractedDirection(), first: opened, last: at, lastRequest: at },
     };
     this.#connections.set(connection, made);

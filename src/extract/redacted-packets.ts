@@ -78,12 +78,12 @@ export class RedactedPackets {
     }
   }
 
-  closed(connection: KafkaConnection, { by, isReset, at }: Closing): void {
+  closed(connection: KafkaConnection, { by, at, beganWithReset, endedWithReset }: Closing): void {
     const written = this.#connections.get(connection);
     if (written === undefined) return;
     const [first, second] = by === 'client' ? [written.client, written.server] : [written.server, written.client];
-    this.#packet(first, second, TcpFlag.ack | (isReset ? TcpFlag.rst : TcpFlag.fin), at);
-    if (!isReset) this.#packet(second, first, TcpFlag.ack | TcpFlag.fin, at);
+    this.#packet(first, second, TcpFlag.ack | (beganWithReset ? TcpFlag.rst : TcpFlag.fin), at);
+    if (!beganWithReset) this.#packet(second, first, TcpFlag.ack | (endedWithReset ? TcpFlag.rst : TcpFlag.fin), at);
   }
 
   #open({ connection, request }: Exchange): WrittenConnection {

@@ -293,7 +293,7 @@ export function closeReason(cause: CloseCause): Reason {
 
 /** What is known of a connection whose client sends that direction. */
 export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnection {
-  const { proxiedFor, headerBytes, twin, tls, certificateName, serverName } = tcp;
+  const { proxiedFor, headerBytes, natDuplicateOf: twin, tls, certificateName, serverName } = tcp;
   // Not spread from parts, most of them empty: `npm run bench -- --only many`.
   const connection: { -readonly [Fact in keyof KafkaConnection]: KafkaConnection[Fact] } = {
     stream: tcp.stream,

@@ -105,13 +105,13 @@ export interface Exchange {
   readonly reason: Reason | null;
 }
 
-/** How a connection ended: by whose FIN or RST. */
+/** How a connection ended: `by`, `at` and `beganWithReset` are those of its `ConnectionEnd`. */
 export interface Closing {
   readonly by: 'client' | 'server';
-  readonly isReset: boolean;
-  /** Not so where a FIN came first, and the reset only answered data that was under way. */
-  readonly beganWithReset: boolean;
   readonly at: PacketPosition;
+  readonly beganWithReset: boolean;
+  /** Also true if a FIN came first, and a reset answered data that was still under way. */
+  readonly endedWithReset: boolean;
 }
 
 /** Takes exchanges in the order in which they became complete, or were given up. */

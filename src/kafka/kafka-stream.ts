@@ -210,11 +210,11 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     return sides.conversation.pending.hasOpen(isAsked) || [sides.first, sides.second].some((framed) => framed.hasOpen(isAsked));
   }
 
-  end(direction: Direction, unheard?: PacketPosition): void {
+  end(direction: Direction, unacknowledged?: PacketPosition): void {
     const sides = this.#sides;
     if (this.ignoring || sides === null) return;
     framedOf(sides, direction).end('connection-closed');
-    const isOver = direction !== sides.client || (unheard !== undefined && sides.conversation.hasWaited(unheard));
+    const isOver = direction !== sides.client || (unacknowledged !== undefined && sides.conversation.hasWaited(unacknowledged));
     if (isOver) sides.conversation.giveUpPending('closed', this.#tcp.hasPackets((1 - sides.client) as Direction));
   }
 
@@ -257,10 +257,10 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     }
     for (const framed of [framedOf(sides, client), framedOf(sides, server)]) framed.end(closeReason(cause));
     conversation.giveUpPending(cause, this.#tcp.hasPackets(server));
-    const { lifetime } = this.#tcp;
-    if (!lifetime?.closed) return;
-    const by = lifetime.closedBy === client ? 'client' : 'server';
-    const closing = { by, isReset: cause === 'reset', beganWithReset: lifetime.isReset, at: lifetime.closed } as const;
+    const end = this.#tcp.lifetime?.end;
+    if (!end) return;
+    const by = end.by === client ? 'client' : 'server';
+    const closing = { by, at: end.at, beganWithReset: end.isReset, endedWithReset: cause === 'reset' } as const;
     this.#options.exchanges.closed?.(conversation.connection, closing);
   }
 
@@ -293,7 +293,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   /** Hands an encrypted connection over, with what is known to be missing of it; false where nobody takes it. */
   #passOn(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): boolean {
     const { encrypted } = this.#options;
-    if (encrypted === undefined || this.#tcp.passTo === undefined) return false;
+    if (encrypted === undefined || this.#tcp.replaceSink === undefined) return false;
     const sink = encrypted.open(this.#tcp);
     for (const each of [0, 1] as const) {
       const passed = this.#passed(each) - (each === this.#tcp.opener ? (this.#tcp.headerBytes ?? 0) : 0);
@@ -301,7 +301,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     }
     this.#counts.tls++;
     this.#forget();
-    this.#tcp.passTo(sink);
+    this.#tcp.replaceSink(sink);
     sink.data(direction, bytes, start, end, position);
     return true;
   }

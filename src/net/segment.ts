@@ -62,10 +62,7 @@ export interface SegmentSink {
   segment(segment: Segment): void;
 }
 
-/** Whether a segment acknowledges a FIN after the byte before `next`, even one that the capture lacks: it takes a sequence number (RFC 9293, section 3.4). */
-export function acknowledgesFin({ flags, ack }: Segment, next: number): boolean {
-  return (flags & TcpFlag.ack) !== 0 && ((ack - next) | 0) === 1;
-}
-
 /** Largest window of TCP (RFC 7323, section 2.3): numbers further ahead belong to another connection, or to none. */
 export const MAX_WINDOW_BYTES = 1 << 30;
+/** The most that a client sends before the first answer, since windows aren't scaled yet (RFC 7323, section 2.2). */
+export const UNSCALED_WINDOW_BYTES = 0xffff;

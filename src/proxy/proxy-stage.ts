@@ -21,7 +21,7 @@ export class ProxyStage implements StreamSinkFactory {
   }
 
   open(connection: TcpConnection): StreamSink {
-    return connection.passTo === undefined ? this.#inner.open(connection) : new FirstBytes(connection, this.#inner);
+    return connection.replaceSink === undefined ? this.#inner.open(connection) : new FirstBytes(connection, this.#inner);
   }
 }
 
@@ -76,7 +76,7 @@ class FirstBytes implements StreamSink {
   #passTo(connection: TcpConnection): StreamSink {
     const sink = this.#inner.open(connection);
     this.#next = sink;
-    this.#tcp.passTo?.(sink);
+    this.#tcp.replaceSink?.(sink);
     return sink;
   }
 
@@ -102,8 +102,8 @@ class FirstBytes implements StreamSink {
     return this.#next?.hasOpen(isAsked) ?? (this.#beginning !== null && isAsked(this.#beginning.position));
   }
 
-  end(direction: Direction, unheard?: PacketPosition): void {
-    this.#passOn().end(direction, unheard);
+  end(direction: Direction, unacknowledged?: PacketPosition): void {
+    this.#passOn().end(direction, unacknowledged);
   }
 
   close(cause: CloseCause): void {
@@ -116,7 +116,7 @@ function behindHeader(tcp: TcpConnection, client: Direction, { length, source }:
   return {
     stream: tcp.stream,
     opener: client,
-    twin: tcp.twin ?? null,
+    natDuplicateOf: tcp.natDuplicateOf ?? null,
     lifetime: tcp.lifetime,
     redirected: tcp.redirected ?? null,
     headerBytes: length,
@@ -125,6 +125,6 @@ function behindHeader(tcp: TcpConnection, client: Direction, { length, source }:
     beginsWhole: (direction) => direction === client || tcp.beginsWhole(direction),
     seqAt: (direction, offset) => tcp.seqAt(direction, offset),
     hasPackets: (direction) => tcp.hasPackets(direction),
-    passTo: (sink) => tcp.passTo?.(sink),
+    replaceSink: (sink) => tcp.replaceSink?.(sink),
   };
 }

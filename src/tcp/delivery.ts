@@ -1,52 +1,51 @@
 import { nanosBetween, type PacketPosition } from '../capture/packet.ts';
 import { WAIT_NANOS, WAIT_NANOS_ALONE, WAIT_NANOS_UNSEEN, WAIT_PACKETS, WAIT_PACKETS_ALONE } from '../limits.ts';
 import { internetSum } from '../wire/checksum.ts';
-import type { TcpAnalysis } from './account/tcp-analysis.ts';
-import { GivenUpRanges } from './given-up-ranges.ts';
 import { HalfStream } from './half-stream.ts';
 import type { HeldSegment } from './held-segment.ts';
-import { PassedSegments } from './passed-segments.ts';
+import type { Lifetime } from './lifetime.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt, seqMin } from './seq.ts';
-import type { CloseCause, Direction, GapCause, PositionTest, StreamSink, StreamSinkFactory, TcpConnection } from './stream-sink.ts';
+import { type CloseCause, type Direction, type GapCause, opposite, type PositionTest, type StreamSink } from './stream-sink.ts';
 
-type Connection = TcpConnection & { readonly analysis: TcpAnalysis | null };
-
-/** Acknowledgments that make one before them, which is higher, unlikely: reordering alone gives fewer. */
+/** This many lower acknowledgments after the highest one make that one unlikely: reordering alone gives fewer. */
 const LOWER_ACKS_TO_DOUBT = 16;
 
+export interface DeliveryOwner {
+  /** Called when the first byte or gap is delivered. */
+  createSink(): StreamSink;
+  /** The capture lacks `bytes` bytes from `seq` on. */
+  noteGap(direction: Direction, seq: number, bytes: number): void;
+}
+
 /**
- * Passes the two directions of a connection on: each in order of sequence, and between them in order of cause, so that an answer never
- * comes before what it answers. What can't be passed on yet is held; what it waits for is given up after a while (WAIT_… in
- * limits.ts), when a buffer is full, or at the end.
+ * Delivers the held segments of a connection to its sink: each direction in order of sequence, and a segment only after the bytes that it
+ * acknowledges, so that a response never precedes its request. Missing bytes are declared a gap after a wait (`WAIT_…` in limits.ts), when a
+ * buffer is full, or at the end.
  */
 export class Delivery {
   closed = false;
-  /** Once closed: somebody had looked at it to the end. */
-  mattered = false;
-  /** Nobody looked at it, so that its numbers weren't followed. */
-  get wasIgnored(): boolean {
-    return this.#wasIgnored || this.sink?.ignoring === true;
-  }
-  #wasIgnored = false;
-  /** The file's order is known to be that of time: a direction without SYN may begin where it was first seen. */
-  isForward = false;
+  /** Once closed: its sink read it to the end. */
+  wasDissected = false;
+  /** The capture is known to be in the order of time, so a direction without SYN may begin where it was first seen. */
+  isInTimeOrder = false;
   /** There is a second tap, or bytes have come too late before: holes get the long wait. */
   expectsLateCopies = false;
-  /** Null until the first byte or gap is passed on, and once closed. */
+  /** Null until the first byte or gap is delivered, and once closed. */
   sink: StreamSink | null = null;
-  /**
-   * A reset ahead of bytes that its sender sent after it: only one at the very next byte is heeded (RFC 9293, section 3.10.7.4). Whether these came late to the
-   * other side or only to the capture, what follows tells.
-   */
-  #doubtfulReset: { half: HalfStream; seq: number } | null = null;
+  #wasIgnored = false;
   readonly #first = new HalfStream();
   readonly #second = new HalfStream();
-  readonly #connection: Connection;
-  readonly #sinks: StreamSinkFactory;
+  readonly #owner: DeliveryOwner;
+  readonly #lifetime: Lifetime;
 
-  constructor(connection: Connection, sinks: StreamSinkFactory) {
-    this.#connection = connection;
-    this.#sinks = sinks;
+  constructor(owner: DeliveryOwner, lifetime: Lifetime) {
+    this.#owner = owner;
+    this.#lifetime = lifetime;
+  }
+
+  /** Its sink does not read it, so its bytes are not reassembled. */
+  get isIgnored(): boolean {
+    return this.sink === null ? this.#wasIgnored : this.sink.ignoring;
   }
 
   /** One direction of the connection. */
@@ -59,17 +58,27 @@ export class Delivery {
   }
 
   #open(): StreamSink {
-    const sink = this.#sinks.open(this.#connection);
+    const sink = this.#owner.createSink();
     this.sink = sink;
-    // A side that says nothing may have ended before.
+    // A direction without data may have ended before.
     if (this.#first.ended) sink.end(0);
     if (this.#second.ended) sink.end(1);
     return sink;
   }
 
-  /** Something is held that waits for bytes which aren't there. */
-  get waiting(): boolean {
-    return this.#first.heldBytes > 0 || this.#second.heldBytes > 0;
+  /** Segments are held that wait for missing bytes. */
+  get isWaiting(): boolean {
+    return this.heldBytes > 0;
+  }
+
+  get heldBytes(): number {
+    return this.#first.heldBytes + this.#second.heldBytes;
+  }
+
+  /** Whether either direction holds more than that. */
+  holdsMoreThan(bytes: number, segments: number): boolean {
+    const [first, second] = [this.#first, this.#second];
+    return Math.max(first.heldBytes, second.heldBytes) > bytes || Math.max(first.held.length, second.held.length) > segments;
   }
 
   /** See {@link StreamSink.hasOpen}: what is held counts too, since a request may begin in it. */
@@ -78,92 +87,82 @@ export class Delivery {
     return isHeld || this.sink?.hasOpen(isAsked) === true;
   }
 
-  /** Passes on what can be, and gives up what was waited for long enough. `arrival` counts the connection's packets so far. */
-  pump(now: PacketPosition, arrival: number): void {
-    this.#passAll();
-    while (this.waiting) {
-      const first = this.#obstacle();
-      const second = (1 - first) as Direction;
-      const isFirst = this.#waitedEnough(first, now, arrival);
-      if (!isFirst && !this.#waitedEnough(second, now, arrival)) return;
-      this.#giveUp(isFirst ? first : second, false);
-      this.#passAll();
+  /** Delivers what can be delivered, and declares a gap for what was awaited long enough. `arrival` counts the connection's packets so far. */
+  deliverReady(now: PacketPosition, arrival: number): void {
+    if (!this.isWaiting) return;
+    this.#deliverHeld();
+    for (;;) {
+      const isFirstDue = this.#hasWaitedEnough(0, now, arrival);
+      const isSecondDue = this.#hasWaitedEnough(1, now, arrival);
+      if (!isFirstDue && !isSecondDue) return;
+      this.#stopWaiting(isFirstDue && isSecondDue ? this.#blockedDirection() : isFirstDue ? 0 : 1, false);
+      this.#deliverHeld();
     }
   }
 
-  /** Gives up the oldest thing waited for, to make room. */
+  /** Ends the oldest wait, to free memory. */
   makeRoom(): void {
-    if (!this.waiting) return;
-    this.#giveUp(this.#obstacle(), true);
-    this.#passAll();
+    if (!this.isWaiting) return;
+    this.#stopWaiting(this.#blockedDirection(), true);
+    this.#deliverHeld();
   }
 
-  /** Passes on all that is held, gaps and all, and closes. `position`: where it shows that bytes at the end are missing. */
+  /** Delivers all that is held, with gaps for what is missing. */
+  drain(): void {
+    while (this.isWaiting) this.makeRoom();
+  }
+
+  /** Delivers all that is held and closes. Missing bytes at the end of the stream are reported at `position`. */
   flush(cause: CloseCause, position: PacketPosition): void {
-    this.#passAll();
-    while (this.waiting) this.makeRoom();
+    this.#deliverHeld();
+    this.drain();
     if (this.closed) return;
-    this.#missingTail(0, position);
-    this.#missingTail(1, position);
-    this.close(this.#wasReset ? 'reset' : cause);
-  }
-
-  /** Nothing followed a reset of which it wasn't certain that it was heeded. */
-  get #wasReset(): boolean {
-    const reset = this.#doubtfulReset;
-    return reset !== null && reset.half.highestSeen === reset.seq;
+    if (!this.isIgnored) this.#declareMissingTails(position);
+    this.close(this.#lifetime.isReset ? 'reset' : cause);
   }
 
   close(cause: CloseCause): void {
     this.closed = true;
-    this.dropAll();
-    this.#wasIgnored = this.sink?.ignoring === true;
-    this.mattered = this.sink !== null && !this.#wasIgnored;
+    this.dropHeld();
+    this.#wasIgnored = this.isIgnored;
+    this.wasDissected = this.sink !== null && !this.#wasIgnored;
     this.sink?.close(cause);
     this.sink = null;
   }
 
-  /** Holds nothing any more. */
-  dropAll(): void {
-    this.#first.dropAll();
-    this.#second.dropAll();
+  dropHeld(): void {
+    this.#first.dropHeld();
+    this.#second.dropHeld();
   }
 
-  /** Passes bytes on that the sink wants, and remembers them by their sum. */
-  passWanted(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition, sum: number): void {
-    const half = this.half(direction);
-    half.passed ??= new PassedSegments();
-    half.passed.remember(half.next, end - start, sum);
-    this.passUnwanted(direction, bytes, start, end, position);
-  }
-
-  /** Passes bytes on without remembering them. */
-  passUnwanted(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
+  /** Delivers the next bytes of a direction. */
+  deliver(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     const half = this.half(direction);
     half.advanceTo(seqAdd(half.next, end - start));
     this.openSink().data(direction, bytes, start, end, position);
   }
 
-  #passAll(): void {
-    while (!this.closed && (this.#passHeld(0) || this.#passHeld(1)));
+  #deliverHeld(): void {
+    while (!this.closed && (this.#deliverNextHeld(0) || this.#deliverNextHeld(1)));
   }
 
-  /** Passes on the next held segment of a direction, if it can be. */
-  #passHeld(direction: Direction): boolean {
+  /** Delivers the next held segment of a direction. Returns false if there is none, or it must wait. */
+  #deliverNextHeld(direction: Direction): boolean {
     const half = this.half(direction);
-    if (half.held.length === 0 || (!half.open && !this.#start(half))) return false;
-    this.#dropOver(direction);
-    const segment = half.take(false);
+    if (half.held.length === 0 || (!half.hasNextSeq && !this.#start(half))) return false;
+    this.#dropConsumed(direction);
+    const segment = half.peekNext();
     if (segment === null) return false;
-    if (!this.#isCaused(segment, direction)) return false;
-    this.#pass(segment, direction, segment.end);
+    if (!this.#isAckedDataDelivered(segment, direction)) return false;
+    this.#deliverSegment(segment, direction, segment.end);
     return true;
   }
 
-  #dropOver(direction: Direction): void {
+  #dropConsumed(direction: Direction): void {
     const half = this.half(direction);
-    for (let over = half.dropOver(); over !== null; over = half.dropOver()) {
-      if (over.damaged && !over.isUsed) this.openSink().suspect(direction, 'damaged-copy', over.bytes.length, over.position);
+    for (let consumed = half.dropConsumed(); consumed !== null; consumed = half.dropConsumed()) {
+      if (consumed.damaged && !consumed.isUsed)
+        this.openSink().suspect(direction, 'damaged-copy', consumed.bytes.length, consumed.position);
     }
   }
 
@@ -172,7 +171,7 @@ export class Delivery {
     const first = firstIntact(half);
     if (first === null) return false;
     if (!this.#beginsAcknowledged(half)) {
-      if (!this.isForward || (half.ackSeen && seqLt(half.acked, first.seq))) return false;
+      if (!this.isInTimeOrder || (half.ackSeen && seqLt(half.acked, first.seq))) return false;
     }
     this.#startAt(half, first.seq);
     return true;
@@ -180,7 +179,7 @@ export class Delivery {
 
   /** Where the handshake is in the capture, a direction begins at the latest where the other side acknowledged first. */
   #beginsAcknowledged(half: HalfStream): boolean {
-    return this.#connection.opener !== null && half.ackSeen;
+    return this.#lifetime.opener !== null && half.ackSeen;
   }
 
   #startAt(half: HalfStream, first: number): void {
@@ -195,95 +194,90 @@ export class Delivery {
     return half.seen && seqDiff(half.lowestSeen, begin) < -1 ? half.lowestSeen : begin;
   }
 
-  /** All that the sender had received when it sent this was passed on. */
-  #isCaused({ ack }: HeldSegment, direction: Direction): boolean {
-    const other = this.half((1 - direction) as Direction);
-    if (ack === null || other.isBeyond(ack)) return true;
-    const next = other.open ? other.next : this.#beginOf(other, firstIntact(other)?.seq ?? ack);
+  /** Whether all bytes of the other direction that a segment acknowledges were delivered. */
+  #isAckedDataDelivered({ ack }: HeldSegment, direction: Direction): boolean {
+    const other = this.half(opposite(direction));
+    if (ack === null || other.isBeyondWindow(ack)) return true;
+    const next = other.hasNextSeq ? other.next : this.#beginOf(other, firstIntact(other)?.seq ?? ack);
     return seqLe(ack, next);
   }
 
-  /** Passes on what a held segment has behind `next`, up to `until`. */
-  #pass(segment: HeldSegment, direction: Direction, until: number): void {
+  /** Delivers the bytes of a held segment from `next` up to `until`. */
+  #deliverSegment(segment: HeldSegment, direction: Direction, until: number): void {
     const half = this.half(direction);
     const skip = seqDiff(half.next, segment.seq);
     const captured = Math.min(segment.bytes.length, seqDiff(until, segment.seq));
-    if (captured > skip) this.#passPart(segment, direction, skip, captured);
+    if (captured > skip) this.#deliverPart(segment, direction, skip, captured);
     if (this.closed) return;
     if (half.next !== until && !this.#hasCopy(half)) {
       const ahead = half.firstIntactAhead;
       const cut = ahead !== null && seqLt(ahead.seq, until) ? ahead.seq : until;
-      this.#passGap(direction, cut, 'snaplen', segment.position);
+      this.#declareGap(direction, cut, 'snaplen', segment.position);
     }
     if (half.next !== segment.end) return;
     half.discard(segment);
-    if (segment.rst && half.spokeAt > segment.arrival) this.#doubtfulReset = { half, seq: segment.end };
-    else if (segment.rst) this.flush('reset', segment.position);
+    if (segment.rst) this.flush('reset', segment.position);
     else if (segment.fin) this.#finish(direction, segment.position);
   }
 
-  #passPart({ bytes, position, sum }: HeldSegment, direction: Direction, start: number, end: number): void {
-    if (!this.openSink().wants(direction, end - start)) this.passUnwanted(direction, bytes, start, end, position);
-    else {
-      const isWhole = start === 0 && end === bytes.length;
-      this.passWanted(direction, bytes, start, end, position, isWhole ? sum : internetSum(bytes, start, end));
-    }
+  #deliverPart({ bytes, position }: HeldSegment, direction: Direction, start: number, end: number): void {
+    if (this.openSink().wants(direction, end - start)) this.half(direction).rememberSum(end - start, internetSum(bytes, start, end));
+    this.deliver(direction, bytes, start, end, position);
   }
 
   #hasCopy(half: HalfStream): boolean {
-    return half.take(false)?.holds(half.next) === true;
+    return half.peekNext()?.holds(half.next) === true;
   }
 
   /** The bytes before `until` are missing. */
-  #passGap(direction: Direction, until: number, cause: GapCause, position: PacketPosition): void {
+  #declareGap(direction: Direction, until: number, cause: GapCause, position: PacketPosition): void {
     const half = this.half(direction);
     const from = half.next;
     half.advanceTo(until);
     half.holeAcked = null;
-    half.givenUp ??= new GivenUpRanges();
-    half.givenUp.add(from, until);
-    if (cause === 'gap') this.#connection.analysis?.gap(direction, from, seqDiff(until, from));
+    half.rememberGap(from, until);
+    if (cause === 'gap') this.#owner.noteGap(direction, from, seqDiff(until, from));
     this.openSink().gap(direction, seqDiff(until, from), cause, position);
   }
 
   #finish(direction: Direction, position: PacketPosition): void {
     const half = this.half(direction);
     if (half.ended) return;
-    const isHeard = half.ackSeen && seqGe(half.acked, half.next);
+    const isAcked = half.ackSeen && seqGe(half.acked, half.next);
     half.ended = true;
     half.advanceTo(seqAdd(half.next, 1));
-    this.sink?.end(direction, isHeard ? undefined : position);
+    this.sink?.end(direction, isAcked ? undefined : position);
     if (this.#first.ended && this.#second.ended) this.close('closed');
   }
 
-  /** The direction whose obstacle is to be given up first: one that doesn't wait for the other, else the one held longer. */
-  #obstacle(): Direction {
+  /** The direction whose wait should end first: one that doesn't wait for the other, else the one that has waited longer. */
+  #blockedDirection(): Direction {
     const [a, b] = [this.#first.held[0], this.#second.held[0]];
     if (a === undefined) return 1;
     if (b === undefined) return 0;
-    const [aCaused, bCaused] = [this.#isCaused(a, 0), this.#isCaused(b, 1)];
-    if (aCaused !== bCaused) return aCaused ? 0 : 1;
+    const [isAReady, isBReady] = [this.#isAckedDataDelivered(a, 0), this.#isAckedDataDelivered(b, 1)];
+    if (isAReady !== isBReady) return isAReady ? 0 : 1;
     return a.arrival <= b.arrival ? 0 : 1;
   }
 
-  #waitedEnough(direction: Direction, now: PacketPosition, arrival: number): boolean {
+  #hasWaitedEnough(direction: Direction, now: PacketPosition, arrival: number): boolean {
     const half = this.half(direction);
     const head = half.held[0];
     if (head === undefined) return false;
     let since: PacketPosition = head.position;
     let sinceArrival = head.arrival;
-    if (half.open && half.take(false) === null) {
-      if (!half.isAcked && !head.damaged && this.#maySendAgain(direction)) return false;
+    if (half.hasNextSeq && half.peekNext() === null) {
+      if (!half.isAcked && !head.damaged && this.#mayRetransmit(direction)) return false;
       if (half.holeAcked !== null && half.holeAckedArrival > sinceArrival) {
         since = half.holeAcked;
         sinceArrival = half.holeAckedArrival;
       }
-    } else if (this.#answersUnseen(head, direction)) return nanosBetween(since, now) >= WAIT_NANOS_UNSEEN;
-    return this.#isLong(since, sinceArrival, now, arrival);
+    } else if (this.#acknowledgesUnseen(head, direction)) return nanosBetween(since, now) >= WAIT_NANOS_UNSEEN;
+    return this.#isTimedOut(since, sinceArrival, now, arrival);
   }
 
-  /** A wait that is over, in packets of the connection and capture time. */
-  #isLong(since: PacketPosition, sinceArrival: number, now: PacketPosition, arrival: number): boolean {
+  /** Whether a wait has reached its limit, in packets of the connection and in capture time. */
+  #isTimedOut(since: PacketPosition, sinceArrival: number, now: PacketPosition, arrival: number): boolean {
     const packets = arrival - sinceArrival;
     const nanos = nanosBetween(since, now);
     if (packets >= WAIT_PACKETS_ALONE || nanos >= WAIT_NANOS_ALONE) return true;
@@ -291,58 +285,52 @@ export class Delivery {
   }
 
   /** It acknowledges bytes that the other direction hasn't come to yet, as far as the capture shows. */
-  #answersUnseen({ ack }: HeldSegment, direction: Direction): boolean {
-    const other = this.half((1 - direction) as Direction);
-    if (ack === null || other.isBeyond(ack) || (other.ackSeen && seqGt(ack, this.#believedAck(other)))) return false;
+  #acknowledgesUnseen({ ack }: HeldSegment, direction: Direction): boolean {
+    const other = this.half(opposite(direction));
+    if (ack === null || other.isBeyondWindow(ack) || (other.ackSeen && seqGt(ack, this.#believedAck(other)))) return false;
     return !other.seen || seqGt(ack, other.highestSeen);
   }
 
   /** What wasn't acknowledged will be sent again; not after a reset, nor where acknowledgments aren't in the capture. */
-  #maySendAgain(direction: Direction): boolean {
-    const other = this.half((1 - direction) as Direction);
-    return other.seen && this.half(direction).held.at(-1)?.rst !== true;
+  #mayRetransmit(direction: Direction): boolean {
+    return this.half(opposite(direction)).seen && this.half(direction).held.at(-1)?.rst !== true;
   }
 
-  /** Gives up what a direction waits for. `isForced`: also what would still come. */
-  #giveUp(direction: Direction, isForced: boolean): void {
-    if (this.#giveUpMissing(direction, isForced)) return;
+  /** Declares a gap for the bytes that a direction waits for. `isForced`: even for those that may still be retransmitted. */
+  #stopWaiting(direction: Direction, isForced: boolean): void {
+    if (this.#stopWaitingForOwnBytes(direction, isForced)) return;
     // All it needs of its own direction is there: it waits for the other.
-    const segment = this.half(direction).take(false);
+    const segment = this.half(direction).peekNext();
     if (segment === null) return;
-    const otherDirection = (1 - direction) as Direction;
+    const otherDirection = opposite(direction);
     const other = this.half(otherDirection);
-    if (other.held.length > 0 && this.#giveUpMissing(otherDirection, isForced)) return;
-    if (other.held.length === 0 && segment.ack !== null) this.#skipTo(otherDirection, segment.ack, segment.position);
-    this.#pass(segment, direction, segment.end);
+    if (other.held.length > 0 && this.#stopWaitingForOwnBytes(otherDirection, isForced)) return;
+    if (other.held.length === 0 && segment.ack !== null) this.#declareAckedMissing(otherDirection, segment.ack, segment.position);
+    this.#deliverSegment(segment, direction, segment.end);
   }
 
-  /** Gives up what a direction lacks of its own: a beginning, the bytes of a hole, an intact copy. False where it lacks nothing. */
-  #giveUpMissing(direction: Direction, isForced: boolean): boolean {
+  /** Goes on without what a direction itself lacks: its beginning, the bytes of a hole, or an intact copy. False if it lacks nothing. */
+  #stopWaitingForOwnBytes(direction: Direction, isForced: boolean): boolean {
     const half = this.half(direction);
-    if (!half.open) {
+    if (!half.hasNextSeq) {
       this.#startAt(half, (firstIntact(half) ?? (half.held[0] as HeldSegment)).seq);
       return true;
     }
-    this.#dropOver(direction);
+    this.#dropConsumed(direction);
     if (half.held.length === 0) return true;
-    if (half.take(false) !== null) return false;
-    const damaged = half.take(true);
-    if (damaged === null) this.#giveUpHole(direction, isForced);
-    else this.#passDamaged(damaged, direction);
+    if (half.peekNext() !== null) return false;
+    const damaged = half.peekNext(true);
+    if (damaged === null) this.#declareHoleGap(direction, isForced);
+    else this.#deliverDamaged(damaged, direction);
     return true;
   }
 
-  #giveUpHole(direction: Direction, isForced: boolean): void {
+  #declareHoleGap(direction: Direction, isForced: boolean): void {
     const half = this.half(direction);
     const head = half.held[0] as HeldSegment;
-    if (head.rst && head.bytes.length === 0 && half.spokeAt > head.arrival) {
-      // Its sender went on elsewhere: it wasn't heeded, and shows no bytes that are missing.
-      half.discard(head);
-      return;
-    }
-    const proven = this.#missingUntil(half, isForced || !this.#maySendAgain(direction));
-    const until = this.#upToCause(direction, head.damaged && seqLt(head.seq, proven) ? head.seq : proven);
-    if (until !== half.next) this.#passGap(direction, until, 'gap', head.position);
+    const proven = this.#missingUntil(half, isForced || !this.#mayRetransmit(direction));
+    const until = this.#clampToPeerAck(direction, head.damaged && seqLt(head.seq, proven) ? head.seq : proven);
+    if (until !== half.next) this.#declareGap(direction, until, 'gap', head.position);
     else {
       half.discard(head);
       this.openSink().suspect(direction, head.damaged ? 'damaged-copy' : 'stray', head.bytes.length, head.position);
@@ -350,11 +338,11 @@ export class Delivery {
   }
 
   /**
-   * As far as the other direction's next segment acknowledged, if that is less: what lies behind was sent after it, and may hold its answer.
+   * Ends a gap at what the other direction's next segment acknowledges: later bytes were sent after that segment, and may hold its answer.
    */
-  #upToCause(direction: Direction, until: number): number {
+  #clampToPeerAck(direction: Direction, until: number): number {
     const half = this.half(direction);
-    const ack = this.half((1 - direction) as Direction).take(false)?.ack ?? null;
+    const ack = this.half(opposite(direction)).peekNext()?.ack ?? null;
     if (ack === null) return until;
     return seqGt(ack, half.next) && seqLt(ack, until) ? ack : until;
   }
@@ -370,40 +358,46 @@ export class Delivery {
     return isForced || seqLt(ahead.seq, acked) ? ahead.seq : acked;
   }
 
-  #passDamaged(segment: HeldSegment, direction: Direction): void {
+  #deliverDamaged(segment: HeldSegment, direction: Direction): void {
     const half = this.half(direction);
     const ahead = half.firstIntactAhead;
     const until = ahead !== null && seqLt(ahead.seq, segment.end) ? ahead.seq : segment.end;
     segment.isUsed = true;
     this.openSink().suspect(direction, 'damaged', seqDiff(until, half.next), segment.position);
-    this.#pass(segment, direction, until);
+    this.#deliverSegment(segment, direction, until);
   }
 
   /** Bytes that the other side acknowledged, and so received, were not captured; unless its later packets say otherwise. */
-  #skipTo(direction: Direction, ack: number, position: PacketPosition): void {
+  #declareAckedMissing(direction: Direction, ack: number, position: PacketPosition): void {
     const half = this.half(direction);
-    if (!half.open) this.#startAt(half, ack);
+    if (!half.hasNextSeq) this.#startAt(half, ack);
     const believed = this.#believedAck(half);
-    this.#missing(direction, seqMin(ack, believed), position);
+    this.#declareMissing(direction, seqMin(ack, believed), position);
   }
 
   /** The highest acknowledgment; not where it stands alone, those after it being lower and the file's order that of time. */
   #believedAck(half: HalfStream): number {
-    return this.isForward && half.lowerAcks >= LOWER_ACKS_TO_DOUBT ? half.ackedBefore : half.acked;
+    return this.isInTimeOrder && half.lowerAcks >= LOWER_ACKS_TO_DOUBT ? half.ackedBefore : half.acked;
   }
 
-  /** Bytes at the end of a direction that the other acknowledged, but the capture doesn't hold. */
-  #missingTail(direction: Direction, position: PacketPosition): void {
-    const half = this.half(direction);
-    if (!half.open && half.ackSeen) this.#startAt(half, half.acked);
-    if (half.open && half.ackSeen && !half.ended) this.#missing(direction, this.#believedAck(half), position);
+  /** The capture lacks bytes at the end of a direction if they were acknowledged, or if an unconfirmed reset lies beyond them. */
+  #declareMissingTails(position: PacketPosition): void {
+    const reset = this.#lifetime.unconfirmedReset;
+    if (reset !== null && reset.ack !== null) this.half(opposite(reset.direction)).sawAck(reset.ack, position, 0);
+    for (const direction of [0, 1] as const) {
+      const half = this.half(direction);
+      if (!half.hasNextSeq && half.ackSeen) this.#startAt(half, half.acked);
+      if (!half.hasNextSeq || half.ended) continue;
+      if (half.ackSeen) this.#declareMissing(direction, this.#believedAck(half), position);
+      if (reset?.direction === direction) this.#declareMissing(direction, reset.seq, position);
+    }
   }
 
-  #missing(direction: Direction, until: number, position: PacketPosition): void {
+  #declareMissing(direction: Direction, until: number, position: PacketPosition): void {
     const half = this.half(direction);
     const missing = seqDiff(until, half.next);
     // One byte may be a FIN that wasn't captured.
-    if (missing > 1) this.#passGap(direction, until, 'gap', position);
+    if (missing > 1) this.#declareGap(direction, until, 'gap', position);
     else if (missing === 1) half.advanceTo(until);
   }
 }

@@ -1,4 +1,4 @@
-import type { Connection } from './connection.ts';
+import type { FlowEntry } from './flow-entry.ts';
 
 /** Deleted connections that may stay in the queue, and so in memory, before it is compacted. */
 const MAX_DELETED = 1024;
@@ -8,21 +8,21 @@ const MAX_DELETED = 1024;
  * were deleted before: a tenth of `npm run bench -- --only many`.)
  */
 export class EndedConnections {
-  #queue: Connection[] = [];
+  #queue: FlowEntry[] = [];
   #from = 0;
   /** How many there are. */
   size = 0;
 
-  add(connection: Connection): void {
-    if (connection.isRemembered) return;
-    connection.isRemembered = true;
-    this.#queue.push(connection);
+  add(entry: FlowEntry): void {
+    if (entry.isRemembered) return;
+    entry.isRemembered = true;
+    this.#queue.push(entry);
     this.size++;
   }
 
-  delete(connection: Connection): void {
-    if (!connection.isRemembered) return;
-    connection.isRemembered = false;
+  delete(entry: FlowEntry): void {
+    if (!entry.isRemembered) return;
+    entry.isRemembered = false;
     this.size--;
     if (this.#queue.length - this.size <= MAX_DELETED) return;
     this.#queue = this.#queue.filter(({ isRemembered }) => isRemembered);
@@ -30,7 +30,7 @@ export class EndedConnections {
   }
 
   /** The one that ended first; null where there is none. */
-  get oldest(): Connection | null {
+  get oldest(): FlowEntry | null {
     while (this.#queue[this.#from]?.isRemembered === false) this.#from++;
     return this.#queue[this.#from] ?? null;
   }

@@ -1,13 +1,12 @@
 import type { PacketPosition } from '../capture/packet.ts';
 import { MAX_HELD_BYTES } from '../limits.ts';
-import { Checksum, MAX_WINDOW_BYTES } from '../net/segment.ts';
-import type { GivenUpRanges } from './given-up-ranges.ts';
+import { MAX_WINDOW_BYTES } from '../net/segment.ts';
+import { ChecksumTrust } from './checksum-trust.ts';
 import type { HeldSegment } from './held-segment.ts';
-import type { PassedSegments } from './passed-segments.ts';
-import { seqAdd, seqDiff, seqGt, seqLt, seqMax } from './seq.ts';
+import { RecentGaps } from './recent-gaps.ts';
+import { RecentSums } from './recent-sums.ts';
+import { seqAdd, seqDiff, seqGt, seqLe, seqLt, seqMax } from './seq.ts';
 
-/** Checksums looked at before a direction's are believed to say something, or nothing. */
-const CHECKSUMS_TO_LEARN = 8;
 /** What a held segment costs beside its bytes, measured on Node 20, so that many small ones count as what they are. */
 const HELD_OVERHEAD_BYTES = 384;
 /** Held segments on either side of a new one that are searched for an overlap. */
@@ -18,76 +17,101 @@ const NEIGHBOURS_COMPARED = 4;
  */
 const HISTORY_BYTES = MAX_WINDOW_BYTES - (1 << 26);
 
-/**
- * One direction of a connection: where its stream stands, what is held because bytes before it are missing, and what the other side
- * acknowledged of it. Sequence numbers are int32, compared by their difference (RFC 9293, section 3.4).
- */
+/** One direction of a connection: how far it was sent, acknowledged and delivered, and the segments that wait for earlier bytes. */
 export class HalfStream {
-  // What every segment needs comes first, to be close together in memory: `npm run bench -- --only small`.
-  /** `next` is known: from a SYN, or because evidence said where the capture joined the stream. */
-  open = false;
-  /** FIN was passed on. */
-  ended = false;
-  /** Sequence number of the next byte to pass on, once open. Changed by {@link advanceTo}. */
+  // What was delivered.
+  /** `next` is known: from a SYN, or from evidence of where the capture joined the stream. */
+  hasNextSeq = false;
+  /** Sequence number of the next byte to deliver. Changed by {@link advanceTo}. */
   next = 0;
-  /** Memory that held segments take; 0 where none is held. */
-  heldBytes = 0;
-  /** Highest and lowest acknowledgment of this direction by the other, the second highest, and how many lower ones came after the highest. */
-  ackSeen = false;
-  acked = 0;
-  ackedBefore = 0;
-  lowerAcks = 0;
-  lowestAck = 0;
-  /** Something of this direction was seen, its lowest sequence number being `lowestSeen`. */
-  seen = false;
-  lowestSeen = 0;
-  /** Packets of this direction are in the capture. */
-  hasPackets = false;
-  #checksumsSeen = 0;
-  /** Null until something was passed on, was skipped, or given up. */
-  passed: PassedSegments | null = null;
-  givenUp: GivenUpRanges | null = null;
-  /** Sequence number of the first byte that is passed on, once open. */
+  /** Its FIN was delivered. */
+  ended = false;
+  /** Sequence number of stream offset 0. */
   first = 0;
-  /** The same, or that of a byte before it that came too late. In a long stream it follows `next`: see {@link isNearBeginning}. */
+  /** The lowest number known to be part of the stream. In a long stream it trails `next`: see {@link isNearBeginning}. */
   base = 0;
   /** `base` is where the stream begins, not only where the capture joined it. */
   beginsWhole = false;
-  /** A SYN was seen, and the sequence number behind it. */
+  /** Null until there is one. */
+  recentSums: RecentSums | null = null;
+  gaps: RecentGaps | null = null;
+
+  // What was sent.
+  /** The capture has packets of this direction, valid or not. */
+  hasPackets = false;
+  /** It has a valid one, and all of those lie in `[lowestSeen, highestSeen]`. */
+  seen = false;
+  lowestSeen = 0;
+  highestSeen = 0;
+  /** The same as `highestSeen`, or one less if only segments without data are that far: they follow a FIN. */
+  dataEnd = 0;
+  /** It has a SYN, and `synNext` is the number after that. */
   synSeen = false;
   synNext = 0;
-  /** Highest sequence number seen, behind the data of its segment. */
-  highestSeen = 0;
-  /** Packets of the connection when this side last sent data or a SYN out of order. */
-  spokeAt = 0;
-  /** Sequence and acknowledgment number of the last segment with data. */
-  lastSeq = 0;
-  lastAck = 0;
-  dataSeen = false;
-  /** Held segments by sequence number, then arrival. */
+  /** The numbers of the last segment with data, until the capture is known to be in the order of time. */
+  lastData: { readonly seq: number; readonly ack: number } | null = null;
+  readonly checksums = new ChecksumTrust();
+
+  // What the other side acknowledged.
+  ackSeen = false;
+  /** The highest acknowledgment, the second highest, the lowest, and how many lower ones came after the highest. */
+  acked = 0;
+  ackedBefore = 0;
+  lowestAck = 0;
+  lowerAcks = 0;
+
+  // What waits.
+  /** Sorted by sequence number, then by arrival. */
   readonly held: HeldSegment[] = [];
-  /** Since when the hole before the held segments is acknowledged: packets of the connection, and the packet; null while it isn't. */
-  holeAckedArrival = 0;
+  /** Memory that they take. */
+  heldBytes = 0;
+  /** The packet that acknowledged the hole before them, and its ordinal in the connection; null until one does. */
   holeAcked: PacketPosition | null = null;
-  #checksumsRight = 0;
-  #checksumsWrong = 0;
+  holeAckedArrival = 0;
+
+  /** Whether a segment that begins at `seq` can be delivered without looking at held ones. */
+  isNext(seq: number): boolean {
+    return seq === this.next && this.hasNextSeq && !this.ended && this.heldBytes === 0;
+  }
+
+  /** Whether all bytes before `seq` were delivered, or reported as missing. */
+  hasDelivered(seq: number): boolean {
+    return this.hasNextSeq && seqLe(seq, this.next);
+  }
+
+  /** A segment or an acknowledgment has shown its sequence numbers. */
+  get isKnown(): boolean {
+    return this.seen || this.ackSeen;
+  }
+
+  /** The sender's SND.NXT, as far as the capture shows it. Only if {@link isKnown}. */
+  get sendNext(): number {
+    if (!this.ackSeen) return this.highestSeen;
+    return this.seen ? seqMax(this.highestSeen, this.acked) : this.acked;
+  }
 
   /** Notes that a packet of this direction with that sequence number, and data up to `end`, was seen. */
   sawSeq(seq: number, end: number): void {
     if (!this.seen || seqLt(seq, this.lowestSeen)) this.lowestSeen = seq;
-    if (!this.seen || seqGt(end, this.highestSeen)) this.highestSeen = end;
+    if (!this.seen || seqGt(end, this.highestSeen)) this.#moveHighestSeen(seq, end);
+  }
+
+  #moveHighestSeen(seq: number, end: number): void {
+    const followsFin = this.seen && seq === end && seqDiff(end, this.highestSeen) === 1;
+    this.dataEnd = followsFin ? this.highestSeen : end;
+    this.highestSeen = end;
     this.seen = true;
   }
 
   /**
-   * Whether a number can be none of this direction's: it lies well before its beginning, further ahead than `most` bytes, or behind its end if it
+   * Whether a number can be none of this direction's: it lies well before its beginning, further ahead than `maxMissed` bytes, or behind its end if it
    * `isOver`.
    */
-  isOutside(seq: number, most: number, isOver: boolean): boolean {
-    if (!this.open && !this.ackSeen) return this.seen && this.distanceTo(seq) > most;
-    if (!this.open) return seqDiff(seq, this.lowestAck) < -MAX_HELD_BYTES || seqDiff(seq, this.acked) > most;
+  isOutside(seq: number, maxMissed: number, isOver: boolean): boolean {
+    if (!this.hasNextSeq && !this.ackSeen) return this.seen && this.distanceTo(seq) > maxMissed;
+    if (!this.hasNextSeq) return seqDiff(seq, this.lowestAck) < -MAX_HELD_BYTES || seqDiff(seq, this.acked) > maxMissed;
     if (seqDiff(seq, this.base) < (this.beginsWhole ? -1 : -MAX_HELD_BYTES)) return true;
-    return seqDiff(seq, this.next) > (isOver ? 0 : most);
+    return seqDiff(seq, this.next) > (isOver ? 0 : maxMissed);
   }
 
   /** How far a number is from where this direction stands; -1 where that isn't known. */
@@ -96,9 +120,9 @@ export class HalfStream {
     return Math.abs(seqDiff(seq, this.seen ? this.highestSeen : this.acked));
   }
 
-  /** Takes an acknowledgment of this direction; one of bytes that can't have been sent is passed over. */
+  /** Takes an acknowledgment of this direction; one of bytes that can't have been sent is ignored. */
   sawAck(ack: number, packet: PacketPosition, arrival: number): void {
-    if (this.isBeyond(ack)) return;
+    if (this.isBeyondWindow(ack)) return;
     if (!this.ackSeen) {
       this.ackSeen = true;
       this.acked = ack;
@@ -114,15 +138,30 @@ export class HalfStream {
       if (ack !== this.acked) this.lowerAcks++;
       if (seqLt(ack, this.lowestAck)) this.lowestAck = ack;
     }
-    if (this.heldBytes > 0 && this.holeAcked === null && this.open && this.isAcked) {
+    if (this.heldBytes > 0 && this.holeAcked === null && this.hasNextSeq && this.isAcked) {
       this.holeAcked = { ...packet };
       this.holeAckedArrival = arrival;
     }
   }
 
+  /** {@link sawSeq} for an ignored connection. There `next` stands still, and a later connection without a SYN is not told apart. */
+  followSeq(seq: number, end: number): void {
+    if (!this.seen) this.lowestSeen = seq;
+    if (!this.seen || !isShortlyBefore(end, this.highestSeen)) this.#moveHighestSeen(seq, end);
+  }
+
+  /** {@link sawAck} for an ignored connection. */
+  followAck(ack: number): void {
+    if (this.ackSeen && isShortlyBefore(ack, this.acked)) return;
+    if (!this.ackSeen) this.lowestAck = ack;
+    this.ackedBefore = this.ackSeen ? this.acked : ack;
+    this.acked = ack;
+    this.ackSeen = true;
+  }
+
   /** A sequence number that no window reaches. */
-  isBeyond(seq: number): boolean {
-    return this.open && seqDiff(seq, this.next) > MAX_WINDOW_BYTES;
+  isBeyondWindow(seq: number): boolean {
+    return this.hasNextSeq && seqDiff(seq, this.next) > MAX_WINDOW_BYTES;
   }
 
   /** The next byte was acknowledged, and so received. */
@@ -131,14 +170,14 @@ export class HalfStream {
   }
 
   startAt(seq: number, beginsWhole: boolean): void {
-    this.open = true;
+    this.hasNextSeq = true;
     this.first = seq;
     this.base = seq;
     this.next = seq;
     this.beginsWhole = beginsWhole;
   }
 
-  /** All before `seq` was delivered, skipped or reported as missing. */
+  /** All before `seq` was delivered or reported as missing. */
   advanceTo(seq: number): void {
     this.next = seq;
     if ((seq - this.base) >>> 0 > MAX_WINDOW_BYTES) this.#forgetBefore(seqAdd(seq, -HISTORY_BYTES));
@@ -151,29 +190,30 @@ export class HalfStream {
 
   #forgetBefore(oldest: number): void {
     this.base = oldest;
-    this.lowestSeen = laterOf(this.lowestSeen, oldest);
+    this.lowestSeen = seqMax(this.lowestSeen, oldest);
     // These stand still while the capture lacks one direction.
-    this.highestSeen = laterOf(this.highestSeen, oldest);
-    this.acked = laterOf(this.acked, oldest);
-    this.ackedBefore = laterOf(this.ackedBefore, oldest);
-    this.givenUp?.forgetBefore(oldest);
-    this.passed?.forgetBefore(oldest);
+    this.highestSeen = seqMax(this.highestSeen, oldest);
+    this.acked = seqMax(this.acked, oldest);
+    this.ackedBefore = seqMax(this.ackedBefore, oldest);
+    this.gaps?.forgetBefore(oldest);
+    this.recentSums?.forgetBefore(oldest);
   }
 
-  /** Whether a checksum should be looked at to learn what they are worth here. */
-  get learning(): boolean {
-    return this.#checksumsSeen < CHECKSUMS_TO_LEARN;
+  /** Whether a number shows that the stream begins before the first delivered byte. One byte before may be a keep-alive. */
+  isBeforeBeginning(seq: number): boolean {
+    const bytes = seqDiff(this.base, seq);
+    return bytes > 1 && this.hasNextSeq && !this.beginsWhole && bytes <= MAX_HELD_BYTES && this.isNearBeginning;
   }
 
-  learn(checksum: Checksum): void {
-    this.#checksumsSeen++;
-    if (checksum === Checksum.right) this.#checksumsRight++;
-    else if (checksum === Checksum.wrong) this.#checksumsWrong++;
+  /** Remembers the Internet sum of the `length` bytes that are delivered next. */
+  rememberSum(length: number, sum: number): void {
+    this.recentSums ??= new RecentSums();
+    this.recentSums.remember(this.next, length, sum);
   }
 
-  /** Most checksums seen are right, so that a wrong one means damage; on loopback and with offloading all are wrong. */
-  get checksumsMatter(): boolean {
-    return this.#checksumsRight > 0 && this.#checksumsRight >= this.#checksumsWrong;
+  rememberGap(from: number, until: number): void {
+    this.gaps ??= new RecentGaps();
+    this.gaps.add(from, until);
   }
 
   /** Keeps a segment, unless an intact one that is held covers it. Returns whether it differs from an intact one. */
@@ -203,12 +243,12 @@ export class HalfStream {
     return low;
   }
 
-  /** The copy to pass on next: an intact one, else a damaged one if allowed; with the next byte rather than without, the first to come. */
-  take(damagedToo: boolean): HeldSegment | null {
+  /** The copy to deliver next: an intact one, else a damaged one if allowed; with the next byte rather than without, the first to come. */
+  peekNext(damagedToo = false): HeldSegment | null {
     let best: HeldSegment | null = null;
     for (const segment of this.held) {
       if (seqGt(segment.seq, this.next)) break;
-      if (this.isOver(segment) || (segment.damaged && !damagedToo)) continue;
+      if (this.isConsumed(segment) || (segment.damaged && !damagedToo)) continue;
       if (best === null || this.#isBetter(segment, best)) best = segment;
     }
     return best;
@@ -220,18 +260,18 @@ export class HalfStream {
     return holds === best.holds(this.next) ? segment.arrival < best.arrival : holds;
   }
 
-  /** Nothing of it is left to pass on. */
-  isOver(segment: HeldSegment): boolean {
+  /** Nothing of it is left to deliver. */
+  isConsumed(segment: HeldSegment): boolean {
     const left = seqDiff(segment.end, this.next);
     return left < 0 || (left === 0 && !segment.rst && (!segment.fin || this.ended));
   }
 
-  /** Takes out a segment of which nothing is left to pass on; null where there is none. */
-  dropOver(): HeldSegment | null {
+  /** Takes out a segment of which nothing is left to deliver; null where there is none. */
+  dropConsumed(): HeldSegment | null {
     for (let i = 0; i < this.held.length; i++) {
       const segment = this.held[i] as HeldSegment;
       if (seqGt(segment.seq, this.next)) return null;
-      if (this.isOver(segment)) return this.#dropAt(i);
+      if (this.isConsumed(segment)) return this.#dropAt(i);
     }
     return null;
   }
@@ -245,17 +285,13 @@ export class HalfStream {
     const segment = this.held[index] as HeldSegment;
     this.held.splice(index, 1);
     this.heldBytes -= segment.bytes.length + HELD_OVERHEAD_BYTES;
-    if (this.held.length === 0) this.#nothingHeld();
+    if (this.held.length === 0) this.holeAcked = null;
     return segment;
   }
 
-  dropAll(): void {
+  dropHeld(): void {
     this.held.length = 0;
     this.heldBytes = 0;
-    this.#nothingHeld();
-  }
-
-  #nothingHeld(): void {
     this.holeAcked = null;
   }
 
@@ -266,6 +302,7 @@ export class HalfStream {
   }
 }
 
-function laterOf(seq: number, other: number): number {
-  return seqMax(seq, other);
+/** Whether `seq` is where a retransmitted or reordered segment can be, rather than one of a later connection on the same ports. */
+function isShortlyBefore(seq: number, highest: number): boolean {
+  return seqLe(seq, highest) && seqDiff(highest, seq) <= MAX_HELD_BYTES;
 }

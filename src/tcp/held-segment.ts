@@ -2,7 +2,10 @@ import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
 import { seqAdd, seqDiff, seqLe } from './seq.ts';
 
-/** A segment that can't be passed on yet: the only bytes that this stage copies. FIN and RST are held like a byte of their own. */
+/** `data` may have a FIN. `damaged` has a wrong checksum, so its flags and acknowledgment mean nothing. `reset` was accepted. */
+export type HeldKind = 'data' | 'damaged' | 'reset';
+
+/** A segment that can't be delivered yet: the only bytes that this stage copies. FIN and RST are held like a byte of their own. */
 export class HeldSegment {
   readonly seq: number;
   /** Sequence number behind its last byte on the wire; more than was captured where the snapshot length cut it. */
@@ -10,27 +13,24 @@ export class HeldSegment {
   /** Acknowledgment number it carries: what it answers lies before that. Null where it acknowledges nothing. */
   readonly ack: number | null;
   readonly bytes: Uint8Array;
-  /** Their Internet sum. */
-  readonly sum: number;
   readonly fin: boolean;
   readonly rst: boolean;
   /** Its checksum is wrong where the direction's others are right: used only where no other copy comes. */
   readonly damaged: boolean;
-  /** Bytes of it were passed on although it is damaged. */
+  /** Bytes of it were delivered although it is damaged. */
   isUsed = false;
   readonly position: PacketPosition;
   /** Packets of its connection before it. */
   readonly arrival: number;
 
-  /** `bytes`: its own copy of the segment's. */
-  constructor(segment: Segment, seq: number, bytes: Uint8Array, damaged: boolean, arrival: number) {
+  constructor(segment: Segment, seq: number, kind: HeldKind, arrival: number) {
+    const damaged = kind === 'damaged';
     this.seq = seq;
     this.end = seqAdd(seq, segment.payloadLength);
     this.ack = (segment.flags & TcpFlag.ack) === 0 || damaged ? null : segment.ack;
-    this.bytes = bytes;
-    this.sum = segment.payloadSum();
+    this.bytes = new Uint8Array(segment.bytes.subarray(segment.start, segment.end));
     this.fin = !damaged && (segment.flags & TcpFlag.fin) !== 0;
-    this.rst = !damaged && (segment.flags & TcpFlag.rst) !== 0;
+    this.rst = kind === 'reset';
     this.damaged = damaged;
     this.position = copyPosition(segment.packet);
     this.arrival = arrival;

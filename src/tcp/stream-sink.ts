@@ -3,6 +3,10 @@ import type { PacketPosition } from '../capture/packet.ts';
 /** A half of a connection: 0 is what the first endpoint sends, 1 what the second sends. */
 export type Direction = 0 | 1;
 
+export function opposite(direction: Direction): Direction {
+  return direction === 0 ? 1 : 0;
+}
+
 /** Whether a packet is one of those asked for. The position is borrowed. */
 export type PositionTest = (at: PacketPosition) => boolean;
 
@@ -17,14 +21,20 @@ export interface Encryption {
 /** The two addresses of a server whose connections a host redirects, as for the sidecar of a service mesh: where requests go to, and where answers come from. */
 export type Redirected = readonly [to: string, from: string];
 
-/** When a connection was opened and closed, as far as the capture has shown it yet. */
-export interface Lifetime {
+/** The first FIN of a connection, or the first reset that its receiver did not ignore. */
+export interface ConnectionEnd {
+  readonly at: PacketPosition;
+  /** Who closed. It is the other side if the segment at `at` answers a FIN that the capture lacks. */
+  readonly by: Direction;
+  readonly isReset: boolean;
+}
+
+/** When a connection was opened and how it ended, as far as the capture has shown it yet. */
+export interface LifetimeFacts {
   /** The first packet of its handshake. */
-  opened: PacketPosition | null;
-  /** The first FIN or RST, and who sent it. */
-  closed: PacketPosition | null;
-  closedBy: Direction;
-  isReset: boolean;
+  readonly opened: PacketPosition | null;
+  /** Until the sink is closed, later packets can show that a reset was ignored. */
+  readonly end: ConnectionEnd | null;
 }
 
 /** What a sink leaves behind when its connection is evicted. */
@@ -43,29 +53,29 @@ export interface TcpConnection {
   readonly opener: Direction | null;
   /** A guess at the opener, for a protocol that doesn't tell. */
   readonly likelyClient?: Direction;
-  /** What is passed on first of a direction, bytes or a gap, is known to be its beginning. */
+  /** What is delivered first of a direction, bytes or a gap, is known to be its beginning. */
   beginsWhole(direction: Direction): boolean;
   /** TCP sequence number, as int32, of the byte at that offset of a direction; null where the packets have no such numbers. */
   seqAt(direction: Direction, streamOffset: number): number | null;
   /** The capture holds a packet that this endpoint sent. */
   hasPackets(direction: Direction): boolean;
-  readonly lifetime?: Readonly<Lifetime> | undefined;
+  readonly lifetime?: LifetimeFacts | undefined;
   /** Where its bytes were decrypted. */
   readonly tls?: Encryption;
   /** Name in the certificate that the opener showed (RFC 2253); null where it showed none, absent where that isn't known. */
   readonly certificateName?: string | null;
   /** Where a host redirects the connection: the server that one side sends to, and the one from which the answers come. Null until both were met. */
   readonly redirected?: Redirected | null;
-  /** The same connection, with the same directions, as the capture had it before, at the other side of a translation of addresses (NAT). Only the later one says so. */
-  readonly twin?: TcpConnection | null;
-  /** Bytes of a PROXY protocol header that the opener sent first: they aren't passed on, but stream offsets count them. */
+  /** The same connection before NAT, with the same directions, if the capture has both. Only the later of the two has it. */
+  readonly natDuplicateOf?: Pick<TcpConnection, 'stream' | 'endpoint'> | null;
+  /** Bytes of a PROXY protocol header that the opener sent first: they aren't delivered, but stream offsets count them. */
   readonly headerBytes?: number;
   /** Whom that header names as the client: `203.0.113.24:51544`. */
   readonly proxiedFor?: string;
   /** The name that the client asked for in its TLS handshake (SNI). */
   readonly serverName?: string;
   /** From now on another sink takes what comes; absent where that can't be. */
-  passTo?(sink: StreamSink): void;
+  replaceSink?(sink: StreamSink): void;
 }
 
 /** Why bytes are missing: never captured, cut away by the snapshot length, or encrypted with a secret that isn't there. */
@@ -78,13 +88,13 @@ export type CloseCause = 'closed' | 'reset' | 'capture-ended' | 'evicted';
 export type Suspicion =
   /** It differs from another copy of the same bytes. */
   | 'conflict'
-  /** Its checksum is wrong though the direction's others are right; it is passed on, since no better copy came. */
+  /** Its checksum is wrong though the direction's others are right; it is delivered, since no better copy came. */
   | 'damaged'
   /** Its checksum is wrong; it wasn't needed. */
   | 'damaged-copy'
-  /** It came after its bytes were given up as missing, or after the direction was begun without them. */
+  /** It came after its bytes were reported as missing, or after the direction was begun without them. */
   | 'late'
-  /** It is a SYN that shows, late, that bytes before the first one passed on are missing. */
+  /** It is a SYN that shows, late, that bytes before the first one delivered are missing. */
   | 'missing-beginning'
   /** Its sequence number lies beyond any window, or behind the FIN. */
   | 'stray';
@@ -106,10 +116,10 @@ export interface StreamSink {
   /** Whether anybody looks at the next `length` bytes of a direction; where not, their checksums needn't be verified. */
   wants(direction: Direction, length: number): boolean;
   /**
-   * A direction ended with FIN and all its bytes were passed on. `unheard` is the packet with the FIN, where the other side hasn't acknowledged all that
+   * A direction ended with FIN and all its bytes were delivered. `unacknowledged` is the packet with the FIN, where the other side hasn't acknowledged all that
    * stands before it.
    */
-  end(direction: Direction, unheard?: PacketPosition): void;
+  end(direction: Direction, unacknowledged?: PacketPosition): void;
   /** Called before an eviction: gives what opens the next sink, should the connection go on. Null or absent where it can't be resumed. */
   suspend?(): Suspension | null;
   /** Nothing more comes. Called once. */
@@ -120,7 +130,7 @@ export interface StreamSink {
   readonly ignoring: boolean;
 }
 
-/** Makes the sink of a connection when its first byte or gap is passed on. */
+/** Makes the sink of a connection when its first byte or gap is delivered. */
 export interface StreamSinkFactory {
   open(connection: TcpConnection): StreamSink;
 }

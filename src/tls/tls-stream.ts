@@ -347,7 +347,7 @@ export class TlsStream implements StreamSink {
     return {
       stream: tcp.stream,
       opener: tcp.opener,
-      twin: tcp.twin ?? null,
+      natDuplicateOf: tcp.natDuplicateOf ?? null,
       lifetime: tcp.lifetime,
       redirected: tcp.redirected ?? null,
       tls: { version: versionNames.get(version ?? 0) ?? '', cipher: suite?.name ?? '' },

@@ -62,7 +62,7 @@ async function secretsIn(path: string): Promise<Buffer> {
 }
 
 async function extracted(t: ExecutionContext, path: string, chosen: readonly Exchange[]): Promise<Found & { file: string }> {
-  const packets = new ExtractedPackets();
+  const packets = new ExtractedPackets(false);
   for (const exchange of chosen) packets.add(exchange);
   const blocks: Uint8Array[] = [];
   await writeExtract([path], packets, new PcapngWriter((block) => blocks.push(Uint8Array.from(block)), [path], 'test'));
@@ -166,7 +166,7 @@ test('notices that a capture was overwritten between the two readings', async (t
   const [before = '', after = ''] = [3, 2].map((count) =>
     scratchFile(t, 'ring.pcap', pcapFile(tcpConversation({ messages: sampleMessages(count), close: false }))),
   );
-  const packets = new ExtractedPackets();
+  const packets = new ExtractedPackets(false);
   for (const { exchange } of (await dissected(before)).exchanges) packets.add(exchange);
   await writeExtract([after], packets, new PcapngWriter(() => {}, [after], 'test'));
   t.false(packets.isComplete);

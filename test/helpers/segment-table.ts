@@ -56,7 +56,8 @@ export function run(rows: readonly string[], options: TableOptions = {}) {
   }
   const openAtEnd = recorder.events.length;
   reassembler.end();
-  return { events: recorder.events, openAtEnd, diagnostics, reassembler, packets: recorder.packets, eventsAfter: recorder.eventsAfter };
+  const { events, packets, eventsAfter, ends } = recorder;
+  return { events, openAtEnd, diagnostics, reassembler, packets, eventsAfter, ends };
 }
 
 class Recorder {
@@ -65,6 +66,8 @@ class Recorder {
   readonly packets: number[] = [];
   /** How many events there were after each row. */
   readonly eventsAfter: number[] = [];
+  /** What each sink read of its connection's end when it was closed: `server reset 7`, with the packet number. */
+  readonly ends: (string | null)[] = [];
   readonly #options: TableOptions;
   #passed = '';
 
@@ -116,7 +119,11 @@ class Recorder {
         return wanted === undefined ? wants !== false : at < wanted[1] && at + length > wanted[0];
       },
       end: (direction) => note(`${side(direction)}end`, 0),
-      close: (cause) => note(`${stream}${cause}`, 0),
+      close: (cause) => {
+        note(`${stream}${cause}`, 0);
+        const end = connection.lifetime?.end ?? null;
+        this.ends.push(end && `${side(end.by).endsWith('<') ? 'server' : 'client'} ${end.isReset ? 'reset' : 'closed'} ${end.at.number}`);
+      },
       get ignoring() {
         return ignores();
       },

@@ -107,7 +107,7 @@ class Wire {
       beginsWhole: () => opener !== null,
       seqAt: (_, offset) => offset,
       hasPackets: () => true,
-      passTo: (sink) => {
+      replaceSink: (sink) => {
         this.sink = sink;
       },
     });

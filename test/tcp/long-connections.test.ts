@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import test from 'ava';
 import { summary } from '../../src/index.ts';
 import { MAX_CONNECTIONS } from '../../src/limits.ts';
-import { GivenUpRanges } from '../../src/tcp/given-up-ranges.ts';
 import { HalfStream } from '../../src/tcp/half-stream.ts';
-import { PassedSegments } from '../../src/tcp/passed-segments.ts';
+import { RecentGaps } from '../../src/tcp/recent-gaps.ts';
+import { RecentSums } from '../../src/tcp/recent-sums.ts';
 import { describe, described, request, response } from '../helpers/kafka-script.ts';
 import { type Link, LongCapture, longCapture } from '../helpers/long-capture.ts';
 import { Flag } from '../helpers/packets.ts';
@@ -172,12 +172,12 @@ test('an exchange after 4 GiB is extracted with its place in the connection', as
 });
 
 test('gaps and checksums of 4 GiB ago are not taken for those of new bytes', (t) => {
-  const half = Object.assign(new HalfStream(), { givenUp: new GivenUpRanges(), passed: new PassedSegments() });
+  const half = Object.assign(new HalfStream(), { gaps: new RecentGaps(), recentSums: new RecentSums() });
   half.startAt(0, true);
-  half.givenUp.add(0, 100);
-  half.passed.remember(100, 50, 7);
+  half.gaps.add(0, 100);
+  half.recentSums.remember(100, 50, 7);
   for (let sent = 0; sent <= 4 * GIB; sent += FRAME_BYTES) half.advanceTo((sent + 150) | 0);
-  t.deepEqual([half.givenUp.take(0, 100), half.passed.recall(100, 50)], [0, -1]);
+  t.deepEqual([half.gaps.take(0, 100), half.recentSums.recall(100, 50)], [0, -1]);
 });
 
 test('redirected connections that have ended evict no live one', async (t) => {

@@ -30,10 +30,13 @@ async function extractTo(file: OutputFile, run: Run, pass: Pass): Promise<void> 
   // Folders tell of people and customers.
   const begin = () => pcapngWriter(writer, redactor ? inputs.names.map((name) => basename(name)) : inputs.names);
   const redacted = redactor && new RedactedPackets(begin(), (decoded) => redactor.exchange(decoded, { isForExtract: true }));
-  const chosen = new ExtractedPackets();
+  const chosen = new ExtractedPackets(pass.maxExchanges === undefined && !pass.filter?.window);
   const record = await run.read({
     ...pass,
-    exchanges: redacted ?? { exchange: ({ exchange }) => chosen.add(exchange) },
+    exchanges: redacted ?? {
+      exchange: ({ exchange }) => chosen.add(exchange),
+      closed: (connection, closing) => chosen.closed(connection, closing),
+    },
     onWait: () => writer.flush(),
   });
   const refusal = file.refusal(record);

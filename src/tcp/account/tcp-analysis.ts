@@ -1,9 +1,10 @@
-import { assignPosition, copyPosition, nanosBetween, type PacketPosition } from '../../capture/packet.ts';
-import { acknowledgesFin, type Segment, TcpFlag } from '../../net/segment.ts';
+import { assignPosition, copyPosition, isSamePacket, nanosBetween, type PacketPosition } from '../../capture/packet.ts';
+import { type Segment, TcpFlag } from '../../net/segment.ts';
 import type { ClockOffset, ConnectionFacts, Side, Stall, StallCore } from '../connection-facts.ts';
 import type { FlowKey } from '../flow-table.ts';
+import type { Lifetime } from '../lifetime.ts';
 import { seqAdd, seqDiff } from '../seq.ts';
-import type { Direction } from '../stream-sink.ts';
+import type { ConnectionEnd, Direction } from '../stream-sink.ts';
 import { ClockProbes } from './clocks.ts';
 import type { Path } from './path.ts';
 import { HOPELESS_RETRANSMISSIONS } from './recovery.ts';
@@ -16,6 +17,7 @@ const FIRST_BYTES = 24;
 /** A TLS alert with an AEAD cipher has 23 to 31 bytes, and 40 in TLS 1.3 from Java, which pads. */
 const MAX_ALERT_BYTES = 40;
 const NOTHING = new Uint8Array(0);
+const NO_STALLS: readonly TapStall[] = [];
 const CLIENT = 0;
 const SERVER = 1;
 
@@ -67,9 +69,12 @@ export class TcpAnalysis implements StallSink {
   #synTap = 0;
   #attempts = 0;
   #answer: ConnectionFacts['answer'] = null;
-  #endedBy: ConnectionFacts['endedBy'] = null;
-  #ended: PacketPosition | null = null;
-  #isReset = false;
+  /** Decides how the connection ended, in directions of which the client's is `#lifetimeClient`. */
+  #lifetime: Lifetime;
+  #lifetimeClient: Direction;
+  /** The stalls that a FIN or RST ended. They count only if that packet is the connection's end. */
+  #closingStalls: readonly TapStall[] = NO_STALLS;
+  #foreignResetAt: PacketPosition | null = null;
   #hasReset = false;
   #hasStalled = false;
   #hasBareSegment = false;
@@ -81,7 +86,7 @@ export class TcpAnalysis implements StallSink {
 
   constructor(
     analyzer: AnalysisOwner,
-    { key, stream }: Pick<TcpAnalysis, 'key' | 'stream'>,
+    { key, stream, connection }: { key: FlowKey; stream: number; connection: { lifetime: Lifetime } },
     clientDirection: Direction,
     client: string,
     path: Path,
@@ -91,10 +96,29 @@ export class TcpAnalysis implements StallSink {
     this.stream = stream;
     this.key = key;
     this.clientDirection = clientDirection;
+    this.#lifetime = connection.lifetime;
+    this.#lifetimeClient = clientDirection;
     this.client = client;
     this.path = path;
     this.#first = copyPosition(segment.packet);
     this.#last = copyPosition(segment.packet);
+  }
+
+  /** A refused connection never began, so it has no end. */
+  get #end(): ConnectionEnd | null {
+    return this.#answer === 'refused' ? null : this.#lifetime.end;
+  }
+
+  get #endedBy(): ConnectionFacts['endedBy'] {
+    const end = this.#end;
+    if (end === null) return null;
+    if (this.#foreignResetAt !== null && isSamePacket(this.#foreignResetAt, end.at)) return 'network';
+    return end.by === this.#lifetimeClient ? 'client' : 'server';
+  }
+
+  get #stallsAtEnd(): TapStall[] {
+    const end = this.#end;
+    return this.#closingStalls.filter(({ stall }) => end !== null && isSamePacket(stall.last, end.at));
   }
 
   /** 0 where it was served and its client closed it, 1 where it is being served, 2 where it may have failed. */
@@ -183,7 +207,7 @@ export class TcpAnalysis implements StallSink {
   }
 
   #control(segment: Segment, side: Direction, sender: Sender | null, tap: Tap): void {
-    const { flags, packet } = segment;
+    const { flags } = segment;
     if ((flags & TcpFlag.syn) !== 0) {
       this.#synchronised(segment, side);
       if (side === CLIENT || this.#attempts === 0) this.#attempted(segment, side, tap);
@@ -193,17 +217,19 @@ export class TcpAnalysis implements StallSink {
     if (isReset && !this.#hasReset) this.path.resets++;
     this.#hasReset ||= isReset;
     if (isReset && side === SERVER && this.#answer !== 'accepted' && this.#attempts > 0) this.#answer = 'refused';
-    else if (this.#endedBy === null) {
-      const foreign = isReset ? sender?.foreignReset(segment) : null;
-      const unanswered = this.serverWait.stall(this.path.listener, 'closed', packet, tap.now);
-      if (foreign) this.stalled(foreign, side === CLIENT ? 'server' : 'client', tap);
-      if (unanswered) this.stalled(unanswered, 'client', null);
-      const peer = side === CLIENT ? this.#byServer : this.#byClient;
-      const isAnswer = peer.isHeard && acknowledgesFin(segment, peer.next);
-      this.#endedBy = foreign ? 'network' : (side === CLIENT) !== isAnswer ? 'client' : 'server';
-      this.#ended = copyPosition(packet);
-      this.#isReset = isReset && !isAnswer;
-    }
+    else this.#noteClosingStalls(segment, side, isReset ? sender : null, tap);
+  }
+
+  /** `Lifetime` has not judged this FIN or RST yet. `resetSender` is null for a FIN. */
+  #noteClosingStalls(segment: Segment, side: Direction, resetSender: Sender | null, tap: Tap): void {
+    const foreign = resetSender?.foreignReset(segment);
+    const unanswered = this.serverWait.stall(this.path.listener, 'closed', segment.packet, tap.now);
+    if (!foreign && !unanswered) return;
+    const stalls = this.#stallsAtEnd;
+    if (foreign) stalls.push({ stall: foreign, sender: side === CLIENT ? 'server' : 'client', tap, analysis: this });
+    if (unanswered) stalls.push({ stall: unanswered, sender: 'client', tap: null, analysis: this });
+    if (foreign && this.#endedBy !== 'network') this.#foreignResetAt = foreign.last;
+    this.#closingStalls = stalls;
   }
 
   #synchronised({ ack }: Segment, side: Direction): void {
@@ -239,12 +265,13 @@ export class TcpAnalysis implements StallSink {
     this.#analyzer.keepStall({ stall, sender, tap, analysis: this });
   }
 
-  /** The stalls that have not ended. */
+  /** The stalls that have not ended, or only with the connection. */
   openStalls(): TapStall[] {
     const clients = this.#clientSenders;
     const now = clients[0]?.tap.now ?? Number.NaN;
     const unanswered = this.#endedBy === null ? this.serverWait.stall(this.path.listener, 'open', this.#last, now) : null;
     const stalls: TapStall[] = unanswered === null ? [] : [{ stall: unanswered, sender: 'client', tap: null, analysis: this }];
+    stalls.push(...this.#stallsAtEnd);
     for (const client of clients) {
       this.#addStall(stalls, client, this.#byServer);
       this.#addStall(stalls, client.peer, this.#byClient);
@@ -254,13 +281,13 @@ export class TcpAnalysis implements StallSink {
 
   #addStall(stalls: TapStall[], sender: Sender, receiver: Sent): void {
     const outcome: Stall['outcome'] = this.#endedBy === null ? 'open' : 'closed';
-    const stall = sender.stall(outcome, this.#hasReset ? this.#last : null);
+    const stall = sender.stall(outcome, this.#lifetime.isReset ? this.#last : null);
     if (stall === null) return;
     // The tap may see one direction only.
     const isOneWay = sender.peer.sums.maxTtl === 0;
     if (isOneWay && (receiver.isHeard || (stall.retransmissions ?? 0) < HOPELESS_RETRANSMISSIONS)) return;
     // Nobody waits for what is sent after the close.
-    if (this.#ended !== null && nanosBetween(this.#ended, stall.first) >= 0) return;
+    if (this.#end !== null && nanosBetween(this.#end.at, stall.first) >= 0) return;
     stalls.push({ stall, sender: sender.sums.sender, tap: sender.tap, analysis: this });
   }
 
@@ -269,6 +296,7 @@ export class TcpAnalysis implements StallSink {
     if (this.#senders === null) return;
     for (const { stall, sender, tap } of this.openStalls()) this.stalled(stall, sender, tap);
     this.#senders = null;
+    this.#closingStalls = NO_STALLS;
   }
 
   /** The reassembler follows it again, from a segment that is direction 0 of `key`. */
@@ -276,6 +304,13 @@ export class TcpAnalysis implements StallSink {
     if (key !== this.key) this.clientDirection = (this.clientDirection ^ this.key.directionOf(segment)) as Direction;
     this.key = key;
     this.#senders = new Map();
+  }
+
+  /** After {@link resume}, takes the end from the new connection's lifetime, unless it has ended already. */
+  follow(lifetime: Lifetime): void {
+    if (this.#end !== null && lifetime !== this.#lifetime) return;
+    this.#lifetime = lifetime;
+    this.#lifetimeClient = this.clientDirection;
   }
 
   facts(): ConnectionFacts {
@@ -293,8 +328,8 @@ export class TcpAnalysis implements StallSink {
       serverBegins: this.#byServer.begins,
       responses: this.serverWait.responses,
       endedBy: this.#endedBy,
-      ended: this.#ended,
-      isReset: this.#isReset,
+      ended: this.#end?.at ?? null,
+      isReset: this.#end?.isReset ?? false,
       firstToAlert: this.#firstToAlert,
       hasBareSegment: this.#hasBareSegment,
       droppedBytes: this.#droppedBytes,

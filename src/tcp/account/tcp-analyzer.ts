@@ -2,8 +2,8 @@ import type { PacketPosition } from '../../capture/packet.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
 import { type Segment, TcpFlag } from '../../net/segment.ts';
-import type { Connection } from '../connection.ts';
 import type { ClockOffset, ConnectionFacts, PathFacts, Stall, Travel, WatchedConnections } from '../connection-facts.ts';
+import type { FlowEntry } from '../flow-entry.ts';
 import { FlowTable } from '../flow-table.ts';
 import type { Direction } from '../stream-sink.ts';
 import { Listener, type OpenEpisode, Path, type PathView } from './path.ts';
@@ -33,8 +33,8 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
    * The analysis of a connection that the reassembler opens or resumes; `before` had the same endpoints. Null for the second sight of a
    * connection whose addresses or sequence numbers a host translates.
    */
-  open(connection: Connection, segment: Segment, before: TcpAnalysis | null): TcpAnalysis | null {
-    const { key, openedBefore } = connection;
+  open(entry: FlowEntry, segment: Segment, before: TcpAnalysis | null): TcpAnalysis | null {
+    const { key, openedBefore } = entry;
     const { flags, packet, seq } = segment;
     const isSyn = (flags & TcpFlag.syn) !== 0;
     const isOpening = isSyn && (flags & TcpFlag.ack) === 0;
@@ -43,6 +43,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
     const known = evicted ?? before;
     if (known !== null && (isOpening ? known.isRetriedBy(segment) : known === evicted)) {
       known.resume(key, segment);
+      known.follow(entry.connection.lifetime);
       return known;
     }
     // Programs that write captures begin all connections with the same small number.
@@ -53,7 +54,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
     const direction = isSyn ? (isOpening ? 0 : 1) : (this.#clientOf(ends) ?? key.likelyClient);
     const path = this.#join(ends[direction], ends[1 - direction] as string);
     path.listener.isCertain ||= isSyn;
-    const analysis = new TcpAnalysis(this, connection, direction, ends[direction], path, segment);
+    const analysis = new TcpAnalysis(this, entry, direction, ends[direction], path, segment);
     this.#analyses.push(analysis);
     return analysis;
   }
@@ -89,18 +90,18 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
   }
 
   /** The other half of a redirected connection showed the address by which it is known from now on. */
-  redirected(connection: Connection, segment: Segment): void {
-    const { analysis } = connection;
+  redirected(entry: FlowEntry, segment: Segment): void {
+    const { analysis } = entry;
     if (analysis === null) return;
     const { path, clientDirection } = analysis;
     path.connections--;
-    analysis.client = connection.endpoint(clientDirection);
-    analysis.path = this.#join(analysis.client, connection.endpoint((1 - clientDirection) as Direction));
+    analysis.client = entry.endpoint(clientDirection);
+    analysis.path = this.#join(analysis.client, entry.endpoint((1 - clientDirection) as Direction));
     analysis.path.listener.isCertain ||= path.listener.isCertain;
     analysis.resume(analysis.key, segment);
   }
 
-  evicted({ analysis }: Connection): void {
+  evicted({ analysis }: FlowEntry): void {
     if (analysis?.isKept) this.#evicted.add(analysis);
   }
 

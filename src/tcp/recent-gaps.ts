@@ -8,8 +8,8 @@ interface Range {
   readonly to: number;
 }
 
-/** The last ranges of sequence numbers given up as missing: to notice what comes too late. */
-export class GivenUpRanges {
+/** The last ranges of sequence numbers that were reported as gaps, to notice bytes that come too late. */
+export class RecentGaps {
   #ranges: Range[] = [];
 
   add(from: number, to: number): void {

@@ -1,0 +1,58 @@
+import type { FlowEntry, SinkOpener } from './flow-entry.ts';
+import { natOriginalOf, redirectionOf } from './redirects.ts';
+import { repeatedRivalOf } from './rivals.ts';
+import { seqAdd } from './seq.ts';
+import type { Direction, LifetimeFacts, Redirected, StreamSink, StreamSinkFactory, TcpConnection } from './stream-sink.ts';
+
+export function sinkOpener(sinks: StreamSinkFactory): SinkOpener {
+  return (entry) => sinks.open(new ConnectionView(entry));
+}
+
+/** What a sink can ask about its connection. The answers follow the connection as further packets come. */
+class ConnectionView implements TcpConnection {
+  readonly stream: number;
+  readonly lifetime: LifetimeFacts;
+  readonly #entry: FlowEntry;
+
+  constructor(entry: FlowEntry) {
+    this.stream = entry.stream;
+    this.lifetime = entry.connection.lifetime;
+    this.#entry = entry;
+  }
+
+  get opener(): Direction | null {
+    return this.#entry.connection.lifetime.opener;
+  }
+
+  get likelyClient(): Direction {
+    return this.#entry.analysis?.clientDirection ?? this.#entry.key.likelyClient;
+  }
+
+  get redirected(): Redirected | null {
+    return redirectionOf(this.#entry);
+  }
+
+  get natDuplicateOf(): FlowEntry | null {
+    return this.#entry.openedBefore === null ? repeatedRivalOf(this.#entry) : natOriginalOf(this.#entry);
+  }
+
+  endpoint(direction: Direction): string {
+    return this.#entry.endpoint(direction);
+  }
+
+  beginsWhole(direction: Direction): boolean {
+    return this.#entry.connection.half(direction).beginsWhole;
+  }
+
+  seqAt(direction: Direction, streamOffset: number): number {
+    return seqAdd(this.#entry.connection.half(direction).first, streamOffset);
+  }
+
+  hasPackets(direction: Direction): boolean {
+    return this.#entry.connection.half(direction).hasPackets;
+  }
+
+  replaceSink(sink: StreamSink): void {
+    this.#entry.connection.delivery.sink = sink;
+  }
+}

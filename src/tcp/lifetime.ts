@@ -1,0 +1,171 @@
+import { copyPosition, nanosBetween, type PacketPosition } from '../capture/packet.ts';
+import { MAX_WINDOW_BYTES, type Segment, TcpFlag, UNSCALED_WINDOW_BYTES } from '../net/segment.ts';
+import type { HalfStream } from './half-stream.ts';
+import { seqAdd, seqDiff, seqGt, seqLt, seqMax } from './seq.ts';
+import { type ConnectionEnd, type Direction, type LifetimeFacts, opposite } from './stream-sink.ts';
+
+/** A reset further than this from its sender's next byte is outside the window: a receive buffer of Linux grows to 6 MiB (`tcp_rmem`). */
+const MAX_RESET_DISTANCE = 16 << 20;
+/** A segment that comes this long after a reset did not cross it on the way: the connection is alive. */
+const IN_FLIGHT_NANOS = 4e9;
+
+/**
+ * What a receiver does with a reset. It accepts one at exactly the next sequence number that it expects, and ignores one outside its
+ * window (RFC 9293, section 3.10.7.4). In between, a capture can't tell: it may lack segments, and stacks differ (RFC 5961, section 3).
+ */
+export type ResetVerdict = 'accepted' | 'ignored' | 'unconfirmed';
+
+/** A reset that counts as the end unless later segments speak against it. */
+export interface UnconfirmedReset {
+  readonly direction: Direction;
+  /** Where it says that its sender's stream ends. */
+  readonly seq: number;
+  /** Null without the ACK flag. */
+  readonly ack: number | null;
+}
+
+interface Candidate extends UnconfirmedReset {
+  readonly end: ConnectionEnd;
+  /** The receiver's highest acknowledgment before the current segment. */
+  acked: number;
+  /** Its sender went on, or its receiver repeated an acknowledgment, as a challenge ACK does. */
+  isContradicted: boolean;
+  isBelieved: boolean;
+}
+
+/**
+ * How a connection was opened and how it ended. Only this class judges FINs and resets: reassembly, the TCP analysis and the sinks all
+ * read {@link end}. In its methods, `sender` is the half in which a segment travels, and `receiver` the other one.
+ */
+export class Lifetime implements LifetimeFacts {
+  /** Who sent the SYN; null if the capture lacks the handshake, or both sides sent one. */
+  opener: Direction | null = null;
+  opened: PacketPosition | null = null;
+  /** The first FIN or accepted reset. */
+  #end: ConnectionEnd | null = null;
+  #hasAcceptedReset = false;
+  readonly #hasFin: [boolean, boolean] = [false, false];
+  #candidate: Candidate | null = null;
+
+  get end(): ConnectionEnd | null {
+    return this.#end ?? (this.#candidate?.isBelieved ? this.#candidate.end : null);
+  }
+
+  /** It was reset, perhaps after a FIN. */
+  get isReset(): boolean {
+    return this.#hasAcceptedReset || this.unconfirmedReset !== null;
+  }
+
+  /** The unconfirmed reset that counts as the end for now. */
+  get unconfirmedReset(): UnconfirmedReset | null {
+    return this.#candidate?.isBelieved ? this.#candidate : null;
+  }
+
+  /** Every further segment must go to {@link review}. */
+  get isUndecided(): boolean {
+    return this.#candidate !== null;
+  }
+
+  /** Takes a SYN or SYN-ACK. */
+  syn({ flags, packet }: Segment, direction: Direction): void {
+    const isSynAck = (flags & TcpFlag.ack) !== 0;
+    // A simultaneous open (RFC 9293, section 3.5).
+    const isSimultaneous = !isSynAck && this.opener === opposite(direction);
+    this.opener = isSimultaneous ? null : isSynAck ? opposite(direction) : direction;
+    this.opened ??= copyPosition(packet);
+  }
+
+  /** Judges a FIN, before its numbers are recorded in the halves. Returns false for one of an earlier connection, or of none. */
+  fin(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): boolean {
+    const seq = seqAdd(segment.seq, segment.payloadLength);
+    if (isOld(seq, sender) || (sender.isKnown && seqDiff(seq, sender.sendNext) > MAX_WINDOW_BYTES)) return false;
+    this.#hasFin[direction] = true;
+    this.#end ??= endOf(segment, direction, receiver);
+    return true;
+  }
+
+  /** Judges a reset, before its numbers are recorded in the halves. */
+  reset(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): ResetVerdict {
+    this.#expireCandidate(segment.packet);
+    const verdict = judgeReset(segment, sender, receiver, this.#hasFin[direction]);
+    if (verdict === 'accepted') {
+      this.#end = this.end ?? endOf(segment, direction, receiver);
+      this.#hasAcceptedReset = true;
+      this.#candidate = null;
+    } else if (verdict === 'unconfirmed' && !this.isReset) {
+      this.#candidate = {
+        direction,
+        seq: seqAdd(segment.seq, segment.payloadLength),
+        ack: (segment.flags & TcpFlag.ack) === 0 ? null : segment.ack,
+        end: endOf(segment, direction, receiver),
+        acked: sender.acked,
+        isContradicted: false,
+        isBelieved: true,
+      };
+    }
+    return verdict;
+  }
+
+  /** Weighs any other segment against the unconfirmed reset, after its numbers were recorded in the halves. */
+  review({ packet }: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): void {
+    this.#expireCandidate(packet);
+    const reset = this.#candidate;
+    if (reset === null) return;
+    const half = direction === reset.direction ? sender : receiver;
+    const expected = half.ackSeen ? half.acked : half.highestSeen;
+    if (half.isKnown && seqGt(expected, reset.seq)) {
+      this.#candidate = null;
+      return;
+    }
+    reset.isContradicted ||= direction === reset.direction || half.acked === reset.acked;
+    reset.acked = half.acked;
+    // A capture may record a reset before the last segments that preceded it.
+    reset.isBelieved = !reset.isContradicted || reset.seq === expected || reset.seq === half.sendNext;
+  }
+
+  #expireCandidate(now: PacketPosition): void {
+    if (this.#candidate !== null && nanosBetween(this.#candidate.end.at, now) > IN_FLIGHT_NANOS) this.#candidate = null;
+  }
+}
+
+function judgeReset({ seq, ack, flags }: Segment, sender: HalfStream, receiver: HalfStream, hasSentFin: boolean): ResetVerdict {
+  if (!sender.isKnown) {
+    const refusesSyn = receiver.synSeen && (flags & TcpFlag.ack) !== 0 && (ack === receiver.synNext || ack === receiver.highestSeen);
+    return refusesSyn ? 'accepted' : 'unconfirmed';
+  }
+  if (isSynSent(sender, receiver) && seq !== sender.highestSeen) {
+    // It answers the ACK of a server that still has an earlier connection (RFC 9293, section 3.5.1), unless the capture lacks all since the SYN.
+    const couldBeSent = seqGt(seq, sender.synNext) && seqDiff(seq, sender.synNext) <= UNSCALED_WINDOW_BYTES;
+    return couldBeSent && !sender.ackSeen ? 'unconfirmed' : 'ignored';
+  }
+  const ahead = seqDiff(seq, sender.sendNext);
+  if (Math.abs(ahead) > MAX_RESET_DISTANCE || isOld(seq, sender)) return 'ignored';
+  // A closed socket answers each segment with a reset at that segment's acknowledgment number, which may be before its FIN or just after.
+  return ahead === 0 || (hasSentFin && ahead <= 1) ? 'accepted' : 'unconfirmed';
+}
+
+/** The sender has sent nothing but SYNs, and has got neither a SYN-ACK nor data. */
+function isSynSent(sender: HalfStream, receiver: HalfStream): boolean {
+  return sender.synSeen && !receiver.synSeen && !receiver.ackSeen && receiver.lowestSeen === receiver.highestSeen;
+}
+
+/** Whether the receiver has acknowledged bytes beyond `seq`, other than one for a FIN. */
+function isOld(seq: number, sender: HalfStream): boolean {
+  return sender.ackSeen && seqLt(seqAdd(seq, 1), sender.acked);
+}
+
+function endOf(segment: Segment, direction: Direction, receiver: HalfStream): ConnectionEnd {
+  const at = copyPosition(segment.packet);
+  if (acknowledgesMissingFin(segment, receiver)) return { at, by: opposite(direction), isReset: false };
+  return { at, by: direction, isReset: (segment.flags & TcpFlag.rst) !== 0 };
+}
+
+/** A FIN takes a sequence number (RFC 9293, section 3.4), so an acknowledgment of one byte more than was sent shows a FIN that the capture lacks. */
+function acknowledgesMissingFin({ flags, ack }: Segment, peer: HalfStream): boolean {
+  if ((flags & TcpFlag.ack) === 0 || !peer.seen) return false;
+  // A keep-alive lies one byte before the stream (RFC 9293, section 3.8.4), and may be all that was seen of it.
+  if (peer.lowestSeen === peer.dataEnd && peer.ackSeen && peer.lowestAck === ack) return false;
+  // If the capture lacks the last data too, the previous acknowledgment shows where that ended.
+  const previousAck = ack === peer.acked ? peer.ackedBefore : peer.acked;
+  return seqDiff(ack, peer.dataEnd) === 1 || (peer.ackSeen && seqDiff(ack, seqMax(peer.dataEnd, previousAck)) === 1);
+}
