@@ -33,7 +33,7 @@ interface Made<Value> {
 
 /**
  * What was made of fields, by their bytes: brokers answer for topic after topic, and client after client, with the same configs, values and
- * documentation. What a field became is to be kept when it is met a second time. `npm run bench -- --only dense` takes half the time by it.
+ * documentation. What a field became is to be kept when it is met a second time. Most fields repeat even within one response for many topics.
  */
 export class WireMemo<Value> {
   readonly #maxBytes: number;

@@ -30,13 +30,13 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
   }
 
   abstract headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
-  abstract head(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
+  abstract onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
   abstract scanOrder(): ScanOrder | null;
-  abstract whole(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
-  abstract damaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
-  abstract headDamaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
+  abstract onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
+  abstract onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
+  abstract onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
 
-  lost(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
+  onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
     this.conversation.report(this.#side, frame.first, {
       code: 'frame-size-invalid',
       message: 'a frame size that no Kafka client or broker sends: looking for the next frame',
@@ -84,7 +84,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
   /** A frame ends with its connection or the capture; one with a gap is told by the gap. */
   protected reportCut(frame: FrameFacts, cause: Reason): void {
     if (cause === 'gap' || cause === 'snaplen') return;
-    const there = frame.passed - frame.offset;
+    const there = frame.streamOffset - frame.offset;
     if (frame.size >>> 16 === TLS_ALERT) {
       this.conversation.options.traffic?.tlsExpected?.(this.conversation.connection, frame.first);
       this.#report('frame-incomplete', frame, there, "a TLS alert instead of a response: the listener uses TLS, and this client doesn't");

@@ -3,14 +3,14 @@ import type { Diagnostic, DiagnosticSink, Side } from '../diagnostics.ts';
 import { MAX_KEPT_BYTES, MAX_PENDING_BYTES, MAX_PENDING_REQUESTS } from '../limits.ts';
 import type { ScanStep } from '../schema/scan-steps.ts';
 import type { MessageSide } from '../schema/schemas.ts';
-import type { CloseCause, Direction, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
+import { type CloseCause, type Direction, opposite, type StreamSinkFactory, type TcpConnection } from '../tcp/stream-sink.ts';
 import type { Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
 import type { FrameOracle } from './frame-finder.ts';
 import type { FrameFacts } from './frame-splitter.ts';
-import type { Keeper, KeptBytes } from './kept-bytes.ts';
-import { COUNTED_BYTES } from './kept-bytes.ts';
+import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
+import { COUNTED_BYTES } from './memory-budget.ts';
 import { type PendingRequest, PendingRequests } from './pending.ts';
-import { Turns } from './turns.ts';
+import { QueueDelay } from './queue-delay.ts';
 
 /** What a run looks for in all its conversations. */
 export interface KafkaOptions {
@@ -39,14 +39,14 @@ export interface FrameCounts {
 }
 
 /** The shortest time that clients wait for an answer by default (`socketTimeoutMS` of some; `request.timeout.ms` is 30 s). */
-const GIVEN_UP_NANOS = 5e9;
+const CLIENT_TIMEOUT_NANOS = 5e9;
 /** What a frame takes beside its bytes, measured on Node 24. */
 const FRAME_BYTES = 256;
 
 /** What the two directions of a connection have in common: which requests wait for which answers, and what became of them. */
-export class Conversation implements Keeper {
+export class Conversation implements BufferOwner {
   readonly pending = new PendingRequests(MAX_PENDING_REQUESTS, MAX_PENDING_BYTES);
-  readonly turns = new Turns();
+  readonly queueDelay = new QueueDelay();
   readonly options: KafkaOptions;
   readonly counts: FrameCounts;
   /** SaslHandshake 0 was sent: tokens follow, of any content and size, at least until the server has answered one. */
@@ -64,7 +64,7 @@ export class Conversation implements Keeper {
   readonly #tcp: TcpConnection;
   readonly #client: Direction;
   readonly #diagnostics: DiagnosticSink;
-  readonly #kept: KeptBytes;
+  readonly #budget: MemoryBudget;
   /** What pending requests took when that was last counted. */
   #counted = 0;
 
@@ -73,13 +73,13 @@ export class Conversation implements Keeper {
     client: Direction,
     options: KafkaOptions,
     counts: FrameCounts,
-    kept: KeptBytes,
+    budget: MemoryBudget,
     diagnostics: DiagnosticSink,
     connection = connectionOf(tcp, client),
   ) {
     this.#tcp = tcp;
     this.#client = client;
-    this.#kept = kept;
+    this.#budget = budget;
     this.connection = connection;
     this.options = options;
     this.counts = counts;
@@ -99,7 +99,7 @@ export class Conversation implements Keeper {
 
   /** TCP sequence number of the byte at that offset of what a side sends; null where the packets have no such numbers. */
   seqAt(side: Side, streamOffset: number): number | null {
-    return this.#tcp.seqAt(side === 'client' ? this.#client : ((1 - this.#client) as Direction), streamOffset);
+    return this.#tcp.seqAt(side === 'client' ? this.#client : opposite(this.#client), streamOffset);
   }
 
   /** Reports a diagnostic about a direction, or about the connection. */
@@ -138,7 +138,7 @@ export class Conversation implements Keeper {
   /** The frame of an asked-for request ended, or was damaged. */
   requestFrame(request: PendingRequest, frame: Frame): void {
     request.frame = frame;
-    if (!request.isUnanswered && request.response === null) this.#keepFrame(request, frame);
+    if (!request.expectsNoResponse && request.response === null) this.#keepFrame(request, frame);
     if (request.response !== null) this.#emit(request, frame, request.response, null);
   }
 
@@ -147,7 +147,7 @@ export class Conversation implements Keeper {
    */
   answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
     this.pending.answered(request);
-    const waited = this.turns.answered(request, response.first, last);
+    const waited = this.queueDelay.answered(request, response.first, last);
     if (this.options.traffic !== null) {
       const first = frame?.first ?? copyPosition(response.first);
       this.#call(request, { bytes: 4 + response.size, first, last: frame?.last ?? (last && copyPosition(last)) }, damage, waited);
@@ -163,7 +163,7 @@ export class Conversation implements Keeper {
   }
 
   /** Gives up the requests that wait, but for one whose frame is still coming. */
-  giveUp(): void {
+  evict(): void {
     const all = this.pending.drain();
     const asked = all.filter(({ isAsked }) => isAsked);
     const [first] = asked;
@@ -189,7 +189,7 @@ export class Conversation implements Keeper {
     const { keptBytes } = this.pending;
     if (Math.abs(keptBytes - this.#counted) < COUNTED_BYTES) return;
     this.#counted = keptBytes;
-    this.#kept.update(this);
+    this.#budget.update(this);
   }
 
   /** No answer comes, or none was asked for. */
@@ -260,11 +260,11 @@ export class Conversation implements Keeper {
   /** Whether a request waited for so long, until then, that its client has given it up. */
   hasWaited(until: PacketPosition): boolean {
     const { next } = this.pending;
-    return next !== null && nanosBetween(next.first, until) >= GIVEN_UP_NANOS;
+    return next !== null && nanosBetween(next.first, until) >= CLIENT_TIMEOUT_NANOS;
   }
 
   /** No more responses come: gives up all that wait. */
-  giveUpPending(cause: CloseCause, serverSeen: boolean): void {
+  failPending(cause: CloseCause, serverSeen: boolean): void {
     for (const request of this.pending.drain()) {
       if (!request.isToken) this.unanswered(request, this.#whyUnanswered(request, cause, serverSeen));
     }
@@ -298,13 +298,13 @@ export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnec
   const connection: { -readonly [Fact in keyof KafkaConnection]: KafkaConnection[Fact] } = {
     stream: tcp.stream,
     client: tcp.endpoint(client),
-    server: tcp.endpoint((1 - client) as Direction),
+    server: tcp.endpoint(opposite(client)),
     fromStart: tcp.opener !== null,
   };
   if (tcp.lifetime?.opened) connection.opened = tcp.lifetime.opened;
   if (proxiedFor !== undefined) connection.proxiedFor = proxiedFor;
   if (headerBytes !== undefined) connection.headerBytes = headerBytes;
-  if (twin) connection.twin = { stream: twin.stream, client: twin.endpoint(client), server: twin.endpoint((1 - client) as Direction) };
+  if (twin) connection.twin = { stream: twin.stream, client: twin.endpoint(client), server: twin.endpoint(opposite(client)) };
   if (tls !== undefined) connection.tls = tls;
   if (certificateName !== undefined) connection.certificateName = certificateName;
   if (serverName !== undefined) connection.serverName = serverName;

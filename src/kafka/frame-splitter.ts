@@ -17,7 +17,7 @@ export interface FrameFacts {
   /** Offset of its size prefix in its direction. */
   readonly offset: number;
   /** Bytes of the direction that came so far, missing ones included. */
-  readonly passed: number;
+  readonly streamOffset: number;
   /** The bytes that come with it are a copy of its own, to be kept by whoever wants them; else they are borrowed. */
   readonly ownsBytes: boolean;
   /** Bytes of records that a scan left out of the bytes that come with it. */
@@ -26,20 +26,20 @@ export interface FrameFacts {
 
 /** Takes the frames of one direction. Ranges are borrowed, but see {@link FrameFacts.ownsBytes}; `start` is that of the size prefix. */
 export interface FrameConsumer {
-  /** How many bytes of a frame of that size must be there before {@link head} can be called; -1 if no frame has that size. */
+  /** How many bytes of a frame of that size must be there before {@link onHeader} can be called; -1 if no frame has that size. */
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
   /** The head is there. */
-  head(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
+  onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
   /** How to scan the frame that is being collected, now that bytes of it are missing; null if a scan is of no use. */
   scanOrder?(): ScanOrder | null;
   /** A frame ended; `bytes[start, end)` is all of it if it was collected, what a scan kept of it, or else empty. */
-  whole(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
+  onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
   /** Bytes of the frame at work are missing, whose head was there; `bytes[start, end)` is what came before, if it was collected. */
-  damaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
+  onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
   /** Bytes of a head are missing; `bytes[start, end)` is what came before. */
-  headDamaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
+  onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
   /** The size can't be one: the place is lost. `bytes[start, end)` is the piece of the head that was taken from earlier data. */
-  lost(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void;
+  onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void;
 }
 
 const NOTHING = new Uint8Array(0);
@@ -58,7 +58,7 @@ export class FrameSplitter implements FrameFacts {
   /** The latest packet that brought bytes of the frame at work: where segments came out of order, not the one with its last byte. */
   readonly #latest = noPosition();
   offset = 0;
-  passed = 0;
+  streamOffset = 0;
   ownsBytes = false;
   omittedBytes = 0;
   #scan: RecordScan | null = null;
@@ -94,7 +94,7 @@ export class FrameSplitter implements FrameFacts {
   }
 
   /** Gives up what came of the frame at work; its other bytes are counted down, if its size is known. */
-  giveUp(): void {
+  evict(): void {
     if (this.#collected !== null || this.#scan !== null || this.#headLength >= 4) this.#damage(0, 'evicted');
     if (this.#headLength === 0) this.#head = NOTHING;
   }
@@ -116,14 +116,14 @@ export class FrameSplitter implements FrameFacts {
     this.#scanCollected();
     if (length >= this.#remaining || !this.#scan?.gap(length)) return this.#damage(length, cause);
     this.#remaining -= length;
-    this.passed += length;
+    this.streamOffset += length;
     return true;
   }
 
   #damage(length: number, cause: Reason): boolean {
     const rest = this.#rest;
     this.cut(cause);
-    this.passed += length;
+    this.streamOffset += length;
     if (rest < length) return false;
     this.#remaining = rest - length;
     return true;
@@ -142,12 +142,12 @@ export class FrameSplitter implements FrameFacts {
     const [remaining, headLength, collected, collectedLength] = [this.#remaining, this.#headLength, this.#collected, this.#collectedLength];
     this.#forgetFrame();
     if (remaining > 0) {
-      this.#consumer.damaged(collected ?? NOTHING, 0, collectedLength, this, cause);
+      this.#consumer.onDamagedFrame(collected ?? NOTHING, 0, collectedLength, this, cause);
       if (collected !== null) this.#spare.give(collected);
       this.omittedBytes = 0;
     } else if (headLength > 0) {
       this.size = headLength < 4 ? -1 : int32(this.#head, 0);
-      this.#consumer.headDamaged(this.#head, 0, headLength, this, cause);
+      this.#consumer.onDamagedHeader(this.#head, 0, headLength, this, cause);
     }
   }
 
@@ -164,7 +164,7 @@ export class FrameSplitter implements FrameFacts {
     if (this.#collected !== null) this.#collect(bytes, at, at + taken);
     else this.#scan?.data(bytes, at, at + taken);
     this.#remaining -= taken;
-    this.passed += taken;
+    this.streamOffset += taken;
     if (this.#remaining === 0) this.#finish(this.#latest);
     else if (this.#scan?.isTooLarge) this.#damage(0, 'frame-too-large');
     return at + taken;
@@ -173,7 +173,7 @@ export class FrameSplitter implements FrameFacts {
   #beginFrame(bytes: Uint8Array, at: number, end: number, position: PacketPosition): number {
     assignPosition(this.first, position);
     assignPosition(this.#latest, position);
-    this.offset = this.passed;
+    this.offset = this.streamOffset;
     const available = end - at;
     if (available < 4) return this.#keepHead(bytes, at, end);
     const size = int32(bytes, at);
@@ -182,16 +182,16 @@ export class FrameSplitter implements FrameFacts {
     if (needed > available) return this.#keepHead(bytes, at, end);
     const frameEnd = at + 4 + size;
     this.size = size;
-    const use = this.#consumer.head(bytes, at, available, this);
+    const use = this.#consumer.onHeader(bytes, at, available, this);
     if (typeof use === 'object') {
       this.#scan = new RecordScan(use, 4 + size, this.#spare);
       this.#remaining = 4 + size;
       return at;
     }
     const until = Math.min(end, frameEnd);
-    this.passed += until - at;
+    this.streamOffset += until - at;
     if (frameEnd <= end) {
-      this.#consumer.whole(bytes, at, use === FrameUse.collect ? frameEnd : at, this, position);
+      this.#consumer.onFrame(bytes, at, use === FrameUse.collect ? frameEnd : at, this, position);
       return frameEnd;
     }
     this.#remaining = frameEnd - end;
@@ -204,7 +204,7 @@ export class FrameSplitter implements FrameFacts {
     this.#growHead(end - at);
     this.#head.set(bytes.subarray(at, end), this.#headLength);
     this.#headLength += end - at;
-    this.passed += end - at;
+    this.streamOffset += end - at;
     return end;
   }
 
@@ -228,7 +228,7 @@ export class FrameSplitter implements FrameFacts {
     const size = int32(this.#head, 0);
     this.size = size;
     this.#headLength = 0;
-    const use = this.#consumer.head(this.#head, 0, length, this);
+    const use = this.#consumer.onHeader(this.#head, 0, length, this);
     this.#remaining = 4 + size - length;
     if (use === FrameUse.collect) this.#startCollecting(this.#head, 0, length);
     else if (use !== FrameUse.skip) {
@@ -291,7 +291,7 @@ export class FrameSplitter implements FrameFacts {
     this.#collected = null;
     this.#collectedLength = 0;
     this.ownsBytes = collected !== null && collected.length === length;
-    this.#consumer.whole(collected ?? NOTHING, 0, length, this, position);
+    this.#consumer.onFrame(collected ?? NOTHING, 0, length, this, position);
     if (collected !== null && !this.ownsBytes) this.#spare.give(collected);
     this.ownsBytes = false;
     this.omittedBytes = 0;
@@ -301,8 +301,8 @@ export class FrameSplitter implements FrameFacts {
     const length = this.#headLength;
     this.#headLength = 0;
     this.#isLost = true;
-    this.passed -= length;
-    this.#consumer.lost(this.#head, 0, length, this);
+    this.streamOffset -= length;
+    this.#consumer.onDesync(this.#head, 0, length, this);
     return at;
   }
 

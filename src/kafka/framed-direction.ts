@@ -4,10 +4,10 @@ import type { PositionTest } from '../tcp/stream-sink.ts';
 import type { Reason } from './exchange.ts';
 import type { FrameFinder } from './frame-finder.ts';
 import { type FrameConsumer, FrameSplitter } from './frame-splitter.ts';
-import type { Keeper, KeptBytes } from './kept-bytes.ts';
-import { COUNTED_BYTES } from './kept-bytes.ts';
+import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
+import { COUNTED_BYTES } from './memory-budget.ts';
 import { SeekBuffer } from './seek-buffer.ts';
-import type { Unsorted } from './undecided.ts';
+import type { UnframedBytes } from './undecided.ts';
 
 /** Takes what a {@link FramedDirection} finds. */
 export interface FramedDirectionConsumer extends FrameConsumer {
@@ -16,70 +16,70 @@ export interface FramedDirectionConsumer extends FrameConsumer {
 }
 
 /** One direction of a Kafka connection: split into frames while their borders are known, searched for the next frame where not. */
-export class FramedDirection implements Keeper {
+export class FramedDirection implements BufferOwner {
   readonly splitter: FrameSplitter;
   /** Bytes of unknown borders; null while frames follow each other. */
-  #unsorted: SeekBuffer | null;
+  #unframed: SeekBuffer | null;
   /** What is kept of the frame at work, as it was last counted. */
   #frameBytes = 0;
   readonly #consumer: FramedDirectionConsumer;
   readonly #finder: FrameFinder;
-  readonly #kept: KeptBytes;
+  readonly #budget: MemoryBudget;
   #skippedBytes = 0;
   #skippedFrom = 0;
   /** The packet that brought the first of them, where it is known. */
   readonly #skippedAt = noPosition();
-  /** The splitter lost its place while it took bytes from `#unsorted`, and of how many of them it had made a head. */
+  /** The splitter lost its place while it took bytes from `#unframed`, and of how many of them it had made a head. */
   #isLost = false;
   #lostHeadBytes = 0;
 
-  /** `unsorted`: what came so far, to be searched by {@link search}; null if the direction's first byte comes next and begins a frame. */
-  constructor(consumer: FramedDirectionConsumer, finder: FrameFinder, kept: KeptBytes, unsorted: Unsorted | null) {
-    this.splitter = new FrameSplitter(consumer, kept.spare);
+  /** `unframed`: what came so far, to be searched by {@link search}; null if the direction's first byte comes next and begins a frame. */
+  constructor(consumer: FramedDirectionConsumer, finder: FrameFinder, budget: MemoryBudget, unframed: UnframedBytes | null) {
+    this.splitter = new FrameSplitter(consumer, budget.spare);
     this.#consumer = consumer;
     this.#finder = finder;
-    this.#kept = kept;
-    this.#unsorted = unsorted?.buffer ?? null;
-    if (unsorted === null) return;
-    this.splitter.passed = unsorted.passed;
-    this.#skippedBytes = unsorted.skippedBytes;
-    this.#skippedFrom = unsorted.skippedFrom;
+    this.#budget = budget;
+    this.#unframed = unframed?.buffer ?? null;
+    if (unframed === null) return;
+    this.splitter.streamOffset = unframed.streamOffset;
+    this.#skippedBytes = unframed.skippedBytes;
+    this.#skippedFrom = unframed.skippedFrom;
   }
 
   /** Whether anybody looks at the next `length` bytes. */
   wants(length: number): boolean {
-    return this.#unsorted !== null || this.splitter.unwanted < length;
+    return this.#unframed !== null || this.splitter.unwanted < length;
   }
 
   /** Whether a frame isn't whole, or wasn't found yet, that began with a packet for which `isAsked` holds. */
   hasOpen(isAsked: PositionTest): boolean {
-    return this.#unsorted === null ? this.splitter.isInFrame && isAsked(this.splitter.first) : this.#unsorted.hasOpen(isAsked);
+    return this.#unframed === null ? this.splitter.isInFrame && isAsked(this.splitter.first) : this.#unframed.hasOpen(isAsked);
   }
 
   /** Stream offset of the next byte. */
   get offset(): number {
-    return this.splitter.passed + (this.#unsorted?.length ?? 0);
+    return this.splitter.streamOffset + (this.#unframed?.length ?? 0);
   }
 
   /** The next byte begins a frame. */
   get isBetweenFrames(): boolean {
-    return this.#unsorted === null && !this.splitter.isInFrame;
+    return this.#unframed === null && !this.splitter.isInFrame;
   }
 
   get keptBytes(): number {
-    return (this.#unsorted?.keptBytes ?? 0) + this.splitter.keptBytes;
+    return (this.#unframed?.keptBytes ?? 0) + this.splitter.keptBytes;
   }
 
   data(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    const at = this.#unsorted === null ? this.splitter.data(bytes, start, end, position) : start;
-    if (this.#unsorted !== null) this.#seek(this.#unsorted, bytes, at, end, position);
+    const at = this.#unframed === null ? this.splitter.data(bytes, start, end, position) : start;
+    if (this.#unframed !== null) this.#seek(this.#unframed, bytes, at, end, position);
     else if (Math.abs(this.splitter.keptBytes - this.#frameBytes) > COUNTED_BYTES) this.#count();
   }
 
-  #seek(unsorted: SeekBuffer, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    if (start < end) unsorted.append(bytes, start, end, position);
+  #seek(unframed: SeekBuffer, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
+    if (start < end) unframed.append(bytes, start, end, position);
     this.search();
-    if (this.#unsorted !== null && this.#unsorted.heldBytes > SEEK_BYTES) this.#makeRoom();
+    if (this.#unframed !== null && this.#unframed.heldBytes > SEEK_BYTES) this.#makeRoom();
   }
 
   /** Looks for the next frame in what came so far. */
@@ -90,11 +90,11 @@ export class FramedDirection implements Keeper {
 
   gap(length: number, cause: Reason): void {
     this.#search(true);
-    if (this.#unsorted === null) {
-      if (!this.splitter.gap(length, cause)) this.#unsorted = new SeekBuffer(this.#kept.spare);
+    if (this.#unframed === null) {
+      if (!this.splitter.gap(length, cause)) this.#unframed = new SeekBuffer(this.#budget.spare);
     } else {
       this.#forget();
-      this.splitter.passed += length;
+      this.splitter.streamOffset += length;
     }
     this.#count();
   }
@@ -102,7 +102,7 @@ export class FramedDirection implements Keeper {
   /** The direction ends. */
   end(cause: Reason): void {
     this.#search(true);
-    if (this.#unsorted === null) this.splitter.cut(cause);
+    if (this.#unframed === null) this.splitter.cut(cause);
     else {
       this.#forget();
       this.#reportSkipped(this.#skippedAt);
@@ -114,45 +114,45 @@ export class FramedDirection implements Keeper {
   lose(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     this.#isLost = true;
     this.#lostHeadBytes = end - start;
-    if (this.#unsorted !== null) return;
-    this.#unsorted = new SeekBuffer(this.#kept.spare);
-    if (end > start) this.#unsorted.append(bytes, start, end, position);
+    if (this.#unframed !== null) return;
+    this.#unframed = new SeekBuffer(this.#budget.spare);
+    if (end > start) this.#unframed.append(bytes, start, end, position);
   }
 
   /** Gives up the frame at work, whose other bytes are counted down, and what isn't sorted. */
-  giveUp(): void {
+  evict(): void {
     this.#forget();
-    this.splitter.giveUp();
+    this.splitter.evict();
   }
 
   #count(): void {
     this.#frameBytes = this.splitter.keptBytes;
-    this.#kept.update(this);
+    this.#budget.update(this);
   }
 
   /** Passes over all that isn't sorted. */
   #forget(): void {
-    if (this.#unsorted === null) return;
-    this.#skip(this.#unsorted.length);
-    // Not released: whoever makes this framed give up may have been called while its frames were split.
-    this.#unsorted = new SeekBuffer(this.#kept.spare);
+    if (this.#unframed === null) return;
+    this.#skip(this.#unframed.length);
+    // Not released: eviction can happen while the splitter still reads this buffer.
+    this.#unframed = new SeekBuffer(this.#budget.spare);
   }
 
   /** Too much isn't sorted: what begins a frame that can't be told yet is believed, else the older half is passed over. */
   #makeRoom(): void {
     this.#search(true);
-    const { length = 0, heldBytes = 0 } = this.#unsorted ?? {};
+    const { length = 0, heldBytes = 0 } = this.#unframed ?? {};
     if (heldBytes > SEEK_BYTES) this.#skip(Math.ceil(length / 2));
     this.#count();
   }
 
   /** `isFinal`: nothing more follows the bytes that are there. */
   #search(isFinal: boolean): void {
-    while (this.#unsorted !== null) {
-      const found = this.#finder.find(this.#unsorted, isFinal);
+    while (this.#unframed !== null) {
+      const found = this.#finder.find(this.#unframed, isFinal);
       if (found < 0) return;
-      this.#skip(found - this.#unsorted.start);
-      this.#split(this.#unsorted);
+      this.#skip(found - this.#unframed.start);
+      this.#split(this.#unframed);
     }
   }
 
@@ -171,17 +171,17 @@ export class FramedDirection implements Keeper {
       else this.#skip(1);
       return;
     }
-    this.#unsorted = null;
+    this.#unframed = null;
   }
 
   #skip(count: number): void {
     if (count === 0) return;
-    if (this.#skippedBytes === 0) this.#skippedFrom = this.splitter.passed;
-    const first = this.#unsorted?.marks[0];
+    if (this.#skippedBytes === 0) this.#skippedFrom = this.splitter.streamOffset;
+    const first = this.#unframed?.marks[0];
     if (first !== undefined && (this.#skippedBytes === 0 || this.#skippedAt.number === 0)) assignPosition(this.#skippedAt, first.position);
-    this.#unsorted?.drop(count);
+    this.#unframed?.drop(count);
     this.#skippedBytes += count;
-    this.splitter.passed += count;
+    this.splitter.streamOffset += count;
   }
 
   #reportSkipped(position: PacketPosition): void {

@@ -1,29 +1,30 @@
 import { assignPosition, noPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
 import type { DiagnosticCode, Side } from '../diagnostics.ts';
 import { SEEK_BYTES } from '../limits.ts';
-import type {
-  CloseCause,
-  Direction,
-  GapCause,
-  PositionTest,
-  StreamSink,
-  Suspension,
-  Suspicion,
-  TcpConnection,
+import {
+  type CloseCause,
+  type Direction,
+  type GapCause,
+  opposite,
+  type PositionTest,
+  type StreamSink,
+  type Suspension,
+  type Suspicion,
+  type TcpConnection,
 } from '../tcp/stream-sink.ts';
 import { counted } from '../text/quantities.ts';
 import { Conversation, closeReason, connectionOf, type FrameCounts, type KafkaOptions } from './conversation.ts';
+import { DetectionBudget } from './detection-budget.ts';
 import { EarlyDiagnostics } from './early-diagnostics.ts';
 import type { KafkaConnection } from './exchange.ts';
 import { type ForeignProtocol, foreignProtocol } from './foreign-protocol.ts';
 import { RequestFinder, ResponseFinder } from './frame-finder.ts';
 import { FramedDirection } from './framed-direction.ts';
-import type { KeptBytes } from './kept-bytes.ts';
+import type { MemoryBudget } from './memory-budget.ts';
 import { type FirstRequestListener, RequestSide } from './request-side.ts';
 import { ResponseSide } from './response-side.ts';
 import { SeekBuffer } from './seek-buffer.ts';
-import { TalkBefore } from './talk-before.ts';
-import { Undecided, type Unsorted } from './undecided.ts';
+import { Undecided, type UnframedBytes } from './undecided.ts';
 
 /** Connections by what they turned out to speak, and frames. */
 export interface KafkaCounts extends FrameCounts {
@@ -59,7 +60,7 @@ interface Resumption {
   readonly client: Direction;
   readonly connection: KafkaConnection;
   /** By direction: bytes so far, and whether a frame begins there. */
-  readonly passed: readonly [number, number];
+  readonly streamOffset: readonly [number, number];
   readonly isBetweenFrames: readonly [boolean, boolean];
 }
 
@@ -76,32 +77,32 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   readonly #tcp: TcpConnection;
   readonly #options: KafkaOptions;
   readonly #counts: KafkaCounts;
-  readonly #kept: KeptBytes;
+  readonly #budget: MemoryBudget;
   /** One of the two is null: the sides are known or not. */
   #sides: Sides | null = null;
   #undecided: Undecided | null = null;
   /** A first request was seen: the connection counts as Kafka. */
   #isKafka = false;
   /** What was said before that. */
-  readonly #before = new TalkBefore();
+  readonly #detection = new DetectionBudget();
   /** A client may have said some of it. */
   #clientSpoke = false;
   #lostBytes = false;
   readonly #lastPosition = noPosition();
   readonly #diagnostics: EarlyDiagnostics;
 
-  constructor(tcp: TcpConnection, options: KafkaOptions, counts: KafkaCounts, kept: KeptBytes, resumption?: Resumption) {
+  constructor(tcp: TcpConnection, options: KafkaOptions, counts: KafkaCounts, budget: MemoryBudget, resumption?: Resumption) {
     this.#tcp = tcp;
     this.#options = options;
     this.#counts = counts;
-    this.#kept = kept;
+    this.#budget = budget;
     this.#diagnostics = new EarlyDiagnostics(options.diagnostics);
     const client = tcp.opener;
     if (resumption !== undefined) this.#resume(resumption);
-    else if (client === null) this.#undecided = new Undecided(kept, options.oracle);
+    else if (client === null) this.#undecided = new Undecided(budget, options.oracle);
     else {
-      this.#sides = this.#makeSides(client, this.#beginning(client), this.#beginning((1 - client) as Direction));
-      framedOf(this.#sides, client).splitter.passed = tcp.headerBytes ?? 0;
+      this.#sides = this.#makeSides(client, this.#beginning(client), this.#beginning(opposite(client)));
+      framedOf(this.#sides, client).splitter.streamOffset = tcp.headerBytes ?? 0;
     }
   }
 
@@ -111,40 +112,40 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     const resumption: Resumption = {
       client,
       connection: conversation.connection,
-      passed: [first.offset, second.offset],
+      streamOffset: [first.offset, second.offset],
       isBetweenFrames: [first.isBetweenFrames && !conversation.tokensFollow, second.isBetweenFrames && !conversation.tokensFollow],
     };
     // The closure must not hold on to this stream.
-    const [options, counts, kept] = [this.#options, this.#counts, this.#kept];
+    const [options, counts, budget] = [this.#options, this.#counts, this.#budget];
     return {
       isIdle: conversation.pending.size === 0 && !resumption.isBetweenFrames.includes(false),
-      open: (tcp) => new KafkaStream(tcp, options, counts, kept, resumption),
+      open: (tcp) => new KafkaStream(tcp, options, counts, budget, resumption),
     };
   }
 
-  #resume({ client, connection, passed, isBetweenFrames }: Resumption): void {
+  #resume({ client, connection, streamOffset, isBetweenFrames }: Resumption): void {
     const beginning = (direction: Direction) => this.#beginning(direction, isBetweenFrames[direction]);
-    this.#sides = this.#makeSides(client, beginning(client), beginning((1 - client) as Direction), connection);
-    [this.#sides.first.splitter.passed, this.#sides.second.splitter.passed] = passed;
+    this.#sides = this.#makeSides(client, beginning(client), beginning(opposite(client)), connection);
+    [this.#sides.first.splitter.streamOffset, this.#sides.second.splitter.streamOffset] = streamOffset;
     this.#isKafka = true;
     this.#diagnostics.open();
   }
 
   /** Null where the next byte of a direction begins a frame, as its first byte does. */
-  #beginning(direction: Direction, beginsFrame = this.#tcp.beginsWhole(direction)): Unsorted | null {
-    return beginsFrame ? null : { buffer: new SeekBuffer(this.#kept.spare), passed: 0, skippedBytes: 0, skippedFrom: 0 };
+  #beginning(direction: Direction, beginsFrame = this.#tcp.beginsWhole(direction)): UnframedBytes | null {
+    return beginsFrame ? null : { buffer: new SeekBuffer(this.#budget.spare), streamOffset: 0, skippedBytes: 0, skippedFrom: 0 };
   }
 
-  #makeSides(client: Direction, requests: Unsorted | null, responses: Unsorted | null, connection?: KafkaConnection): Sides {
-    const conversation = new Conversation(this.#tcp, client, this.#options, this.#counts, this.#kept, this.#diagnostics, connection);
+  #makeSides(client: Direction, requests: UnframedBytes | null, responses: UnframedBytes | null, connection?: KafkaConnection): Sides {
+    const conversation = new Conversation(this.#tcp, client, this.#options, this.#counts, this.#budget, this.#diagnostics, connection);
     const { oracle, maxFrameBytes } = this.#options;
     const requestFinder = new RequestFinder(oracle, maxFrameBytes);
     const requestSide = new RequestSide(conversation, requestFinder, this, requests === null);
-    const framedRequests = new FramedDirection(requestSide, requestFinder, this.#kept, requests);
+    const framedRequests = new FramedDirection(requestSide, requestFinder, this.#budget, requests);
     requestSide.framed = framedRequests;
     const responseSide = new ResponseSide(conversation);
     const responseFinder = new ResponseFinder(conversation, oracle, maxFrameBytes);
-    const framedResponses = new FramedDirection(responseSide, responseFinder, this.#kept, responses);
+    const framedResponses = new FramedDirection(responseSide, responseFinder, this.#budget, responses);
     responseSide.framed = framedResponses;
     const [first, second] = client === 0 ? [framedRequests, framedResponses] : [framedResponses, framedRequests];
     return { client, conversation, first, second };
@@ -152,7 +153,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
 
   wants(direction: Direction, length: number): boolean {
     if (this.ignoring) return false;
-    return this.#sides === null ? !this.#before.isMonologue(direction) : framedOf(this.#sides, direction).wants(length);
+    return this.#sides === null ? !this.#detection.isExceededBy(direction) : framedOf(this.#sides, direction).wants(length);
   }
 
   data(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
@@ -164,8 +165,8 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   /** As long as no request was seen. */
   #firstData(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     assignPosition(this.#lastPosition, position);
-    if (this.#undecided !== null && this.#before.isMonologue(direction)) {
-      this.#undecided.pass(direction, end - start);
+    if (this.#undecided !== null && this.#detection.isExceededBy(direction)) {
+      this.#undecided.skip(direction, end - start);
       return;
     }
     if (this.#isForeign(direction, bytes, start, end, position)) return;
@@ -179,7 +180,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
 
   #countBefore(direction: Direction, bytes: number, position: PacketPosition): void {
     if (this.#sides === null || direction === this.#sides.client) this.#clientSpoke = true;
-    if (this.#before.add(direction, bytes)) this.#notKafka(nothingLikeIt, position);
+    if (this.#detection.add(direction, bytes)) this.#notKafka(nothingLikeIt, position);
   }
 
   gap(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void {
@@ -197,7 +198,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     else conversation.responseGap(cause);
     framedOf(sides, direction).gap(length, cause);
     // Only now, since answers before the gap may have been found by it.
-    if (direction !== sides.client) conversation.turns.forget();
+    if (direction !== sides.client) conversation.queueDelay.forget();
   }
 
   suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
@@ -215,7 +216,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (this.ignoring || sides === null) return;
     framedOf(sides, direction).end('connection-closed');
     const isOver = direction !== sides.client || (unacknowledged !== undefined && sides.conversation.hasWaited(unacknowledged));
-    if (isOver) sides.conversation.giveUpPending('closed', this.#tcp.hasPackets((1 - sides.client) as Direction));
+    if (isOver) sides.conversation.failPending('closed', this.#tcp.hasPackets(opposite(sides.client)));
   }
 
   close(cause: CloseCause): void {
@@ -241,14 +242,14 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   /** The connection began before the capture, one side sent a little, and the other only acknowledged it. */
   #mayBeLoneResponse(): boolean {
     if (this.#sides !== null || this.#lostBytes || !this.#tcp.hasPackets(0) || !this.#tcp.hasPackets(1)) return false;
-    const [one, other] = [this.#passed(0), this.#passed(1)];
+    const [one, other] = [this.#streamOffset(0), this.#streamOffset(1)];
     return (one === 0) !== (other === 0) && one + other <= SEEK_BYTES;
   }
 
   #closeSides(sides: Sides, cause: CloseCause): void {
     const { client, conversation } = sides;
-    const server = (1 - client) as Direction;
-    const isAnswered = this.#passed(server) > 0 || !this.#tcp.hasPackets(server);
+    const server = opposite(client);
+    const isAnswered = this.#streamOffset(server) > 0 || !this.#tcp.hasPackets(server);
     if (this.#tcp.headerBytes !== undefined && !isAnswered && (cause === 'closed' || cause === 'reset')) {
       conversation.report('client', this.#lastPosition, {
         code: 'not-kafka',
@@ -256,7 +257,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       });
     }
     for (const framed of [framedOf(sides, client), framedOf(sides, server)]) framed.end(closeReason(cause));
-    conversation.giveUpPending(cause, this.#tcp.hasPackets(server));
+    conversation.failPending(cause, this.#tcp.hasPackets(server));
     const end = this.#tcp.lifetime?.end;
     if (!end) return;
     const by = end.by === client ? 'client' : 'server';
@@ -264,7 +265,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     this.#options.exchanges.closed?.(conversation.connection, closing);
   }
 
-  isKafka(): void {
+  onFirstRequest(): void {
     if (this.#isKafka) return;
     this.#isKafka = true;
     this.#counts.kafka++;
@@ -273,7 +274,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     this.#diagnostics.open();
   }
 
-  isNotKafka(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
+  onNotKafka(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     this.#notKafka(foreignProtocol(bytes, start, end, false) ?? { name: 'unknown', detail: 'the first bytes are not a request' }, position);
   }
 
@@ -286,18 +287,19 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       this.#sides === null
         ? foreign.name !== 'unknown'
         : direction === this.#sides.client || foreign.name === 'SSH' || foreign.name === 'HTTP';
-    if (isTelling && !(foreign.name === 'TLS' && this.#passOn(direction, bytes, start, end, position))) this.#notKafka(foreign, position);
+    if (isTelling && !(foreign.name === 'TLS' && this.#handOverToTls(direction, bytes, start, end, position)))
+      this.#notKafka(foreign, position);
     return isTelling;
   }
 
   /** Hands an encrypted connection over, with what is known to be missing of it; false where nobody takes it. */
-  #passOn(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): boolean {
+  #handOverToTls(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): boolean {
     const { encrypted } = this.#options;
     if (encrypted === undefined || this.#tcp.replaceSink === undefined) return false;
     const sink = encrypted.open(this.#tcp);
     for (const each of [0, 1] as const) {
-      const passed = this.#passed(each) - (each === this.#tcp.opener ? (this.#tcp.headerBytes ?? 0) : 0);
-      if (passed > 0) sink.gap(each, passed, 'gap', position);
+      const streamOffset = this.#streamOffset(each) - (each === this.#tcp.opener ? (this.#tcp.headerBytes ?? 0) : 0);
+      if (streamOffset > 0) sink.gap(each, streamOffset, 'gap', position);
     }
     this.#counts.tls++;
     this.#forget();
@@ -333,7 +335,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     const undecided = this.#undecided;
     const client = undecided?.client(isFinal) ?? null;
     if (undecided === null || client === null) return;
-    const server = (1 - client) as Direction;
+    const server = opposite(client);
     const sides = this.#makeSides(client, undecided.take(client), undecided.take(server));
     this.#sides = sides;
     this.#undecided = null;
@@ -343,9 +345,9 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   }
 
   /** Bytes of a direction so far, missing ones included. */
-  #passed(direction: Direction): number {
+  #streamOffset(direction: Direction): number {
     const sides = this.#sides;
-    return sides === null ? (this.#undecided?.passed(direction) ?? 0) : framedOf(sides, direction).splitter.passed;
+    return sides === null ? (this.#undecided?.streamOffset(direction) ?? 0) : framedOf(sides, direction).splitter.streamOffset;
   }
 
   #report(what: Suspicion | GapCause, direction: Direction, bytes: number, position: PacketPosition): void {
@@ -357,9 +359,9 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       message: message(bytes),
       ...packetNamed(position),
       stream: this.#tcp.stream,
-      connection: `${this.#tcp.endpoint(direction)} → ${this.#tcp.endpoint((1 - direction) as Direction)}`,
+      connection: `${this.#tcp.endpoint(direction)} → ${this.#tcp.endpoint(opposite(direction))}`,
       ...(side === null ? {} : { side }),
-      streamOffset: this.#passed(direction),
+      streamOffset: this.#streamOffset(direction),
       bytes,
     });
   }

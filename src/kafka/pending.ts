@@ -32,7 +32,7 @@ export interface PendingRequest {
   /** Its answer, where that came before the frame ended. */
   response: Frame | null;
   /** It asks for no answer: a Produce with acks 0. */
-  readonly isUnanswered: boolean;
+  readonly expectsNoResponse: boolean;
 }
 
 /** What a request begins with that doesn't wait yet. */

@@ -30,6 +30,8 @@ export interface ScanOrder {
  * Copies a frame without its records as it streams past, over any segmentation. The copy is a frame of the same schema whose records
  * fields hold batch headers only, so the ordinary decoder reads it, and finds whatever is malformed. A partial or malformed batch
  * ends its field with fewer bytes than a header has.
+ *
+ * It is not faster than collecting the whole frame. It exists to bound memory, and to read on after a gap inside records.
  */
 export class RecordScan {
   /** The copy is `bytes[0, length)`, once {@link finish} was called. */

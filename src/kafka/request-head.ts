@@ -77,7 +77,7 @@ function acksBehindTags(head: Uint8Array, tagsAt: number): number {
 }
 
 /** Whether a request is a Produce that asks for no answer (acks 0); false where its head doesn't tell. */
-export function isUnanswered(bytes: Uint8Array, start: number, available: number): boolean {
+export function expectsNoResponse(bytes: Uint8Array, start: number, available: number): boolean {
   if (available < FIXED_HEAD_BYTES || int16(bytes, start + 4) !== PRODUCE) return false;
   const acks = acksAt(bytes, start, available, FIXED_HEAD_BYTES + Math.max(0, int16(bytes, start + 12)));
   return acks >= 0 && acks + 2 <= available && int16(bytes, start + acks) === 0;

@@ -9,11 +9,11 @@ import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { notWaiting, type PendingRequest } from './pending.ts';
 import type { ScanOrder } from './record-scan.ts';
 import {
+  expectsNoResponse,
   FIXED_HEAD_BYTES,
   isPlausibleHead,
   isPossibleHead,
   isTokenHead,
-  isUnanswered,
   PAIRING_HEAD_BYTES,
   readRequestHead,
   requestHeadBytes,
@@ -27,9 +27,9 @@ const MAX_REMEMBERED_ID_BYTES = 512;
 /** Hears what the first bytes of a client are. */
 export interface FirstRequestListener {
   /** A request: the connection is Kafka's. */
-  isKafka(): void;
+  onFirstRequest(): void;
   /** Something else: nothing of the connection is looked at any more. */
-  isNotKafka(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void;
+  onNotKafka(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void;
 }
 
 /** Takes the frames that a client sends: its requests, and its SASL tokens without a header. */
@@ -59,7 +59,7 @@ export class RequestSide extends ConversationSide {
     return isTokenNext ? 4 : requestHeadBytes(bytes, start, available, size);
   }
 
-  head(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
+  onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
     this.#request = null;
     this.#inToken = false;
     if (!this.#isKafka && !this.#isFirstRequest(bytes, start, available, frame)) return FrameUse.skip;
@@ -83,7 +83,7 @@ export class RequestSide extends ConversationSide {
     else if (!isPossibleHead(bytes, start, available, frame.size)) {
       if (this.conversation.requestsLost) return false;
       this.#isNotKafka = true;
-      this.#listener.isNotKafka(bytes, start, start + available, frame.first);
+      this.#listener.onNotKafka(bytes, start, start + available, frame.first);
       return false;
     }
     this.#becomeKafka();
@@ -93,7 +93,7 @@ export class RequestSide extends ConversationSide {
   #becomeKafka(): void {
     if (this.#isKafka) return;
     this.#isKafka = true;
-    this.#listener.isKafka();
+    this.#listener.onFirstRequest();
   }
 
   #isToken(bytes: Uint8Array, start: number, available: number, size: number): boolean {
@@ -151,11 +151,11 @@ export class RequestSide extends ConversationSide {
       bytes: 4 + frame.size,
       frame: null,
       response: null,
-      isUnanswered: isUnanswered(bytes, start, available),
+      expectsNoResponse: expectsNoResponse(bytes, start, available),
     };
     this.#request = request;
     conversation.options.traffic?.request(conversation.connection, request, frame.first);
-    if (!request.isUnanswered) conversation.sent(request);
+    if (!request.expectsNoResponse) conversation.sent(request);
     if (apiKey === SASL_HANDSHAKE && apiVersion === 0) conversation.expectTokens();
     return request;
   }
@@ -171,7 +171,7 @@ export class RequestSide extends ConversationSide {
     return clientId;
   }
 
-  whole(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {
+  onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {
     const { connection, options } = this.conversation;
     if (this.#inToken) {
       if (end > start) options.traffic?.token(connection, bytes, start + 4, end, frame.first);
@@ -185,7 +185,7 @@ export class RequestSide extends ConversationSide {
     this.#settleUnanswered(request);
   }
 
-  damaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
+  onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
     this.reportCut(frame, cause);
     const request = this.#request;
     this.#request = null;
@@ -197,7 +197,7 @@ export class RequestSide extends ConversationSide {
   }
 
   /** API, version and correlation id may be there although the head isn't whole. */
-  headDamaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
+  onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
     this.#request = null;
     this.#inToken = false;
     const isReadable = end - start >= PAIRING_HEAD_BYTES && !this.conversation.tokensFollow && apiFacts(int16(bytes, start + 4)) !== null;
@@ -205,22 +205,22 @@ export class RequestSide extends ConversationSide {
       this.#becomeKafka();
       this.#begin(bytes, start, end - start, frame);
     }
-    this.damaged(bytes, start, end, frame, cause);
+    this.onDamagedFrame(bytes, start, end, frame, cause);
   }
 
   /** A Produce with acks 0 is over as soon as it was sent. */
   #settleUnanswered(request: PendingRequest): void {
-    if (request.isUnanswered) this.conversation.unanswered(request, 'no-answer-asked');
+    if (request.expectsNoResponse) this.conversation.unanswered(request, 'no-answer-asked');
   }
 
-  override lost(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
+  override onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
     if (this.#isKafka || !this.#fromStart || this.conversation.requestsLost) {
       this.conversation.requestGap();
-      super.lost(bytes, start, end, frame);
+      super.onDesync(bytes, start, end, frame);
       return;
     }
     this.#isNotKafka = true;
-    this.#listener.isNotKafka(bytes, start, end, frame.first);
+    this.#listener.onNotKafka(bytes, start, end, frame.first);
   }
 }
 
@@ -234,7 +234,7 @@ const tokenRequest = {
   frame: null,
   response: null,
   isAsked: false,
-  isUnanswered: false,
+  expectsNoResponse: false,
   ...notWaiting,
 } as const;
 

@@ -43,7 +43,7 @@ export class ResponseSide extends ConversationSide {
     return isHuge ? -1 : HEAD_BYTES;
   }
 
-  head(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
+  onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
     const { conversation } = this;
     this.#answered = null;
     this.#candidates = NO_REQUESTS;
@@ -63,7 +63,7 @@ export class ResponseSide extends ConversationSide {
       return FrameUse.skip;
     }
     this.#answered = request;
-    conversation.turns.throttleMs = throttleMillis(bytes, start, available, request);
+    conversation.queueDelay.throttleMs = throttleMillis(bytes, start, available, request);
     if (candidates.length > 1 || conversation.requestsLost) this.#candidates = candidates;
     const use = this.#use(request, bytes, start, available, frame);
     // What isn't collected can't speak for another.
@@ -101,18 +101,18 @@ export class ResponseSide extends ConversationSide {
     if (scan !== null) return scan;
     const isAsked = request.isAsked || this.#candidates.some((each) => each.isAsked);
     if (isAsked && this.isTooLarge(frame)) {
-      this.damaged(bytes, start, start + available, frame, 'frame-too-large');
+      this.onDamagedFrame(bytes, start, start + available, frame, 'frame-too-large');
       return FrameUse.skip;
     }
     const isVersions = request.apiKey === API_VERSIONS && frame.size <= MAX_API_VERSIONS_BYTES;
     return isAsked || isVersions ? FrameUse.collect : FrameUse.skip;
   }
 
-  whole(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {
+  onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {
     const request = this.#take(bytes, start, end, frame);
     const { conversation } = this;
     if (request === null) {
-      conversation.turns.forget();
+      conversation.queueDelay.forget();
       return;
     }
     this.#noteOrder(request, frame);
@@ -130,7 +130,7 @@ export class ResponseSide extends ConversationSide {
     return this.frameAround(bytes.subarray(start, end), facts, last, null);
   }
 
-  damaged(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
+  onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
     const request = this.#answered;
     this.#answered = null;
     this.#candidates = NO_REQUESTS;
@@ -143,15 +143,15 @@ export class ResponseSide extends ConversationSide {
     conversation.answered(request, frame, null, kept, cause);
   }
 
-  headDamaged(_bytes: Uint8Array, _start: number, _end: number, frame: FrameFacts, cause: Reason): void {
+  onDamagedHeader(_bytes: Uint8Array, _start: number, _end: number, frame: FrameFacts, cause: Reason): void {
     this.#answered = null;
     this.reportCut(frame, cause);
   }
 
-  override lost(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
+  override onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
     this.conversation.responseGap('malformed');
-    this.conversation.turns.forget();
-    super.lost(bytes, start, end, frame);
+    this.conversation.queueDelay.forget();
+    super.onDesync(bytes, start, end, frame);
   }
 
   /** The request that a whole response answers: where there is doubt, the one that it speaks of; null if that can't be told. */

@@ -2,15 +2,15 @@ import type { PacketPosition } from '../capture/packet.ts';
 import { UNDECIDED_BYTES } from '../limits.ts';
 import type { Direction, PositionTest } from '../tcp/stream-sink.ts';
 import type { FrameOracle } from './frame-finder.ts';
-import type { Keeper, KeptBytes } from './kept-bytes.ts';
+import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { clientByContent } from './roles.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 
 /** Bytes of one direction whose frame borders aren't known. */
-export interface Unsorted {
+export interface UnframedBytes {
   readonly buffer: SeekBuffer;
   /** Bytes of the direction before those in the buffer. */
-  readonly passed: number;
+  readonly streamOffset: number;
   /** Bytes just before them that were passed over, from that stream offset on. */
   readonly skippedBytes: number;
   readonly skippedFrom: number;
@@ -22,9 +22,9 @@ export class Undecided {
 
   readonly #oracle: FrameOracle;
 
-  constructor(kept: KeptBytes, oracle: FrameOracle) {
+  constructor(budget: MemoryBudget, oracle: FrameOracle) {
     this.#oracle = oracle;
-    this.#sides = [new UndecidedSide(kept), new UndecidedSide(kept)];
+    this.#sides = [new UndecidedSide(budget), new UndecidedSide(budget)];
   }
 
   data(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
@@ -33,19 +33,19 @@ export class Undecided {
 
   gap(direction: Direction, length: number): void {
     const side = this.#sides[direction];
-    side.giveUp();
-    side.passed += length;
+    side.evict();
+    side.streamOffset += length;
   }
 
   /** Passes over the next bytes of a direction without a look at them. */
-  pass(direction: Direction, length: number): void {
-    this.#sides[direction].pass(length);
+  skip(direction: Direction, length: number): void {
+    this.#sides[direction].skip(length);
   }
 
   /** Bytes of a direction so far, missing ones included. */
-  passed(direction: Direction): number {
-    const { passed, buffer } = this.#sides[direction];
-    return passed + buffer.length;
+  streamOffset(direction: Direction): number {
+    const { streamOffset, buffer } = this.#sides[direction];
+    return streamOffset + buffer.length;
   }
 
   /** Which direction holds the requests; null while nothing tells. `isFinal`: nothing more comes. */
@@ -64,21 +64,21 @@ export class Undecided {
   }
 
   /** Hands over what a direction has. */
-  take(direction: Direction): Unsorted {
+  take(direction: Direction): UnframedBytes {
     return this.#sides[direction].take();
   }
 }
 
-class UndecidedSide implements Keeper {
+class UndecidedSide implements BufferOwner {
   buffer: SeekBuffer;
-  passed = 0;
+  streamOffset = 0;
   #skippedBytes = 0;
   #skippedFrom = 0;
-  readonly #kept: KeptBytes;
+  readonly #budget: MemoryBudget;
 
-  constructor(kept: KeptBytes) {
-    this.#kept = kept;
-    this.buffer = new SeekBuffer(kept.spare);
+  constructor(budget: MemoryBudget) {
+    this.#budget = budget;
+    this.buffer = new SeekBuffer(budget.spare);
   }
 
   get keptBytes(): number {
@@ -88,18 +88,18 @@ class UndecidedSide implements Keeper {
   append(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     this.buffer.append(bytes, start, end, position);
     if (this.buffer.heldBytes > UNDECIDED_BYTES) this.#skip(Math.ceil(this.buffer.length / 2));
-    this.#kept.update(this);
+    this.#budget.update(this);
   }
 
-  giveUp(): void {
+  evict(): void {
     if (this.buffer.length === 0) return;
     this.#skip(this.buffer.length);
     this.buffer.release();
-    this.buffer = new SeekBuffer(this.#kept.spare);
+    this.buffer = new SeekBuffer(this.#budget.spare);
   }
 
-  pass(length: number): void {
-    this.giveUp();
+  skip(length: number): void {
+    this.evict();
     this.#countSkipped(length);
   }
 
@@ -110,15 +110,20 @@ class UndecidedSide implements Keeper {
   }
 
   #countSkipped(count: number): void {
-    if (this.#skippedBytes === 0) this.#skippedFrom = this.passed;
+    if (this.#skippedBytes === 0) this.#skippedFrom = this.streamOffset;
     this.#skippedBytes += count;
-    this.passed += count;
+    this.streamOffset += count;
   }
 
-  take(): Unsorted {
-    const taken = { buffer: this.buffer, passed: this.passed, skippedBytes: this.#skippedBytes, skippedFrom: this.#skippedFrom };
-    this.buffer = new SeekBuffer(this.#kept.spare);
-    this.#kept.update(this);
+  take(): UnframedBytes {
+    const taken = {
+      buffer: this.buffer,
+      streamOffset: this.streamOffset,
+      skippedBytes: this.#skippedBytes,
+      skippedFrom: this.#skippedFrom,
+    };
+    this.buffer = new SeekBuffer(this.#budget.spare);
+    this.#budget.update(this);
     return taken;
   }
 }

@@ -205,9 +205,9 @@ export class Delivery {
   /** Delivers the bytes of a held segment from `next` up to `until`. */
   #deliverSegment(segment: HeldSegment, direction: Direction, until: number): void {
     const half = this.half(direction);
-    const skip = seqDiff(half.next, segment.seq);
+    const from = seqDiff(half.next, segment.seq);
     const captured = Math.min(segment.bytes.length, seqDiff(until, segment.seq));
-    if (captured > skip) this.#deliverPart(segment, direction, skip, captured);
+    if (captured > from) this.#deliverPart(segment, direction, from, captured);
     if (this.closed) return;
     if (half.next !== until && !this.#hasCopy(half)) {
       const ahead = half.firstIntactAhead;

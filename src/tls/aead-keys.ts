@@ -25,7 +25,7 @@ export class AeadKeys implements RecordKeys {
   readonly #key: KeyObject;
   readonly #iv: Uint8Array;
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
-  readonly #added = Buffer.alloc(8 + HEAD_BYTES);
+  readonly #aad = Buffer.alloc(8 + HEAD_BYTES);
   readonly #explicitBytes: number;
   /** The explicit nonce of the last record, of which only the lower half is looked at. */
   #lastExplicit = -1;
@@ -47,12 +47,12 @@ export class AeadKeys implements RecordKeys {
       this.#nonce.set(this.#iv);
       this.#nonce.set(record.subarray(HEAD_BYTES, HEAD_BYTES + EXPLICIT_BYTES), this.#iv.length);
     }
-    const added = this.#added;
-    added.writeUInt32BE(Math.floor(this.number / TWO_32), 0);
-    added.writeUInt32BE(this.number % TWO_32, 4);
-    added.set(record.subarray(0, 3), 8);
-    added.writeUInt16BE(length, 11);
-    const content = decrypt(this.#cipher, this.#key, this.#nonce, added, record, this.contentOffset);
+    const aad = this.#aad;
+    aad.writeUInt32BE(Math.floor(this.number / TWO_32), 0);
+    aad.writeUInt32BE(this.number % TWO_32, 4);
+    aad.set(record.subarray(0, 3), 8);
+    aad.writeUInt16BE(length, 11);
+    const content = decrypt(this.#cipher, this.#key, this.#nonce, aad, record, this.contentOffset);
     if (content === null) return null;
     this.number++;
     if (this.#explicitBytes > 0) this.#lastExplicit = uint32(record, HEAD_BYTES + 4);
@@ -192,18 +192,11 @@ function makeNonce(nonce: Buffer, iv: Uint8Array, number: number): void {
 }
 
 /** The content of `record` from `from` to its tag; null where that is wrong. */
-function decrypt(
-  cipher: AeadCipher,
-  key: KeyObject,
-  nonce: Uint8Array,
-  added: Uint8Array,
-  record: Uint8Array,
-  from: number,
-): Buffer | null {
+function decrypt(cipher: AeadCipher, key: KeyObject, nonce: Uint8Array, aad: Uint8Array, record: Uint8Array, from: number): Buffer | null {
   const end = record.length - TAG_BYTES;
   // Node's types know the options of each kind of cipher, not of either.
   const decipher = createDecipheriv(cipher as 'aes-128-gcm', key, nonce, { authTagLength: TAG_BYTES });
-  decipher.setAAD(added);
+  decipher.setAAD(aad);
   decipher.setAuthTag(record.subarray(end));
   const content = decipher.update(record.subarray(from, end));
   try {

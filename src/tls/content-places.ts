@@ -4,15 +4,15 @@ const MAX_PLACES = 256;
 /** Where in the encrypted stream of a direction its latest content stands. */
 export class ContentPlaces {
   /** Bytes of content so far, missing ones included. */
-  passed = 0;
+  contentOffset = 0;
   /** Offsets in the content and in the encrypted stream, in turn. */
   #places: number[] = [];
 
   /** The next `length` bytes of content stand at that offset of the encrypted stream. */
   add(length: number, streamOffset: number): void {
-    this.#places.push(this.passed, streamOffset);
+    this.#places.push(this.contentOffset, streamOffset);
     if (this.#places.length > 4 * MAX_PLACES) this.#places = this.#places.slice(-2 * MAX_PLACES);
-    this.passed += length;
+    this.contentOffset += length;
   }
 
   /** The offset in the encrypted stream of a byte of content; null where that was too long ago. */

@@ -6,18 +6,18 @@ const HEAD_BYTES = 4;
 export class HandshakeMessages {
   #rest: Buffer = Buffer.alloc(0);
   /** Bytes of a message that is too long to keep, still to come. */
-  #passing = 0;
+  #bytesToSkip = 0;
 
   /** Calls `take` with the type and body of each message that ends in `content`. The body may be kept. */
   read(content: Uint8Array, take: (type: number, body: Buffer) => void): void {
-    const passed = Math.min(this.#passing, content.length);
-    this.#passing -= passed;
-    let bytes = Buffer.concat([this.#rest, content.subarray(passed)]);
+    const skipped = Math.min(this.#bytesToSkip, content.length);
+    this.#bytesToSkip -= skipped;
+    let bytes = Buffer.concat([this.#rest, content.subarray(skipped)]);
     this.#rest = Buffer.alloc(0);
     while (bytes.length >= HEAD_BYTES) {
       const length = HEAD_BYTES + bytes.readUIntBE(1, 3);
       if (length > MAX_TLS_MESSAGE_BYTES) {
-        this.#passing = Math.max(0, length - bytes.length);
+        this.#bytesToSkip = Math.max(0, length - bytes.length);
         bytes = bytes.subarray(Math.min(length, bytes.length));
       } else if (bytes.length < length) break;
       else {
@@ -33,6 +33,6 @@ export class HandshakeMessages {
   /** Content is missing: what comes next begins a message. */
   forget(): void {
     this.#rest = Buffer.alloc(0);
-    this.#passing = 0;
+    this.#bytesToSkip = 0;
   }
 }

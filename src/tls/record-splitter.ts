@@ -28,30 +28,30 @@ export class RecordSplitter {
   #held = 0;
   #carriers = new CarrierList(0);
   /** Bytes of the direction before those at work. */
-  #passed: number;
+  #streamOffset: number;
   /** Bytes still to come of a record that has a hole. */
-  #passing = 0;
+  #bytesToSkip = 0;
   /** Where the next record begins isn't known. */
   #isLost: boolean;
 
   /** `passed`: bytes of the direction that came before the first record. */
-  constructor(sink: RecordSink, buffers: RecordBuffers, isLost: boolean, passed = 0) {
+  constructor(sink: RecordSink, buffers: RecordBuffers, isLost: boolean, streamOffset = 0) {
     this.#sink = sink;
     this.#buffers = buffers;
     this.#isLost = isLost;
-    this.#passed = passed;
+    this.#streamOffset = streamOffset;
   }
 
   data(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     let at = start;
-    if (this.#passing > 0) {
-      at = Math.min(end, start + this.#passing);
-      this.#passing -= at - start;
+    if (this.#bytesToSkip > 0) {
+      at = Math.min(end, start + this.#bytesToSkip);
+      this.#bytesToSkip -= at - start;
       this.#sink.missing(at - start, 'gap', position);
     }
     // Offset in the stream of what stands at 0 in `bytes`.
-    const origin = this.#passed - start;
-    this.#passed += end - start;
+    const origin = this.#streamOffset - start;
+    this.#streamOffset += end - start;
     while (at < end) {
       if (this.#held > 0) at = this.#goOn(bytes, at, end, position);
       else {
@@ -71,7 +71,7 @@ export class RecordSplitter {
   }
 
   gap(length: number, cause: GapCause, position: PacketPosition): void {
-    let left = this.#passing;
+    let left = this.#bytesToSkip;
     if (this.#held > 0) {
       // With its head a record tells where the next one begins.
       left = this.#held >= HEAD_BYTES ? this.#recordBytes - this.#held : 0;
@@ -79,8 +79,8 @@ export class RecordSplitter {
       this.#drop();
     }
     this.#sink.missing(length, cause, position);
-    this.#passed += length;
-    this.#passing = Math.max(0, left - length);
+    this.#streamOffset += length;
+    this.#bytesToSkip = Math.max(0, left - length);
     if (length > left) this.#isLost = true;
   }
 
@@ -126,7 +126,7 @@ export class RecordSplitter {
     const needed = this.#held + end - start;
     const buffer = this.#buffers.grown(this.#buffer, this.#held, needed);
     if (buffer === null) {
-      this.#passed -= end - start;
+      this.#streamOffset -= end - start;
       this.gap(end - start, 'gap', position);
       return false;
     }

@@ -29,7 +29,7 @@ export class SealedSide {
   /** Where its content was in the encrypted stream. */
   readonly places = new ContentPlaces();
 
-  pass(length: number, cause: GapCause, position: PacketPosition): void {
+  skip(length: number, cause: GapCause, position: PacketPosition): void {
     if (this.unread === 0) {
       assignPosition(this.unreadAt, position);
       this.unreadCause = cause;

@@ -53,7 +53,7 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
     return new Session(this.#secrets);
   }
 
-  told(facts: TlsFacts): void {
+  report(facts: TlsFacts): void {
     this.#sink.tls(facts);
   }
 
@@ -113,7 +113,7 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
     for (const stream of this.#waiting.keys()) {
       if (this.#waitingBytes <= MAX_TLS_WAITING_BYTES) return;
       this.#rememberExpired(stream);
-      stream.giveUpWaiting();
+      stream.stopWaiting();
     }
   }
 

@@ -1,5 +1,14 @@
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
-import type { CloseCause, Direction, GapCause, PositionTest, StreamSink, Suspicion, TcpConnection } from '../tcp/stream-sink.ts';
+import {
+  type CloseCause,
+  type Direction,
+  type GapCause,
+  opposite,
+  type PositionTest,
+  type StreamSink,
+  type Suspicion,
+  type TcpConnection,
+} from '../tcp/stream-sink.ts';
 import { TrafficKeys } from './aead-keys.ts';
 import { alertMeaning } from './alerts.ts';
 import { CarrierList, type Carriers } from './carriers.ts';
@@ -35,7 +44,7 @@ export interface TlsContext {
   session(): Session;
   /** Takes what was decrypted. */
   open(connection: TcpConnection): StreamSink;
-  told(facts: TlsFacts): void;
+  report(facts: TlsFacts): void;
   /** There are secrets, be they of whatever connection. */
   readonly hasSecrets: boolean;
   /** Numbers of records that may be tried with each of `secrets` secrets; 0 where too many were tried in this run. */
@@ -71,10 +80,10 @@ export class TlsStream implements StreamSink {
   /** The client was asked for a certificate, and sent an empty list. */
   #lacksCertificate = false;
   #alert: TlsAlert | null = null;
-  #isTold = false;
+  #isReported = false;
   #hasGap = false;
   /** Secrets may still be waited for. */
-  #isPatient = true;
+  #mayWaitForKeys = true;
 
   constructor(tcp: TcpConnection, context: TlsContext) {
     this.#tcp = tcp;
@@ -104,7 +113,7 @@ export class TlsStream implements StreamSink {
 
   get identity(): TlsIdentity {
     const client = this.#client ?? this.#tcp.likelyClient ?? 0;
-    return { stream: this.#tcp.stream, client: this.#tcp.endpoint(client), server: this.#tcp.endpoint((1 - client) as Direction) };
+    return { stream: this.#tcp.stream, client: this.#tcp.endpoint(client), server: this.#tcp.endpoint(opposite(client)) };
   }
 
   wants(): boolean {
@@ -133,7 +142,7 @@ export class TlsStream implements StreamSink {
 
   end(direction: Direction): void {
     this.#orLater(() => {
-      this.#tellMissing(direction);
+      this.#reportMissing(direction);
       this.#inner?.end(direction);
     });
   }
@@ -144,9 +153,9 @@ export class TlsStream implements StreamSink {
   }
 
   #close(cause: CloseCause): void {
-    for (const direction of [0, 1] as const) this.#tellMissing(direction);
+    for (const direction of [0, 1] as const) this.#reportMissing(direction);
     this.#inner?.close(cause);
-    this.#tell(this.#reason());
+    this.#report(this.#reason());
   }
 
   /** Secrets came, or none will come any more: goes on with what had to wait. */
@@ -159,8 +168,8 @@ export class TlsStream implements StreamSink {
   }
 
   /** The secrets didn't come in time. */
-  giveUpWaiting(): void {
-    this.#isPatient = false;
+  stopWaiting(): void {
+    this.#mayWaitForKeys = false;
     this.resume();
   }
 
@@ -178,7 +187,7 @@ export class TlsStream implements StreamSink {
       return;
     }
     this.#messages[direction].forget();
-    this.#sides[direction].pass(length, cause, position);
+    this.#sides[direction].skip(length, cause, position);
   }
 
   #record(direction: Direction, record: Uint8Array, carriers: Carriers): void {
@@ -220,15 +229,15 @@ export class TlsStream implements StreamSink {
       return;
     }
     side.failures++;
-    side.pass(record.length, 'not-decrypted', carriers.position(0));
-    if (this.#isHopeless) this.#giveUp();
+    side.skip(record.length, 'not-decrypted', carriers.position(0));
+    if (this.#isUndecryptable) this.#stopDecrypting();
   }
 
   /** The secret for a side's next record isn't there, but may come. */
   #lacksSecret(direction: Direction): boolean {
     const { epoch, keys } = this.#sides[direction];
     const session = this.#session;
-    if (!this.#isPatient || keys !== null) return false;
+    if (!this.#mayWaitForKeys || keys !== null) return false;
     // Without a ServerHello the secret can only be guessed, so nothing would tell when a pipe has brought it.
     if (session.suite === null) return session.server === null && this.#context.canReadAhead;
     const sender = this.#sender(direction);
@@ -291,7 +300,7 @@ export class TlsStream implements StreamSink {
       if (numbers === 0) return null;
       if (!keys.seek(record, numbers)) continue;
       this.#session.found(random, keys.suite);
-      this.#client = sender === 'client' ? direction : ((1 - direction) as Direction);
+      this.#client = sender === 'client' ? direction : opposite(direction);
       side.epoch = epoch;
       side.opened(keys, 0);
       return keys.open(record);
@@ -305,7 +314,7 @@ export class TlsStream implements StreamSink {
 
   /** `offset`: where in the record the content began. */
   #content(direction: Direction, type: number, content: Uint8Array, offset: number, carriers: Carriers): void {
-    if (type === ContentType.applicationData) this.#pass(direction, content, offset, carriers);
+    if (type === ContentType.applicationData) this.#deliver(direction, content, offset, carriers);
     else if (type === ContentType.alert) this.#alerted(direction, content, carriers.position(0));
     else if (type === ContentType.handshake) {
       this.#messages[direction].read(content, (message, body) => this.#message(direction, message, body));
@@ -313,12 +322,12 @@ export class TlsStream implements StreamSink {
   }
 
   /** Passes on what was decrypted, each part with the packet that carried it. */
-  #pass(direction: Direction, content: Uint8Array, offset: number, carriers: Carriers): void {
+  #deliver(direction: Direction, content: Uint8Array, offset: number, carriers: Carriers): void {
     const side = this.#sides[direction];
     this.#inner ??= this.#context.open(this.#decrypted());
     const inner = this.#inner;
     if (side.missing > 0) inner.gap(direction, side.missing, side.unreadCause, side.unreadAt);
-    side.places.passed += side.missing;
+    side.places.contentOffset += side.missing;
     side.missing = 0;
     side.places.add(content.length, carriers.streamOffset + offset);
     let at = 0;
@@ -365,7 +374,7 @@ export class TlsStream implements StreamSink {
   }
 
   /** Tells of what wasn't read at a side's end. */
-  #tellMissing(direction: Direction): void {
+  #reportMissing(direction: Direction): void {
     const side = this.#sides[direction];
     this.#splitters[direction].end(side.unreadAt);
     if (side.unread > 0) this.#inner?.gap(direction, side.unread, side.unreadCause, side.unreadAt);
@@ -400,7 +409,7 @@ export class TlsStream implements StreamSink {
   }
 
   /** Nothing of it was read, and nothing will be. */
-  get #isHopeless(): boolean {
+  get #isUndecryptable(): boolean {
     const [first, second] = this.#sides;
     if (first.hasOpened || second.hasOpened) return false;
     const { client, server, suite, hasSecrets } = this.#session;
@@ -415,10 +424,10 @@ export class TlsStream implements StreamSink {
     return !this.#context.hasSecrets || Math.max(first.failures, second.failures) > most;
   }
 
-  #giveUp(): void {
+  #stopDecrypting(): void {
     this.ignoring = true;
     for (const splitter of this.#splitters) splitter.end(this.#sides[0].unreadAt);
-    this.#tell(this.#reason());
+    this.#report(this.#reason());
   }
 
   #reason(): TlsReason | null {
@@ -437,11 +446,11 @@ export class TlsStream implements StreamSink {
     return hasSecrets ? 'damaged' : 'no-secret';
   }
 
-  #tell(reason: TlsReason | null): void {
-    if (this.#isTold) return;
-    this.#isTold = true;
+  #report(reason: TlsReason | null): void {
+    if (this.#isReported) return;
+    this.#isReported = true;
     const { client, server, suite, version } = this.#session;
-    this.#context.told({
+    this.#context.report({
       ...this.identity,
       first: this.#first ?? this.#sides[0].unreadAt,
       serverName: client?.serverName ?? null,

@@ -21,7 +21,7 @@ function requestOf(correlationId: number, clientId: Uint8Array | null = null): P
     gapsBefore: 0,
     ordinal: correlationId,
     isAsked: true,
-    isUnanswered: false,
+    expectsNoResponse: false,
     ...notWaiting,
   };
 }

@@ -17,7 +17,7 @@ function requestOf(correlationId: number, isToken: boolean, ordinal: number): Pe
     gapsBefore: 0,
     ordinal,
     isAsked: true,
-    isUnanswered: false,
+    expectsNoResponse: false,
     ...notWaiting,
   };
 }

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { isPlausibleHead, isPossibleHead, isUnanswered, readRequestHead, requestHeadBytes } from '../../src/kafka/request-head.ts';
+import { expectsNoResponse, isPlausibleHead, isPossibleHead, readRequestHead, requestHeadBytes } from '../../src/kafka/request-head.ts';
 import { request } from '../helpers/kafka-script.ts';
 import { hex } from '../helpers/packets.ts';
 
@@ -89,7 +89,7 @@ const acks = [
   { title: 'Fetch with zeros where Produce has its acks', bytes: request(1, 2, 7, [0, 0, 0, 0, 0, 9]), unanswered: false },
 ];
 for (const { title, bytes, unanswered } of acks) {
-  test(`${title} is ${unanswered ? 'never' : 'perhaps'} answered`, (t) => t.is(isUnanswered(bytes, 0, bytes.length), unanswered));
+  test(`${title} is ${unanswered ? 'never' : 'perhaps'} answered`, (t) => t.is(expectsNoResponse(bytes, 0, bytes.length), unanswered));
 }
 
 const likelihoods = [

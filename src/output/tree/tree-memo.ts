@@ -23,7 +23,7 @@ interface Lines {
 
 /**
  * The lines below elements of arrays that come again, as configs do for topic after topic: all but their guides and offsets, which are written
- * over those that were there before. Without it `npm run bench -- --only dense` takes twice as long for its trees. The slow twin is a
+ * over those that were there before. Without it the tree of a response for many topics takes twice as long. The slow twin is a
  * tree that has a width, since what is cut isn't remembered.
  */
 export class TreeMemo {

@@ -1,11 +1,11 @@
 import test from 'ava';
-import { type Keeper, KeptBytes } from '../../src/kafka/kept-bytes.ts';
+import { type BufferOwner, MemoryBudget } from '../../src/kafka/memory-budget.ts';
 
-class Box implements Keeper {
+class Box implements BufferOwner {
   keptBytes = 0;
   givenUp = 0;
 
-  giveUp(): void {
+  evict(): void {
     this.givenUp++;
     this.keptBytes = 0;
   }
@@ -13,7 +13,7 @@ class Box implements Keeper {
 
 /** Gives each new box in turn so many bytes; returns which had to give up theirs. */
 function fill(limit: number, sizes: readonly number[]): number[] {
-  const kept = new KeptBytes(limit);
+  const kept = new MemoryBudget(limit);
   const boxes = sizes.map((size) => {
     const box = new Box();
     box.keptBytes = size;
@@ -45,7 +45,7 @@ test('one large frame neither evicts small ones nor is evicted by them, but a se
 });
 
 test('whoever moved last is the last to go', (t) => {
-  const kept = new KeptBytes(20);
+  const kept = new MemoryBudget(20);
   const [one, two, three] = [new Box(), new Box(), new Box()];
   for (const box of [one, two, one, three]) {
     box.keptBytes = 10;
@@ -55,7 +55,7 @@ test('whoever moved last is the last to go', (t) => {
 });
 
 test('what was freed counts no more', (t) => {
-  const kept = new KeptBytes(20);
+  const kept = new MemoryBudget(20);
   const [one, two, oldest] = [new Box(), new Box(), new Box()];
   oldest.keptBytes = 10;
   kept.update(oldest);

@@ -5,7 +5,7 @@ import type { Direction } from '../tcp/stream-sink.ts';
 const MOST_OF_A_TURN = UNDECIDED_BYTES_IN_ALL / 2;
 
 /** How much the two sides of a connection have said while nothing like a Kafka request was seen. */
-export class TalkBefore {
+export class DetectionBudget {
   #speaker: Direction = 0;
   #bytesInTurn = 0;
   #bytesBefore = 0;
@@ -22,7 +22,7 @@ export class TalkBefore {
   }
 
   /** A side has said so much at a stretch that it isn't looked at any more until the other one speaks. */
-  isMonologue(direction: Direction): boolean {
+  isExceededBy(direction: Direction): boolean {
     return direction === this.#speaker && this.#bytesInTurn > UNDECIDED_BYTES_IN_ALL;
   }
 }

@@ -9,7 +9,7 @@ const LEAST_NANOS = 1_000_000;
  * When it is a request's turn on its connection. A broker reads the next one only once the one before is answered (`SocketServer.scala` mutes the
  * channel meanwhile), and later still where a quota is exceeded: the answer says for how long (KIP-219).
  */
-export class Turns {
+export class QueueDelay {
   /** How long the answer at work says that the client is throttled, where its head tells. */
   throttleMs = 0;
   readonly #lastAnswer = noPosition();
