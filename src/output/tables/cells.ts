@@ -6,7 +6,6 @@ import type { Style, Theme } from '../theme.ts';
 import type { RowTimes } from './row-times.ts';
 import type { Cell } from './table.ts';
 
-const FIRST = 'Show the first: ';
 /** More captures than that aren't named in a command. */
 const MOST_NAMED = 2;
 
@@ -96,9 +95,10 @@ export class Cells {
   }
 
   /** The command that shows the exchange of the first row's packet. */
-  showFirst([row]: readonly PacketRef[], what = FIRST): Cell[] {
+  showFirst([row]: readonly PacketRef[]): Cell[] {
     if (row === undefined) return [];
-    return [this.command(['show', `packet:${row.packet}`], what, row.capture === undefined ? this.#files.captures : [row.capture])];
+    const captures = row.capture === undefined ? this.#files.captures : [row.capture];
+    return [this.command(['show', `packet:${row.packet}`], `Details of packet ${row.packet}: `, captures)];
   }
 
   /** The command that lists the requests that the first row counts. */
@@ -107,7 +107,7 @@ export class Cells {
     const { apiName, clientId } = row;
     return this.next(
       ['-f', 'line', ...(apiName ? ['--api', apiName] : []), ...(clientId ? ['--client-id', exactPattern(clientId)] : [])],
-      FIRST,
+      'Requests of the first row: ',
     );
   }
 

@@ -6,11 +6,15 @@ export interface Sender {
   readonly client: string;
 }
 
-/** `alice, admin-laptop`; without a login the client id says it alone, and without one the address. */
+/** For columns: `terraform (User:ops)`. Without a login the client id stands alone, and without a client id the address. */
 export function senderText({ principal, clientId, client }: Sender): string {
   const id = clientId || client;
-  if (principal === 'User:ANONYMOUS') return id;
-  return principal === null ? `${id} (user unknown)` : `${principal.replace(/^User:/, '')}, ${id}`;
+  return principal === 'User:ANONYMOUS' ? id : `${id} (${principal ?? 'user unknown'})`;
+}
+
+/** For sentences, as findings say it: `client terraform (User:ops)`. */
+export function actorText(sender: Sender): string {
+  return `client ${senderText(sender)}`;
 }
 
 /** `topic orders, topic audit-log and 37 more` */

@@ -25,10 +25,10 @@ export class SynonymChains {
   tables(cells: Cells): Table[] {
     return Array.from(this.#chains.values(), ({ row, names }, index) => {
       const { key, synonyms, resourceType } = row;
-      const hidden = synonyms.at(-1)?.sourceName === 'DYNAMIC_TOPIC_CONFIG' ? configKey(resourceType, key)?.fallbacks[0] : undefined;
+      const fallback = synonyms.at(-1)?.sourceName === 'DYNAMIC_TOPIC_CONFIG' ? configKey(resourceType, key)?.fallbacks[0] : undefined;
       const isCut = this.#leftOut > 0 && index === MOST_CHAINS - 1;
       return {
-        title: `Which ${key} wins`,
+        title: `Where the value of ${key} comes from`,
         note: listText(names),
         columns: ['', '', '', ''].map((heading) => ({ heading })),
         prose: true,
@@ -36,10 +36,10 @@ export class SynonymChains {
           ...synonyms.map(({ key: name, value, source, sourceName }, rank) => {
             const meaning = meaningOf(name, value);
             const origin = isForeignDefault(resourceType, name, value, source) ? "the broker's default" : sourceText(sourceName);
-            const texts = [rank === 0 ? 'wins' : 'hidden', name, (value || '""') + (meaning && ` (${meaning})`), origin];
+            const texts = [rank === 0 ? 'in effect' : 'overridden', name, (value || '""') + (meaning && ` (${meaning})`), origin];
             return texts.map((text) => (rank === 0 ? cells.good(text) : cells.plain(text)));
           }),
-          ...(hidden ? [['hidden', hidden, '?', "the broker's default"].map((text) => cells.muted(text))] : []),
+          ...(fallback ? [['overridden', fallback, '?', "the broker's default"].map((text) => cells.muted(text))] : []),
         ],
         footers: isCut ? [cells.muted(`${this.#leftOut} more have other values: choose one with --resource.`)] : [],
       };

@@ -7,7 +7,7 @@ import { configText, meaningOf, sourceText } from '../../text/config-values.ts';
 import { together } from '../../text/no-break.ts';
 import type { Cells } from './cells.ts';
 import { type ConfigHistory, configHistories, foldedRows, isInitial } from './config-history.ts';
-import { listText, senderText } from './row-words.ts';
+import { actorText, listText } from './row-words.ts';
 import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
@@ -52,7 +52,7 @@ export function* showTimeline(
     const folded = lines.filter(({ length }) => length > 1);
     if (folded.length > 0) yield `\n${printer.print(foldedTable(folded, nameOf, cells))}`;
     const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
-    for (const command of cells.showFirst(requests, 'Show the first change: ')) yield `\n${printer.text(command)}`;
+    for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
   }
   for (const [index, table] of unchanged.entries()) yield (index + changes.length > 0 ? '\n' : '') + printer.print(table);
   if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
@@ -96,7 +96,7 @@ function newTopicTable(histories: readonly ConfigHistory[], nameOf: (row: Histor
 }
 
 function requestText(cause: CauseMembers, did: string, cells: Cells): string {
-  return `${senderText(cause)} ${did} ${together(`(packet ${cells.packetText(cause)})`)}`;
+  return `${actorText(cause)} ${did} ${together(`(packet ${cells.packetText(cause)})`)}`;
 }
 
 function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
@@ -191,5 +191,6 @@ function actionText({ apiName, op, value }: CauseMembers, config: string, row: H
   if (op === 'REPLACE_ALL') return value === null ? `left ${config} out of an AlterConfigs` : `set ${config} by AlterConfigs`;
   if (op === 'APPEND') return `appended ${value} to ${config}`;
   if (op === 'SUBTRACT') return `removed ${value} from ${config}`;
-  return `${op === 'DELETE' ? 'deleted' : 'set'} ${config}`;
+  if (op === 'DELETE') return config === 'it' ? 'deleted the override' : `deleted ${config}`;
+  return `set ${config}`;
 }

@@ -7,7 +7,7 @@ import { together } from '../../text/no-break.ts';
 import { many } from '../../text/quantities.ts';
 import type { Cells } from './cells.ts';
 import { NAMED_DELETES } from './config-history.ts';
-import { listText, senderText } from './row-words.ts';
+import { actorText, listText, senderText } from './row-words.ts';
 import type { Cell, Table } from './table.ts';
 
 /** AlterConfigs takes away all keys that it doesn't name. */
@@ -43,10 +43,10 @@ function changesText(line: readonly AlterationRow[]): string {
   return [line.length > 1 ? listText(named) : named.join(', '), isCounted && `${deleted} keys deleted`].filter(Boolean).join(', ');
 }
 
-/** `ops deleted the topic at 10:27:03 (packet 812)` */
+/** `client ops deleted the topic at 10:27:03 (packet 812)` */
 export function deletionText(deleted: TopicDeletion, cells: Cells): string {
   const packet = together(`(packet ${cells.packetText(deleted)})`);
-  return `${senderText(deleted)} deleted the topic at ${cells.times.clock(deleted.time)} ${packet}`;
+  return `${actorText(deleted)} deleted the topic at ${cells.times.clock(deleted.time)} ${packet}`;
 }
 
 /** Topics that were created with which configs, or were not. */

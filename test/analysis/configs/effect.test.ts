@@ -28,19 +28,19 @@ async function printed(t: ExecutionContext, words: readonly string[], says: read
 
 const refused = produce(100, { 'orders-0': { records: [batch(1)], errorCode: 10 } });
 for (const [title, says, ending] of [
-  ['a description', [read(99, LIMIT, '20', TOPIC), refused], `${LIMIT} of topic "orders" was 20 bytes (set on the topic)`],
-  ['a later one', [refused, read(105, LIMIT, '20', ALL_BROKERS)], '20 bytes (set for all brokers; seen only 5 s later)'],
-  ['a CreateTopics response', [created, refused], '20 bytes (static broker config; last seen 100 s earlier)'],
-  ['the broker', [read(99, BROKER_LIMIT, '20', BROKER, 'broker:1'), refused], '(set on the broker), which a topic may override'],
+  ['a description', [read(99, LIMIT, '20', TOPIC), refused], `topic "orders", ${LIMIT} was 20 bytes (set on the topic).`],
+  ['a later one', [refused, read(105, LIMIT, '20', ALL_BROKERS)], '20 bytes (set for all brokers, seen only 5 s later).'],
+  ['a CreateTopics response', [created, refused], '20 bytes (static broker config, last seen 100 s earlier).'],
+  ['the broker', [read(99, BROKER_LIMIT, '20', BROKER, 'broker:1'), refused], '(set on the broker), which a topic may override.'],
   [
     'before it was raised',
     [read(99, LIMIT, '20', TOPIC), refused, alter(101, 'topic:orders', [[LIMIT, 0, '900']])],
-    '20 bytes (set on the topic)',
+    '20 bytes (set on the topic).',
   ],
   [
     'after an unseen change',
     [read(99, LIMIT, '900', TOPIC), refused, read(102, LIMIT, '20', TOPIC)],
-    '20 bytes (set on the topic; seen only 2 s later)',
+    '20 bytes (set on the topic, seen only 2 s later).',
   ],
 ] as const)
   test(`a finding that names a key has its value from ${title}`, async (t) => {
@@ -58,7 +58,7 @@ for (const [key, hint] of [
   ['retension.ms', /the nearest key is retention.ms/],
   ['message.format.version', /removed after Kafka 3.9/],
   ['local.retention.ms', /needs Kafka 3.0/],
-  ['vendor.placement', /vendor.placement"$/],
+  ['vendor.placement', /vendor.placement"\.$/],
 ] as const)
   test(`a refusal of the topic key ${key} says what the catalogue knows`, async (t) => {
     const says = [create(1, { [key]: '1' }, { errorCode: 40, errorMessage: `Unknown topic config name: ${key}` })];
@@ -95,17 +95,17 @@ for (const [title, words, says, chain] of [
   ["the broker's hours, which it calls a default", ['retention.ms'], hours, ['log.retention.hours 1 static broker config']],
   ["a default that is not Kafka's", ['retention.ms'], hours.slice(1), ["retention.ms 3600000 (1 h) the broker's default"]],
 ] as const)
-  test.serial(`timeline --key shows which value wins: ${title}`, async (t) => {
-    const lines = (await printed(t, ['timeline', '--key', ...words], says)).match(/(?<=^ )(wins|hidden) .*/gm);
+  test.serial(`timeline --key shows where the value comes from: ${title}`, async (t) => {
+    const lines = (await printed(t, ['timeline', '--key', ...words], says)).match(/(?<=^ )(in effect|overridden) .*/gm);
     t.deepEqual(
       [...(lines ?? [])],
-      chain.map((line, rank) => `${rank === 0 ? 'wins' : 'hidden'} ${line}`),
+      chain.map((line, rank) => `${rank === 0 ? 'in effect' : 'overridden'} ${line}`),
     );
   });
 
 test('--redact hides the names and values of a chain', async (t) => {
   const text = await printed(t, ['timeline', '--redact=k', '--key', LIMIT], [withSynonyms(0, ['777777', TOPIC], ['888888', STATIC])]);
-  t.regex(text, /hidden message.max.bytes/);
+  t.regex(text, /overridden message.max.bytes/);
   t.notRegex(text, /orders|777777|888888/);
 });
 

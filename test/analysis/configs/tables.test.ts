@@ -38,6 +38,12 @@ const cases: readonly (readonly [title: string, command: readonly string[], capt
     [{ says: [read(1, '1'), set(2, '1')] }],
     /changed nothing: retention/,
   ],
+  [
+    'who changed a config, with the principal',
+    ['timeline', '--key', 'retention.ms'],
+    'captures/incident-orders-retention.pcap.gz',
+    /client terraform-provider \(User:ops\) deleted the override \(packet 6358\)/,
+  ],
   ['brokers that agree', ['timeline', '--key', '*'], twoBrokers('1', '1'), /^Filter.*\nUnchanged.*\n +retention.ms +1 +topic orders\n$/],
   ['brokers that disagree', ['timeline', '--key', '*'], twoBrokers('1', '2'), /1 +topic orders on broker 1\n.*2 +topic orders on broker 2/],
   ['configs that stayed', DIFF, [{ says: [read(0, '1'), read(5, '1')] }], /^No differences\.\n$/],
