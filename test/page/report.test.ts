@@ -105,7 +105,7 @@ test('a config has one lane, however many brokers describe it', async (t) => {
   );
   t.deepEqual(
     report.marks.map(({ by: client, time }) => [client, time]),
-    [['"ops"', report.configs[0]?.bands[1]?.start]],
+    [['client "ops"', report.configs[0]?.bands[1]?.start]],
   );
 });
 
@@ -135,7 +135,7 @@ test('a change is by a broker only if both the client id and the host are that b
   );
   t.deepEqual(
     report.marks.map(({ by }) => by),
-    ['broker 1', '"1"'],
+    ['broker 1', 'client "1"'],
   );
 });
 

@@ -89,7 +89,7 @@ function unrelatedRequests(): Said[] {
 
 /** Its requests, or that the value it gave its topic overrides a default which the brokers get later. */
 function isAboutBystander({ code, text }: FindingRow): boolean {
-  return text.includes(BYSTANDER) || (code === 'config-overridden' && text.includes('no effect on topic "unrelated":'));
+  return text.includes(BYSTANDER) || (code === 'config-overridden' && text.includes('no effect on topic "unrelated",'));
 }
 
 const cases = [];

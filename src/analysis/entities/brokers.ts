@@ -52,6 +52,11 @@ export function mayBeOneCluster({ brokers }: Cluster, one: Server, other: Server
   return brokers.mayBeOneCluster(one, other);
 }
 
+/** True only if the servers are known to be of one cluster. */
+export function isOneCluster({ brokers }: Cluster, one: Server, other: Server): boolean {
+  return brokers.isOneCluster(one, other);
+}
+
 /** The cluster of a server, where a capture has several; else null. */
 export function clusterIdOf(cluster: Cluster, server: Server): string | null {
   return hasSeveralClusters(cluster) ? cluster.brokers.clusterOf(server) : null;

@@ -119,9 +119,13 @@ export class Brokers {
     this.#leaders.set(server, known === undefined || known?.nodeId === nodeId ? node : null);
   }
 
-  /** The node at an address, also where only its work shows it. */
+  /** The broker at an address, also where only its work shows it. */
+  identify(server: Server): BrokerIdentity {
+    return (this.#stated(server) === undefined && this.#inferred(server)) || this.of(server);
+  }
+
   nodeAt(server: Server): number | null {
-    return this.#stated(server)?.nodeId ?? this.#inferred(server)?.nodeId ?? null;
+    return this.identify(server).nodeId;
   }
 
   /** The listeners that are advertised by address. */
@@ -142,6 +146,12 @@ export class Brokers {
   /** False only if the servers are known to be of two clusters. */
   mayBeOneCluster(one: Server, other: Server): boolean {
     return mayBeSame(this.clusterOf(one), this.clusterOf(other));
+  }
+
+  /** Whether the capture shows, rather than suggests, that two servers are of one cluster. */
+  isOneCluster(one: Server, other: Server): boolean {
+    const clusterId = this.clusterOf(one);
+    return one === other || (Boolean(clusterId) && clusterId === this.clusterOf(other));
   }
 
   /** The node that is advertised at a server's address or under its TLS name, or whose configs it described. */

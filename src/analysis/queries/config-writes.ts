@@ -8,7 +8,7 @@ import { errorNames } from '../../schema/error-codes.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { countUntil, isAccepted, isCreation } from '../model/configs/causes.ts';
 import { type ConfigWrite, LOOK_BACK } from '../model/configs/facts.ts';
-import { redundantWrites } from '../rules/configs/shared/config-changes.ts';
+import { redundantWrites } from '../rules/configs/shared/redundant-writes.ts';
 import { type ConfigOptions, redactable, resourceMembers } from './config-members.ts';
 
 /** One row for each resource of each AlterConfigs and IncrementalAlterConfigs request. */

@@ -60,7 +60,7 @@ export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<Synon
 function chainOf(resource: ConfigResource, key: string, server: Server, scope: Scope): Synonym[] {
   const { configs } = scope.cluster;
   const names = fallbackKeys(resource.type, key);
-  const broker = resource.type === BROKER ? resource : configs.get(BROKER, configs.history.brokerAt(server), server);
+  const broker = resource.type === BROKER ? resource : configs.ofBrokerAt(server);
   const facts = [
     ...[broker, configs.get(BROKER, '', server)].flatMap((parent) =>
       parent ? names.flatMap((name) => factsOf(parent, name, server, scope)) : [],

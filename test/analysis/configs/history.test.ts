@@ -196,7 +196,7 @@ test('summary has the row of the chosen resource of a request that alters severa
   const rows = await summary(captureOf(broker(1, both)), { filter: { resource: 'topic:other' } });
   t.deepEqual(
     rows.flatMap((row) => (row.type === 'finding' ? [row.text] : row.type === 'alteration' ? [row.resourceName] : [])),
-    ['"tool" set cleanup.policy of topic "orders" and topic "other" to "b"; the capture does not show what was set before', 'other'],
+    ['Client "tool" set cleanup.policy of topics "orders" and "other" to "b". The capture does not show what was set before.', 'other'],
   );
 });
 

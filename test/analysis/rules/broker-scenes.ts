@@ -184,7 +184,10 @@ export const brokerScenes: readonly Scene[] = [
     code: 'replicas-short',
     about: 'more than there are',
     trigger: [minIsr('4')],
-    says: /^notice: min.insync.replicas is 4 \(the broker.s default\) for topic "orders", with only 3 replicas/,
+    says:
+      'notice: Config min.insync.replicas of topic "orders" exceeds the replication factor | ' +
+      `Topic "orders" has only 3 replicas, but min.insync.replicas is 4 (the broker's default). ` +
+      'Brokers before Kafka 3.7 refuse writes with acks=all to such a topic.',
     nearMiss: [minIsr('3')],
   },
 ];

@@ -47,28 +47,46 @@ const onePartition: Said = {
   version: 7,
   response: { ...nodes.response, topics: [{ errorCode: 0, name: 'orders', isInternal: false, partitions }] },
 };
-const CUT = 'cut retention.ms of topic "orders" from 7 days to 1 hour';
+const manyKeys = ['flush.ms', 'segment.ms', 'segment.jitter.ms', 'delete.retention.ms', 'file.delete.delay.ms'].map(
+  (key) => [key, SET, hour] as const,
+);
+const afterReset = describe(3, 'topic:orders', [
+  { key: 'retention.ms', value: week, source: DEFAULT },
+  { key: 'segment.ms', value: hour, source: OWN },
+]);
 
 export const configScenes: readonly Scene[] = [
   {
     code: 'topic-differs',
     about: 'a topic that should be compacted exists with the default, not as wanted',
     trigger: [ops(create(1, COMPACT, EXISTS), read(2, { 'cleanup.policy': 'delete' }))],
-    says: /^problem: "ops" asked to create topic "orders", .* cleanup.policy delete \(Kafka's default\) instead of compact: retention/,
+    says:
+      'problem: CreateTopics did not give topic "orders" the requested cleanup.policy | ' +
+      'Client "ops" asked to create topic "orders", which already existed. ' +
+      "The value of cleanup.policy was delete (Kafka's default) instead of compact. " +
+      'Retention deletes records that compaction would keep.',
     nearMiss: [ops(create(1, COMPACT, EXISTS), read(2, COMPACT, OWN))],
   },
   {
     code: 'topic-differs',
     about: 'somebody else corrects it, not the client that asked',
     trigger: [ops(create(1, { 'retention.ms': hour }, EXISTS), retention(2, week)), oncall(set(9, 'retention.ms', hour))],
-    says: /^notice: .* with retention.ms 7 days \(Kafka's default; corrected later\) instead of 1 hour$/,
+    says:
+      'notice: CreateTopics did not give topic "orders" the requested retention.ms | ' +
+      'Client "ops" asked to create topic "orders", which already existed. ' +
+      "The value of retention.ms was 7 days (Kafka's default, corrected later) instead of 1 hour.",
+    also: ['retention-cut'],
     nearMiss: [ops(create(1, { 'retention.ms': hour }, EXISTS), retention(2, week), set(3, 'retention.ms', hour))],
   },
   {
     code: 'topic-differs',
     about: 'by a description from its own cluster, not from another',
     trigger: [ops(nodes, create(1, COMPACT, EXISTS)), atOtherBroker(read(2, { 'cleanup.policy': 'delete' }))],
-    says: /^problem/,
+    says:
+      'problem: CreateTopics did not give topic "orders" the requested cleanup.policy | ' +
+      'Client "ops" asked to create topic "orders", which already existed. ' +
+      "The value of cleanup.policy was delete (Kafka's default) instead of compact. " +
+      'Retention deletes records that compaction would keep.',
     nearMiss: [
       ops(metadata(0, [[1, '10.0.0.1', 9092]]), create(1, COMPACT, EXISTS)),
       atOtherBroker(metadata(0, [[1, '10.0.0.2', 9092]], 'cluster-b'), read(2, { 'cleanup.policy': 'delete' })),
@@ -78,21 +96,30 @@ export const configScenes: readonly Scene[] = [
     code: 'topic-differs',
     about: 'other partitions and replicas, unless they were left to the broker',
     trigger: [ops(create(1, {}, EXISTS, { numPartitions: 6, replicationFactor: 3 }), onePartition)],
-    says: /^notice: .* already existed with 1 partition instead of 6 and 1 replica instead of 3$/,
+    says:
+      'notice: CreateTopics did not give topic "orders" the requested settings | ' +
+      'Client "ops" asked to create topic "orders", which already existed. There was 1 partition instead of 6. ' +
+      'There was 1 replica instead of 3.',
     nearMiss: [ops(create(1, {}, EXISTS), onePartition)],
   },
   {
     code: 'topic-differs',
     about: 'a service gives a new topic other replicas than it was asked for',
     trigger: [ops(create(1, {}, { replicationFactor: 3 }, { replicationFactor: 1 }))],
-    says: 'notice: "ops" created topic "orders", but got 3 replicas instead of 1',
+    says:
+      'notice: CreateTopics did not give topic "orders" the requested replication factor | ' +
+      'Client "ops" created topic "orders", but did not get what it asked for. There were 3 replicas instead of 1.',
     nearMiss: [ops(create(1, {}, { replicationFactor: 3 }, { replicationFactor: 3 }))],
   },
   {
     code: 'config-overridden',
     about: "a topic's own value hides a new default, unless it is deleted",
     trigger: [ops(retention(1, hour, OWN), set(2, 'log.retention.ms', week, 'broker:'))],
-    says: /^notice: "ops" set log.retention.ms of all brokers to 7 days, .* no effect on topic "orders": its own retention.ms of 1 hour/,
+    says:
+      'notice: The new default of log.retention.ms has no effect on topic "orders" | ' +
+      'Client "ops" set log.retention.ms of all brokers to 7 days. ' +
+      'This has no effect on topic "orders", whose own retention.ms of 1 hour overrides the default.',
+    also: ['config-changed'],
     nearMiss: [ops(retention(1, hour, OWN), set(2, 'log.retention.ms', week, 'broker:'), remove(3, 'retention.ms'))],
   },
   ...['__consumer_offsets', '__transaction_state'].map(
@@ -100,7 +127,12 @@ export const configScenes: readonly Scene[] = [
       code: 'config-overridden',
       about: `a compacted topic is told to keep its override, and ${own} is not reported`,
       trigger: compactedAgainstDefault('connect-offsets'),
-      says: /no effect on topic "connect-offsets": its own cleanup.policy of compact overrides it. Keep the override of a compacted topic/,
+      says:
+        'notice: The new default of log.cleanup.policy has no effect on topic "connect-offsets" | ' +
+        'Client "ops" set log.cleanup.policy of all brokers to delete. ' +
+        'This has no effect on topic "connect-offsets", whose own cleanup.policy of compact overrides the default. ' +
+        'Keep the override of a compacted topic, or retention will delete even the latest record of a key.',
+      also: ['config-changed'],
       nearMiss: compactedAgainstDefault(own),
     }),
   ),
@@ -108,28 +140,40 @@ export const configScenes: readonly Scene[] = [
     code: 'config-overridden',
     about: "a broker's dynamic value hides that of all brokers, its static one doesn't",
     trigger: [ops(read(1, { 'num.io.threads': '4' }, 2, 'broker:1'), set(2, 'num.io.threads', '8', 'broker:'))],
-    says: /no effect on broker "1": its own num.io.threads of 4 overrides it$/,
+    says:
+      'notice: The new default of num.io.threads has no effect on broker 1 | Client "ops" set num.io.threads of all brokers to 8. ' +
+      'This has no effect on broker 1, whose own num.io.threads of 4 overrides the default.',
+    also: ['config-changed'],
     nearMiss: [ops(read(1, { 'num.io.threads': '4' }, STATIC, 'broker:1'), set(2, 'num.io.threads', '8', 'broker:'))],
   },
   {
     code: 'change-without-effect',
     about: "a topic's key on the brokers, not a vendor's",
     trigger: [ops(set(1, 'max.message.bytes', '5000000', 'broker:'))],
-    says: 'problem: "ops" set max.message.bytes of all brokers with no effect: it is a topic config, which brokers call message.max.bytes',
+    says:
+      'problem: Setting max.message.bytes on all brokers had no effect | ' +
+      'Client "ops" set max.message.bytes of all brokers, with no effect. ' +
+      'The key max.message.bytes is a topic config, which brokers call message.max.bytes.',
     nearMiss: [ops(set(1, 'vendor.balancer.enable', 'true', 'broker:'))],
   },
   {
     code: 'change-without-effect',
     about: "a client's key on a broker, unless the broker shows that it knows it",
     trigger: [ops(set(1, 'max.request.size', '9', 'broker:1'))],
-    says: /no effect: it is a client config/,
+    says:
+      'problem: Setting max.request.size on broker 1 had no effect | Client "ops" set max.request.size of broker 1, with no effect. ' +
+      "The key max.request.size is a client config, which belongs in the client's own settings.",
     nearMiss: [ops(set(1, 'max.request.size', '9', 'broker:1'), read(2, { 'max.request.size': '9' }, 2, 'broker:1'))],
   },
   {
     code: 'change-without-effect',
     about: 'a key is missing from a description of all keys, not of some',
     trigger: [ops(set(1, 'segment.ms', hour), retention(2, week))],
-    says: /^notice: "ops" set segment.ms of topic "orders", likely with no effect: accepted, but missing from a later description/,
+    says:
+      'notice: DescribeConfigs did not list segment.ms of topic "orders" after a change | ' +
+      'Client "ops" set segment.ms of topic "orders", probably with no effect. ' +
+      'The change was accepted, but the key is missing from a later description of all configs.',
+    also: ['config-changed'],
     nearMiss: [ops(set(1, 'segment.ms', hour), describe(2, 'topic:orders', [{ key: 'flush.ms', value: '1' }], { keys: ['flush.ms'] }))],
   },
   {
@@ -150,35 +194,49 @@ export const configScenes: readonly Scene[] = [
     code: 'config-changed',
     about: 'without an old value it says "set"',
     trigger: [ops(remove(1, 'retention.ms'))],
-    says: 'notice: "ops" set retention.ms of topic "orders" to the default; the capture does not show what was set before',
+    says:
+      'notice: Config retention.ms of topic "orders" was set to the default | ' +
+      'Client "ops" set retention.ms of topic "orders" to the default. The capture does not show what was set before.',
     nearMiss: [ops(retention(0, week), remove(1, 'retention.ms'))],
   },
   {
     code: 'retention-cut',
     about: 'a lower retention, not an unlimited one',
     trigger: changing('retention.ms', week, hour),
-    says: `problem: "ops" ${CUT}`,
+    says:
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
+      'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: changing('retention.ms', week, '-1'),
   },
   {
     code: 'retention-cut',
     about: 'a cut that is undone, not a raise that is undone',
     trigger: [...changing('retention.ms', week, hour), oncall(set(14, 'retention.ms', week))],
-    says: `problem: "ops" ${CUT}; "oncall" undid it 12 s later`,
+    says:
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
+      'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. Client "oncall" undid the change 12 s later.',
+    also: ['config-changed'],
     nearMiss: [...changing('retention.ms', hour, week), oncall(set(14, 'retention.ms', hour))],
   },
   {
     code: 'retention-cut',
     about: 'of a topic that deletes, not of one that only compacts',
     trigger: [ops(read(1, { 'cleanup.policy': 'compact,delete', 'retention.ms': week }), set(2, 'retention.ms', hour))],
-    says: `problem: "ops" ${CUT}`,
+    says:
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
+      'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: [ops(read(1, { 'cleanup.policy': 'compact', 'retention.ms': week }), set(2, 'retention.ms', hour))],
   },
   {
     code: 'retention-cut',
     about: 'a DELETE falls back on the default that another topic shows, whatever value it carries',
     trigger: [ops(retention(1, '-1', OWN), read(1.5, { 'retention.ms': week }, DEFAULT, 'topic:other'), remove(2, 'retention.ms', '-1'))],
-    says: 'problem: "ops" cut retention.ms of topic "orders" from unlimited back to the default of 7 days',
+    says:
+      'problem: Retention of topic "orders" was cut from unlimited to 7 days | ' +
+      'Client "ops" cut retention.ms of topic "orders" from unlimited back to the default of 7 days. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: [ops(retention(1, hour, OWN), remove(2, 'retention.ms', '1'), retention(3, week))],
   },
   {
@@ -190,7 +248,10 @@ export const configScenes: readonly Scene[] = [
         set(2, 'log.retention.ms', hour, 'broker:'),
       ),
     ],
-    says: 'problem: "ops" cut log.retention.ms of all brokers from 7 days to 1 hour',
+    says:
+      'problem: Default retention of all brokers was cut from 7 days to 1 hour | ' +
+      'Client "ops" cut log.retention.ms of all brokers from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: [
       ops(
         read(1, { 'log.retention.ms': null, 'log.retention.hours': '1' }, STATIC, 'broker:1'),
@@ -202,77 +263,138 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'the default of all brokers, as a topic without an override shows it',
     trigger: [ops(retention(1, week), set(2, 'log.retention.ms', hour, 'broker:'))],
-    says: 'problem: "ops" cut log.retention.ms of all brokers from 7 days to 1 hour',
+    says:
+      'problem: Default retention of all brokers was cut from 7 days to 1 hour | ' +
+      'Client "ops" cut log.retention.ms of all brokers from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: [ops(retention(1, week, OWN), set(2, 'log.retention.ms', hour, 'broker:'))],
   },
   {
     code: 'retention-cut',
     about: 'many topics are one finding',
     trigger: [ops(...topics(5).flatMap((name, at) => [set(at, 'retention.ms', week, name), set(at + 0.5, 'retention.ms', hour, name)]))],
-    says: 'problem: "ops" cut retention.ms of topic "t1", topic "t2", topic "t3" and 2 more from 7 days to 1 hour',
+    says:
+      'problem: Retention of 5 topics was cut from 7 days to 1 hour | ' +
+      'Client "ops" cut retention.ms of topics "t1", "t2", "t3" and 2 more from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
+    also: ['config-changed'],
     nearMiss: [ops(...topics(5).map((name, at) => set(at, 'retention.ms', hour, name)))],
   },
   {
     code: 'retention-cut',
     about: 'without its request, but not at an address that alternates',
     trigger: [ops(retention(1, week), retention(20, hour, OWN))],
-    says: `problem: Somebody whose request was not seen ${CUT}`,
+    says:
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
+      'Somebody whose request was not seen cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: [ops(...[1, 2, 3, 4].map((at) => retention(at, at % 2 === 0 ? hour : week, OWN)))],
   },
   {
     code: 'retention-cut',
     about: 'read at another server, unless that never shows it and may be another cluster',
     trigger: [atOtherBroker(retention(1, week), retention(20, hour, OWN)), ops(set(2, 'retention.ms', hour))],
-    says: `problem: "ops" ${CUT}`,
+    says:
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
+      'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: [atOtherBroker(retention(1, week), retention(20, week)), ops(set(2, 'retention.ms', hour))],
   },
   {
     code: 'retention-cut',
     about: 'seen only in an Envelope, and accepted',
     trigger: [ops(retention(1, week)), forwarded(set(2, 'retention.ms', hour))],
-    says: `problem: "laptop" ${CUT}`,
+    says:
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
+      'Client "laptop" (User:alice) cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: [ops(retention(1, week)), forwarded(alter(2, 'topic:orders', [['retention.ms', SET, hour]], { errorCode: 29 }))],
+  },
+  {
+    code: 'retention-cut',
+    about: 'on one broker that had the longer retention, not on one that merely differs from the others',
+    trigger: [
+      ops(nodes, retention(1, week, OWN), retention(30, week, OWN)),
+      atOtherBroker(retention(1.5, week, OWN), retention(2, hour, OWN), retention(31, hour, OWN)),
+    ],
+    says:
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
+      'Somebody whose request was not seen cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
+    also: ['brokers-disagree'],
+    nearMiss: [
+      ops(nodes, retention(1, week, OWN), retention(30, week, OWN)),
+      atOtherBroker(retention(2, hour, OWN), retention(31, hour, OWN)),
+    ],
+  },
+  {
+    code: 'config-changed',
+    about: 'many keys in one request are listed in short sentences',
+    trigger: [ops(alter(1, 'topic:orders', manyKeys))],
+    says:
+      'notice: 5 configs of topic "orders" were set | Client "ops" set 5 configs of topic "orders". ' +
+      'It set flush.ms to 1 hour and segment.ms to 1 hour. It also set segment.jitter.ms to 1 hour. ' +
+      'The others were delete.retention.ms and file.delete.delay.ms. The capture does not show what was set before.',
+    nearMiss: [ops(alter(1, 'topic:orders', manyKeys, { errorCode: 40 }))],
   },
   {
     code: 'safety-lowered',
     about: 'fewer in-sync replicas, unless that undoes a raise',
     trigger: changing('min.insync.replicas', '3', '2'),
-    says: 'problem: "ops" changed min.insync.replicas of topic "orders" from 3 to 2: acks=all writes are acknowledged with fewer copies',
+    says:
+      'problem: The minimum number of in-sync replicas was lowered for topic "orders" | ' +
+      'Client "ops" changed min.insync.replicas of topic "orders" from 3 to 2. ' +
+      'Writes with acks=all are then acknowledged with fewer copies.',
     nearMiss: [...changing('min.insync.replicas', '2', '3'), oncall(set(9, 'min.insync.replicas', '2'))],
   },
   {
     code: 'safety-lowered',
     about: 'unclean leader election, whatever it was',
     trigger: [ops(set(2, 'unclean.leader.election.enable', 'TRUE'))],
-    says: /^problem: "ops" set unclean.leader.election.enable of topic "orders" to true: an out-of-sync replica/,
+    says:
+      'problem: Unclean leader election was enabled for topic "orders" | ' +
+      'Client "ops" set unclean.leader.election.enable of topic "orders" to true. ' +
+      'An out-of-sync replica may then become leader, which loses records.',
     nearMiss: changing('unclean.leader.election.enable', 'true', 'TRUE'),
   },
   {
     code: 'safety-lowered',
     about: 'a compacted topic that deletes as well',
     trigger: [ops(read(1, { 'cleanup.policy': 'compact' }, OWN), alter(2, 'topic:orders', [['cleanup.policy', APPEND, 'delete']]))],
-    says: /^problem: .* from compact to compact,delete: retention will now delete/,
+    says:
+      'problem: Deletion of old records was enabled for topic "orders" | ' +
+      'Client "ops" changed cleanup.policy of topic "orders" from compact to compact,delete. ' +
+      'Retention will then delete old records, even the latest of a key.',
     nearMiss: changing('cleanup.policy', 'compact,delete', 'compact'),
   },
   {
     code: 'safety-lowered',
     about: 'a topic that begins to be compacted',
     trigger: changing('cleanup.policy', 'delete', 'compact'),
-    says: /^problem: .* from delete to compact: compaction will keep only/,
+    says:
+      'problem: Compaction was enabled for topic "orders" | ' +
+      'Client "ops" changed cleanup.policy of topic "orders" from delete to compact. ' +
+      'Compaction will keep only the latest record of each key.',
     nearMiss: changing('cleanup.policy', 'compact,delete', 'delete, compact'),
   },
   {
     code: 'safety-lowered',
     about: 'remote storage turned off',
     trigger: changing('remote.storage.enable', 'true', 'false'),
-    says: /^problem: .* remote storage will be deleted$/,
+    says:
+      'problem: Remote storage was disabled for topic "orders" | ' +
+      'Client "ops" changed remote.storage.enable of topic "orders" from true to false. The segments in remote storage will be deleted.',
     nearMiss: changing('remote.storage.enable', 'false', 'true'),
   },
   {
     code: 'configs-reset',
     about: 'an override that an AlterConfigs leaves out',
-    trigger: [ops(retention(1, '-1', OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
-    says: 'problem: "ops" reset retention.ms (was unlimited) of topic "orders" to the default: its AlterConfigs named only segment.ms; records will be deleted sooner',
+    trigger: [ops(retention(1, '-1', OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), afterReset)],
+    says:
+      'problem: AlterConfigs reset retention.ms of topic "orders" to the default | ' +
+      'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
+      'That API replaces all configs, so this reset retention.ms (was unlimited) to the default. Records will be deleted sooner.',
+    also: ['config-changed'],
     nearMiss: [ops(retention(1, week, OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
   },
   {
@@ -282,14 +404,21 @@ export const configScenes: readonly Scene[] = [
       oncall(...topics(5).map((name) => set(1, 'segment.ms', hour, name))),
       ops(...topics(5).map((name) => replaceAll(2, name, {}))),
     ],
-    says: 'problem: "ops" reset segment.ms (was 1 hour) of topic "t1", topic "t2", topic "t3" and 2 more to the default: its AlterConfigs named no configs',
+    says:
+      'problem: AlterConfigs reset segment.ms of 5 topics to the default | ' +
+      'Client "ops" used AlterConfigs on topics "t1", "t2", "t3" and 2 more, and named no configs. ' +
+      'That API replaces all configs, so this reset segment.ms (was 1 hour) to the default.',
+    also: ['config-changed'],
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },
   {
     code: 'safety-lowered',
     about: 'a DELETE that falls back on fewer replicas, not on more',
     trigger: [ops(read(1, { 'min.insync.replicas': '2' }, OWN), remove(2, 'min.insync.replicas'), read(3, { 'min.insync.replicas': '1' }))],
-    says: /^problem: .* from 2 back to the default of 1: acks=all/,
+    says:
+      'problem: The minimum number of in-sync replicas was lowered for topic "orders" | ' +
+      'Client "ops" changed min.insync.replicas of topic "orders" from 2 back to the default of 1. ' +
+      'Writes with acks=all are then acknowledged with fewer copies.',
     nearMiss: [
       ops(read(1, { 'min.insync.replicas': '1' }, OWN), remove(2, 'min.insync.replicas'), read(3, { 'min.insync.replicas': '2' })),
     ],
@@ -298,7 +427,10 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'by a request without a response, if a broker shows its value',
     trigger: [oncall(retention(1, week), retention(20, hour, OWN)), ops({ ...set(2, 'retention.ms', hour), response: null })],
-    says: `problem: "ops" (likely: no response confirms it) ${CUT}`,
+    says:
+      'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
+      'Client "ops" probably cut retention.ms of topic "orders" from 7 days to 1 hour. No response confirms the request. ' +
+      'Brokers delete any records beyond the new limit at their next retention check.',
     nearMiss: [oncall(retention(1, week)), ops({ ...set(2, 'retention.ms', hour), response: null })],
   },
   {
@@ -306,15 +438,20 @@ export const configScenes: readonly Scene[] = [
     about: 'an AlterConfigs of a resource that was never read',
     trigger: [ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
     says:
-      'notice: "ops" replaced all configs of topic "orders": its AlterConfigs named only segment.ms, ' +
-      'so any other override is back to the default; segment.ms of topic "orders" was 1 hour (set on the topic)',
+      'notice: AlterConfigs replaced all configs of topic "orders" | ' +
+      'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
+      'That API replaces all configs, so any other override is back to the default. The capture does not show which overrides existed.',
+    also: ['config-changed'],
     nearMiss: [ops(retention(1, week), replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },
   {
     code: 'change-undone',
     about: 'twice, not once',
     trigger: [oncall(set(1, 'segment.ms', hour), set(11, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
-    says: 'problem: "ops" undoes what "oncall" sets, twice, first after 2 s: segment.ms of topic "orders"',
+    says:
+      'problem: Two clients keep overwriting segment.ms of topic "orders" | ' +
+      'Client "oncall" set segment.ms of topic "orders" to 1 hour. ' +
+      `Client "ops" undid that client's changes twice, the first time after 2 s.`,
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
   },
   {
@@ -322,29 +459,37 @@ export const configScenes: readonly Scene[] = [
     about: 'the old value long after, not just after',
     trigger: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(20, week))],
     says:
-      'problem: "ops" set retention.ms of topic "orders": accepted once, but 18 s later it was still 7 days ' +
-      "(Kafka's default); it had no effect, or a request outside the capture undid it",
+      'problem: Config retention.ms of topic "orders" still had its old value after a change | ' +
+      'Client "ops" set retention.ms of topic "orders" to 1 hour. ' +
+      "The change was accepted, but 18 s later the value was still 7 days (Kafka's default). " +
+      'Either the change had no effect, or a request outside the capture undid it.',
     nearMiss: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(3, week))],
   },
   {
     code: 'change-redundant',
     about: 'the same value in another spelling',
     trigger: changing('min.cleanable.dirty.ratio', '0.5', '.50'),
-    says: 'notice: "ops" set min.cleanable.dirty.ratio of topic "orders" once, to what was already set: nothing changed',
+    says:
+      'notice: Writing min.cleanable.dirty.ratio of topic "orders" changed nothing | ' +
+      'Client "ops" set min.cleanable.dirty.ratio of topic "orders", but nothing changed. The config already had the requested value.',
     nearMiss: changing('min.cleanable.dirty.ratio', '0.5', '0.05'),
   },
   {
     code: 'change-redundant',
     about: 'a DELETE of what was not set',
     trigger: [ops(retention(1, week), remove(2, 'retention.ms'))],
-    says: 'notice: "ops" deleted retention.ms of topic "orders" once, but no override was set: nothing changed',
+    says:
+      'notice: Writing retention.ms of topic "orders" changed nothing | ' +
+      'Client "ops" deleted retention.ms of topic "orders", but nothing changed. There was no override to delete.',
     nearMiss: [ops(remove(2, 'retention.ms'))],
   },
   {
     code: 'config-changed',
     about: '-2 is the whole retention',
     trigger: changing('local.retention.ms', hour, '-2'),
-    says: 'notice: "ops" changed local.retention.ms of topic "orders" from 1 hour to the same as retention.ms',
+    says:
+      'notice: Config local.retention.ms of topic "orders" was changed to the same as retention.ms | ' +
+      'Client "ops" changed local.retention.ms of topic "orders" from 1 hour to the same as retention.ms.',
     nearMiss: changing('local.retention.ms', '-2', '-2'),
   },
   {
@@ -359,15 +504,20 @@ export const configScenes: readonly Scene[] = [
       ),
     ],
     says:
-      'notice: "ops" set configs of broker "1": ssl.key.password and log.cleanup.policy by adding compact; ' +
-      'the capture does not show what was set before',
+      'notice: 2 configs of broker 1 were set | Client "ops" set 2 configs of broker 1. ' +
+      'It set ssl.key.password to a secret value and log.cleanup.policy by adding compact. ' +
+      'The capture does not show what was set before.',
+    also: ['secrets-readable'],
     nearMiss: [ops(alter(1, 'broker:1', [['ssl.key.password', SET, 'made-up']], { validateOnly: true }))],
   },
   {
     code: 'config-changed',
     about: 'many different values of one key are one finding',
     trigger: [ops(...topics(9).map((name, at) => set(at, 'leader.replication.throttled.replicas', `0:${at}`, name)))],
-    says: /^notice: .* of topic "t1", topic "t2", topic "t3" and 6 more, in 9 writes, first to "0:0"; the capture does not show/,
+    says:
+      'notice: Config leader.replication.throttled.replicas of 9 topics was set | ' +
+      'Client "ops" set leader.replication.throttled.replicas of topics "t1", "t2", "t3" and 6 more, in 9 writes. ' +
+      'The first one set leader.replication.throttled.replicas to "0:0". The capture does not show what was set before.',
     nearMiss: changing('retention.ms', week, hour),
   },
   {
@@ -378,8 +528,9 @@ export const configScenes: readonly Scene[] = [
       atOtherBroker(retention(2, hour, OWN), retention(31, hour, OWN)),
     ],
     says:
-      'notice: Brokers disagree on retention.ms of topic "orders": broker 1 reports 7 days (set on the topic), ' +
-      'broker 2 reports 1 hour (set on the topic)',
+      'notice: Brokers report different values for retention.ms of topic "orders" | ' +
+      'Brokers disagree on retention.ms of topic "orders". ' +
+      'Broker 1 reports 7 days (set on the topic), and broker 2 reports 1 hour (set on the topic).',
     nearMiss: [
       ops(nodes, retention(1, week, OWN), retention(3, week, OWN)),
       atOtherBroker(retention(2, hour, OWN), retention(31, hour, OWN)),
@@ -389,7 +540,10 @@ export const configScenes: readonly Scene[] = [
     code: 'brokers-disagree',
     about: 'in their files, if they are of one cluster',
     trigger: [ops(nodes, retention(1, week)), atOtherBroker(retention(2, hour, STATIC))],
-    says: /broker 1 reports 7 days \(Kafka's default\), broker 2 reports 1 hour \(static broker config\)$/,
+    says:
+      'notice: Brokers report different values for retention.ms of topic "orders" | ' +
+      'Brokers disagree on retention.ms of topic "orders". ' +
+      "Broker 1 reports 7 days (Kafka's default), and broker 2 reports 1 hour (static broker config).",
     nearMiss: [ops(retention(1, week)), atOtherBroker(retention(2, hour, STATIC))],
   },
 ];

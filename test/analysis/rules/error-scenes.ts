@@ -325,7 +325,9 @@ export const errorScenes: readonly Scene[] = [
     code: 'config-storm',
     about: '100 requests in a minute',
     trigger: [ops(...each(100, (at) => describe(at / 10, 'topic:orders', [])))],
-    says: /^notice: "ops" asks for all configs 100 times within a minute$/,
+    says:
+      'notice: Client "ops" asked for all configs 100 times within a minute | ' +
+      'Client "ops" sent 100 DescribeConfigs requests within a minute. Every request asked for all configs instead of naming keys.',
     nearMiss: [ops(...each(99, (at) => describe(at / 10, 'topic:orders', [])))],
   },
 ];

@@ -19,7 +19,7 @@ for (const { code, about, trigger, says, also = [], nearMiss } of scenes) {
     if (isLegacy) t.pass();
     else if (typeof says === 'string') t.is(said, says);
     else t.regex(said, says);
-    if (!isLegacy) t.deepEqual(new Set(all.map((row) => row.code)), new Set([code, ...also]), 'the trigger has other findings');
+    if (!isLegacy) t.deepEqual([...new Set(all.map((row) => row.code))].sort(), [code, ...also].sort(), 'the trigger has other findings');
     for (const each of analysis.found.filter(({ row }) => row.code === code && !isLegacy)) {
       t.deepEqual(wordingFaults(each.row), []);
       // A cause also tells the harm of its symptoms.

@@ -86,7 +86,7 @@ export class Causes {
 
   #parents(resource: ConfigResource, server: Server): readonly ConfigResource[] {
     if (resource.type === BROKER_LOGGER) return [resource];
-    const { name, nodeId } = this.#brokers.of(server);
+    const { name, nodeId } = this.#brokers.identify(server);
     // Clients send a broker's configs to that broker (`KafkaAdminClient.nodeFor`).
     const isOfServer = (parent: ConfigResource) => (nodeId === null ? parent.writes[0]?.server === server : parent.name === name);
     return this.#ofBrokers.filter(

@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import type { Resource } from '../../../decode/resources.ts';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_TEXT } from '../../../limits.ts';
+import { BROKER } from '../../../schema/enums.ts';
 import { elapsed, inOrder, isAfter } from '../../instants.ts';
 import { Capacity, type Limits, type Priority, textLength } from '../bounded.ts';
 import type { Brokers } from '../brokers.ts';
@@ -110,6 +111,23 @@ export class Configs {
   /** Of one type, or of all. */
   *resources(type?: number): Generator<ConfigResource> {
     for (const [each, resources] of this.#resources) if (type === undefined || each === type) yield* resources.values();
+  }
+
+  /** The resources of a type, once for each cluster that has one of that name, with a server of that cluster. */
+  *inEachCluster(type: number): Generator<{ readonly resource: ConfigResource; readonly server: Server }> {
+    for (const whole of this.resources(type)) {
+      for (const resource of this.history.servers.split(whole).values()) {
+        const fact = resource.descriptions[0] ?? resource.writes[0] ?? resource.records[0]?.log;
+        if (fact !== undefined) yield { resource, server: fact.server };
+      }
+    }
+  }
+
+  /** The configs of the broker behind a server. Where its node id isn't known, those that it described: a broker describes only itself. */
+  ofBrokerAt(server: Server): ConfigResource | undefined {
+    const nodeId = this.#brokers.nodeAt(server);
+    const name = nodeId === null ? this.history.describedBrokers.get(server) : String(nodeId);
+    return name === undefined ? undefined : this.get(BROKER, name, server);
   }
 
   /** In order of time. */

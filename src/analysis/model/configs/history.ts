@@ -29,10 +29,11 @@ type Place = Pick<ConfigChange, 'resource' | 'key' | 'server' | 'by'> & { readon
 export class ConfigHistory {
   readonly servers: Servers;
   readonly causes: Causes;
+  /** The name of the broker resource that each server described. */
+  readonly describedBrokers = new Map<Server, string>();
   readonly #resources: readonly ConfigResource[];
   readonly #defaults = new Map<string, Defaults>();
   readonly #hasDefaultWrites: boolean;
-  #brokerNames: ReadonlyMap<Server, string> | null = null;
   #changes: ConfigChange[] | null = null;
   /** By key, then by resource; filled for the keys that {@link valueAt} is asked for. */
   readonly #byKey = new Map<string, Map<string, ConfigChange[]>>();
@@ -40,6 +41,8 @@ export class ConfigHistory {
   constructor(resources: readonly ConfigResource[], brokers: Brokers) {
     this.#resources = resources;
     this.#hasDefaultWrites = resources.some((resource) => isClusterDefault(resource) && resource.writes.some(isAccepted));
+    for (const { type, name, descriptions } of resources)
+      if (type === BROKER && name !== '') for (const { server } of descriptions) this.describedBrokers.set(server, name);
     this.servers = new Servers(resources, brokers);
     this.causes = new Causes(resources, brokers);
   }
@@ -51,16 +54,6 @@ export class ConfigHistory {
       .flatMap((resource) => replay(resource, this.servers, this.causes).flatMap((changes) => this.#finished(resource, changes)))
       .sort(compareChanges);
     return this.#changes;
-  }
-
-  /** The name of the broker resource behind an address. Without Metadata it is the one described there: a broker describes only itself. */
-  brokerAt(server: Server): string {
-    this.#brokerNames ??= new Map(
-      this.#resources.flatMap(({ type, name, descriptions }) =>
-        type === BROKER && name ? descriptions.map((each) => [each.server, name] as const) : [],
-      ),
-    );
-    return String(this.servers.of(server).nodeId ?? this.#brokerNames.get(server) ?? server.address);
   }
 
   /** The changes of a config that brokers applied: in the cluster of `server`, or in all. */

@@ -5,7 +5,7 @@ import { isCreation } from './causes.ts';
 import type { ConfigResource, Description } from './facts.ts';
 import { runsOf, varyingKeys } from './series.ts';
 
-/** Which servers are one broker, and which are one cluster, as far as configs are concerned. */
+/** Which servers share their configs. {@link Brokers} says which broker and cluster a server is, unless its configs prove that wrong. */
 export class Servers {
   readonly #brokers: Brokers;
   readonly #clusterIds: readonly string[];
@@ -21,13 +21,13 @@ export class Servers {
     for (const { descriptions, writes } of resources) {
       if (writes.some((write) => !isCreation(write)) || descriptions.every(({ server }) => server === descriptions[0]?.server)) continue;
       const keys = varyingKeys(descriptions.map(({ configs }) => configs));
-      for (const ofBroker of keys.size === 0 ? [] : grouped(descriptions, ({ server }) => brokers.of(server).id))
+      for (const ofBroker of keys.size === 0 ? [] : grouped(descriptions, ({ server }) => brokers.identify(server).id))
         if (contradict(ofBroker, keys)) for (const { server } of ofBroker) this.#namesakes.add(server);
     }
   }
 
   of(server: Server): BrokerIdentity {
-    const broker = this.#brokers.of(server);
+    const broker = this.#brokers.identify(server);
     return this.#namesakes.has(server) ? { ...broker, id: String(server), name: server.address } : broker;
   }
 
@@ -43,10 +43,8 @@ export class Servers {
     return this.clusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server.address);
   }
 
-  /** Whether the capture shows, rather than suggests, that two servers are of one cluster. */
   isOneCluster(one: Server, other: Server): boolean {
-    const [oneId, otherId] = [one, other].map((server) => this.#brokers.clusterOf(server));
-    return one === other || (Boolean(oneId) && oneId === otherId);
+    return this.#brokers.isOneCluster(one, other);
   }
 
   /** A resource's facts, for each cluster that has one of its name. */

@@ -11,18 +11,17 @@ import type { Origin } from '../../model/clients.ts';
 import { isAccepted, isCreation } from '../../model/configs/causes.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
 import { type ConfigValue, isSameValue } from '../../model/configs/values.ts';
+import { type Changes, isBlindDelete } from '../../rules/configs/shared/batches.ts';
 import {
-  batchAction,
-  type Changes,
-  isBlindDelete,
   keysMessage,
   repeatsAction,
-  repeatsAmong,
   resourcesMessage,
   valueMessage,
   valuesMessage,
+  verbOf,
 } from '../../rules/configs/shared/config-changes.ts';
 import { isHarmful } from '../../rules/configs/shared/config-harm.ts';
+import { repeatsAmong } from '../../rules/configs/shared/redundant-writes.ts';
 import { adminOperations, operationMessage } from '../../rules/requests/shared/operations.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
@@ -103,7 +102,7 @@ function senderName(canvas: Canvas, by: Origin): string {
   const { id, host, nodeId } = by.client;
   if (nodeId !== null) return canvas.broker(by.server, nodeId).name;
   const broker = /^\d+$/.test(id ?? '') ? brokerWithId(canvas.cluster, Number(id), by.server) : undefined;
-  return broker?.servers.some((server) => server.host === host) ? canvas.brokerLabel(broker).name : canvas.text(say.sender(by));
+  return broker?.servers.some((server) => server.host === host) ? canvas.brokerLabel(broker).name : canvas.text(say.actor(by));
 }
 
 /** `retention.ms from 7 days to 1 hour, topic "orders"` */
@@ -115,11 +114,12 @@ function changeLabel(changes: Changes): Message {
   return message`${keysMessage(changes)}${values}${note}, ${resourcesMessage(changes)}`;
 }
 
+/** `changed retention.ms of topic "orders" from 7 days to 1 hour`. Several keys are alike only as deletions of what may never have been set. */
 function changeMessage(alike: Changes): Message {
   const [change] = alike;
   const note = change.effect === 'not-applied' ? ', with no effect' : '';
-  const isOneKey = alike.every(({ key }) => key === change.key);
-  return message`${batchAction({ changes: alike, parts: isOneKey ? [change] : alike })}${note}`;
+  const values = alike.every(({ key }) => key === change.key) ? valuesMessage(change) : plain(' to the default');
+  return message`${verbOf(alike)} ${keysMessage(alike)} of ${resourcesMessage(alike)}${values}${note}`;
 }
 
 /** One lane for each changed config; resources whose config changed alike share one. */

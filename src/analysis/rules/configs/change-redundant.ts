@@ -1,17 +1,35 @@
-import { message } from '../../../printed/message.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { aboutChanges, authorMessage, repeatsAction, repeatsAmong } from './shared/config-changes.ts';
+import type { Changes } from './shared/batches.ts';
+import { changeFinding } from './shared/change-finding.ts';
+import { authorMessage, keysInShort, repeatsAction, resourcesInShort } from './shared/config-changes.ts';
+import { repeatsAmong } from './shared/redundant-writes.ts';
 
 export const changeRedundant: Rule = {
   code: 'change-redundant',
   docs: {
+    title: 'Redundant config change',
     what: 'A client set configs to the values that they already had, or deleted overrides that did not exist.',
     routineWhen: "A reconciler writes its desired state in every round, or a keystore's path is set again to make a broker reload it.",
     action:
-      'If it fills the audit log, make the client compare before it writes. If a change was intended, check the resource and the key.',
+      'If it fills the audit log, make the client compare before it writes. If a change was intended, check the resource and the ' + 'key.',
   },
   *find(cluster) {
-    for (const changes of repeatsAmong(cluster.configs.changes(), cluster))
-      yield { ...aboutChanges(cluster, changes), message: message`${authorMessage(changes[0])} ${repeatsAction(changes)}` };
+    for (const changes of repeatsAmong(cluster.configs.changes(), cluster)) {
+      const finding = changeFinding(cluster, changes);
+      yield {
+        ...finding,
+        title: message`writing ${keysInShort(changes)} of ${resourcesInShort(changes)} changed nothing`,
+        text: [message`${authorMessage(changes[0])} ${repeatsAction(changes)}`, reasonOf(changes)],
+        evidence: { ...finding.evidence, clients: finding.about.clients },
+      };
+    }
   },
 };
+
+function reasonOf(changes: Changes): Message {
+  const deletes = changes.filter(({ op }) => op === 'DELETE').length;
+  if (deletes === changes.length) return plain('there was no override to delete');
+  if (deletes > 0) return plain('each config already had the requested value, or had no override to delete');
+  return message`${changes.every(({ key }) => key === changes[0].key) ? 'the' : 'each'} config already had the requested value`;
+}

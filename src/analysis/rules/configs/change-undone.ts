@@ -3,30 +3,50 @@ import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
-import { aboutChanges, authorMessage, keysMessage, resourcesMessage } from './shared/config-changes.ts';
+import { changeFinding } from './shared/change-finding.ts';
+import {
+  authorMessage,
+  keysInShort,
+  keysMessage,
+  resourcesInShort,
+  resourcesMessage,
+  unconfirmedSentence,
+  valuesMessage,
+  verbOf,
+} from './shared/config-changes.ts';
 import { conflictingWrites } from './shared/config-harm.ts';
 
 export const changeUndone: Rule = {
   code: 'change-undone',
   docs: {
+    title: 'Conflicting config changes',
     what: 'Two clients keep overwriting the same config, each with its own value.',
     routineWhen: 'Two scheduled jobs are meant to switch the value back and forth.',
-    action: 'One of them is likely a reconciler, such as a Kubernetes operator or Terraform: change the value in its desired state.',
+    action:
+      'One of the clients is probably a reconciler, such as a Kubernetes operator or Terraform. Change the value in its desired ' +
+      'state.',
   },
   *find(cluster) {
-    for (const group of grouped(conflictingWrites(cluster), ([one, other]) => [
+    const byClients = grouped(conflictingWrites(cluster), ([one, other]) => [
       one.by?.client.serial,
       other?.by?.client.serial,
       one.resource.type,
-    ])) {
-      const [one, other = one] = group[0];
-      const changes = group.flat();
-      const count = maxOf(group, ({ length }) => Math.floor(length / 2));
-      const what = message`${keysMessage(changes)} of ${resourcesMessage(changes)}`;
+    ]);
+    for (const conflicts of byClients) {
+      const [original, undo = original] = conflicts[0];
+      const changes = conflicts.flat();
+      const count = maxOf(conflicts, ({ length }) => Math.floor(length / 2));
+      const values = conflicts.length === 1 ? valuesMessage(original) : '';
+      const delay = say.duration(elapsed(original.at, undo.at));
       yield {
-        ...aboutChanges(cluster, changes),
+        ...changeFinding(cluster, changes),
+        title: message`two clients keep overwriting ${keysInShort(changes)} of ${resourcesInShort(changes)}`,
+        text: [
+          message`${authorMessage(original)} ${verbOf([original])} ${keysMessage(changes)} of ${resourcesMessage(changes)}${values}`,
+          message`${authorMessage(undo)} undid that client's changes ${say.times(count)}, the first time after ${delay}`,
+          unconfirmedSentence(original) ?? unconfirmedSentence(undo),
+        ],
         count,
-        message: message`${authorMessage(other)} undoes what ${authorMessage(one)} sets, ${say.times(count)}, first after ${say.duration(elapsed(one.at, other.at))}: ${what}`,
         harm: { kind: 'failed', count },
       };
     }

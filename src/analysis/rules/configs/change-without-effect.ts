@@ -2,77 +2,123 @@ import { grouped } from '../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../printed/message.ts';
 import { configKey, misplacedText } from '../../../schema/config-keys.ts';
 import { BROKER_LOGGER, TOPIC } from '../../../schema/enums.ts';
+import { isOneCluster } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ConfigChange, LOOK_BACK } from '../../model/configs/facts.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { aboutChanges, authorMessage, type Changes, keysMessage, resourcesMessage } from './shared/config-changes.ts';
+import type { Changes } from './shared/batches.ts';
+import { changeFinding } from './shared/change-finding.ts';
+import {
+  authorMessage,
+  keysInShort,
+  keysMessage,
+  resourcesInShort,
+  resourcesMessage,
+  unconfirmedSentence,
+  valueMessage,
+} from './shared/config-changes.ts';
 import { sourcedMessage } from './shared/config-values.ts';
 
 export const changeWithoutEffect: Rule = {
   code: 'change-without-effect',
   docs: {
+    title: 'Config change without effect',
     what:
-      'A config was accepted, but does not apply: the key belongs to topics or clients and was set on brokers, ' +
-      'or a full description lacks it, or more than 10 seconds later a broker still reported the old value.',
+      'A config change was accepted, but does not apply. The key belongs to topics or clients and was set on brokers, or a later ' +
+      'description of all configs lacks it. Or a broker still reported the old value more than 10 seconds later.',
     routineWhen: 'A plugin reads the key, a managed service hides it, or a request outside the capture restored the value.',
     action:
-      'Run explain with the key. Before setting the right key on brokers, ' +
-      "check that the value suits every topic without an override. If the key is right, check the broker's log and metadata lag, " +
-      'and whether a reconciler or a managed service overrides it.',
+      'Run explain with the key. Before setting the right key on brokers, check that the value suits every topic without an ' +
+      "override. If the key is right, check the broker's log and metadata lag, and whether a reconciler or a managed service " +
+      'overrides it.',
   },
   *find(cluster) {
     const all = cluster.configs.changes();
-    const futile = all.filter(({ effect }) => effect === 'not-applied');
-    const identity = ({ by, resource, key, from, to }: ConfigChange) => [
-      by?.client.serial,
-      resource.type,
-      key,
-      misplacedText(resource.type, key) ?? from.value,
-      to.isSet,
-    ];
-    for (const changes of grouped(futile, identity)) {
-      // Without a request it is a leftover in the metadata log, which nobody is waiting for.
-      const harm = changes[0].by === null ? null : ({ kind: 'failed', count: changes.length } as const);
-      yield { ...aboutChanges(cluster, changes), message: message`${actionOf(changes)}${outcomeOf(changes)}`, harm };
+    const notApplied = grouped(
+      all.filter(({ effect }) => effect === 'not-applied'),
+      ({ by, resource, key, from, to }) => [
+        by?.client.serial,
+        resource.type,
+        key,
+        misplacedText(resource.type, key) ?? from.value,
+        to.isSet,
+      ],
+    );
+    for (const changes of notApplied) {
+      const [{ by, contradictedAt }] = changes;
+      yield {
+        ...changeFinding(cluster, changes),
+        ...(contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes)),
+        // Without a request it is a leftover in the metadata log, which nobody is waiting for.
+        harm: by === null ? null : { kind: 'failed', count: changes.length },
+      };
     }
-    const missing = all.filter((change) => isMissing(change, cluster));
-    for (const changes of grouped(missing, ({ by, resource, key }) => [
-      by?.client.serial,
-      resource.type,
-      misplacedText(resource.type, key),
-    ])) {
-      const misplaced = misplacedText(changes[0].resource.type, changes[0].key);
-      const hint = misplaced ? plain(`; it is ${misplaced}`) : '';
-      const reason = message`accepted, but missing from a later description of all configs${hint}`;
-      yield { ...aboutChanges(cluster, changes), message: message`${actionOf(changes)}, likely with no effect: ${reason}` };
-    }
+    const missing = grouped(
+      all.filter((change) => isMissing(change, cluster)),
+      ({ by, resource, key }) => [by?.client.serial, resource.type, misplacedText(resource.type, key)],
+    );
+    for (const changes of missing) yield { ...changeFinding(cluster, changes), ...describeMissing(changes) };
   },
 };
+
+/** A topic's description has every key that the broker knows, set or not. Other resources list some keys only once they are set. */
+function isMissing({ resource, key, to, effect, evidence, next, notAfter, server }: ConfigChange, cluster: Cluster): boolean {
+  if (!to.isSet || next !== null || effect === 'none' || effect === 'not-applied' || resource.type === BROKER_LOGGER) return false;
+  if (!evidence.includes('accepted') || evidence.includes('described')) return false;
+  const known = configKey(resource.type, key);
+  if (known && [known, ...known.earlier].some(({ isInternal, update }) => isInternal || update === 'dynamic-only')) return false;
+  const descriptions = cluster.configs.get(resource.type, resource.name)?.descriptions.slice(-LOOK_BACK) ?? [];
+  const full = descriptions.findLast((each) => each.isComplete && isOneCluster(cluster, each.server, server));
+  const lagMillis = resource.type === TOPIC ? 0 : PROPAGATION_MILLIS;
+  return full !== undefined && elapsed(notAfter, full.last) > lagMillis && full.configs.get(key) === undefined;
+}
+
+/** Brokers ignore a key that belongs to topics or clients. */
+function describeIgnored(changes: Changes) {
+  return {
+    title: message`setting ${keysInShort(changes)} on ${resourcesInShort(changes)} had no effect`,
+    text: [message`${actionOf(changes)}, with no effect`, misplacedSentence(changes[0]), unconfirmedSentence(changes[0])],
+  };
+}
+
+/** A broker went on reporting the old value. */
+function describeContradicted(changes: Changes) {
+  const [{ resource, key, from, to, isSecret, notAfter, contradictedAt }] = changes;
+  const isOneValue = to.isSet && !isSecret && changes.every((change) => change.to.value === to.value);
+  const wanted = isOneValue && to.value !== null ? message` to ${valueMessage(key, to.value, from.value)}` : '';
+  const old = from.value === null || isSecret ? plain('as before') : sourcedMessage(resource, key, from, null, to.value);
+  const times = changes.length > 1 ? message` ${say.times(changes.length)}` : '';
+  return {
+    title: message`config ${say.configKey(key)} of ${resourcesInShort(changes)} still had its old value after a change`,
+    text: [
+      message`${actionOf(changes)}${wanted}`,
+      message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
+      plain('either the change had no effect, or a request outside the capture undid it'),
+    ],
+  };
+}
+
+function describeMissing(changes: Changes) {
+  const isOneKey = changes.every(({ key }) => key === changes[0].key);
+  return {
+    title: message`DescribeConfigs did not list ${keysInShort(changes)} of ${resourcesInShort(changes)} after a change`,
+    text: [
+      message`${actionOf(changes)}, probably with no effect`,
+      message`the change was accepted, but ${isOneKey ? 'the key is' : 'the keys are'} missing from a later description of all configs`,
+      misplacedSentence(changes[0]),
+    ],
+  };
+}
 
 function actionOf(changes: Changes): Message {
   const [first] = changes;
   return message`${authorMessage(first)} ${first.to.isSet ? 'set' : 'deleted'} ${keysMessage(changes)} of ${resourcesMessage(changes)}`;
 }
 
-function outcomeOf(changes: Changes): Message {
-  const [{ resource, key, from, to, isSecret, notAfter, contradictedAt }] = changes;
-  if (contradictedAt === null) return plain(` with no effect: it is ${misplacedText(resource.type, key)}`);
-  const still = from.value === null || isSecret ? message`as before` : sourcedMessage(resource, key, from, null, to.value);
-  const later = message`${say.duration(elapsed(notAfter, contradictedAt))} later it was still ${still}`;
-  return message`: accepted ${say.times(changes.length)}, but ${later}; it had no effect, or a request outside the capture undid it`;
-}
-
-/** A topic's description has every key that the broker knows, set or not. Other resources list some keys only once they are set. */
-function isMissing({ resource, key, to, effect, evidence, next, notAfter, server }: ConfigChange, { configs }: Cluster): boolean {
-  if (!to.isSet || next !== null || effect === 'none' || effect === 'not-applied' || resource.type === BROKER_LOGGER) return false;
-  if (!evidence.includes('accepted') || evidence.includes('described')) return false;
-  const known = configKey(resource.type, key);
-  if (known && [known, ...known.earlier].some(({ isInternal, update }) => isInternal || update === 'dynamic-only')) return false;
-  const descriptions = configs.get(resource.type, resource.name)?.descriptions.slice(-LOOK_BACK) ?? [];
-  const full = descriptions.findLast((each) => each.isComplete && configs.history.servers.isOneCluster(each.server, server));
-  const lagMillis = resource.type === TOPIC ? 0 : PROPAGATION_MILLIS;
-  return full !== undefined && elapsed(notAfter, full.last) > lagMillis && full.configs.get(key) === undefined;
+function misplacedSentence({ resource, key }: ConfigChange): Message | null {
+  const kind = misplacedText(resource.type, key);
+  return kind === null ? null : message`the key ${say.configKey(key)} is ${plain(kind)}`;
 }

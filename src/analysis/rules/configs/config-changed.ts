@@ -1,26 +1,47 @@
-import { message } from '../../../printed/message.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { aboutChanges, batches, batchMessage, type Changes } from './shared/config-changes.ts';
+import * as say from '../../findings/say.ts';
+import { isSameValue } from '../../model/configs/values.ts';
+import { type Batch, batches, type Changes } from './shared/batches.ts';
+import { changeFinding } from './shared/change-finding.ts';
+import { batchSentences, isShortValue, keysInShort, resourcesInShort, valueMessage, verbOf } from './shared/config-changes.ts';
 import { alterations, conflictingWrites, isHarmful } from './shared/config-harm.ts';
 
 export const configChanged: Rule = {
   code: 'config-changed',
   docs: {
-    what: 'A config was changed, or set where the capture lacks its old value, and the capture shows no harm from it.',
+    title: 'Config changed',
+    what:
+      'A config was changed, and the capture shows no harm from that. If the capture lacks the old value, the finding says that the ' +
+      'config was set.',
     routineWhen: 'The change was planned, or it undoes an earlier one.',
     action: 'If trouble began at that time, ask whoever made the change.',
   },
   find(cluster) {
-    const fought = new Set(conflictingWrites(cluster).flat());
-    const harmless = alterations(cluster).filter((change) => change.op !== 'RESET' && !fought.has(change) && !isHarmful(change, cluster));
+    const conflicting = new Set(conflictingWrites(cluster).flat());
+    const harmless = alterations(cluster).filter(
+      (change) => change.op !== 'RESET' && !conflicting.has(change) && !isHarmful(change, cluster),
+    );
     return batches(harmless).map((batch) => ({
-      ...aboutChanges(cluster, batch.changes),
-      message: message`${batchMessage(batch)}${remarkOn(batch.changes)}`,
+      ...changeFinding(cluster, batch.changes),
+      title: titleOf(batch),
+      text: [...batchSentences(batch), remarkOn(batch.changes)],
     }));
   },
 };
 
-function remarkOn(changes: Changes) {
-  if (changes.every(({ isUndo }) => isUndo)) return ', which undid the previous change';
-  return changes.every(({ effect }) => effect === 'unknown') ? '; the capture does not show what was set before' : '';
+function titleOf({ changes, parts }: Batch): Message {
+  const [{ key, from, to, isSecret }] = changes;
+  const resources = resourcesInShort(changes);
+  if (changes.some((change) => change.key !== key)) return message`${keysInShort(changes)} of ${resources} were ${verbOf(changes)}`;
+  const config = message`config ${say.configKey(key)} of ${resources}`;
+  if (parts !== null && to.isSet === false && from.isSet !== false)
+    return message`${config} was set ${from.isSet ? 'back ' : ''}to the default`;
+  const value = parts !== null && !isSecret && to.value !== null && isShortValue(to.value) && valueMessage(key, to.value, from.value);
+  return message`${config} was ${verbOf(changes)}${value && !isSameValue(from.value, to.value) ? message` to ${value}` : ''}`;
+}
+
+function remarkOn(changes: Changes): Message | null {
+  if (changes.every(({ isUndo }) => isUndo)) return plain('this undid the previous change');
+  return changes.every(({ effect }) => effect === 'unknown') ? plain('the capture does not show what was set before') : null;
 }

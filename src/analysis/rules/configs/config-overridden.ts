@@ -1,15 +1,15 @@
-import { grouped } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { grouped, unique } from '../../../printed/grouped.ts';
+import { message, plain } from '../../../printed/message.ts';
 import { topicKeyOf } from '../../../schema/config-keys.ts';
 import { BROKER, TOPIC } from '../../../schema/enums.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
 import { isClusterDefault, isSameValue, listItems } from '../../model/configs/values.ts';
-import { aboutChanges, authorMessage, resourcesMessage, valueMessage } from './shared/config-changes.ts';
+import { changeFinding } from './shared/change-finding.ts';
+import { authorMessage, resourcesInShort, resourcesMessage, unconfirmedSentence, valueMessage } from './shared/config-changes.ts';
 import { alterations } from './shared/config-harm.ts';
 
 /** Brokers create these with the overrides that they need, such as the compaction that keeps committed offsets (`GroupCoordinatorService`). */
@@ -23,49 +23,54 @@ const KAFKA_TOPICS: ReadonlySet<string> = new Set([
 export const configOverridden: Rule = {
   code: 'config-overridden',
   docs: {
+    title: 'Default overridden',
     what:
-      'A default was set on the brokers, but some topics or brokers have a value of their own, which wins. ' +
-      "Kafka's own topics, such as __consumer_offsets, are not reported.",
+      "A default was set on the brokers, but some topics or brokers have a value of their own, which takes precedence. Kafka's own " +
+      'topics, such as __consumer_offsets, are not reported.',
     routineWhen: 'The overrides are intentional.',
     action:
-      'Keep the overrides of internal topics: Kafka, Connect, Streams and Schema Registry lose their state without compaction or with ' +
-      'a shorter retention. For other topics, ask their owner first: a shorter retention or another cleanup.policy deletes records. ' +
-      'Delete or change an override only if the default suits that topic.',
+      'Keep the overrides of internal topics. Kafka, Connect, Streams and Schema Registry lose their state without compaction or ' +
+      'with a shorter retention. For other topics, ask their owner first, because a shorter retention or another cleanup.policy ' +
+      'deletes records. Delete or change an override only if the default suits that topic.',
   },
   *find(cluster) {
-    const { servers } = cluster.configs.history;
-    const standing = alterations(cluster).filter(
-      ({ resource, to, next, isSecret, isUndo }) => resource.type === BROKER && to.isSet && to.value && !next && !isSecret && !isUndo,
-    );
-    for (const all of grouped(standing, ({ key, resource, server }) => [key, isClusterDefault(resource), servers.clusterOf(server)])) {
-      const [change] = all;
-      const changes = all.filter(({ to, by }) => to.value === change.to.value && by?.client === change.by?.client);
-      const levels = [
-        [BROKER, isClusterDefault(change.resource) ? change.key : null],
-        [TOPIC, topicKeyOf(change.key)],
-      ] as const;
-      for (const [type, key] of levels) {
-        const overrides = key === null ? [] : overridesOf(change, type, key, cluster);
-        if (key === null || overrides.length === 0) continue;
-        const wanted = change.to.value ?? '';
-        const did = message`set ${say.configKey(change.key)} of ${resourcesMessage(changes)} to ${valueMessage(key, wanted)}`;
-        const values = say.listed([...new Set(overrides.map(({ value }) => value))].map((value) => valueMessage(key, value, wanted)));
-        const own = message`${overrides.length === 1 ? 'its' : 'their'} own ${say.configKey(key)} of ${values} overrides it`;
-        const needsOverride =
-          key === 'cleanup.policy' && listItems(wanted).includes('delete') && overrides.some(({ value }) => value === 'compact');
-        const warning = needsOverride
-          ? message`. Keep the override of a compacted topic: without it, retention deletes even the latest record of a key`
-          : '';
-        yield {
-          ...aboutChanges(cluster, changes),
-          message: message`${authorMessage(change)} ${did}, which has no effect on ${resourcesMessage(overrides)}: ${own}${warning}`,
-          subjects: type === TOPIC ? overrides.map(({ resource }) => topicAt(cluster, resource.name, change.server)) : [],
-          see: ['timeline', ...see.byKey(key)],
-        };
-      }
+    for (const found of hiddenDefaults(cluster)) {
+      const { changes, key, overrides } = found;
+      yield {
+        ...changeFinding(cluster, changes, { resources: overrides, keys: [key] }),
+        ...describe(found),
+        evidence: { view: 'timeline', configKey: key },
+      };
     }
   },
 };
+
+/** A default that was set on brokers, and the topics or the brokers whose own value of `key` overrides it. */
+interface HiddenDefault {
+  readonly changes: readonly ConfigChange[];
+  readonly change: ConfigChange;
+  readonly key: string;
+  readonly overrides: ReturnType<typeof overridesOf>;
+}
+
+function* hiddenDefaults(cluster: Cluster): Generator<HiddenDefault> {
+  const standing = alterations(cluster).filter(
+    ({ resource, to, next, isSecret, isUndo }) => resource.type === BROKER && to.isSet && to.value && !next && !isSecret && !isUndo,
+  );
+  for (const all of grouped(standing, ({ key, resource, server }) => [key, isClusterDefault(resource), clusterIdOf(cluster, server)])) {
+    const [change] = all;
+    const changes = all.filter(({ to, by }) => to.value === change.to.value && by?.client === change.by?.client);
+    const levels = [
+      [BROKER, isClusterDefault(change.resource) ? change.key : null],
+      [TOPIC, topicKeyOf(change.key)],
+    ] as const;
+    for (const [type, key] of levels) {
+      if (key === null) continue;
+      const overrides = overridesOf(change, type, key, cluster);
+      if (overrides.length > 0) yield { changes, change, key, overrides };
+    }
+  }
+}
 
 /** The resources that had another value of their own when the default was set, and still have at the end. */
 function overridesOf({ to, notAfter, server }: ConfigChange, type: number, key: string, { configs }: Cluster) {
@@ -73,6 +78,22 @@ function overridesOf({ to, notAfter, server }: ConfigChange, type: number, key: 
     if (isClusterDefault(resource) || KAFKA_TOPICS.has(resource.name)) return [];
     const last = configs.valueAt(resource, key, undefined, server);
     const overrides = last?.isSet && !isSameValue(last.value, to.value) && configs.valueAt(resource, key, notAfter, server)?.isSet;
-    return overrides ? { resource, value: last.value } : [];
+    return overrides ? { resource, server, value: last.value } : [];
   });
+}
+
+function describe({ changes, change, key, overrides }: HiddenDefault) {
+  const wanted = change.to.value ?? '';
+  const values = unique(overrides, ({ value }) => value);
+  const own = message`${say.configKey(key)} of ${say.listed(values.map((value) => valueMessage(key, value, wanted)))}`;
+  const needsOverride = key === 'cleanup.policy' && listItems(wanted).includes('delete') && values.includes('compact');
+  return {
+    title: message`the new default of ${say.configKey(change.key)} has no effect on ${resourcesInShort(overrides)}`,
+    text: [
+      message`${authorMessage(change)} set ${say.configKey(change.key)} of ${resourcesMessage(changes)} to ${valueMessage(change.key, wanted)}`,
+      unconfirmedSentence(change),
+      message`this has no effect on ${resourcesMessage(overrides)}, whose own ${own} overrides the default`,
+      needsOverride && plain('keep the override of a compacted topic, or retention will delete even the latest record of a key'),
+    ],
+  };
 }

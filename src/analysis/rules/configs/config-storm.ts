@@ -1,33 +1,49 @@
-import { message } from '../../../printed/message.ts';
+import { MAX_LISTED_PER_CLIENT } from '../../../limits.ts';
+import { message, plain } from '../../../printed/message.ts';
+import { DESCRIBE_CONFIGS } from '../../../schema/api-keys.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed } from '../../instants.ts';
+
+/** Hosts that share a client id and ask about once each are starting up, as in a deployment. They are not polling. */
+const MIN_REQUESTS_PER_HOST = 2;
 
 export const configStorm: Rule = {
   code: 'config-storm',
   docs: {
-    what: 'A client asked for all configs at least 100 times within a minute.',
+    title: 'Frequent DescribeConfigs requests',
+    what:
+      'Clients with one client id asked for all configs at least 100 times within a minute. Many hosts that ask only once each are ' +
+      'not reported.',
     routineWhen: 'The cluster is small enough not to notice.',
     action: "Lengthen the tool's refresh interval, or have it ask for fewer keys.",
   },
   *find({ requests, capture }) {
     const minutes = elapsed(capture.start, capture.end) / 60_000;
     for (const [clientId, client] of requests.configClients) {
-      if (!client.isStorm) continue;
-      const [host = '', principal = null] = [client.addresses[0], client.principals[0]];
-      const average = Math.round(client.requests / minutes);
-      const rate =
-        average >= 100 && minutes >= 1 ? message`${average} times a minute` : message`${client.busiest.most ?? 0} times within a minute`;
+      const { addresses: hosts, principals } = client;
+      if (!client.isStorm || client.requests < MIN_REQUESTS_PER_HOST * hosts.length) continue;
+      const clients = hosts.map((host) => ({ id: clientId, host }));
+      const average = minutes >= 1 ? Math.round(client.requests / minutes) : 0;
+      const most = client.busiest.most ?? 0;
+      const rate = average >= 100 ? message`${say.number(average)} times a minute` : message`${say.number(most)} times within a minute`;
+      const sent = message`${say.clients(clients)} sent ${say.counted(client.requests, 'DescribeConfigs request')}${hosts.length > 1 ? ' in total' : ''}`;
       yield {
-        message: message`${say.sender({ client: { id: clientId, host }, principal })} asks for all configs ${rate}`,
+        title: message`${say.clients(clients)} asked for all configs ${rate}`,
+        text: [
+          most < client.requests ? message`${sent}, up to ${say.number(most)} within a minute` : message`${sent} within a minute`,
+          average >= 100 && message`that is ${rate} on average`,
+          message`${client.allKeys < client.resources ? 'nearly ' : ''}every request asked for all configs instead of naming keys`,
+          hosts.length >= MAX_LISTED_PER_CLIENT && plain('further hosts were not counted'),
+        ],
+        about: { clients },
         count: client.requests,
         first: client.first,
         last: client.last,
-        client: host,
+        ...(hosts.length === 1 && { client: hosts[0] as string }),
         clientId,
-        principal,
-        see: ['-f', 'line', ...see.byClient(clientId)],
+        principal: hosts.length > 1 && principals.length > 1 ? null : (principals[0] ?? null),
+        evidence: { view: 'lines', apis: [DESCRIBE_CONFIGS], clients },
       };
     }
   },

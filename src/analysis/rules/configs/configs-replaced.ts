@@ -1,15 +1,19 @@
 import { grouped } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { message, plain } from '../../../printed/message.ts';
 import { ALTER_CONFIGS } from '../../../schema/api-keys.ts';
+import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { isAccepted } from '../../model/configs/causes.ts';
-import { aboutChanges, hasKnownOverrides, keysMessage, resourcesMessage } from './shared/config-changes.ts';
+import type { ConfigWrite } from '../../model/configs/facts.ts';
+import { writeFinding } from './shared/change-finding.ts';
+import { replacementAction, resourcesInShort } from './shared/config-changes.ts';
+import { hasKnownOverrides } from './shared/redundant-writes.ts';
 
 export const configsReplaced: Rule = {
   code: 'configs-replaced',
   docs: {
+    title: 'All configs replaced by AlterConfigs',
     what: 'An AlterConfigs request replaced all configs of a resource, and the capture does not show which overrides it had before.',
     routineWhen: 'The resource had no other overrides, or the client holds the whole desired state.',
     action: 'Compare the configs with what they should be, and move the client to IncrementalAlterConfigs (KIP-339).',
@@ -21,21 +25,18 @@ export const configsReplaced: Rule = {
       .filter(
         (write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && !resetting.has(write) && !hasKnownOverrides(write, cluster),
       );
-    for (const writes of grouped(blind, ({ client, principal, resource, edits }) => [
-      client.serial,
-      principal,
-      resource.type,
-      edits.map(({ key }) => key),
-    ])) {
+    const keysOf = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
+    for (const writes of grouped(blind, (write) => [write.client.serial, write.principal, write.resource.type, keysOf(write)])) {
       const [first] = writes;
-      const named = first.edits.length === 0 ? message`no configs` : message`only ${keysMessage(first.edits)}`;
       yield {
-        ...aboutChanges(
-          cluster,
-          writes.map((by) => ({ by, resource: by.resource, key: '', at: by.first, server: by.server })),
-        ),
-        message: message`${say.sender(first)} replaced all configs of ${resourcesMessage(writes)}: its AlterConfigs named ${named}, so any other override is back to the default`,
-        see: first.forwardedIn === first.first ? see.lines('Envelope') : see.lines('AlterConfigs', see.byClient(first.client.id)),
+        ...writeFinding(cluster, writes, keysOf(first)),
+        title: message`AlterConfigs replaced all configs of ${resourcesInShort(writes)}`,
+        text: [
+          message`${say.actor(first)} ${replacementAction(writes, first.edits)}`,
+          plain('that API replaces all configs, so any other override is back to the default'),
+          plain('the capture does not show which overrides existed'),
+        ],
+        evidence: requestsLike(first),
       };
     }
   },

@@ -1,15 +1,18 @@
-import { message } from '../../../printed/message.ts';
+import { message, plain } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import type { ConfigChange } from '../../model/configs/facts.ts';
+import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
 import { isSameValue } from '../../model/configs/values.ts';
+import { batches } from './shared/batches.ts';
+import { changeFinding, undoingClients } from './shared/change-finding.ts';
 import {
-  aboutChanges,
   authorMessage,
-  batches,
+  keysInShort,
   keysMessage,
-  resourcesMessage,
-  undoneMessage,
+  replacementAction,
+  resourcesInShort,
+  unconfirmedSentence,
+  undoneSentence,
   valueMessage,
 } from './shared/config-changes.ts';
 import { alterations, cutsRetention, riskOf } from './shared/config-harm.ts';
@@ -17,31 +20,41 @@ import { alterations, cutsRetention, riskOf } from './shared/config-harm.ts';
 export const configsReset: Rule = {
   code: 'configs-reset',
   docs: {
-    what: 'An AlterConfigs request removed overrides that it did not name: this API replaces all configs of a resource.',
+    title: 'Overrides reset by AlterConfigs',
+    what: 'An AlterConfigs request removed overrides that it did not name, because this API replaces all configs of a resource.',
     routineWhen: 'The client holds the whole desired state, and the overrides were meant to go.',
     action: 'Set the lost values again, and move the client to IncrementalAlterConfigs (KIP-339).',
   },
   *find(cluster) {
     const resets = alterations(cluster).filter(({ op, from, to }) => op === 'RESET' && !isSameValue(from.value, to.value));
     for (const { changes, parts } of batches(resets)) {
-      const named = changes.flatMap(({ by, key }) => (key === changes[0].key ? (by?.edits ?? []) : []));
+      const [first] = changes;
+      const named = changes.flatMap(({ by, key }) => (key === first.key ? (by?.edits ?? []) : []));
       const isCut = changes.some((change) => cutsRetention(change, cluster));
-      const risk = isCut ? 'records will be deleted sooner' : changes.map((change) => riskOf(change, cluster)).find(Boolean);
-      const what = message`${authorMessage(changes[0])} reset ${parts ? say.listed(parts.map(lostMessage)) : keysMessage(changes)}`;
-      const why = message`its AlterConfigs named ${named.length === 0 ? 'no configs' : message`only ${keysMessage(named)}`}`;
-      // Leaving a key out is the only way in which this API can take back a client's own override.
-      const isMeant = changes.every(
-        ({ isUndo, by, previous }) =>
-          isUndo && ((by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client) || named.length === 0),
-      );
+      const risk = changes.map((change) => riskOf(change, cluster)).find(Boolean);
+      const isMeant = changes.every((change) => isDeliberateUndo(change, named));
+      const lost = parts ? say.listed(parts.map(lostMessage)) : keysMessage(changes);
       yield {
-        ...aboutChanges(cluster, changes),
-        message: message`${what} of ${resourcesMessage(changes)} to the default: ${why}${risk ? message`; ${risk}` : ''}${undoneMessage(changes)}`,
+        ...changeFinding(cluster, changes, { keys: named.map(({ key }) => key), clients: undoingClients(changes) }),
+        title: message`AlterConfigs reset ${keysInShort(changes)} of ${resourcesInShort(changes)} to the default`,
+        text: [
+          message`${authorMessage(first)} ${replacementAction(changes, named)}`,
+          message`that API replaces all configs, so this reset ${lost} to the default`,
+          unconfirmedSentence(first),
+          isCut ? plain('records will be deleted sooner') : risk?.consequence,
+          undoneSentence(changes),
+        ],
         harm: isMeant ? null : { kind: isCut ? 'records-lost' : 'data-at-risk', count: changes.length },
       };
     }
   },
 };
+
+/** Leaving a key out is the only way in which a client of this API can take back an override. */
+function isDeliberateUndo({ isUndo, by, previous }: ConfigChange, named: ConfigWrite['edits']): boolean {
+  const isOwnOverride = by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client;
+  return isUndo && (isOwnOverride || named.length === 0);
+}
 
 function lostMessage({ key, from, isSecret }: ConfigChange) {
   return from.value === null || isSecret ? say.configKey(key) : message`${say.configKey(key)} (was ${valueMessage(key, from.value)})`;

@@ -1,11 +1,13 @@
-import { grouped } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { grouped, unique } from '../../../printed/grouped.ts';
+import { message, plain } from '../../../printed/message.ts';
 import { TOPIC } from '../../../schema/enums.ts';
-import { aboutResource, type Rule } from '../../findings/rule.ts';
+import { topicAt } from '../../entities/topics.ts';
+import type { Rule } from '../../findings/rule.ts';
+import { aboutResource } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
-import { valueMessage } from './shared/config-changes.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { resourcesInShort, valueMessage } from './shared/config-changes.ts';
 import { sourcedMessage } from './shared/config-values.ts';
 
 const KEY = 'min.insync.replicas';
@@ -13,30 +15,43 @@ const KEY = 'min.insync.replicas';
 export const replicasShort: Rule = {
   code: 'replicas-short',
   docs: {
+    title: 'Fewer replicas than min.insync.replicas',
     what: 'A topic has fewer replicas than its min.insync.replicas.',
-    routineWhen: 'The brokers run Kafka 3.7 or later, which makes do with the replicas there are (KAFKA-15583).',
-    action: 'Add replicas. Only if fewer copies of acknowledged records are acceptable, lower min.insync.replicas instead.',
+    routineWhen: 'The brokers run Kafka 3.7 or later, which requires no more in-sync replicas than the topic has (KAFKA-15583).',
+    action: 'Add replicas. Lower min.insync.replicas instead only if fewer copies of acknowledged records are acceptable.',
   },
-  *find({ configs, topics }) {
-    const short = [...configs.resources()].flatMap((resource) => {
-      const replicas = resource.type === TOPIC ? topics.partition(resource.name, 0) : undefined;
-      const wanted = replicas?.replicas.length ? configs.valueAt(resource, KEY, undefined, replicas.server) : null;
-      if (!replicas || !wanted || !(Number(wanted.value) > replicas.replicas.length)) return [];
-      return { name: resource.name, server: replicas.server, has: replicas.replicas.length, wants: wanted, at: wanted.at };
-    });
-    for (const group of grouped(short, ({ has, wants }) => [has, wants.value])) {
-      const [{ name, server, has, wants }] = group;
-      const isOneSource = group.every((each) => each.wants.source === wants.source);
-      const value = isOneSource ? sourcedMessage({ type: TOPIC, name }, KEY, wants) : valueMessage(KEY, wants.value);
-      const where = message`topic ${say.listed(group.map((each) => say.topicName(each.name)))}, with only ${say.counted(has, 'replica')}`;
+  *find(cluster) {
+    for (const alike of grouped(shortTopics(cluster), ({ replicas, required }) => [replicas, required.value])) {
+      const [{ resource, server, replicas, required }] = alike;
+      const topics = alike.map(({ topic }) => topic);
+      const isOneSource = alike.every((each) => each.required.source === required.source);
+      const value = isOneSource ? sourcedMessage(resource, KEY, required) : valueMessage(KEY, required.value);
+      const has = message`${unique(topics, ({ name }) => name).length === 1 ? 'has' : 'have'} only ${say.counted(replicas, 'replica')}`;
       yield {
-        message: message`${say.configKey(KEY)} is ${value} for ${where}: brokers before Kafka 3.7 refuse acks=all there`,
-        count: group.length,
-        ...spanOf(group.map(({ at }) => at)),
+        title: message`config ${say.configKey(KEY)} of ${resourcesInShort(alike)} exceeds the replication factor`,
+        text: [
+          message`${say.topics(topics)} ${has}, but ${say.configKey(KEY)} is ${value}`,
+          plain('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
+        ],
+        about: { topics, configKeys: [KEY] },
+        count: alike.length,
+        ...spanOf(alike.map((each) => each.required.at)),
         server,
-        ...aboutResource({ typeName: 'TOPIC', name }),
-        see: ['timeline', ...see.byResource('TOPIC', name), ...see.byKey(KEY)],
+        ...aboutResource({ typeName: 'TOPIC', name: resource.name }),
+        evidence: { view: 'timeline', resource: topics[0], configKey: KEY },
       };
     }
   },
 };
+
+function* shortTopics(cluster: Cluster) {
+  const { configs } = cluster;
+  for (const { resource, server } of configs.inEachCluster(TOPIC)) {
+    const partition = cluster.topics.partition(resource.name, 0, server);
+    if (!partition?.replicas.length) continue;
+    const replicas = partition.replicas.length;
+    const required = configs.valueAt(resource, KEY, undefined, server);
+    if (required !== null && Number(required.value) > replicas)
+      yield { resource, topic: topicAt(cluster, resource.name, server), server: partition.server, replicas, required };
+  }
+}

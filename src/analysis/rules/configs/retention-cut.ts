@@ -1,21 +1,46 @@
-import { message } from '../../../printed/message.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
+import { TOPIC } from '../../../schema/enums.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
-import { aboutChanges, batches, batchMessage, undoneMessage } from './shared/config-changes.ts';
+import { type Batch, batches } from './shared/batches.ts';
+import { changeFinding, undoingClients } from './shared/change-finding.ts';
+import { batchSentences, resourcesInShort, undoneSentence, valueMessage } from './shared/config-changes.ts';
 import { alterations, cutsRetention, DELETION_MILLIS } from './shared/config-harm.ts';
 
 export const retentionCut: Rule = {
   code: 'retention-cut',
   docs: {
-    what: 'The retention time or size of a topic, or its default, was lowered. Brokers delete the segments beyond it at their next retention check.',
+    title: 'Retention lowered',
+    what:
+      'The retention time or size of a topic was lowered, or the default for all topics was. Brokers delete the segments beyond the ' +
+      'new limit at their next retention check. A client that configures an unused topic within a minute of creating it is not ' +
+      'reported.',
     routineWhen: 'It was done to free disk space, and no consumer needs the older records.',
-    action: 'If it was a mistake, restore the value at once: the check runs every log.retention.check.interval.ms, 5 minutes by default.',
+    action:
+      'If it was a mistake, restore the value at once. The check runs every log.retention.check.interval.ms, which is 5 minutes by ' +
+      'default.',
   },
-  find: (cluster) =>
-    batches(alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster))).map((batch) => ({
-      ...aboutChanges(cluster, batch.changes),
-      message: message`${batchMessage(batch, 'cut')}${undoneMessage(batch.changes)}`,
-      until: instantAt(secondsOf(batch.changes[0].at) + DELETION_MILLIS / 1000),
-      harm: { kind: 'records-lost', count: batch.changes.length },
-    })),
+  *find(cluster) {
+    for (const batch of batches(alterations(cluster).filter((change) => change.op !== 'RESET' && cutsRetention(change, cluster)))) {
+      const { changes } = batch;
+      yield {
+        ...changeFinding(cluster, changes, { clients: undoingClients(changes) }),
+        title: titleOf(batch),
+        text: [
+          ...batchSentences(batch, 'cut'),
+          undoneSentence(changes) ?? plain('brokers delete any records beyond the new limit at their next retention check'),
+        ],
+        until: instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000),
+        harm: { kind: 'records-lost', count: changes.length },
+      };
+    }
+  },
 };
+
+function titleOf({ changes, parts }: Batch): Message {
+  const [{ resource, key, from, to }] = changes;
+  const cut = message`${resource.type === TOPIC ? '' : 'default '}retention of ${resourcesInShort(changes)} was cut`;
+  if (parts?.length !== 1 || to.value === null) return cut;
+  const before = from.value ? message` from ${valueMessage(key, from.value, to.value)}` : '';
+  return message`${cut}${before} to ${valueMessage(key, to.value, from.value)}`;
+}

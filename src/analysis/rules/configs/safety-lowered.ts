@@ -1,30 +1,39 @@
-import { grouped } from '../../../printed/grouped.ts';
+import { indexed } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { blamedChanges } from '../requests/shared/blame.ts';
-import { aboutChanges, batches, batchMessage, undoneMessage } from './shared/config-changes.ts';
+import { batches } from './shared/batches.ts';
+import { changeFinding, undoingClients } from './shared/change-finding.ts';
+import { batchSentences, resourcesInShort, undoneSentence } from './shared/config-changes.ts';
 import { alterations, riskOf } from './shared/config-harm.ts';
 
 export const safetyLowered: Rule = {
   code: 'safety-lowered',
   docs: {
-    what: 'A config change puts acknowledged records at risk: a lower min.insync.replicas, unclean leader election, a cleanup.policy that removes more, or remote storage turned off.',
+    title: 'Durability lowered',
+    what:
+      'A config change puts acknowledged records at risk. It lowers min.insync.replicas, enables unclean leader election, sets a ' +
+      'cleanup.policy that removes more records, or disables remote storage.',
     routineWhen: 'Durability was traded for availability on purpose, for the length of an outage.',
     action:
-      'Ask whoever made the change. Restore cleanup.policy at once if it was a mistake. ' +
-      'Before raising min.insync.replicas again, check that every ISR is that large, or writes will fail.',
+      'Ask whoever made the change. Restore cleanup.policy at once if it was a mistake. Before raising min.insync.replicas again, ' +
+      'check that every ISR is that large, or writes will fail.',
   },
   causedBy: ['change-broke-requests'],
   *find(cluster) {
-    const risky = alterations(cluster).filter((change) => change.op !== 'RESET' && riskOf(change, cluster) !== null);
-    for (const batch of grouped(risky, (change) => riskOf(change, cluster)).flatMap(batches)) {
-      const { changes } = batch;
-      yield {
-        ...aboutChanges(cluster, changes),
-        message: message`${batchMessage(batch)}: ${riskOf(changes[0], cluster) ?? ''}${undoneMessage(changes)}`,
-        explainedBy: changes.every((change) => blamedChanges(cluster).has(change)) ? changes : [],
-        harm: { kind: 'data-at-risk', count: changes.length },
-      };
+    const notReset = alterations(cluster).filter(({ op }) => op !== 'RESET');
+    for (const [risk, risky] of indexed(notReset, (change) => riskOf(change, cluster))) {
+      if (risk === null) continue;
+      for (const batch of batches(risky)) {
+        const { changes } = batch;
+        yield {
+          ...changeFinding(cluster, changes, { clients: undoingClients(changes) }),
+          title: message`${risk.title} for ${resourcesInShort(changes)}`,
+          text: [...batchSentences(batch), risk.consequence, undoneSentence(changes)],
+          explainedBy: changes.every((change) => blamedChanges(cluster).has(change)) ? changes : [],
+          harm: { kind: 'data-at-risk', count: changes.length },
+        };
+      }
     }
   },
 };

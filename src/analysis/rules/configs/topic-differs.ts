@@ -1,11 +1,12 @@
 import { isSecretConfig } from '../../../decode/secret-keys.ts';
-import { grouped, indexed, unique } from '../../../printed/grouped.ts';
-import { type Message, message, messageText } from '../../../printed/message.ts';
+import { grouped, unique } from '../../../printed/grouped.ts';
+import { type Message, message, messageText, plain } from '../../../printed/message.ts';
 import { TOPIC } from '../../../schema/enums.ts';
 import { errorCodesOf } from '../../../schema/error-codes.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, inOrder, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { allDescriptions, isAccepted, isCreation } from '../../model/configs/causes.ts';
@@ -13,15 +14,20 @@ import type { ConfigResource, ConfigWrite } from '../../model/configs/facts.ts';
 import { isSameValue, listItems } from '../../model/configs/values.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { adminOperations } from '../requests/shared/operations.ts';
-import { aboutChanges, resourcesMessage, valueMessage } from './shared/config-changes.ts';
+import { writeFinding } from './shared/change-finding.ts';
+import { resourcesInShort, resourcesMessage, valueMessage } from './shared/config-changes.ts';
 import { sourcedMessage } from './shared/config-values.ts';
 
 const [TOPIC_ALREADY_EXISTS] = errorCodesOf('TOPIC_ALREADY_EXISTS');
+/** Further differences are only named. */
+const DESCRIBED_DIFFERENCES = 4;
 
 interface Difference {
-  /** Empty for partitions and replicas. */
-  readonly key: string;
-  readonly text: Message;
+  /** Null for partitions and replicas. */
+  readonly key: string | null;
+  /** What differs, in a word or two. */
+  readonly setting: Message;
+  readonly sentence: Message;
   /** Retention applies to records that the client means to keep. */
   readonly losesRecords?: boolean;
 }
@@ -29,32 +35,39 @@ interface Difference {
 export const topicDiffers: Rule = {
   code: 'topic-differs',
   docs: {
+    title: 'Topic differs from its CreateTopics request',
     what:
-      'A client asked for a topic with certain configs, partitions or replicas, and the topic has others. ' +
-      'CreateTopics never alters a topic that exists.',
+      'A client asked for a topic with certain configs, partitions or replicas, and the topic has others. CreateTopics never alters ' +
+      'a topic that exists.',
     routineWhen: "The topic was tuned after its creation, and the client's values are only meant for a first start.",
     action:
-      'Find out which value is right, and who else uses the topic: a shorter retention or another cleanup.policy deletes records, and ' +
-      'more partitions move keys and can stop Kafka Streams and Connect. Then alter the topic, or correct the client. Do not delete ' +
-      'the topic: its records would be lost.',
+      'Find out which value is right, and who else uses the topic. A shorter retention or another cleanup.policy deletes records. ' +
+      'More partitions move keys, and can stop Kafka Streams and Connect. Then alter the topic, or correct the client. Do not ' +
+      'delete the topic, because its records would be lost.',
   },
   *find(cluster) {
-    for (const { writes, differences } of mismatches(cluster)) {
-      const by = inOrder(writes)[0] as ConfigWrite;
-      const text = say.listed(differences.map((each) => each.text));
-      const key = differences.length === 1 ? (differences[0]?.key ?? '') : '';
-      const about = aboutChanges(
-        cluster,
-        writes.map((write) => ({ by: write, resource: write.resource, key, at: write.first, server: write.server })),
-      );
-      const topics = resourcesMessage(writes);
-      const did = isAccepted(by) ? message`created ${topics}, but got` : message`asked to create ${topics}, which already existed with`;
+    for (const mismatch of mismatches(cluster)) {
+      const { differences } = mismatch;
+      const writes = inOrder(mismatch.writes);
+      const first = writes[0] as ConfigWrite;
+      const keys = differences.flatMap(({ key }) => key ?? []);
       const losesRecords = differences.some((each) => each.losesRecords);
+      const further = differences.slice(DESCRIBED_DIFFERENCES);
+      const topics = resourcesMessage(writes);
+      const setting = differences.length === 1 ? (differences[0] as Difference).setting : plain('settings');
       yield {
-        ...about,
-        message: message`${say.sender(by)} ${did} ${text}${losesRecords ? ': retention deletes records that compaction would keep' : ''}`,
+        ...writeFinding(cluster, writes, keys),
+        title: message`CreateTopics did not give ${resourcesInShort(writes)} the requested ${setting}`,
+        text: [
+          isAccepted(first)
+            ? message`${say.actor(first)} created ${topics}, but did not get what it asked for`
+            : message`${say.actor(first)} asked to create ${topics}, which already existed`,
+          ...differences.slice(0, DESCRIBED_DIFFERENCES).map(({ sentence }) => sentence),
+          further.length > 0 && message`there were also differences in ${say.listed(further.map((each) => each.setting))}`,
+          losesRecords && plain('retention deletes records that compaction would keep'),
+        ],
         harm: losesRecords ? { kind: 'data-at-risk', count: unique(writes, ({ resource }) => resource.name).length } : null,
-        ...(differences.every(({ key }) => key === '') && { see: see.request(by) }),
+        ...(keys.length === 0 && { evidence: requestsLike(first) }),
       };
     }
   },
@@ -79,7 +92,7 @@ function mismatches(cluster: Cluster) {
       const id = [
         first.client.serial,
         first.errorCode,
-        differences.map(({ text, losesRecords }) => [messageText(text), losesRecords]),
+        differences.map(({ sentence, losesRecords }) => [messageText(sentence), losesRecords]),
       ].join();
       if (!found.has(id)) found.set(id, { writes: [], differences });
       for (const write of repeats) found.get(id)?.writes.push(write);
@@ -105,28 +118,35 @@ function* configDifferences(write: ConfigWrite, { configs }: Cluster): Generator
     const has = sourcedMessage(resource, key, found, remark, value);
     yield {
       key,
-      text: message`${say.configKey(key)} ${has} instead of ${valueMessage(key, value, found.value)}`,
+      setting: say.configKey(key),
+      sentence: message`the value of ${say.configKey(key)} was ${has} instead of ${valueMessage(key, value, found.value)}`,
       losesRecords: key === 'cleanup.policy' && deletes(found.value) && !deletes(value) && !isKeptForever(),
     };
   }
 }
 
-/** The operations after which a topic's last known layout says nothing about an earlier one. */
-const reshapings = derived((cluster) =>
-  indexed(adminOperations(cluster), (each) =>
-    each.kind === 'partitions-added' || each.kind === 'reassigned' || each.kind === 'topic-deleted' ? each.topic : null,
-  ),
-);
+/** The topics whose last known layout says nothing about an earlier one. */
+const reshapedTopics = derived((cluster) => {
+  const reshapings = adminOperations(cluster).flatMap((each) =>
+    each.kind === 'partitions-added' || each.kind === 'reassigned' || each.kind === 'topic-deleted' ? each : [],
+  );
+  return new Set(reshapings.map(({ topic, origin }) => topicAt(cluster, topic, origin.server)));
+});
 
 function* layoutDifferences(write: ConfigWrite, cluster: Cluster): Generator<Difference> {
   const { resource, layout, server } = write;
-  const { topics } = cluster;
-  if (layout === null || (!isAccepted(write) && reshapings(cluster).has(resource.name))) return;
+  const topic = topicAt(cluster, resource.name, server);
+  if (layout === null || (!isAccepted(write) && reshapedTopics(cluster).has(topic))) return;
   const [partitions, replicas] = isAccepted(write)
     ? [layout.givenPartitions, layout.givenReplicas]
-    : [topics.partitionCount(resource.name, server), topics.partition(resource.name, 0, server)?.replicas.length];
-  if (partitions && layout.partitions && partitions !== layout.partitions)
-    yield { key: '', text: message`${say.counted(partitions, 'partition')} instead of ${layout.partitions}` };
-  if (replicas && layout.replicas && replicas !== layout.replicas)
-    yield { key: '', text: message`${say.counted(replicas, 'replica')} instead of ${layout.replicas}` };
+    : [topic.partitionCount, topic.stateOf(0)?.replicas.length];
+  const counts = [
+    ['partition count', 'partition', partitions, layout.partitions],
+    ['replication factor', 'replica', replicas, layout.replicas],
+  ] as const;
+  for (const [setting, noun, actual, requested] of counts) {
+    if (!actual || !requested || actual === requested) continue;
+    const sentence = message`there ${actual === 1 ? 'was' : 'were'} ${say.counted(actual, noun)} instead of ${requested}`;
+    yield { key: null, setting: plain(setting), sentence };
+  }
 }

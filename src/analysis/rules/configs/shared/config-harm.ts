@@ -1,13 +1,19 @@
 import { indexed } from '../../../../printed/grouped.ts';
+import { type Message, plain } from '../../../../printed/message.ts';
 import { configKey, topicKeyOf } from '../../../../schema/config-keys.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../../schema/enums.ts';
-import { elapsed } from '../../../instants.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
+import { topicAt } from '../../../entities/topics.ts';
+import { flowsOf } from '../../../entities/traffic.ts';
+import { elapsed, isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
-import { type ConfigChange, MAX_LAG_MILLIS } from '../../../model/configs/facts.ts';
-import { canonical, isSameValue, listItems } from '../../../model/configs/values.ts';
+import { countUntil, isAccepted, isCreation } from '../../../model/configs/causes.ts';
+import { type ConfigChange, type Description, LOOK_BACK, MAX_LAG_MILLIS } from '../../../model/configs/facts.ts';
+import { type ConfigValue, canonical, isSameValue, listItems } from '../../../model/configs/values.ts';
+import { PROPAGATION_MILLIS } from '../../../timings.ts';
 import { likelyName, positionsOf } from '../../consumers/shared/consumers.ts';
 import { blamedChanges, fixingChanges } from '../../requests/shared/blame.ts';
-import type { Changes } from './config-changes.ts';
+import type { Changes } from './batches.ts';
 
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
 export const alterations = derived((cluster) =>
@@ -15,6 +21,7 @@ export const alterations = derived((cluster) =>
     const { by, op, effect, inherited, from, to, at, previous, next } = change;
     if (op === 'CREATE' || effect === 'none' || effect === 'not-applied' || inherited.length > 0) return false;
     if (by !== null) return true;
+    if (isOnlyDisagreement(change, cluster)) return false;
     const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
     // An address that keeps going back and forth has several clusters behind it.
     const alternates =
@@ -24,6 +31,18 @@ export const alterations = derived((cluster) =>
     return effect === 'changed' && isDynamic && !alternates && !(elapsed(at, cluster.capture.start) > MAX_LAG_MILLIS);
   }),
 );
+
+/** Two brokers keep reporting different values, and neither was seen to change. Which value is the older one is then unknown. */
+function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, previous, next }: ConfigChange, cluster: Cluster): boolean {
+  if (resource.type !== TOPIC || previous !== null || next !== null || evidence.includes('metadata-log')) return false;
+  const { descriptions = [] } = cluster.configs.get(resource.type, resource.name, server) ?? {};
+  const reportsOf = ({ value }: ConfigValue) => descriptions.filter(({ configs }) => isSameValue(configs.get(key)?.value ?? null, value));
+  const isLasting = ({ last }: Description) => elapsed(at, last) >= PROPAGATION_MILLIS;
+  const [old, current] = [reportsOf(from), reportsOf(to)];
+  return (
+    old.some(isLasting) && current.some(isLasting) && old.every((each) => brokerAt(cluster, each.server) !== brokerAt(cluster, server))
+  );
+}
 
 function topicKey({ resource, key }: ConfigChange): string | null {
   return resource.type === TOPIC ? key : topicKeyOf(key);
@@ -48,6 +67,25 @@ function overtookConsumers({ resource, at }: ConfigChange, cluster: Cluster): bo
   return delays.every((millis) => millis > 0) && delays.some((millis) => millis < DELETION_MILLIS);
 }
 
+/** A script that creates a topic and then sets its configs with Kafka's tools takes a few seconds for each step. */
+const SETUP_MILLIS = 60_000;
+
+const flowsByTopic = derived((cluster) => indexed(flowsOf(cluster), ({ topic, origin }) => topicAt(cluster, topic, origin.server)));
+
+/**
+ * Whether the client is still setting up a topic that it has just created, and that has no records yet. A key that an AlterConfigs request
+ * merely leaves out is no part of that.
+ */
+function isTopicSetup({ resource, op, by, at, server }: ConfigChange, cluster: Cluster): boolean {
+  if (op === 'RESET') return false;
+  const writes = cluster.configs.get(resource.type, resource.name, server)?.writes ?? [];
+  const end = countUntil(writes, at, ({ first }) => first);
+  const creation = writes.slice(Math.max(0, end - LOOK_BACK), end).findLast((write) => isCreation(write) && isAccepted(write));
+  if (creation === undefined || creation.client !== by?.client || !(elapsed(creation.last, at) < SETUP_MILLIS)) return false;
+  const flows = flowsByTopic(cluster).get(topicAt(cluster, resource.name, server)) ?? [];
+  return !flows.some(({ records, first }) => records > 0 && isAfter(at, first));
+}
+
 /** Whether records will be deleted sooner. Retention doesn't apply to a topic that is only compacted (`UnifiedLog.deleteOldSegments`). */
 export function cutsRetention(change: ConfigChange, cluster: Cluster): boolean {
   const { resource, from, to, isUndo } = change;
@@ -58,25 +96,49 @@ export function cutsRetention(change: ConfigChange, cluster: Cluster): boolean {
   const limit = (value: string) => (Number(value) < 0 || Number(value) >= 2 ** 63 ? Number.POSITIVE_INFINITY : Number(value));
   const deletes = (at?: ConfigChange['at']) =>
     listItems(cluster.configs.valueAt(resource, 'cleanup.policy', at, change.server)?.value ?? 'delete').includes('delete');
-  return limit(to.value) < limit(from.value || usual) && (resource.type !== TOPIC || deletes(change.notAfter) || deletes());
+  if (!(limit(to.value) < limit(from.value || usual))) return false;
+  return resource.type !== TOPIC || ((deletes(change.notAfter) || deletes()) && !isTopicSetup(change, cluster));
 }
 
-/** How a change endangers records; null if it doesn't, or only undoes the one before. */
-export function riskOf(change: ConfigChange, cluster: Cluster) {
+/** How a change endangers records. */
+export interface Risk {
+  /** What was done, to stand before "for topic …". */
+  readonly title: Message;
+  readonly consequence: Message;
+}
+
+const risk = (title: string, consequence: string): Risk => ({ title: plain(title), consequence: plain(consequence) });
+
+const FEWER_COPIES = risk(
+  'the minimum number of in-sync replicas was lowered',
+  'writes with acks=all are then acknowledged with fewer copies',
+);
+const UNCLEAN_ELECTION = risk('unclean leader election was enabled', 'an out-of-sync replica may then become leader, which loses records');
+const NO_REMOTE_STORAGE = risk('remote storage was disabled', 'the segments in remote storage will be deleted');
+const DELETION = risk('deletion of old records was enabled', 'retention will then delete old records, even the latest of a key');
+const COMPACTION = risk('compaction was enabled', 'compaction will keep only the latest record of each key');
+
+/** Null if a change endangers no records, only undoes the one before, or fixes failing requests. */
+export function riskOf(change: ConfigChange, cluster: Cluster): Risk | null {
+  const found = riskOfValues(change);
+  return found === null || change.isUndo || fixingChanges(cluster).has(change) || isTopicSetup(change, cluster) ? null : found;
+}
+
+function riskOfValues(change: ConfigChange): Risk | null {
   const [from, to] = [change.from.value, change.to.value].map((value) => (value === null ? null : canonical(value)));
-  if (change.isUndo || fixingChanges(cluster).has(change) || !to) return null;
+  if (!to) return null;
   const gains = (policy: string) => typeof from === 'string' && !listItems(from).includes(policy) && listItems(to).includes(policy);
   switch (topicKey(change)) {
     case 'min.insync.replicas':
-      return Number(to) < Number(from) ? 'acks=all writes are acknowledged with fewer copies' : null;
+      return Number(to) < Number(from) ? FEWER_COPIES : null;
     case 'unclean.leader.election.enable':
-      return to === 'true' && from !== to ? 'an out-of-sync replica may become leader, which loses records' : null;
+      return to === 'true' && from !== to ? UNCLEAN_ELECTION : null;
     // Kafka accepts this only with `remote.log.delete.on.disable` (KIP-950).
     case 'remote.storage.enable':
-      return from === 'true' && to === 'false' ? 'the segments in remote storage will be deleted' : null;
+      return from === 'true' && to === 'false' ? NO_REMOTE_STORAGE : null;
     case 'cleanup.policy':
-      if (gains('delete')) return 'retention will now delete old records, even the latest of a key';
-      return gains('compact') ? 'compaction will keep only the latest record of each key' : null;
+      if (gains('delete')) return DELETION;
+      return gains('compact') ? COMPACTION : null;
     default:
       return null;
   }
@@ -88,7 +150,7 @@ export function isHarmful(change: ConfigChange, cluster: Cluster): boolean {
 }
 
 /** Two clients that undo each other once may have agreed on it. */
-const MIN_FIGHT_CHANGES = 4;
+const MIN_CONFLICTING_CHANGES = 4;
 
 /** Series of changes in which two clients take turns, and one of them keeps restoring its value. */
 export const conflictingWrites = derived((cluster): Changes[] => {
@@ -103,7 +165,7 @@ export const conflictingWrites = derived((cluster): Changes[] => {
       if (idOf(next) === idOf(turns.at(-1)) || (turns.length > 1 && idOf(next) !== idOf(turns.at(-2)))) break;
       turns.push(next);
     }
-    if (turns.length < MIN_FIGHT_CHANGES) continue;
+    if (turns.length < MIN_CONFLICTING_CHANGES) continue;
     for (const turn of turns) taken.add(turn);
     const restores = ({ to }: ConfigChange, index: number) => to.isSet === false || isSameValue(to.value, turns[index]?.to.value ?? null);
     if (turns.slice(2).some(restores)) found.push(turns);

@@ -97,7 +97,7 @@ function valueSentences(key: string, topics: readonly string[], place: Place): M
 /** Of the broker that responded, else of another one of its cluster. */
 function brokerSentences(key: string, place: Place): Message[] {
   const { cluster, server } = place;
-  const own = server === undefined ? undefined : cluster.configs.get(BROKER, cluster.configs.history.brokerAt(server));
+  const own = server === undefined ? undefined : cluster.configs.ofBrokerAt(server);
   const [some] = cluster.configs.resources(BROKER);
   for (const resource of [own, cluster.configs.get(BROKER, ''), some]) {
     const value = resource && valueAt(resource, key, place);

@@ -1,0 +1,80 @@
+import { unique } from '../../../../printed/grouped.ts';
+import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../../../schema/enums.ts';
+import { brokerWithId } from '../../../entities/brokers.ts';
+import { groupAt } from '../../../entities/groups.ts';
+import { topicAt } from '../../../entities/topics.ts';
+import type { Evidence } from '../../../findings/evidence.ts';
+import { type About, aboutResource, type Finding, sentBy } from '../../../findings/rule.ts';
+import type { Client } from '../../../model/clients.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import type { ConfigChange, ConfigWrite } from '../../../model/configs/facts.ts';
+import type { NamedResource } from '../../../model/errors.ts';
+
+/** A resource in the cluster of a server. */
+type PlacedResource = Pick<ConfigChange, 'resource' | 'server'>;
+type Event = Pick<ConfigChange, 'resource' | 'server' | 'by' | 'at'>;
+
+/** What a finding's words name besides its changes. */
+interface Mentioned {
+  readonly resources?: readonly PlacedResource[];
+  readonly keys?: readonly string[];
+  readonly clients?: readonly Client[];
+}
+
+/** All of a finding about some changes, except its words and its harm. The first change gives the members of its row. */
+export function changeFinding(cluster: Cluster, changes: readonly ConfigChange[], mentioned: Mentioned = {}) {
+  const keys = unique(changes, ({ key }) => key);
+  return findingOf(cluster, changes, keys, mentioned);
+}
+
+/** The same for whole requests, of which these keys matter. */
+export function writeFinding(cluster: Cluster, writes: readonly ConfigWrite[], keys: readonly string[]) {
+  const events = writes.map((write) => ({ by: write, resource: write.resource, at: write.first, server: write.server }));
+  return findingOf(cluster, events, keys, {});
+}
+
+function findingOf(cluster: Cluster, events: readonly Event[], keys: readonly string[], mentioned: Mentioned) {
+  const first = events[0] as Event;
+  const { by, at, server } = first;
+  const isOneResource = events.every(({ resource }) => resource.name === first.resource.name);
+  const entities = entitiesOf(cluster, [...events, ...(mentioned.resources ?? [])]);
+  const evidence: Evidence = {
+    view: 'timeline',
+    resource: isOneResource ? namedResource(first) : undefined,
+    configKey: keys.length === 1 ? keys[0] : undefined,
+  };
+  return {
+    about: {
+      ...entities,
+      clients: [...new Set([...events.flatMap((event) => event.by?.client ?? []), ...(mentioned.clients ?? [])])],
+      configKeys: [...keys, ...(mentioned.keys ?? [])],
+    },
+    count: unique(events, (event) => event.by ?? event).length,
+    first: at,
+    last: events.at(-1)?.at ?? at,
+    ...(by === null ? { server } : sentBy(by)),
+    ...aboutResource(namedResource(first)),
+    subjects: entities.topics,
+    evidence,
+  } satisfies Partial<Finding>;
+}
+
+function namedResource({ resource }: PlacedResource): NamedResource {
+  return { typeName: codeName(resourceTypes, resource.type), name: resource.name };
+}
+
+function entitiesOf(cluster: Cluster, all: readonly PlacedResource[]) {
+  const ofType = (type: number) => all.filter(({ resource }) => resource.type === type);
+  const nodes = ofType(BROKER).filter(({ resource }) => /^\d+$/.test(resource.name));
+  return {
+    topics: unique(ofType(TOPIC), ({ resource, server }) => topicAt(cluster, resource.name, server)),
+    groups: unique(ofType(GROUP), ({ resource, server }) => groupAt(cluster, resource.name, server)),
+    brokers: unique(nodes, ({ resource, server }) => brokerWithId(cluster, Number(resource.name), server)),
+    resources: all.filter(({ resource }) => resource.type !== TOPIC).map(namedResource),
+  } satisfies About;
+}
+
+/** The clients that undid the changes, where all of them were undone. */
+export function undoingClients(changes: readonly ConfigChange[]): Client[] {
+  return changes.every(({ next }) => next?.isUndo) ? changes.flatMap(({ next }) => next?.by?.client ?? []) : [];
+}

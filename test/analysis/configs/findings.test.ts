@@ -1,0 +1,113 @@
+import test from 'ava';
+import { from } from '../cluster-lab.ts';
+import { range } from '../group-lab.ts';
+import { alter, describe, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
+import { findingsIn } from '../rules/scene.ts';
+import { batch, produce } from '../traffic-lab.ts';
+import { create } from './topic-lab.ts';
+
+const [HOUR, WEEK] = ['3600000', '604800000'];
+const SET = 0;
+const MESSAGE_TOO_LARGE = 10;
+
+const set = (at: number, configs: Readonly<Record<string, string>>) =>
+  alter(
+    at,
+    'topic:orders',
+    Object.entries(configs).map(([key, value]) => [key, SET, value]),
+  );
+const replace = (at: number, configs: Readonly<Record<string, string>>) => replaceAll(at, 'topic:orders', configs);
+const ops = (...says: Said[]) => from('ops', says);
+const other = (...says: Said[]) => from('other', says, { client: '10.0.0.7:40001' });
+
+async function verdictsOf(talks: readonly Talk[]): Promise<string[]> {
+  return (await findingsIn(talks)).map(({ severity, code }) => `${severity} ${code}`).sort();
+}
+
+const created = create(1, { 'retention.ms': WEEK, 'cleanup.policy': 'delete' });
+const configured = (at: number) => set(at, { 'retention.ms': HOUR, 'cleanup.policy': 'compact,delete' });
+const written = (at: number) => other(produce(at, { 'orders-0': { records: [batch(2)] } }));
+const AT_RISK = ['problem retention-cut', 'problem safety-lowered'];
+const inCluster = (clusterId: string, host: string, said: Said) =>
+  from('ops', [metadata(0, [[1, host, 9092]], clusterId), said], { server: `${host}:9092` });
+
+for (const [title, talks, verdicts] of [
+  ['is no problem right after its creation', [ops(created, configured(1.05))], ['notice config-changed']],
+  ['is no problem if its records come later', [ops(created, configured(3)), written(4)], ['notice config-changed']],
+  ['is a problem once it has records', [ops(created, configured(3)), written(2)], AT_RISK],
+  ['is a problem minutes later', [ops(created, configured(120))], AT_RISK],
+  ['is a problem if another client created it', [other(created), ops(configured(3))], AT_RISK],
+  [
+    'is a problem if it was created in another cluster',
+    [inCluster('a', '10.0.0.1', created), inCluster('b', '10.0.0.2', set(3, { 'unclean.leader.election.enable': 'true' }))],
+    ['notice clusters-mixed', 'problem safety-lowered'],
+  ],
+] as const) {
+  test(`configuring a new topic ${title}`, async (t) => {
+    t.deepEqual(await verdictsOf(talks), [...verdicts]);
+  });
+}
+
+const unchanged = describe(0, 'topic:orders', [
+  { key: 'segment.ms', value: WEEK, source: 5 },
+  { key: 'flush.ms', value: '1', source: 1 },
+]);
+const withOverride = { 'flush.ms': '1', 'segment.ms': HOUR };
+const withoutOverride = { 'flush.ms': '1' };
+
+for (const [title, talks, severity] of [
+  ['its own AlterConfigs', [ops(unchanged, replace(1, withOverride), replace(2, withoutOverride))], 'notice'],
+  ['its own IncrementalAlterConfigs', [ops(unchanged, set(1, withOverride), replace(2, withoutOverride))], 'problem'],
+  ["another client's AlterConfigs", [other(unchanged, replace(1, withOverride)), ops(replace(2, withoutOverride))], 'problem'],
+] as const) {
+  test(`an AlterConfigs that leaves out the override from ${title} is a ${severity}`, async (t) => {
+    const resets = (await verdictsOf(talks)).filter((verdict) => verdict.endsWith('configs-reset'));
+    t.deepEqual(resets, [`${severity} configs-reset`]);
+  });
+}
+
+test('an internal key is not expected in a later DescribeConfigs response', async (t) => {
+  const setAndRead = (key: string) => [ops(set(1, { [key]: '1048576' }), describe(2, 'topic:orders', [{ key: 'flush.ms', value: '1' }]))];
+  t.deepEqual(await verdictsOf(setAndRead('internal.segment.bytes')), ['notice config-changed']);
+  t.deepEqual(await verdictsOf(setAndRead('segment.bytes')), ['notice change-without-effect', 'notice config-changed']);
+});
+
+const pods = (hosts: number, requests: number) =>
+  range(hosts).map((host) =>
+    from(
+      'adminclient-1',
+      range(requests).map((round) => describe(round + host / 100, 'topic:orders', [])),
+      { client: `10.1.0.${host + 1}:40000` },
+    ),
+  );
+
+test('many hosts that share a client id and ask for all configs once each are no storm', async (t) => {
+  t.deepEqual(await verdictsOf(pods(100, 1)), []);
+});
+
+test('a storm from several hosts is not attributed to the first of them', async (t) => {
+  const [storm] = await findingsIn(pods(10, 10));
+  t.like(storm, { code: 'config-storm', clientId: 'adminclient-1', client: undefined, count: 100 });
+  t.regex(storm?.text ?? '', /10 hosts/);
+  t.notRegex(storm?.text ?? '', /10\.1\.0\.1/);
+});
+
+test('a finding names the principal that changed a config', async (t) => {
+  const cut = (await findingsIn('captures/incident-orders-retention.pcap.gz')).find(({ code }) => code === 'retention-cut');
+  t.regex(cut?.text ?? '', /^Client "terraform-provider" \(User:ops\) cut retention.ms of topic "orders" from 7 days to 1 hour\./);
+});
+
+test("a finding at a listener that is not advertised has the configs of that listener's broker", async (t) => {
+  const limit = (nodeId: number, value: string) => describe(1, `broker:${nodeId}`, [{ key: 'message.max.bytes', value, source: 4 }]);
+  const write = (at: number, errorCode: number) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } });
+  const nodes = metadata(0, [
+    [1, '10.0.0.1', 9092],
+    [2, '10.0.0.2', 9092],
+  ]);
+  const found = await findingsIn([
+    ops(nodes, limit(1, '900')),
+    from('ops', [limit(2, '20')], { server: '10.0.0.2:9092' }),
+    from('app', [write(2, 0), write(3, MESSAGE_TOO_LARGE)], { server: '10.0.0.2:9094' }),
+  ]);
+  t.regex(found.find(({ code }) => code === 'records-refused')?.text ?? '', /broker 2, message.max.bytes was 20 bytes/);
+});
