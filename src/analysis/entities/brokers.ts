@@ -40,6 +40,11 @@ export function brokerWithId(cluster: Cluster, nodeId: number, seenAt: Server): 
   return interned(nodes(cluster), `${nodeId} ${clusterId}`, () => ({ nodeId, clusterId, servers: [] }));
 }
 
+/** Whether a broker advertises this server, as opposed to one that only its work identifies. */
+export function isAdvertised({ brokers }: Cluster, server: Server): boolean {
+  return brokers.of(server).nodeId !== null;
+}
+
 /** How many brokers were advertised. */
 export const brokerCount = derived(({ brokers }) => brokers.count);
 

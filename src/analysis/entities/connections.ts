@@ -14,7 +14,7 @@ interface Endpoints {
   readonly stream?: number;
 }
 
-type Resolved<Facts extends Endpoints> = AtServer<Facts> & {
+export type Resolved<Facts extends Endpoints> = AtServer<Facts> & {
   /** The client's host: the source in the PROXY header where that is known, else the TCP peer's host. */
   readonly host: string;
 };
@@ -67,6 +67,11 @@ export function resolved<Facts extends Endpoints>(cluster: Cluster, facts: Facts
   const { client, server, stream } = facts;
   const sender = stream === undefined ? undefined : cluster.network.byStream.get(stream)?.client;
   return { ...facts, server: serverAt(cluster, server, stream), host: sender?.host ?? hostOf(client) };
+}
+
+/** Where the network path of a connection begins: at the proxy, if there is one. */
+export function peerHost({ client }: Pick<Endpoints, 'client'>): string {
+  return hostOf(client);
 }
 
 export function otherSide<Other>(side: Side | Other): Side | Other {

@@ -43,13 +43,17 @@ export const wouldShowClosing = derived((cluster) => tcpConnections(cluster).som
 
 const pathsByServer = derived((cluster) => indexed(pathFacts(cluster), ({ server }) => server));
 
+/** An extract lacks the ACKs, retransmissions and TTLs that show whose turn a wait was, and who sent a reset. */
+export function lacksTcpEvidence(cluster: Cluster, server: Server): boolean {
+  const paths = pathsByServer(cluster).get(server.address);
+  return paths?.every(({ toServer, toClient }) => !toServer.isSeen && !toClient.isSeen) === true;
+}
+
 /** A wait or a reset in words: `blamed` on the server if the capture would have shown a network fault, else only what was `seen`. */
 export function attributed(cluster: Cluster, server: Server, { blamed, seen }: Record<'blamed' | 'seen', Message>): Message {
-  // An extract lacks the ACKs, retransmissions and TTLs that show whose turn a wait was, and who sent a reset.
-  const isBlind = pathsByServer(cluster)
-    .get(server.address)
-    ?.every(({ toServer, toClient }) => !toServer.isSeen && !toClient.isSeen);
-  return isBlind ? message`${seen}: the capture lacks the TCP evidence to tell the broker from the network` : blamed;
+  return lacksTcpEvidence(cluster, server)
+    ? message`${seen}: the capture lacks the TCP evidence to tell the broker from the network`
+    : blamed;
 }
 
 /** The end of the captures, or of this server's if those of other hosts go on. */
