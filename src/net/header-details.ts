@@ -1,5 +1,5 @@
 /** Option kinds (RFC 9293, section 3.2; RFC 7323; RFC 2018). */
-const Kind = { end: 0, nop: 1, mss: 2, windowScale: 3, sack: 5, timestamps: 8 } as const;
+const Kind = { end: 0, nop: 1, mss: 2, windowScale: 3, sackPermitted: 4, sack: 5, timestamps: 8 } as const;
 /** NOP, NOP, timestamps: the options of nearly every segment (RFC 7323, appendix A). */
 const ALIGNED_TIMESTAMPS = 0x0101080a;
 /** RFC 7323, section 2.3. */
@@ -18,6 +18,8 @@ export class HeaderDetails {
   mss = 0;
   /** Of a SYN; -1 where absent. */
   windowScale = -1;
+  /** Of a SYN. */
+  permitsSack = false;
   /** Left and right edge of each SACK block: 40 bytes of options hold four. */
   readonly sacks = new Int32Array(8);
   sackEdges = 0;
@@ -26,6 +28,7 @@ export class HeaderDetails {
   readOptions(view: DataView, start: number, end: number): void {
     this.mss = 0;
     this.windowScale = -1;
+    this.permitsSack = false;
     this.sackEdges = 0;
     this.hasTimestamps = false;
     if (end - start === 12 && view.getInt32(start) === ALIGNED_TIMESTAMPS) this.#readTimestamps(view, start + 4);
@@ -43,6 +46,7 @@ export class HeaderDetails {
       if (kind === Kind.timestamps && length === 10) this.#readTimestamps(view, at + 2);
       else if (kind === Kind.mss && length === 4) this.mss = view.getUint16(at + 2);
       else if (kind === Kind.windowScale && length === 3) this.windowScale = Math.min(view.getUint8(at + 2), MAX_WINDOW_SCALE);
+      else if (kind === Kind.sackPermitted) this.permitsSack = true;
       at += length;
     }
   }

@@ -5,13 +5,14 @@ import { uint16 } from '../wire/bytes.ts';
 import { addressText } from './address.ts';
 import { ExportedPdus } from './exported-pdus.ts';
 import { Fragments } from './fragments.ts';
+import { readPacketTooBig } from './icmp.ts';
 import { authentication, destinationOptions, hopByHop, ip, ipv4, ipv6, ipv6Fragment, routing } from './ip.ts';
 import { Carried, Layer } from './layer.ts';
 import * as link from './link.ts';
 import { OtherTraffic } from './other-traffic.ts';
 import { PeeledSegment } from './peeled-segment.ts';
 import * as pseudo from './pseudo-headers.ts';
-import type { SegmentSink } from './segment.ts';
+import type { IcmpSink, SegmentSink } from './segment.ts';
 import * as tag from './tags.ts';
 import { tcp } from './tcp-header.ts';
 import * as tunnel from './tunnels.ts';
@@ -32,6 +33,8 @@ export interface DnsSink {
  * are reported.
  */
 export class PacketDecoder {
+  /** Set before the first packet by whoever judges the network. */
+  icmp: IcmpSink | null = null;
   readonly #sink: SegmentSink;
   readonly #diagnostics: DiagnosticSink;
   readonly #dns: DnsSink | null;
@@ -95,8 +98,16 @@ export class PacketDecoder {
 
   #withoutTcp(segment: PeeledSegment): void {
     this.#others?.count(segment);
-    const { bytes, start, end, carried } = segment;
-    if (this.#dns === null || carried !== Carried.udpPort || uint16(bytes, start) !== DNS_PORT) return;
+    if (segment.carried === Carried.udpPort) this.#readDns(segment);
+    else if (this.icmp !== null) {
+      const report = readPacketTooBig(segment);
+      if (report !== null) this.icmp.packetTooBig(report);
+    }
+  }
+
+  #readDns(segment: PeeledSegment): void {
+    const { bytes, start, end } = segment;
+    if (this.#dns === null || uint16(bytes, start) !== DNS_PORT) return;
     const host = addressText(segment.ipVersion, segment.destination0, segment.destination1, segment.destination2, segment.destination3);
     this.#dns.dnsResponse?.(bytes.subarray(start + UDP_HEADER_BYTES, end), host, segment.packet);
   }

@@ -62,6 +62,20 @@ export interface SegmentSink {
   segment(segment: Segment): void;
 }
 
+/** A router's report that it dropped a TCP segment which was too large for its next link. */
+export interface PacketTooBig {
+  /** The endpoints of the dropped segment. */
+  readonly source: string;
+  readonly destination: string;
+  readonly mtu: number;
+  /** Borrowed. */
+  readonly packet: PacketPosition;
+}
+
+export interface IcmpSink {
+  packetTooBig(report: PacketTooBig): void;
+}
+
 /** Largest window of TCP (RFC 7323, section 2.3): numbers further ahead belong to another connection, or to none. */
 export const MAX_WINDOW_BYTES = 1 << 30;
 /** The most that a client sends before the first answer, since windows aren't scaled yet (RFC 7323, section 2.2). */

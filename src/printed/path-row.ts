@@ -27,17 +27,21 @@ export interface PathRow {
   readonly resets: Count;
   /** The least round trip, both sides of the capture point together. */
   readonly rttMs: number | null;
+  /** The least MTU that routers reported by ICMP, in either direction; absent where none did. */
+  readonly pathMtu?: Count;
   readonly toServer: PathDirectionMembers;
   readonly toClient: PathDirectionMembers;
   /** What findings say of it. */
   readonly faults: readonly PathFaultKind[];
 }
 
-/** What went wrong on a network path. */
+/** What went wrong on a network path. `unacknowledged`: data was not acknowledged, and the capture leaves several causes or none. */
 export type PathFaultKind =
   | 'cut'
   | 'mtu'
   | 'idle-drop'
+  | 'accept-queue'
+  | 'unacknowledged'
   | 'idle-reset'
   | 'reset'
   | 'client-window'
@@ -46,10 +50,15 @@ export type PathFaultKind =
   | 'window'
   | 'nagle';
 
+/** The faults in which data was not acknowledged for seconds. */
+export const unacknowledgedKinds: readonly PathFaultKind[] = ['cut', 'mtu', 'idle-drop', 'accept-queue', 'unacknowledged'];
+
 export const faultNames: Record<PathFaultKind, string> = {
   cut: 'cut',
   mtu: 'MTU',
   'idle-drop': 'idle drop',
+  'accept-queue': 'accept queue',
+  unacknowledged: 'no ACK',
   'idle-reset': 'idle reset',
   reset: 'reset',
   'client-window': 'zero window',

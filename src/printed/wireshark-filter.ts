@@ -22,6 +22,12 @@ export function packetsFilter(numbers: readonly number[]): string {
   return `frame.number in {${ranges([...new Set(numbers)].sort((a, b) => a - b)).join(', ')}}`;
 }
 
+/** The packets of a client's connection from `first` to `last`, or to the end of the file. It names no address, so it needs no redaction. */
+export function portPacketsFilter(client: string, first: number, last: number | null): string {
+  const packets = last === null ? `>= ${first}` : last <= first ? `== ${first}` : `in {${first}..${last}}`;
+  return `tcp.port == ${portOf(client)} and frame.number ${packets}`;
+}
+
 function ranges(numbers: readonly number[]): string[] {
   const found: { first: number; last: number }[] = [];
   for (const number of numbers) {

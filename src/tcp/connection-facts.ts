@@ -3,6 +3,9 @@ import type { PacketPosition, PacketTime } from '../capture/packet.ts';
 /** A wait is a stall from here on: four retransmission timeouts in a row on Linux. */
 export const STALL_MILLIS = 3000;
 
+/** Smaller segments fit through any tunnel: IPv6 guarantees an MTU of 1280 (RFC 8200, section 5). */
+export const FULL_SIZE_BYTES = 1200;
+
 export type Side = 'client' | 'server';
 
 /** What was seen of a connection, whatever it speaks. */
@@ -31,7 +34,7 @@ export interface ConnectionFacts {
   readonly isReset: boolean;
   /** If its last segments with data are as small as a TLS alert, who sent the first of these. */
   readonly firstToAlert: Side | null;
-  /** Bytes of its gaps that the receiver lacked too: the network dropped them, not the capture. */
+  /** Bytes of its gaps that the network dropped, not the capture: the receiver lacked them too, or never acknowledged them during a cut. */
   readonly droppedBytes: number;
   /** It has a segment without data. An export of the packets that Wireshark displays as Kafka has none. */
   readonly hasBareSegment: boolean;
@@ -52,15 +55,38 @@ export interface Stall {
   readonly first: PacketPosition;
   /** The last packet that shows it. A stall that didn't recover may have lasted longer. */
   readonly last: PacketPosition;
-  /** Of a reset: how long data had been under way; 0 if none was. */
+  /** Up to `last`. Of a reset: how long data had been under way; 0 if none was. */
   readonly millis: number;
+  /** How long it can have gone on without showing: until the next retransmission or window probe was due, or the capture ended. */
+  readonly presumedMillis: number;
   readonly outcome: 'recovered' | 'closed' | 'open';
   readonly retransmissions: number;
   /** How long the capture had shown no packet of the connection before. */
   readonly idleMillis: number;
-  /** What the path delivered in that direction meanwhile. */
-  readonly passed: 'nothing' | 'smaller-segments' | 'other-connections';
+  /** Null unless it is `unacknowledged`. */
+  readonly evidence: StallEvidence | null;
   readonly ttls: readonly [ofReset: number, usual: number] | null;
+}
+
+/** What the capture shows about why data was not acknowledged. Sizes are bytes of payload on the wire. */
+export interface StallEvidence {
+  /** The smallest segment that was lost. */
+  readonly lostBytes: number;
+  /** The largest segment that arrived behind the lost one, by SACK or duplicate ACKs; 0 if none did. */
+  readonly sackedBytes: number;
+  /** The retransmission that ended the stall; 0 if none did. */
+  readonly repairBytes: number;
+  /** Null where the data was dropped before it reached the tap, which then can't count them. */
+  readonly failedRetransmissions: number | null;
+  /** What the path delivered in that direction during the fault, compared with the lost segment. */
+  readonly delivered: 'nothing' | 'smaller-segments' | 'equal-segments';
+  /** The receiver's host sent a packet during the fault, on any connection. */
+  readonly isReceiverHeard: boolean;
+  /** It was the client's first data, and nothing shows that the server completed the handshake. */
+  readonly isFirstData: boolean;
+  readonly repeatedSynAcks: number;
+  /** The MTU that a router reported for that direction of the path, after the stall had begun. */
+  readonly icmpMtu: number | null;
 }
 
 export type StallCore = Pick<Stall, 'kind' | 'first' | 'last' | 'millis' | 'outcome'> & Partial<Stall>;
@@ -78,13 +104,29 @@ export interface Episode {
   readonly chances: number;
   /** `loss`: segments lost. `window`: bytes sent. */
   readonly amount: number;
-  /** `loss`: events in which the receiver reported the hole. `window`: events that filled the receive window. */
+  /** `loss`: events in which the receiver reported the hole. `window`: events that filled a receive window of known scale. */
   readonly confirmed: number;
-  /** `loss`: segments that seemed lost, and arrived after their retransmission. */
-  readonly revoked: number;
+  /**
+   * Evidence against it. `loss`: segments that seemed lost, and arrived after their retransmission. `nagle`: events on connections that
+   * mostly send small segments without waiting. `window`: events that left much of a receive window of known scale unused.
+   */
+  readonly contradicted: number;
+  /** `loss`: flights that lost segments. One burst of loss may take many round trips to repair. */
+  readonly bursts: number;
+  /** Its first events, as evidence. */
+  readonly examples: readonly EpisodeEvent[];
   /** How long data was held, in all and at most. */
   readonly millis: number;
   readonly longestMillis: number;
+}
+
+/** One delay of an episode: from the packet that had to wait, or was waited for, to the packet that ended the wait. */
+export interface EpisodeEvent {
+  readonly stream: number;
+  readonly client: string;
+  readonly sender: Side;
+  readonly first: PacketPosition;
+  readonly last: PacketPosition;
 }
 
 /** Takes the bytes of one direction of a path as they pass. `at` is borrowed. */
@@ -108,6 +150,8 @@ export interface DirectionFacts {
   readonly ackMillis: number | null;
   /** That ACK carried no data, so the time includes no work of the application. */
   readonly isAckBare: boolean;
+  /** The least that routers reported by ICMP. */
+  readonly mtu: number | null;
   readonly meter: ByteMeter | null;
 }
 

@@ -2,6 +2,7 @@ import { bigEndian, type CapturedPacket, ethernet, Flag, ipv4, ipv6, pcapFile, t
 
 export interface ScriptOptions {
   readonly timestamps?: boolean;
+  /** If true, SYNs permit SACK too. */
   readonly sack?: boolean;
   readonly ipv6?: boolean;
   readonly snaplen?: number;
@@ -13,6 +14,8 @@ export interface ScriptOptions {
 
 /** Both wrap within the first kilobytes. */
 const ISN = { '>': 0x7fff_ff00, '<': 0xffff_ff00 };
+const ECE = 0x40;
+const ROUTER = 254;
 const FIRST_SECOND = 1_700_000_000;
 
 /**
@@ -20,7 +23,7 @@ const FIRST_SECOND = 1_700_000_000;
  *
  * Further words: flags in capitals, `unseen` (sent, but not captured), `back=N` (begins N bytes before the sender's next), `lacks=N`
  * (acknowledges all but N bytes), `sack=N` (the last N bytes), `echo=MILLIS` (else the peer's last data), `win=N`, `ttl=N`, and the
- * client's `host=N` and `port=N`.
+ * client's `host=N` and `port=N`, the server's host `to=N`, `mss=N` and `scale=N` of a SYN, and `icmp=MTU` (a router refuses the packet).
  */
 export function scriptedPackets(rows: readonly string[], options: ScriptOptions = {}): CapturedPacket[] {
   const ends = new Map<string, { next: number; sentAt: number; id: number }>();
@@ -30,6 +33,7 @@ export function scriptedPackets(rows: readonly string[], options: ScriptOptions 
     .flatMap(([time, from, size, ...words]) => {
       const value = (name: string, usual: number) => Number(words.find((word) => word.startsWith(`${name}=`))?.split('=')[1] ?? usual);
       const [millis, length, host, port] = [Number(time), Number(size), value('host', 9), value('port', 40_000)];
+      const server = value('to', 1);
       const endOf = (side: '>' | '<') => {
         const end = ends.get(`${host} ${port} ${side}`) ?? { next: ISN[side] + (port - 40_000) * 1e5 + (host - 9) * 7e6, sentAt: 0, id: 0 };
         ends.set(`${host} ${port} ${side}`, end);
@@ -37,7 +41,7 @@ export function scriptedPackets(rows: readonly string[], options: ScriptOptions 
       };
       const isClient = from === '>';
       const [me, peer] = [endOf(isClient ? '>' : '<'), endOf(isClient ? '<' : '>')];
-      const [syn = 0, fin = 0, rst = 0] = ['SYN', 'FIN', 'RST'].map((flag) => Number(words.includes(flag)));
+      const [syn = 0, fin = 0, rst = 0, ece = 0] = ['SYN', 'FIN', 'RST', 'ECE'].map((flag) => Number(words.includes(flag)));
       const seq = me.next - value('back', 0);
       me.next = Math.max(me.next, seq + length + syn + fin);
       if (length + syn > 0) me.sentAt = millis;
@@ -49,16 +53,23 @@ export function scriptedPackets(rows: readonly string[], options: ScriptOptions 
         destinationPort,
         seq: seq >>> 0,
         ack: (peer.next - value('lacks', 0)) >>> 0,
-        flags: syn * Flag.syn + fin * Flag.fin + rst * Flag.rst + Number(!(syn && isClient)) * Flag.ack,
+        flags: syn * Flag.syn + fin * Flag.fin + rst * Flag.rst + ece * ECE + Number(!(syn && isClient)) * Flag.ack,
         window: value('win', 60_000),
         options: [
-          ...option(syn > 0, [1, 3, 3, 0]),
+          ...option(syn > 0, [1, 3, 3, value('scale', 0)]),
+          ...option(value('mss', 0) > 0, [2, 4, ...bigEndian(value('mss', 0), 2)]),
+          ...option(syn > 0 && options.sack === true, [1, 1, 4, 2]),
           ...option(options.timestamps !== false, [1, 1, 8, 10], millis, value('echo', peer.sentAt)),
           ...option(sacked > 0, [1, 1, 5, 10], peer.next - sacked, peer.next),
         ],
       });
-      const bytes = ethernet(datagram(segment, inOrder(isClient, host, 1), me.id, value('ttl', 64), options));
-      return words.includes('unseen') ? [] : recorded(bytes, millis, options);
+      const hosts = inOrder(isClient, host, server);
+      const packet = datagram(segment, hosts, me.id, value('ttl', 64), options);
+      const mtu = value('icmp', 0);
+      return [
+        ...(words.includes('unseen') ? [] : recorded(ethernet(packet), millis, options)),
+        ...(mtu === 0 ? [] : recorded(ethernet(tooBig(packet, hosts[0], mtu, options)), millis + 0.01, options)),
+      ];
     });
 }
 
@@ -80,10 +91,28 @@ function option(isThere: boolean, head: readonly number[], ...values: readonly n
 }
 
 function datagram(segment: Uint8Array, hosts: readonly number[], id: number, ttl: number, options: ScriptOptions): Uint8Array {
-  const [source = '', destination = ''] = hosts.map((host) => (options.ipv6 ? `2001:db8::${host}` : `10.0.${host >> 8}.${host & 255}`));
+  const [source = '', destination = ''] = hosts.map((host) => addressOf(host, options));
   const bytes = options.ipv6 ? ipv6(segment, { source, destination }) : ipv4(segment, { source, destination, id });
   bytes[options.ipv6 ? 7 : 8] = ttl;
   return bytes;
+}
+
+function addressOf(host: number, options: ScriptOptions): string {
+  return options.ipv6 ? `2001:db8::${host}` : `10.0.${host >> 8}.${host & 255}`;
+}
+
+/** A router's answer, which quotes the IP header and eight bytes more: the least that RFC 792 asks for. */
+function tooBig(packet: Uint8Array, sender: number, mtu: number, options: ScriptOptions): Uint8Array {
+  const ends = { source: addressOf(ROUTER, options), destination: addressOf(sender, options) };
+  const message = Uint8Array.of(
+    ...(options.ipv6 ? [2, 0] : [3, 4]),
+    0,
+    0,
+    ...bigEndian(mtu, 4),
+    ...packet.subarray(0, options.ipv6 ? 48 : 28),
+  );
+  if (options.ipv6) return ipv6(message, { ...ends, nextHeader: 58 });
+  return ipv4(message, { ...ends, protocol: 1 });
 }
 
 function recorded(bytes: Uint8Array, millis: number, { copies = 1, clockMillis = 0 }: ScriptOptions): CapturedPacket[] {

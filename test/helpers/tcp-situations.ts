@@ -6,6 +6,8 @@ export const on = (words: string, rows: readonly string[]) => rows.map((row) => 
 export const exchange = (at: number) => [`${at} > 100`, `${at + 2} < 0`, `${at + 5} < 50`, `${at + 5.1} > 0`];
 export const exchanges = (count: number, from = 0, period = 50) => repeated(count, period, (at) => exchange(from + at));
 
+export const handshake = (at: number) => [`${at} > 0 SYN mss=1460`, `${at + 2} < 0 SYN mss=1460`, `${at + 2.1} > 0`];
+
 /** The first of four segments is lost, and repaired after `millis`. */
 export const lostSegment = (at: number, millis = 210) => [
   ...[0, 1, 2, 3].map((index) => `${at + index / 10} > 1000`),

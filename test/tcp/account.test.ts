@@ -4,7 +4,7 @@ import { type PathRow, summary } from '../../src/index.ts';
 import { pcapFile } from '../helpers/packets.ts';
 import { firstMistake } from '../helpers/record-schema.ts';
 import { repeated, type ScriptOptions, scripted, scriptedPackets } from '../helpers/tcp-script.ts';
-import { closedWindow, exchanges, lostSegment, needlessProbe, on, silence, timeouts } from '../helpers/tcp-situations.ts';
+import { closedWindow, exchanges, handshake, lostSegment, needlessProbe, on, silence, timeouts } from '../helpers/tcp-situations.ts';
 
 async function pathsOf(...captures: Uint8Array[]): Promise<PathRow[]> {
   return (await summary(captures)).filter((row) => row.type === 'path');
@@ -41,6 +41,26 @@ const losses: readonly (readonly [title: string, rows: readonly string[], lost: 
   ['a timeout whose timestamp is echoed', [...timeouts(1000, 1), '1202 < 0'], 1],
   ['a timeout after which the original is echoed', [...timeouts(1000, 1), '1202 < 0 echo=1000'], 0],
   ['one timeout without timestamps', [...timeouts(1000, 1), '1202 < 0'], 0, { timestamps: false }],
+  [
+    'one timeout without timestamps, from a receiver with SACK',
+    [...needlessProbe(500), ...timeouts(1000, 1), '1202 < 0'],
+    1,
+    { timestamps: false },
+  ],
+  [
+    'the same with a D-SACK behind the ACK',
+    [...needlessProbe(500), ...timeouts(1000, 1), '1202 < 0', '1203 < 0 sack=100'],
+    0,
+    { timestamps: false },
+  ],
+  ['the same with an ACK too early for the copy', [...needlessProbe(500), ...timeouts(1000, 1), '1200.2 < 0'], 0, { timestamps: false }],
+  [
+    'one timeout without timestamps, after a handshake that permits SACK',
+    on('port=40001', [...handshake(900), ...timeouts(1000, 1), '1202 < 0']),
+    1,
+    { timestamps: false, sack: true },
+  ],
+  ['duplicate ACKs with ECE', on('ECE', lostSegment(1000)), 1, { timestamps: false, sack: false }],
   ['an original that arrives after its retransmission', [...lostSegment(1000), '1220 < 0 sack=4000'], 0],
   ['an offloaded retransmission', [...timeouts(1000, 1, 4344), '1202 < 0'], 3],
   ['bytes that only the capture lacks', ['1000 > 100 unseen', '1001 > 100', '1003 < 0'], 0],
@@ -50,6 +70,44 @@ for (const [title, rows, lost, options] of losses) {
     t.like(await pathsOf(scripted([...exchanges(3), ...rows], options)), [{ toServer: { lost } }]);
   });
 }
+
+for (const ipv6 of [false, true]) {
+  for (const [from, back] of ['><', '<>']) {
+    test(`path MTU discovery is no loss and no fault: ${JSON.stringify({ ipv6, from })}`, async (t) => {
+      const discovery = (at: number) => [
+        `${at} ${from} 1428 icmp=1350`,
+        `${at + 3} ${from} 1278 back=1428`,
+        `${at + 3.1} ${from} 150 back=150`,
+        `${at + 5} ${back} 0`,
+      ];
+      const capture = scripted([...exchanges(3), ...repeated(6, 2000, (at) => discovery(1000 + at))], { ipv6 });
+      t.like(await pathsOf(capture), [{ pathMtu: 1350, toServer: { lost: 0 }, toClient: { lost: 0 }, faults: [] }]);
+    });
+  }
+}
+
+test('an ICMP message that is cut off or has an impossible MTU is ignored', async (t) => {
+  const rows = (mtu: number) => [...exchanges(3), `1000 > 1428 icmp=${mtu}`];
+  t.false('pathMtu' in ((await pathsOf(scripted(rows(67))))[0] as PathRow));
+  const packets = scriptedPackets(rows(1350));
+  const report = packets.pop() as (typeof packets)[number];
+  for (const length of [36, 42, 61, 65]) {
+    const [path] = await pathsOf(pcapFile([...packets, { ...report, bytes: report.bytes.subarray(0, length) }]));
+    t.false('pathMtu' in (path as PathRow));
+  }
+});
+
+test('bytes that were dropped during a cut are not missing from the capture', async (t) => {
+  const isIncomplete = async (rows: readonly string[]) =>
+    (await summary(scripted([...exchanges(3), ...on('port=40001', exchanges(3)), ...rows]))).some(
+      (row) => row.type === 'finding' && /never captured/.test(row.text),
+    );
+  // The client has given the connection up, so it answers with a reset.
+  const lostResponse = on('port=40001', ['1000 < 500 unseen', '9000 < 0 FIN', '9000.1 > 0 RST lacks=501']);
+  t.false(await isIncomplete([...lostResponse, ...timeouts(1000, 5)]));
+  t.true(await isIncomplete(lostResponse));
+  t.true(await isIncomplete([...on('port=40001', ['900 < 500 unseen', '901 > 0', '902 < 50', '903 > 0']), ...timeouts(1000, 5)]));
+});
 
 for (const clockMillis of [0, 1, 2000, -2000]) {
   test(`two taps ${clockMillis} ms apart count nothing twice`, async (t) => {

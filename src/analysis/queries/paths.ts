@@ -30,6 +30,7 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
   });
   for (const { path, kinds } of ranked) {
     const { host, server, clients, connections, resets, rttMillis, toServer, toClient } = path;
+    const mtus = [toServer, toClient].flatMap(({ mtu }) => mtu ?? []);
     yield {
       type: 'path',
       client: host,
@@ -38,6 +39,7 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
       connections,
       resets,
       rttMs: rttMillis === null ? null : Number(rttMillis.toFixed(3)),
+      ...(mtus.length > 0 && { pathMtu: Math.min(...mtus) }),
       toServer: members(toServer, toClient),
       toClient: members(toClient, toServer),
       faults: kinds,

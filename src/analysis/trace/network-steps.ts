@@ -1,12 +1,15 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { clauses, joined } from '../../describe/words.ts';
 import { STALL_LABEL } from '../../printed/step-words.ts';
-import { durationText, many } from '../../text/quantities.ts';
+import { portPacketsFilter } from '../../printed/wireshark-filter.ts';
+import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../tcp/connection-facts.ts';
+import { bytesText, durationText, many } from '../../text/quantities.ts';
 import type { TlsAlert } from '../../tls/tls-facts.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
 import { carriesKafka, isForKafka, isIgnored, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
-import { elapsed, inOrder } from '../instants.ts';
+import { elapsed, inOrder, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { isUnconfirmed, type PathEpisode, pathFaults } from '../rules/network/shared/path-faults.ts';
 import { stalls } from '../rules/network/shared/paths.ts';
 import { connectionsText } from './connection-steps.ts';
 import { type Entry, type Folding, foldings, happeningEntry } from './step.ts';
@@ -20,9 +23,10 @@ const BRIEF_MILLIS = 2000;
 
 type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
 
-/** What only headers show, in order of time: stalls, TLS alerts, and the connections without a readable request. */
+/** What only headers show, in order of time: stalls, episodes of delays, TLS alerts, and the connections without a readable request. */
 export function networkEntries(
   cluster: Cluster,
+  packets: PacketNames,
   alerts: Iterable<Ends & { alert: TlsAlert }>,
   isRead: (stream: number) => boolean,
 ): NetworkEntry[] {
@@ -43,10 +47,42 @@ export function networkEntries(
       // Stalls of the same number of whole seconds fold into one step.
       const foldedText = stallText(stall, `at least ${durationText(Math.floor(stall.millis / 1000) * 1000)}`);
       const exactText = stallText(stall, `${stall.outcome === 'recovered' ? '' : 'at least '}${durationText(stall.millis)}`);
-      const text = (count: number) => (count === 1 ? exactText : times(foldedText, count));
+      const where = wireshark(packets, stall);
+      const text = (count: number) => (count === 1 ? `${exactText}; ${where}` : `${times(foldedText, count)}; the first in ${where}`);
       return { ...entry(stall, folding, stall.first, stall.last, text), key: `${stall.outcome === 'recovered'} ${foldedText}` };
     }),
+    ...pathFaults(cluster).flatMap(({ episodes }) => episodes.flatMap((episode) => episodeEntries(packets, episode))),
   ]);
+}
+
+/** One step for the whole episode, and one for each of its first events. */
+function episodeEntries(packets: PacketNames, episode: PathEpisode): NetworkEntry[] {
+  const { kind, first, last, examples } = episode;
+  const step = (event: Ends, from: PacketPosition, to: PacketPosition, text: string) => entry(event, foldings.fault, from, to, () => text);
+  return [
+    ...examples.slice(0, 1).map((event) => step(event, first, last, episodeText(episode))),
+    ...examples.map((event) => step(event, event.first, event.last, `${eventText(kind, event)}; ${wireshark(packets, event)}`)),
+  ];
+}
+
+function episodeText({ kind, sender, events, amount, chances, longestMillis }: Episode): string {
+  const longest = durationText(longestMillis);
+  if (kind === 'loss')
+    return `packet loss on the path: ${amount} of ${many(chances, 'segment')}, repaired within ${longest}; Wireshark: tcp.analysis.retransmission`;
+  if (kind === 'nagle') return `Nagle's algorithm: the ${sender} waited ${many(events, 'time')} for a delayed ACK, up to ${longest}`;
+  return `limited window: the ${sender} sent about ${bytesText(Math.round(amount / events))} in each of ${many(events, 'round trip')}`;
+}
+
+function eventText(kind: Episode['kind'], { sender, first, last }: EpisodeEvent): string {
+  const time = durationText(elapsed(first, last));
+  if (kind === 'loss') return `data of the ${sender} was lost, and its retransmission was acknowledged after ${time}`;
+  return kind === 'nagle' ? `the ${sender} held a small write back for ${time}` : `the ${sender} sent one flight in ${time}`;
+}
+
+/** The display filter for some packets of a connection. Wireshark numbers the packets of each file separately. */
+function wireshark(packets: PacketNames, { client, first, last }: Pick<Stall, 'client' | 'first' | 'last'>): string {
+  const file = packets.captureOf(first) === null ? '' : `, capture ${first.capture + 1}`;
+  return `Wireshark${file}: ${portPacketsFilter(client, first.number, first.capture === last.capture ? last.number : null)}`;
 }
 
 function entry(
@@ -87,14 +123,29 @@ function unreadEntries(facts: Connection): NetworkEntry[] {
   return entries;
 }
 
-function stallText({ kind, sender, retransmissions, passed, ttls }: Stall, time: string): string {
+function stallText(stall: Stall, time: string): string {
+  const { kind, sender, retransmissions, evidence, ttls } = stall;
   if (kind === 'foreign-reset')
     return `the ${sender} got a reset from something in between${ttls ? ` (TTL ${ttls[0]}, not ${ttls[1]})` : ''}`;
   if (kind === 'zero-window') return `${STALL_LABEL} the ${otherSide(sender)} did not read for ${time} (zero window)`;
   if (kind === 'unanswered') return `the server acknowledged data, and sent none for ${time}`;
   return clauses(
-    `network ${STALL_LABEL} the ${sender}'s data was not acknowledged for ${time}`,
+    isUnconfirmed(stall)
+      ? `network ${STALL_LABEL} data of the ${sender} was lost, and the capture has no retransmission`
+      : `network ${STALL_LABEL} the ${sender}'s data was not acknowledged for ${time}`,
     retransmissions > 0 && many(retransmissions, 'retransmission'),
-    passed === 'smaller-segments' && 'smaller segments passed',
+    ...(evidence === null ? [] : evidenceTexts(evidence)),
   );
+}
+
+function evidenceTexts({ lostBytes, sackedBytes, repairBytes, delivered, repeatedSynAcks, icmpMtu }: StallEvidence): (string | false)[] {
+  const isFullSize = lostBytes >= FULL_SIZE_BYTES;
+  return [
+    isFullSize && `segments of ${lostBytes} bytes were lost`,
+    isFullSize && sackedBytes > 1 && `a later one of ${sackedBytes} bytes arrived`,
+    isFullSize && repairBytes > 0 && repairBytes < lostBytes && `a retransmission of ${repairBytes} bytes arrived`,
+    delivered === 'smaller-segments' && 'smaller segments passed',
+    repeatedSynAcks > 0 && 'the server repeated its SYN-ACK',
+    icmpMtu !== null && `ICMP reported an MTU of ${icmpMtu}`,
+  ];
 }

@@ -62,7 +62,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     // The describer has put in the pseudonyms.
     return withMessages(row, { text: plain(text) });
   };
-  return [...tracer.clients.values(), ...networkClients(tracer, cluster)]
+  return [...tracer.clients.values(), ...networkClients(tracer, cluster, packets)]
     .flatMap((client) => client.folder.steps.map((step) => ({ client, step })))
     .sort((one, other) => compareTimes(one.step.first, other.step.first))
     .map(({ client, step }) => rowOf(client, step));
@@ -88,12 +88,13 @@ function kindOf(
 }
 
 /** A filter that needs requests to judge by keeps the faults of the clients that it chose, and of their hosts. */
-function networkClients(tracer: Tracer, cluster: Cluster): Iterable<Client> {
+function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames): Iterable<Client> {
   const { clientByStream, stoppedAt, scope } = tracer;
   const chosenHosts = new Set([...tracer.clients.values()].flatMap(({ host, folder }) => (folder.steps.length > 0 ? host : [])));
   const clients = new Map<TracedClient | string, Client>();
   for (const entry of networkEntries(
     cluster,
+    packets,
     Array.from(tracer.alerts.values(), (each) => resolved(cluster, each)),
     (stream) => clientByStream[stream] !== undefined || cluster.network.forwarded.has(stream),
   )) {

@@ -1,5 +1,5 @@
 import { sumOf } from '../../printed/grouped.ts';
-import { faultNames, type PathRow } from '../../printed/path-row.ts';
+import { faultNames, type PathRow, unacknowledgedKinds } from '../../printed/path-row.ts';
 import { bytesText, countText, many, millisText } from '../../text/quantities.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
@@ -25,7 +25,9 @@ export function networkLine(all: readonly PathRow[], cells: Cells): Cell[] {
   const lost = sumOf(rows, (row) => both(row, 'lost'));
   const segments = sumOf(rows, (row) => both(row, 'segments'));
   const loss = lost === 0 ? 'no loss seen' : `${countText(lost)} of ${many(segments, 'segment')} lost`;
-  return [cells.plain(`Network: ${many(rows.length, 'path')}, ${range && `round trip ${range}, `}${loss}`)];
+  const [mtu] = rows.flatMap(({ pathMtu }) => pathMtu ?? []).sort((one, other) => one - other);
+  const leastMtu = mtu === undefined ? '' : `, path MTU ${mtu} by ICMP`;
+  return [cells.plain(`Network: ${many(rows.length, 'path')}, ${range && `round trip ${range}, `}${loss}${leastMtu}`)];
 }
 
 export function pathTable(rows: readonly PathRow[], cells: Cells): Table {
@@ -45,6 +47,7 @@ export function pathTable(rows: readonly PathRow[], cells: Cells): Table {
         heading: 'fault',
         cell: ({ faults }) => (faults.length === 0 ? null : cells.bad(faults.map((kind) => faultNames[kind]).join(', '))),
       },
+      { heading: 'MTU', isNumber: true, cell: ({ pathMtu }) => (pathMtu === undefined ? null : cells.plain(String(pathMtu))) },
       { heading: 'bytes', isNumber: true, cell: (row) => cells.plain(bytesText(both(row, 'bytes'))) },
       { heading: 'over time', isExtra: hasFaults, cell: (row) => cells.good(sparkline(overTime(row))) },
       { heading: 'client ids', isExtra: true, cell: ({ clientIds }) => clientIds && cells.muted(idsText(clientIds)) },
@@ -59,7 +62,7 @@ export function pathTable(rows: readonly PathRow[], cells: Cells): Table {
 function lossCell(row: PathRow, cells: Cells): Cell {
   const lost = both(row, 'lost');
   // Loss is counted as it is repaired.
-  const isUnrepaired = row.faults.some((kind) => kind === 'cut' || kind === 'mtu' || kind === 'idle-drop');
+  const isUnrepaired = row.faults.some((kind) => unacknowledgedKinds.includes(kind));
   if (lost === 0) return cells.muted(isJudged(row) && !isUnrepaired ? '0' : '?');
   const percent = Math.floor((1000 * lost) / both(row, 'segments')) / 10;
   return cells.notable(percent === 0 ? '<0.1 %' : `${percent} %`);

@@ -1,8 +1,13 @@
 import { assignPosition, copyPosition, nanosBetween, noPosition, type PacketPosition } from '../../capture/packet.ts';
-import type { ByteMeter, DirectionFacts, Episode, PathFacts, Side, Travel } from '../connection-facts.ts';
+import type { ByteMeter, DirectionFacts, Episode, EpisodeEvent, PathFacts, Side, Travel } from '../connection-facts.ts';
+import { Watchers } from './watchers.ts';
 
 /** Ethernet's, for connections whose SYN wasn't captured. */
 const DEFAULT_MSS = 1460;
+/** RFC 9293, section 3.7.1. */
+export const MIN_MSS = 536;
+/** The timestamps option, which the MSS does not allow for (RFC 6691). */
+const OPTION_BYTES = 12;
 /** The least of fewer samples may be a delayed ACK's. */
 export const MIN_RTT_SAMPLES = 3;
 /** An episode is over after so long without an event. */
@@ -10,7 +15,13 @@ const EPISODE_GAP_NANOS = 30e9;
 /** Fewer events happen on any network. */
 const MIN_EPISODE_EVENTS = 5;
 
-export type OpenEpisode = { -readonly [Key in keyof Episode]: Episode[Key] } & { readonly view: PathView; readonly chancesBefore: number };
+/** Enough to show the pattern, and to look it up in Wireshark. */
+const EXAMPLES = 3;
+
+export type OpenEpisode = { -readonly [Key in keyof Episode]: Episode[Key] } & { readonly view: PathView; chancesBefore: number };
+
+/** The recoveries that wait for a packet from each end's host. */
+export type HostWatchers = Readonly<Record<Side, Watchers>>;
 
 /** When a server last sent data to anybody. */
 export class Listener {
@@ -31,6 +42,9 @@ export class DirectionSums {
   zeroWindows = 0;
   delayedAcks = 0;
   mss = DEFAULT_MSS;
+  isMssKnown = false;
+  /** The receiver uses SACK, by its SYN or by its ACKs. */
+  hasSack = false;
   /** See {@link DirectionFacts}. */
   ackMillis = Number.POSITIVE_INFINITY;
   isAckBare = false;
@@ -38,13 +52,16 @@ export class DirectionSums {
   /** A router's capture has each packet with two TTLs. */
   minTtl = 255;
   maxTtl = 0;
-  /** The size of the latest segment that timed out, and when a smaller one and one as large were last acknowledged. */
-  stuckBytes = 0;
-  smallerDeliveredAt = Number.NEGATIVE_INFINITY;
-  equalDeliveredAt = Number.NEGATIVE_INFINITY;
+  /** The recoveries that wait to learn what this direction delivers. */
+  readonly watchers = new Watchers();
 
   constructor(sender: Side) {
     this.sender = sender;
+  }
+
+  /** The payload of a full-size segment, at least. */
+  get fullSegmentBytes(): number {
+    return this.mss - OPTION_BYTES;
   }
 
   /** With offloads, a captured segment is many on the wire. */
@@ -55,12 +72,15 @@ export class DirectionSums {
 
 /** What the parts of a `Sender` read of it. */
 export interface SenderState {
+  readonly connection: Pick<EpisodeEvent, 'stream' | 'client'>;
   readonly view: PathView;
   readonly sums: DirectionSums;
   readonly peer: SenderState;
   readonly next: number;
   readonly sentAt: number;
-  readonly windowBytes: number;
+  /** Its receive window as the header has it, and what to multiply that by: NaN without the handshake. */
+  readonly window: number;
+  readonly windowFactor: number;
 }
 
 /** A path as one tap saw it. Two taps never share sums: the second sight of a segment would look like a retransmission. */
@@ -85,13 +105,29 @@ export class PathView {
   }
 
   /** Adds an event that held data up from `first` to `last` to the current episode of its kind. `chances` is a running count. */
-  note(kind: Episode['kind'], sender: Side | null, first: PacketPosition, last: PacketPosition, chances: number): OpenEpisode {
+  note(
+    kind: Episode['kind'],
+    { sums, connection }: SenderState,
+    first: PacketPosition,
+    last: PacketPosition,
+    chances: number,
+  ): OpenEpisode {
+    const sender = kind === 'loss' ? null : sums.sender;
     this.#episodes ??= new Map();
     const key = `${kind} ${sender}`;
     let episode = this.#episodes.get(key);
     if (episode === undefined || nanosBetween(episode.last, first) > EPISODE_GAP_NANOS) {
-      const sums = { events: 0, chances: 0, amount: 0, confirmed: 0, revoked: 0, millis: 0, longestMillis: 0 };
-      episode = { kind, sender, first: copyPosition(first), last: noPosition(), view: this, chancesBefore: chances - 1, ...sums };
+      const counts = { events: 0, chances: 0, amount: 0, confirmed: 0, contradicted: 0, bursts: 0, millis: 0, longestMillis: 0 };
+      episode = {
+        kind,
+        sender,
+        first: copyPosition(first),
+        last: noPosition(),
+        examples: [],
+        view: this,
+        chancesBefore: chances - 1,
+        ...counts,
+      };
       this.#episodes.set(key, episode);
     }
     const millis = nanosBetween(first, last) / 1e6 || 0;
@@ -99,6 +135,13 @@ export class PathView {
     episode.chances = chances - episode.chancesBefore;
     episode.millis += millis;
     episode.longestMillis = Math.max(episode.longestMillis, millis);
+    if (episode.events < EXAMPLES) {
+      const { stream, client } = connection;
+      episode.examples = [
+        ...episode.examples,
+        { stream, client, sender: sums.sender, first: copyPosition(first), last: copyPosition(last) },
+      ];
+    }
     this.events++;
     if (++episode.events === MIN_EPISODE_EVENTS) this.path.keep(episode);
     return episode;
@@ -111,6 +154,9 @@ export class Path implements Travel {
   readonly client: string;
   readonly server: string;
   readonly listener: Listener;
+  readonly hosts: HostWatchers;
+  /** By sender: the least MTU that routers reported by ICMP, and their latest report. */
+  readonly tooBig: Record<Side, { readonly mtu: number; readonly last: PacketPosition } | null> = { client: null, server: null };
   readonly keep: (episode: OpenEpisode) => void;
   connections = 0;
   resets = 0;
@@ -123,10 +169,11 @@ export class Path implements Travel {
   /** By tap. */
   readonly #views = new Map<number, PathView>();
 
-  constructor(client: string, server: string, listener: Listener, keep: Path['keep']) {
+  constructor(client: string, server: string, listener: Listener, hosts: HostWatchers, keep: Path['keep']) {
     this.client = client;
     this.server = server;
     this.listener = listener;
+    this.hosts = hosts;
     this.keep = keep;
   }
 
@@ -146,6 +193,10 @@ export class Path implements Travel {
     this.betweenTapsMillis = Math.max(0, towardsServer * ofClient) - Math.max(0, towardsServer * ofServer);
   }
 
+  packetTooBig(sender: Side, mtu: number, packet: PacketPosition): void {
+    this.tooBig[sender] = { mtu: Math.min(mtu, this.tooBig[sender]?.mtu ?? mtu), last: copyPosition(packet) };
+  }
+
   viewAt(tap: number): PathView {
     const view = this.#views.get(tap) ?? new PathView(this);
     this.#views.set(tap, view);
@@ -157,7 +208,7 @@ export class Path implements Travel {
     const views = [...this.#views].sort(([one], [other]) => one - other).map(([, view]) => view);
     const [best = new PathView(this)] = views.sort((one, other) => other.events - one.events || other.segments - one.segments);
     const direction = (name: 'toServer' | 'toClient', index: 0 | 1): DirectionFacts => {
-      const { lost, spurious, samples, ackMillis, isAckBare } = best[name];
+      const { sender, lost, spurious, samples, ackMillis, isAckBare } = best[name];
       const most = (count: 'segments' | 'zeroWindows') => Math.max(0, ...views.map((view) => view[name][count]));
       const counts = {
         isSeen: best[name].maxTtl > 0,
@@ -166,6 +217,7 @@ export class Path implements Travel {
         zeroWindows: most('zeroWindows'),
         lost,
         spurious,
+        mtu: this.tooBig[sender]?.mtu ?? null,
       };
       return { ...counts, ackMillis: samples >= MIN_RTT_SAMPLES ? ackMillis : null, isAckBare, meter: this.meters?.[index] ?? null };
     };

@@ -1,82 +1,174 @@
-import { assignPosition, copyPosition, type PacketPosition } from '../../capture/packet.ts';
+import { assignPosition, copyPosition, nanosBetween, type PacketPosition } from '../../capture/packet.ts';
 import type { Segment } from '../../net/segment.ts';
-import { STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
-import type { DirectionSums } from './path.ts';
+import { FULL_SIZE_BYTES, STALL_MILLIS, type Stall, type StallCore, type StallEvidence } from '../connection-facts.ts';
+import { seqGt } from '../seq.ts';
+import type { SenderState } from './path.ts';
 import type { Tap } from './tap.ts';
+import type { Watcher } from './watchers.ts';
 
-/** Smaller segments fit through any tunnel: IPv6 guarantees an MTU of 1280 (RFC 8200, section 5). */
-const FULL_SIZE_BYTES = 1200;
-/** What was in flight when a path broke may be acknowledged for so long. */
-const IN_FLIGHT_MILLIS = 200;
+/** An ACK may be delayed for so long (`TCP_DELACK_MAX` on Linux). */
+const DELAYED_ACK_MILLIS = 200;
 /** So many timeouts in a row are no chance, even in a capture that has no ACKs. */
 export const HOPELESS_RETRANSMISSIONS = 3;
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** How the wait for a byte began. */
+export interface WaitStart {
+  readonly first: PacketPosition;
+  readonly since: number;
+  readonly idleMillis: number;
+  /** The size of the segment with that byte; 0 if it didn't pass the tap. */
+  readonly segmentBytes: number;
+  /** The server has acknowledged nothing but the SYN. */
+  readonly isFirstData: boolean;
+}
 
 /**
  * The wait for a sender's oldest unacknowledged byte, once an endpoint has complained by a retransmission or by reporting a hole.
- * A missing ACK alone proves nothing: the capture may lack it.
+ * A missing ACK alone proves nothing: the capture may lack it. Collects the evidence on why the byte did not arrive.
  */
-export class Recovery {
+export class Recovery implements Watcher {
   readonly first: PacketPosition;
   readonly since: number;
   /** Of the oldest byte. */
   retransmissions = 0;
   /** When the receiver first reported the hole. */
   holeAt: number | null = null;
-  readonly #idleMillis: number;
+  /** SYN-ACKs that the receiver sent during the wait. */
+  synAcks = 0;
+  readonly #start: WaitStart;
+  readonly #sender: SenderState;
+  readonly #tap: Tap;
+  /** Packets that were under way when the wait began have arrived by then. Only later ones tell how the path is now. */
+  readonly #settledAt: number;
   /** The latest complaint. */
   readonly #last: PacketPosition;
   #lastAt: number;
-  #bytes = 0;
-  /** What the path had delivered by the latest retransmission, and by the latest that is known to have failed. */
-  #deliveredMeanwhile: Stall['passed'] = 'nothing';
-  #deliveredBefore: Stall['passed'] = 'nothing';
+  #holeBytes = 0;
+  #sackedBytes = 0;
+  #sackedUntil: number | null = null;
+  /** The latest retransmission, and of those before it the smallest size and the latest time. */
+  #latest = { bytes: 0, at: 0 };
+  #failed = { bytes: Number.POSITIVE_INFINITY, at: 0 };
+  /** When the path first delivered a segment, and one as large as the lost one; when the receiver's host first sent a packet. */
+  #anyDeliveredAt = NEVER;
+  #largeDeliveredAt = NEVER;
+  #receiverHeardAt = NEVER;
 
-  constructor(first: PacketPosition, since: number, idleMillis: number) {
-    this.first = copyPosition(first);
-    this.since = since;
-    this.#idleMillis = idleMillis;
-    this.#last = copyPosition(first);
-    this.#lastAt = since;
+  constructor(start: WaitStart, sender: SenderState, tap: Tap) {
+    this.first = copyPosition(start.first);
+    this.since = start.since;
+    this.#start = start;
+    this.#sender = sender;
+    this.#tap = tap;
+    this.#last = copyPosition(start.first);
+    this.#lastAt = start.since;
+    const { rttMillis } = sender.view;
+    this.#settledAt = start.since + DELAYED_ACK_MILLIS + (Number.isFinite(rttMillis) ? 2 * rttMillis : 0);
   }
 
-  retransmitted({ packet, payloadLength }: Segment, sums: DirectionSums, { now }: Tap): void {
+  retransmitted({ packet, payloadLength }: Segment): void {
+    this.#failed = this.#withLatestFailed;
     this.retransmissions++;
-    this.#complained(packet, payloadLength, now);
-    sums.stuckBytes = Math.max(FULL_SIZE_BYTES, payloadLength);
-    const from = this.since + IN_FLIGHT_MILLIS;
-    const onlySmaller = payloadLength >= FULL_SIZE_BYTES ? 'smaller-segments' : 'other-connections';
-    this.#deliveredBefore = this.#deliveredMeanwhile;
-    this.#deliveredMeanwhile =
-      sums.equalDeliveredAt > from ? 'other-connections' : sums.smallerDeliveredAt > from ? onlySmaller : 'nothing';
+    this.#latest = { bytes: payloadLength, at: this.#tap.now };
+    this.#complained(packet);
   }
 
-  holeReported({ packet }: Segment, bytes: number, { now }: Tap): void {
-    this.holeAt ??= now;
-    this.#complained(packet, bytes, now);
+  /** The receiver lacks `holeBytes`, 0 if it doesn't say how many, and got a segment of `arrivedBytes` behind them. */
+  holeReported({ packet }: Segment, holeBytes: number, arrivedBytes: number): void {
+    this.holeAt ??= this.#tap.now;
+    this.#holeBytes ||= holeBytes;
+    // At least a FIN arrived.
+    this.#sackedBytes = Math.max(this.#sackedBytes, arrivedBytes, 1);
+    this.#complained(packet);
   }
 
-  #complained(packet: PacketPosition, bytes: number, now: number): void {
+  /** A SACK block ends at `seq`. If that is further than before, the path still delivers. */
+  sackedUntil(seq: number): void {
+    const isFurther = this.#sackedUntil !== null && seqGt(seq, this.#sackedUntil);
+    if (isFurther) this.pathDelivered(0);
+    if (isFurther || this.#sackedUntil === null) this.#sackedUntil = seq;
+  }
+
+  pathDelivered(bytes: number): boolean {
+    const { now } = this.#tap;
+    if (now <= this.#settledAt) return false;
+    this.#anyDeliveredAt = Math.min(this.#anyDeliveredAt, now);
+    if (bytes >= this.#lostBytes(this.#withLatestFailed.bytes)) this.#largeDeliveredAt = now;
+    return this.#largeDeliveredAt !== NEVER;
+  }
+
+  receiverHeard(tap: Tap): boolean {
+    if (tap === this.#tap && tap.now > this.#settledAt) this.#receiverHeardAt = tap.now;
+    return this.#receiverHeardAt !== NEVER;
+  }
+
+  #complained(packet: PacketPosition): void {
     assignPosition(this.#last, packet);
-    this.#lastAt = now;
-    this.#bytes = bytes;
+    this.#lastAt = this.#tap.now;
   }
 
-  /** Null unless the complaints prove a long wait. `end` is the ACK or the reset. */
-  stall(outcome: Stall['outcome'], end: PacketPosition | null, now: number): StallCore | null {
-    const { first, retransmissions, holeAt } = this;
-    const proven = this.#lastAt - this.since;
+  get #withLatestFailed(): { bytes: number; at: number } {
+    return this.retransmissions === 0 ? this.#failed : { bytes: Math.min(this.#failed.bytes, this.#latest.bytes), at: this.#latest.at };
+  }
+
+  /** The smallest segment that was lost, given the smallest retransmission that was. */
+  #lostBytes(failedBytes: number): number {
+    const { mss, fullSegmentBytes, isMssKnown } = this.#sender.sums;
+    const bytes = Math.min(failedBytes, this.#start.segmentBytes || this.#holeBytes || Number.POSITIVE_INFINITY);
+    if (Number.isFinite(failedBytes)) return isMssKnown ? Math.min(bytes, fullSegmentBytes) : bytes;
+    if (!Number.isFinite(bytes)) return fullSegmentBytes;
+    // A hole or an offloaded segment is several segments on the wire. One that arrived and divides it evenly has their size.
+    const arrived = [this.#sackedBytes, this.#latest.bytes].find((size) => size >= FULL_SIZE_BYTES && bytes % size === 0);
+    return Math.min(arrived ?? Math.floor(bytes / Math.ceil(bytes / mss)), fullSegmentBytes);
+  }
+
+  /** Null unless the complaints show a long wait. `end` is the ACK or the reset. */
+  stall(outcome: Stall['outcome'], end: PacketPosition | null): StallCore | null {
+    const { first, since, retransmissions, holeAt } = this;
     const isRecovered = outcome === 'recovered';
-    // Behind the fault no retransmission shows. Before it, the next would have come within twice the time (RFC 6298, rule 5.5).
-    const millis = Math.min(now - this.since, retransmissions === 0 && !isRecovered ? Number.POSITIVE_INFINITY : 2 * proven);
-    const isHoleLasting = holeAt !== null && this.since + millis - holeAt >= STALL_MILLIS;
+    const proven = this.#lastAt - since;
+    const untilEnd = end === null ? this.#tap.now - since : nanosBetween(first, end) / 1e6;
+    // Beyond the fault no retransmission shows. Before it, the next would have come within twice the time (RFC 6298, rule 5.5).
+    const presumedMillis = retransmissions === 0 && !isRecovered ? untilEnd : Math.min(untilEnd, 2 * proven);
+    const isHoleLasting = holeAt !== null && since + presumedMillis - holeAt >= STALL_MILLIS;
     const isHopeless = !isRecovered && retransmissions >= HOPELESS_RETRANSMISSIONS && proven >= STALL_MILLIS / 3;
-    if (!(isHopeless || isHoleLasting || (retransmissions > 1 && millis >= STALL_MILLIS))) return null;
-    const hasLastFailed = outcome === 'open' && now - this.#lastAt > IN_FLIGHT_MILLIS;
-    const elsewhere = hasLastFailed ? this.#deliveredMeanwhile : this.#deliveredBefore;
-    const passed = isHoleLasting && this.#bytes >= FULL_SIZE_BYTES ? 'smaller-segments' : elsewhere;
-    const last = copyPosition(end !== null && millis === now - this.since ? end : this.#last);
-    // A connection that delivered later bytes was not forgotten.
-    const idleMillis = holeAt === null ? this.#idleMillis : 0;
-    return { kind: 'unacknowledged', first, last, millis, outcome, retransmissions, idleMillis, passed };
+    if (!(isHopeless || isHoleLasting || (retransmissions > 1 && presumedMillis >= STALL_MILLIS))) return null;
+    const reachesEnd = end !== null && presumedMillis === untilEnd;
+    return {
+      kind: 'unacknowledged',
+      first,
+      last: copyPosition(reachesEnd ? end : this.#last),
+      millis: reachesEnd ? untilEnd : proven,
+      presumedMillis,
+      outcome,
+      retransmissions,
+      // A connection that delivered later bytes was not forgotten.
+      idleMillis: holeAt === null ? this.#start.idleMillis : 0,
+      evidence: this.#evidence(isRecovered, since + untilEnd),
+    };
+  }
+
+  #evidence(isRecovered: boolean, endedAt: number): StallEvidence {
+    const { retransmissions, since, holeAt } = this;
+    const hasLatestFailed = retransmissions > 0 && !isRecovered && endedAt - this.#latest.at > this.#settledAt - since;
+    const failed = hasLatestFailed ? this.#withLatestFailed : this.#failed;
+    const failures = Math.max(0, hasLatestFailed ? retransmissions : retransmissions - 1);
+    // The fault lasted at least until the last failure. Where none shows, backoff may have doubled a wait that has ended.
+    const faultUntil = failures > 0 ? failed.at : isRecovered ? (since + endedAt) / 2 : endedAt;
+    const lostBytes = this.#lostBytes(failed.bytes);
+    const isSmaller = lostBytes >= FULL_SIZE_BYTES && this.#largeDeliveredAt > faultUntil;
+    const report = this.#sender.view.path.tooBig[this.#sender.sums.sender];
+    return {
+      lostBytes,
+      sackedBytes: this.#sackedBytes,
+      repairBytes: isRecovered ? this.#latest.bytes : 0,
+      failedRetransmissions: failures === 0 && this.#start.segmentBytes === 0 ? null : failures,
+      delivered: this.#anyDeliveredAt > faultUntil ? 'nothing' : isSmaller ? 'smaller-segments' : 'equal-segments',
+      isReceiverHeard: this.#receiverHeardAt <= faultUntil,
+      isFirstData: this.#start.isFirstData && holeAt === null,
+      repeatedSynAcks: this.synAcks,
+      icmpMtu: report !== null && nanosBetween(this.first, report.last) >= 0 ? report.mtu : null,
+    };
   }
 }

@@ -1,14 +1,28 @@
+import { nanosBetween } from '../../capture/packet.ts';
 import { MAX_WINDOW_BYTES, type Segment } from '../../net/segment.ts';
 import { STALL_MILLIS } from '../connection-facts.ts';
-import { seqAdd, seqDiff, seqGt, seqLt } from '../seq.ts';
-import type { OpenEpisode, SenderState } from './path.ts';
+import { seqAdd, seqDiff, seqGe, seqGt, seqLt } from '../seq.ts';
+import { type DirectionSums, MIN_MSS, type OpenEpisode, type SenderState } from './path.ts';
 import type { Recovery } from './recovery.ts';
 import type { Tap } from './tap.ts';
 
 /** Older ones are forgotten: loss is a lower bound. */
 const REMEMBERED = 64;
 
+/** A sender answers an ICMP "packet too big" at once. */
+const RESEGMENTING_NANOS = 1e9;
+
+/** The retransmissions of the data that was in flight when the first of them was sent: "recover" in RFC 6582. */
+interface Burst {
+  readonly end: number;
+  /** About how many segments were in flight then. */
+  readonly flight: number;
+  isCounted: boolean;
+}
+
 interface Retransmission {
+  readonly burst: Burst;
+  readonly sentAt: number;
   readonly seq: number;
   readonly end: number;
   readonly tsValue: number;
@@ -21,12 +35,20 @@ interface Retransmission {
 export class Retransmissions {
   readonly #latest: Retransmission[] = [];
   #isPending = false;
+  #burst: Burst | null = null;
 
-  retransmitted({ seq, payloadLength }: Segment, { sums }: SenderState, { details }: Tap): void {
+  retransmitted({ seq, payloadLength, packet }: Segment, { sums, view, next }: SenderState, { details, now }: Tap): void {
+    // Path MTU discovery is not loss.
+    const tooBig = view.path.tooBig[sums.sender];
+    if (tooBig !== null && nanosBetween(tooBig.last, packet) < RESEGMENTING_NANOS) return;
     const end = seqAdd(seq, payloadLength);
     if (this.#latest.some((each) => overlaps(each, seq, end))) return;
     if (this.#latest.length === REMEMBERED) this.#latest.shift();
+    const segmentBytes = Math.min(sums.mss, Math.max(payloadLength, MIN_MSS));
+    this.#burst ??= { end: next, flight: Math.ceil(seqDiff(next, seq) / segmentBytes), isCounted: false };
     this.#latest.push({
+      burst: this.#burst,
+      sentAt: now,
       seq,
       end,
       tsValue: details.tsValue,
@@ -42,6 +64,7 @@ export class Retransmissions {
     // Sequence numbers repeat after 4 GiB.
     const oldest = this.#latest[0];
     if (oldest !== undefined && seqDiff(segment.ack, oldest.end) > MAX_WINDOW_BYTES) this.#latest.shift();
+    if (this.#burst !== null && seqGe(segment.ack, this.#burst.end)) this.#burst = null;
     if (!this.#isPending) return;
     const pending = this.#latest.filter(({ verdict }) => verdict === 'pending');
     const covered = pending.filter(({ seq }) => seqGt(segment.ack, seq));
@@ -57,7 +80,7 @@ export class Retransmissions {
       if (each.verdict === 'lost') sums.lost -= each.segments;
       if (each.episode !== null) {
         each.episode.amount -= each.segments;
-        each.episode.revoked += each.segments;
+        each.episode.contradicted += each.segments;
       }
       each.verdict = 'spurious';
       sums.spurious += each.segments;
@@ -69,31 +92,42 @@ function overlaps({ seq, end }: Retransmission, left: number, right: number): bo
   return seqGt(right, seq) && seqLt(left, end);
 }
 
-function judge(
-  covered: readonly Retransmission[],
-  { packet }: Segment,
-  { sums, view }: SenderState,
-  recovery: Recovery | null,
-  tap: Tap,
-): void {
+function judge(covered: readonly Retransmission[], { packet }: Segment, sender: SenderState, recovery: Recovery | null, tap: Tap): void {
+  const { sums, view } = sender;
   const hasHole = recovery !== null && recovery.holeAt !== null;
   const isAskedFor = hasHole || (recovery?.retransmissions ?? 0) > 1;
   // An outage has no rate of loss.
   const isOutage = recovery !== null && tap.now - recovery.since >= STALL_MILLIS;
   let episode: OpenEpisode | null = null;
   for (const each of covered) {
-    each.verdict = isNeeded(each, isAskedFor, tap) ? 'lost' : 'spurious';
+    each.verdict = isNeeded(each, isAskedFor, sums, tap) ? 'lost' : 'spurious';
     sums[each.verdict] += each.segments;
     if (each.verdict === 'spurious' || isOutage) continue;
-    episode ??= view.note('loss', null, recovery?.first ?? packet, packet, view.segments);
-    episode.amount += each.segments;
-    each.episode = episode;
+    episode ??= view.note('loss', sender, recovery?.first ?? packet, packet, view.segments);
+    addLoss(episode, each);
   }
   if (episode !== null && hasHole) episode.confirmed++;
 }
 
-/** The receiver echoes the timestamp of the copy that filled its hole (RFC 3522). */
-function isNeeded({ tsValue }: Retransmission, isAskedFor: boolean, { details }: Tap): boolean {
-  const echo = details.hasTimestamps ? seqDiff(details.tsEcho, tsValue) : 1;
-  return echo === 0 || (echo > 0 && isAskedFor);
+function addLoss(episode: OpenEpisode, retransmission: Retransmission): void {
+  const { burst, segments } = retransmission;
+  if (episode.bursts === 0) {
+    // The first flight was sent before the episode began, and belongs to its rate.
+    episode.chancesBefore -= burst.flight;
+    episode.chances += burst.flight;
+  }
+  if (!burst.isCounted || episode.bursts === 0) episode.bursts++;
+  burst.isCounted = true;
+  episode.amount += segments;
+  retransmission.episode = episode;
+}
+
+function isNeeded({ tsValue, sentAt }: Retransmission, isAskedFor: boolean, sums: DirectionSums, { details, now }: Tap): boolean {
+  if (details.hasTimestamps) {
+    // The receiver echoes the timestamp of the copy that filled its hole (RFC 3522).
+    const echo = seqDiff(details.tsEcho, tsValue);
+    return echo === 0 || (echo > 0 && isAskedFor);
+  }
+  // A receiver with SACK reports a needless copy by a D-SACK (RFC 8985, section 7.4). An ACK that comes too soon is the original's.
+  return isAskedFor || (sums.hasSack && now - sentAt >= sums.ackMillis / 2);
 }

@@ -1,6 +1,6 @@
-import { assignPosition, noPosition } from '../../capture/packet.ts';
+import { assignPosition, noPosition, type PacketPosition } from '../../capture/packet.ts';
 import type { Segment } from '../../net/segment.ts';
-import { STALL_MILLIS } from '../connection-facts.ts';
+import { FULL_SIZE_BYTES, STALL_MILLIS } from '../connection-facts.ts';
 import { seqDiff, seqGe, seqLt } from '../seq.ts';
 import type { SenderState } from './path.ts';
 import { MIN_RTT_SAMPLES } from './path.ts';
@@ -12,6 +12,8 @@ const DELAYED_ACK_MILLIS = 30;
 const SMALL_FLIGHT_BYTES = 4096;
 /** On a shorter round trip, the scheduling of the sender looks like a wait for ACKs. */
 const MIN_LIMITED_RTT_MILLIS = 5;
+/** A flight of this share of the receive window fills it: a sender leaves room for less than a segment unused, and windows vary. */
+const FULL_WINDOW = 0.75;
 
 /**
  * Times one segment of a sender at a time, up to its ACK, and on to the first data sent in knowledge of that ACK. A sender that goes on
@@ -30,6 +32,14 @@ export class RttSampler {
   #longestPause = 0;
   #flightBefore = 0;
   readonly #first = noPosition();
+  /** The round had a segment of less than full size: its sender ran out of data. */
+  #hasRunDry = false;
+  /** The end of the latest small segment, while that is unacknowledged. */
+  #smallEnd = 0;
+  #isSmallInFlight = false;
+  /** Small segments sent while another was unacknowledged, which Nagle's algorithm forbids (RFC 9293, section 3.7.4). */
+  #eagerSegments = 0;
+  #nagleWaits = 0;
 
   /** The ACK of a retransmitted segment times nothing (RFC 6298, section 3). */
   cancel(): void {
@@ -39,6 +49,8 @@ export class RttSampler {
   /** New data up to `end`, which `sender` has not counted yet. */
   sent(segment: Segment, end: number, isSyn: boolean, sender: SenderState, tap: Tap): void {
     const { now } = tap;
+    const { payloadLength } = segment;
+    if (payloadLength > 0 && payloadLength < FULL_SIZE_BYTES && payloadLength < sender.sums.fullSegmentBytes) this.#sentSmall(end);
     if (this.#state !== 'none') {
       if (now - sender.sentAt > this.#longestPause) this.#longestPause = now - sender.sentAt;
       if (this.#state === 'sent') return;
@@ -57,10 +69,19 @@ export class RttSampler {
     this.#startedAt = now;
     this.#longestPause = 0;
     this.isAnswered = false;
+    this.#hasRunDry = false;
     assignPosition(this.#first, segment.packet);
   }
 
+  #sentSmall(end: number): void {
+    if (this.#isSmallInFlight) this.#eagerSegments++;
+    this.#isSmallInFlight = true;
+    this.#smallEnd = end;
+    this.#hasRunDry = true;
+  }
+
   acknowledged({ ack, payloadLength }: Segment, { sums }: SenderState, { now, details }: Tap): void {
+    if (seqGe(ack, this.#smallEnd)) this.#isSmallInFlight = false;
     if (this.#state !== 'sent' || seqLt(ack, this.#end)) return;
     this.#state = 'acknowledged';
     this.#ackedAt = now;
@@ -75,26 +96,46 @@ export class RttSampler {
     sums.isAckBare = payloadLength === 0;
   }
 
-  #judge({ seq, packet }: Segment, { sums, peer, view, next, sentAt }: SenderState, now: number): void {
-    const { rttMillis } = view;
+  #judge({ seq, packet }: Segment, sender: SenderState, now: number): void {
     const flight = seqDiff(seq, this.#seq);
     const isSteady = Math.abs(flight - this.#flightBefore) < flight / 4;
-    const reaction = now - this.#ackedAt - peer.sums.ackMillis;
+    const reaction = now - this.#ackedAt - sender.peer.sums.ackMillis;
     this.#flightBefore = flight;
-    if (flight < SMALL_FLIGHT_BYTES) {
-      if (seq !== next || this.#ackedAt - sentAt - sums.ackMillis < DELAYED_ACK_MILLIS) return;
-      sums.delayedAcks++;
-      if (reaction < 1 + peer.sums.ackMillis / 10) view.note('nagle', sums.sender, this.#first, packet, sums.delayedAcks);
-      return;
-    }
-    const fillsWindow = flight > 0.75 * peer.windowBytes;
+    if (flight >= SMALL_FLIGHT_BYTES) {
+      if (isSteady) this.#judgeWindow(packet, sender, flight, reaction, now);
+    } else if (seq === sender.next) this.#judgeNagle(packet, sender, reaction);
+  }
+
+  /** `reaction` is the time from the ACK's arrival at the sender until it went on. */
+  #judgeNagle(packet: PacketPosition, sender: SenderState, reaction: number): void {
+    const { sums, peer, view, sentAt } = sender;
+    if (this.#ackedAt - sentAt - sums.ackMillis < DELAYED_ACK_MILLIS) return;
+    sums.delayedAcks++;
+    if (reaction >= 1 + peer.sums.ackMillis / 10) return;
+    const episode = view.note('nagle', sender, this.#first, packet, sums.delayedAcks);
+    // A few segments look eager wherever the capture lacks an ACK.
+    if (this.#eagerSegments > ++this.#nagleWaits) episode.contradicted++;
+  }
+
+  #judgeWindow(packet: PacketPosition, sender: SenderState, flight: number, reaction: number, now: number): void {
+    const { peer, view } = sender;
+    const { rttMillis } = view;
+    // On a saturated link the queue makes rounds longer.
+    if (rttMillis < MIN_LIMITED_RTT_MILLIS || now - this.#startedAt > 1.6 * rttMillis) return;
+    const isScaleKnown = !Number.isNaN(peer.windowFactor);
+    const fillsWindow = flight > FULL_WINDOW * peer.window * (isScaleKnown ? peer.windowFactor : leastFactor(peer.window, flight));
     // A producer with acks=0 that writes by a timer has a steady flight too, but neither follows ACKs nor gets responses.
     const isHeld = reaction < rttMillis / 10 || now - peer.sentAt < STALL_MILLIS;
-    const hasWaited = fillsWindow || (isHeld && this.#longestPause > rttMillis / 4);
-    // On a saturated link the queue makes rounds longer.
-    if (!isSteady || !hasWaited || rttMillis < MIN_LIMITED_RTT_MILLIS || now - this.#startedAt > 1.6 * rttMillis) return;
-    const episode = view.note('window', sums.sender, this.#first, packet, 0);
+    const hasPaused = isHeld && this.#longestPause > rttMillis / 4;
+    // A sender that paces its segments never pauses. A guessed scale may fit by chance, so it must also have had data left.
+    if (!hasPaused && !(fillsWindow && (isScaleKnown || !this.#hasRunDry))) return;
+    const episode = view.note('window', sender, this.#first, packet, 0);
     episode.amount += flight;
-    if (fillsWindow) episode.confirmed++;
+    if (isScaleKnown) episode[fillsWindow ? 'confirmed' : 'contradicted']++;
   }
+}
+
+/** The least window scale, as a factor, that allows a flight. The tap may see the flight one segment longer than the sender does. */
+function leastFactor(window: number, flight: number): number {
+  return 2 ** Math.max(0, Math.ceil(Math.log2((flight - FULL_SIZE_BYTES) / window)));
 }

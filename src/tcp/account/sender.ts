@@ -1,12 +1,14 @@
-import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../../capture/packet.ts';
+import { assignPosition, copyPosition, nanosBetween, noPosition, type PacketPosition } from '../../capture/packet.ts';
 import { MAX_WINDOW_BYTES, type Segment, TcpFlag } from '../../net/segment.ts';
 import { type Side, STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt } from '../seq.ts';
-import type { DirectionSums, PathView } from './path.ts';
+import { type DirectionSums, MIN_MSS, type PathView, type SenderState } from './path.ts';
 import { Recovery } from './recovery.ts';
 import { Retransmissions } from './retransmissions.ts';
 import { RttSampler } from './rtt-sampler.ts';
+import { SegmentSizes } from './segment-sizes.ts';
 import type { Tap } from './tap.ts';
+import type { Watchers } from './watchers.ts';
 
 /** A sequence number farther from the expected one is damaged, or another connection's. */
 export const MAX_JUMP_BYTES = 1 << 26;
@@ -16,10 +18,8 @@ export const TIMEOUT_MILLIS = 100;
 const COPY_MILLIS = 2;
 /** RFC 5681, section 3.2. */
 const DUPLICATE_ACKS = 3;
-/** RFC 9293, section 3.7.1. */
-const MIN_MSS = 536;
 
-export interface StallSink {
+export interface StallSink extends Readonly<SenderState['connection']> {
   stalled(stall: StallCore, sender: Side, tap: Tap): void;
 }
 
@@ -33,7 +33,10 @@ export class Sender {
   next = 0;
   sentAt = Number.NEGATIVE_INFINITY;
   #isHeard = false;
-  readonly #sink: StallSink;
+  readonly connection: StallSink;
+  /** Its receive window, unscaled. */
+  window = 0;
+  readonly #sizes = new SegmentSizes();
   readonly #rttSampler = new RttSampler();
   #hasNumbers = false;
   #acked = 0;
@@ -41,12 +44,12 @@ export class Sender {
   #heardAt: number;
   #tsValue = 0;
   #ipId = 0;
-  #window = 0;
+  /** It sent a SYN, and none of its data has been acknowledged. */
+  #isAtFirstByte = false;
   #windowScale = -1;
-  /** Since when its oldest unacknowledged byte waits, the size of that segment if known, and the idle time before it. */
+  /** Since when its oldest unacknowledged byte waits, and the idle time before it. */
   readonly #waitFirst = noPosition();
   #waitSince = 0;
-  #waitBytes = 0;
   #idleMillis = 0;
   #duplicateAcks = 0;
   /** The first unacknowledged bytes that didn't pass the tap, and when that showed. */
@@ -61,20 +64,24 @@ export class Sender {
     this.view = view;
     this.tap = tap;
     this.sums = client === null ? view.toServer : view.toClient;
-    this.#sink = sink;
+    this.connection = sink;
     this.#heardAt = idleSince;
     this.peer = client ?? new Sender(view, tap, sink, idleSince, this);
   }
 
-  /** Its receive window; NaN without the handshake, which has the scale. */
-  get windowBytes(): number {
-    return this.#windowScale < 0 || this.peer.#windowScale < 0 ? Number.NaN : this.#window * 2 ** this.#windowScale;
+  /** NaN without the handshake, which has the window scale. */
+  get windowFactor(): number {
+    return this.#windowScale < 0 || this.peer.#windowScale < 0 ? Number.NaN : 2 ** this.#windowScale;
   }
 
   /** Whether nothing shows that bytes which didn't pass the tap arrived, though their receiver has spoken since. */
   isUndelivered(seq: number): boolean {
     const isLeftOpen = this.#unseen !== null && this.peer.#heardAt > this.#unseen.at && seqGe(seq, this.#acked);
     return isLeftOpen || this.#isReportedMissing(seq);
+  }
+
+  isUnacknowledged(seq: number): boolean {
+    return seqGe(seq, this.#acked);
   }
 
   /** Whether the receiver says that it lacks bytes at or before `seq`. */
@@ -115,11 +122,15 @@ export class Sender {
   /** What holds its data up now, if that has lasted. */
   stall(outcome: Stall['outcome'], end: PacketPosition | null): StallCore | null {
     const { now } = this.tap;
-    if (this.#blocked === null) return this.#recovery?.stall(outcome, end, now) ?? null;
+    if (this.#blocked === null) return this.#recovery?.stall(outcome, end) ?? null;
     // The capture may lack the window update. Probes, which back off like retransmissions, prove that there was none.
     const { first, since, last, lastAt } = this.#blocked;
-    const millis = Math.min(now - since, 3 * (lastAt - since));
-    return millis >= STALL_MILLIS ? { kind: 'zero-window', first, last: copyPosition(end ?? last), millis, outcome } : null;
+    const untilEnd = end === null ? now - since : nanosBetween(first, end) / 1e6;
+    const presumedMillis = Math.min(untilEnd, 3 * (lastAt - since));
+    if (!(presumedMillis >= STALL_MILLIS)) return null;
+    const reachesEnd = end !== null && presumedMillis === untilEnd;
+    const millis = reachesEnd ? untilEnd : lastAt - since;
+    return { kind: 'zero-window', first, last: copyPosition(reachesEnd ? end : last), millis, presumedMillis, outcome };
   }
 
   get #silentMillis(): number {
@@ -130,7 +141,7 @@ export class Sender {
     this.#hasNumbers = true;
     this.next = seq;
     this.#acked = seq;
-    this.#recovery = null;
+    this.#endRecovery();
     this.#retransmissions = null;
     this.#unseen = null;
     this.#rttSampler.cancel();
@@ -150,14 +161,19 @@ export class Sender {
     const { seq, payloadLength, packet } = segment;
     const { tap, sums } = this;
     if (this.#isAckMissing) this.#restartAt(this.next);
-    if (this.#acked === this.next) this.#beginWait(packet, seq === this.next ? payloadLength : 0, this.#silentMillis);
+    if (this.#acked === this.next) {
+      this.#beginWait(packet, this.#silentMillis);
+      this.#sizes.clear();
+    }
     if (seqGt(seq, this.next)) this.#unseen ??= { seq: this.next, bytes: seqDiff(seq, this.next), at: tap.now };
     this.#rttSampler.sent(segment, end, isSyn, this, tap);
     if (payloadLength > 0) {
+      this.#sizes.add(seq, payloadLength);
       sums.segments += sums.wireSegments(payloadLength);
       this.peer.#rttSampler.isAnswered = true;
       if (this.peer.#blocked !== null && sums.sender === 'server') this.peer.#readOn(packet);
     }
+    if (isSyn) this.#isAtFirstByte = true;
     this.next = end;
     this.sentAt = tap.now;
   }
@@ -169,16 +185,36 @@ export class Sender {
     return unacknowledged !== 0 && this.#recovery === null && this.tap.now - this.#waitSince > STALL_MILLIS;
   }
 
-  #beginWait(packet: PacketPosition, bytes: number, idleMillis: number): void {
+  #beginWait(packet: PacketPosition, idleMillis: number): void {
     assignPosition(this.#waitFirst, packet);
     this.#waitSince = this.tap.now;
-    this.#waitBytes = bytes;
     this.#idleMillis = idleMillis;
   }
 
   #recovering(): Recovery {
-    this.#recovery ??= new Recovery(this.#waitFirst, this.#waitSince, this.#idleMillis);
+    if (this.#recovery !== null) return this.#recovery;
+    const start = {
+      first: this.#waitFirst,
+      since: this.#waitSince,
+      idleMillis: this.#idleMillis,
+      segmentBytes: this.#sizes.sizeAt(this.#acked),
+      isFirstData: this.#isAtFirstByte && this.sums.sender === 'client' && this.peer.#isAtFirstByte,
+    };
+    this.#recovery = new Recovery(start, this, this.tap);
+    this.sums.watchers.add(this.#recovery);
+    this.#receiverWatchers.add(this.#recovery);
     return this.#recovery;
+  }
+
+  #endRecovery(): void {
+    if (this.#recovery === null) return;
+    this.sums.watchers.delete(this.#recovery);
+    this.#receiverWatchers.delete(this.#recovery);
+    this.#recovery = null;
+  }
+
+  get #receiverWatchers(): Watchers {
+    return this.view.path.hosts[this.peer.sums.sender];
   }
 
   #sentAgain(segment: Segment, isNewer: boolean): void {
@@ -195,7 +231,9 @@ export class Sender {
     if (seqLe(seqAdd(seq, payloadLength), this.#acked) || this.#blocked !== null) return;
     this.#retransmissions ??= new Retransmissions();
     this.#retransmissions.retransmitted(segment, this, tap);
-    if (seqLe(seq, this.#acked)) this.#recovering().retransmitted(segment, sums, tap);
+    if (seqGt(seq, this.#acked)) return;
+    this.#recovering().retransmitted(segment);
+    if (payloadLength < this.#sizes.sizeAt(seq)) this.#sizes.limitTo(payloadLength);
   }
 
   /** A segment of the peer. */
@@ -203,22 +241,38 @@ export class Sender {
     const { ack } = segment;
     const { tap } = this;
     if (!this.#hasNumbers) this.#restartAt(ack);
+    if (tap.details.sackEdges > 0) this.sums.hasSack = true;
     if (this.#retransmissions !== null && tap.details.hasDsack(ack)) this.#retransmissions.arrivedTwice(this, tap);
     const advance = seqDiff(ack, this.#acked);
     if (advance > 0) this.#advanced(segment);
     if (advance < 0 || ack === this.next || order < 0 || this.#blocked !== null) return;
-    if (tap.details.sackEdges > 0) {
-      const bytes = tap.details.holeBytes(ack);
-      if (bytes > 0) this.#recovering().holeReported(segment, bytes, tap);
-    } else if (advance === 0 && order > 0) this.#acknowledgedAgain(segment);
+    if (tap.details.sackEdges > 0) this.#sacked(segment);
+    else if (advance === 0 && order > 0) this.#acknowledgedAgain(segment);
+  }
+
+  #sacked(segment: Segment): void {
+    const { details } = this.tap;
+    const holeBytes = details.holeBytes(segment.ack);
+    if (holeBytes === 0) return;
+    const recovery = this.#recovering();
+    let arrivedBytes = 0;
+    for (let edge = 0; edge < details.sackEdges; edge += 2) {
+      const [left, right] = [details.sacks[edge] as number, details.sacks[edge + 1] as number];
+      if (seqLe(left, segment.ack)) continue;
+      arrivedBytes = Math.max(arrivedBytes, this.#sizes.largestWithin(left, right));
+      recovery.sackedUntil(right);
+    }
+    recovery.holeReported(segment, holeBytes, arrivedBytes);
   }
 
   /** Without SACK, a receiver reports a hole by duplicate ACKs (RFC 5681, section 2). One is enough if the tap saw the hole too. */
   #acknowledgedAgain(segment: Segment): void {
-    if (segment.payloadLength > 0 || segment.flags !== TcpFlag.ack) return;
+    if (segment.payloadLength > 0 || (segment.flags & (TcpFlag.syn | TcpFlag.fin)) !== 0) return;
     const bytes = this.#unseen?.seq === segment.ack ? this.#unseen.bytes : 0;
-    if (segment.window === this.peer.#window) this.#duplicateAcks++;
-    if (this.#duplicateAcks >= DUPLICATE_ACKS || bytes > 0) this.#recovering().holeReported(segment, bytes, this.tap);
+    if (segment.window === this.peer.window) this.#duplicateAcks++;
+    if (this.#duplicateAcks < DUPLICATE_ACKS && bytes === 0) return;
+    // A duplicate ACK doesn't say which segment arrived.
+    this.#recovering().holeReported(segment, bytes, this.#sizes.smallestWithin(segment.ack, this.next));
   }
 
   #advanced(segment: Segment): void {
@@ -227,16 +281,13 @@ export class Sender {
     this.#rttSampler.acknowledged(segment, this, tap);
     this.#retransmissions?.acknowledged(segment, this, this.#recovery, tap);
     if (this.#recovery !== null) this.#recovered(packet);
-    this.#recovery = null;
-    if (sums.stuckBytes > 0 && this.#waitBytes > 0) {
-      if (this.#waitBytes < sums.stuckBytes) sums.smallerDeliveredAt = tap.now;
-      else sums.equalDeliveredAt = tap.now;
-    }
+    this.#endRecovery();
+    if (!sums.watchers.isEmpty) sums.watchers.pathDelivered(this.#sizes.largestWithin(this.#acked, ack));
+    if (seqDiff(ack, this.#acked) > 1) this.#isAtFirstByte = false;
     if (this.#unseen !== null && seqGt(ack, this.#unseen.seq)) this.#unseen = null;
     this.#acked = ack;
     this.#duplicateAcks = 0;
-    this.#waitBytes = 0;
-    if (seqLt(ack, this.next)) this.#beginWait(packet, 0, 0);
+    if (seqLt(ack, this.next)) this.#beginWait(packet, 0);
     else if (ack !== this.next) {
       // It arrived, and only the capture lacks it.
       this.next = ack;
@@ -246,7 +297,7 @@ export class Sender {
 
   #recovered(packet: PacketPosition): void {
     const stall = this.stall('recovered', packet);
-    if (stall !== null) this.#sink.stalled(stall, this.sums.sender, this.tap);
+    if (stall !== null) this.connection.stalled(stall, this.sums.sender, this.tap);
   }
 
   #advertised({ window, packet, payloadLength }: Segment, isSyn: boolean): void {
@@ -257,16 +308,30 @@ export class Sender {
     this.#tsValue = details.tsValue;
     // Each part of an offloaded segment gets an ID of its own.
     this.#ipId = details.ipId === 0 ? 0 : details.ipId + this.sums.wireSegments(payloadLength) - 1;
-    this.#window = window;
-    if (isSyn) {
-      this.#windowScale = details.windowScale;
-      if (details.mss >= MIN_MSS) peer.sums.mss = details.mss;
-    } else if (window === 0) peer.#block(copyPosition(packet), now);
+    this.window = window;
+    if (isSyn) this.#synchronised();
+    else if (window === 0) peer.#block(copyPosition(packet), now);
     else if (peer.#blocked !== null) {
       peer.#recovered(packet);
       peer.#blocked = null;
-      peer.#beginWait(packet, 0, 0);
+      peer.#beginWait(packet, 0);
     }
+  }
+
+  /** It sent a SYN or a SYN-ACK. */
+  #synchronised(): void {
+    const { windowScale, mss, permitsSack } = this.tap.details;
+    const { peer, sums } = this;
+    this.#windowScale = windowScale;
+    if (peer.#recovery !== null) peer.#recovery.synAcks++;
+    // A SYN-ACK permits SACK only if the SYN did.
+    if (permitsSack && sums.sender === 'server') {
+      sums.hasSack = true;
+      peer.sums.hasSack = true;
+    }
+    if (mss < MIN_MSS) return;
+    peer.sums.mss = mss;
+    peer.sums.isMssKnown = true;
   }
 
   /** A server that responds is reading, though its window may stay closed while it works off a backlog. */
@@ -282,7 +347,7 @@ export class Sender {
     this.#blocked.last = at;
     this.#blocked.lastAt = now;
     // What a full receiver drops is not the network's loss.
-    this.#recovery = null;
+    this.#endRecovery();
     this.#retransmissions = null;
   }
 }

@@ -79,6 +79,8 @@ export class TcpAnalysis implements StallSink {
   #hasStalled = false;
   #hasBareSegment = false;
   #droppedBytes = 0;
+  /** Further bytes of gaps, of which the capture doesn't show whether they arrived. */
+  #doubtfulBytes = 0;
   #firstToAlert: Side | null = null;
   /** The client's end, by tap; null while the reassembler doesn't follow the connection. */
   #senders: Map<Tap, Sender> | null = new Map();
@@ -142,6 +144,8 @@ export class TcpAnalysis implements StallSink {
     const side = (direction ^ this.clientDirection) as Direction;
     const tap = this.#analyzer.read(segment);
     const sender = this.#senderAt(tap, side);
+    const host = side === CLIENT ? this.path.hosts.client : this.path.hosts.server;
+    if (!host.isEmpty) host.receiverHeard(tap);
     if ((flags & TcpFlag.rst) === 0) {
       sender?.segment(segment);
       this.#count(segment, side, tap);
@@ -252,7 +256,9 @@ export class TcpAnalysis implements StallSink {
   /** The reassembler gave up `bytes` from `seq` on. */
   gap(direction: Direction, seq: number, bytes: number): void {
     const isOfClient = direction === this.clientDirection;
-    if (this.#clientSenders.some((client) => (isOfClient ? client : client.peer).isUndelivered(seq))) this.#droppedBytes += bytes;
+    const senders = this.#clientSenders.map((client) => (isOfClient ? client : client.peer));
+    if (senders.some((sender) => sender.isUndelivered(seq))) this.#droppedBytes += bytes;
+    else if (senders.length > 0 && senders.every((sender) => sender.isUnacknowledged(seq))) this.#doubtfulBytes += bytes;
   }
 
   /** In the order of their taps. */
@@ -313,7 +319,10 @@ export class TcpAnalysis implements StallSink {
     this.#lifetimeClient = this.clientDirection;
   }
 
-  facts(): ConnectionFacts {
+  /** `outages` are the stalls of its path in which data was not acknowledged. */
+  facts(outages: readonly StallCore[]): ConnectionFacts {
+    const overlaps = ({ first, last }: StallCore) => nanosBetween(first, this.#last) >= 0 && nanosBetween(this.#first, last) >= 0;
+    const wasCut = this.#doubtfulBytes > 0 && outages.some(overlaps);
     return {
       stream: this.stream,
       client: this.client,
@@ -332,7 +341,7 @@ export class TcpAnalysis implements StallSink {
       isReset: this.#end?.isReset ?? false,
       firstToAlert: this.#firstToAlert,
       hasBareSegment: this.#hasBareSegment,
-      droppedBytes: this.#droppedBytes,
+      droppedBytes: this.#droppedBytes + (wasCut ? this.#doubtfulBytes : 0),
     };
   }
 }

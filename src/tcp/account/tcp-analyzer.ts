@@ -1,17 +1,18 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
-import { type Segment, TcpFlag } from '../../net/segment.ts';
-import type { ClockOffset, ConnectionFacts, PathFacts, Stall, Travel, WatchedConnections } from '../connection-facts.ts';
+import { type IcmpSink, type PacketTooBig, type Segment, TcpFlag } from '../../net/segment.ts';
+import type { ClockOffset, ConnectionFacts, PathFacts, Stall, StallCore, Travel, WatchedConnections } from '../connection-facts.ts';
 import type { FlowEntry } from '../flow-entry.ts';
 import { FlowTable } from '../flow-table.ts';
 import type { Direction } from '../stream-sink.ts';
 import { Listener, type OpenEpisode, Path, type PathView } from './path.ts';
 import { Tap } from './tap.ts';
 import { type AnalysisOwner, type TapStall, TcpAnalysis } from './tcp-analysis.ts';
+import { Watchers } from './watchers.ts';
 
 /** The analyses of a run's connections, which outlive those of the reassembler, with their paths, stalls and episodes. */
-export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
+export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink {
   dropped = 0;
   openMeter: WatchedConnections['openMeter'] = null;
   hasSeveralTaps = false;
@@ -23,6 +24,8 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
   readonly #evicted = new FlowTable<TcpAnalysis>();
   readonly #paths = new Map<string, Path>();
   readonly #listeners = new Map<string, Listener>();
+  /** By address. */
+  readonly #hosts = new Map<string, Watchers>();
   readonly #taps: (Tap | undefined)[] = [];
   #firstSecond: number | null = null;
   #hasExtract = false;
@@ -78,7 +81,8 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
     const key = pathKey(client, server);
     let path = this.#paths.get(key);
     if (path === undefined) {
-      path = new Path(client, server, this.#listeners.get(server) ?? new Listener(), this.#keepEpisode);
+      const hosts = { client: this.#watchersOf(client), server: this.#watchersOf(server) };
+      path = new Path(client, server, this.#listeners.get(server) ?? new Listener(), hosts, this.#keepEpisode);
       if (this.#paths.size < MAX_PATHS) {
         path.meters = this.openMeter && [this.openMeter(), this.openMeter()];
         this.#paths.set(key, path);
@@ -87,6 +91,18 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
     }
     path.connections++;
     return path;
+  }
+
+  #watchersOf(endpoint: string): Watchers {
+    const host = addressOf(endpoint);
+    const watchers = this.#hosts.get(host) ?? new Watchers();
+    if (this.#paths.size < MAX_PATHS) this.#hosts.set(host, watchers);
+    return watchers;
+  }
+
+  packetTooBig({ source, destination, mtu, packet }: PacketTooBig): void {
+    this.#paths.get(pathKey(source, destination))?.packetTooBig('client', mtu, packet);
+    this.#paths.get(pathKey(destination, source))?.packetTooBig('server', mtu, packet);
   }
 
   /** The other half of a redirected connection showed the address by which it is known from now on. */
@@ -147,7 +163,17 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
   }
 
   facts(): ConnectionFacts[] {
-    return this.#analyses.map((analysis) => analysis.facts());
+    const outages = new Map<Path, StallCore[]>();
+    for (const { stall, analysis } of this.#allStalls) {
+      if (stall.kind !== 'unacknowledged') continue;
+      if (!outages.has(analysis.path)) outages.set(analysis.path, []);
+      outages.get(analysis.path)?.push(stall);
+    }
+    return this.#analyses.map((analysis) => analysis.facts(outages.get(analysis.path) ?? []));
+  }
+
+  get #allStalls(): TapStall[] {
+    return [...this.#stalls, ...this.#analyses.flatMap((analysis) => analysis.openStalls())];
   }
 
   paths(): PathFacts[] {
@@ -157,7 +183,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
   }
 
   stalls(): Stall[] {
-    const all = [...this.#stalls, ...this.#analyses.flatMap((analysis) => analysis.openStalls())];
+    const all = this.#allStalls;
     // Of several taps, the one before the fault sees the retransmissions.
     const keyOf = ({ analysis, sender, stall }: TapStall) => `${analysis.stream} ${sender} ${stall.kind}`;
     const byEvidence = all.toSorted((one, other) => (one.stall.retransmissions ?? 0) - (other.stall.retransmissions ?? 0));
@@ -169,6 +195,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
       .filter((each) => bestTaps.get(keyOf(each)) === each.tap && !isLongPoll(each))
       .map(({ stall, sender, analysis: { stream, client, path } }) => ({
         ...NO_DETAILS,
+        presumedMillis: stall.millis,
         ...stall,
         sender,
         stream,
@@ -198,10 +225,14 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner {
 }
 
 function pathKey(client: string, server: string): string {
-  return `${client.slice(0, client.lastIndexOf(':'))} ${server}`;
+  return `${addressOf(client)} ${server}`;
 }
 
-const NO_DETAILS = { retransmissions: 0, idleMillis: 0, passed: 'nothing', ttls: null } as const;
+function addressOf(endpoint: string): string {
+  return endpoint.slice(0, endpoint.lastIndexOf(':'));
+}
+
+const NO_DETAILS = { retransmissions: 0, idleMillis: 0, evidence: null, ttls: null } as const;
 
 /** Splits off the quarter of the least worth, and of equal ones the first, so that one sort serves many. */
 function withoutQuarter<Item>(items: readonly Item[], worth: (item: Item) => number): [kept: Item[], dropped: Set<Item>] {

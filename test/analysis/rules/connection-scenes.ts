@@ -110,7 +110,7 @@ export const connectionScenes: readonly Scene[] = [
     code: 'never-acknowledged',
     about: 'a request on a connection that was idle',
     trigger: [{ says: [read(1), unanswered(read(301))], closedBy: null, retransmissions: 7 }],
-    says: /^problem: Data from "tool" .* despite 7 retransmissions: .* idle for 5 min/,
+    says: /^problem: .* Data from client "tool" .* despite 7 retransmissions. .* idle for 5 min. Either a firewall or NAT/,
     nearMiss: [{ says: [read(1), unanswered(read(301))], closedBy: null }],
   },
   {
@@ -300,20 +300,21 @@ export const connectionScenes: readonly Scene[] = [
     about: 'a gap',
     trigger: 'captures/kafka2.8-gap-in-response-v4.pcap',
     says: /^problem: .* never captured/,
+    also: ['request-refused'],
     nearMiss: 'captures/kafka2.8-franz-v4.pcap',
   },
   {
     code: 'capture-incomplete',
     about: 'only TLS',
     trigger: 'captures/kafka4.1-tls1.3.pcap',
-    says: /No Kafka request could be read: .* TLS/,
+    says: /No Kafka request could be read\. .* TLS/,
     nearMiss: 'captures/kafka4.1-python-tls1.3-secrets-inside.pcapng',
   },
   {
     code: 'capture-incomplete',
     about: 'no packets',
     trigger: [],
-    says: /the capture has no packets$/,
+    says: /The capture has no packets.$/,
     nearMiss: [served],
   },
 ];

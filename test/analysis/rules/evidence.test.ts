@@ -11,6 +11,7 @@ const KEY = 'swordfish';
 const ERROR = /[A-Z]{3,}_[A-Z_]+|throttled|acks=0/;
 const UNANSWERED = /no response/;
 const SLOW = /\d s\b|\d{4} ms|no response|sent none/;
+const PACKETS = /Wireshark: tcp\.port/;
 const CLOSED = /server (closed|reset)/;
 
 /** What the first screen of a finding's command must have. A rule without an entry must show a name, key or error from its sentence. */
@@ -39,7 +40,12 @@ const evidence: Partial<Record<FindingCode, RegExp>> = {
   'login-ran-out': CLOSED,
   'login-refused': ERROR,
   'login-wanted': CLOSED,
-  'packet-loss': /\d ?%/,
+  'nagle-delay': PACKETS,
+  'never-acknowledged': PACKETS,
+  'packet-loss': PACKETS,
+  'reset-in-transit': PACKETS,
+  'window-limited': PACKETS,
+  'zero-window': PACKETS,
   'partition-hot': /\d%/,
   'producer-backlog': /s old/,
   'producer-stopped': ERROR,

@@ -9,10 +9,10 @@ import { captureOf } from '../lab.ts';
 const recording = (name: string) => `test/data/network/${name}.pcap.gz`;
 
 const cases: readonly (readonly [captures: readonly string[], chain: readonly string[], says: RegExp])[] = [
-  [['loss-at-client'], ['packet-loss'], /at least 4.\d % .*"parcels-api".*Produce took up to 337 ms/],
+  [['loss-at-client'], ['packet-loss'], /"parcels-api".*At least 48 of .* \(4.\d %\).*Produce took up to 337 ms/],
   [['partition-at-client'], ['never-acknowledged', 'answers-slow'], /14 s.*path was cut/],
-  [['idle-reset-at-client'], ['reset-in-transit'], /4 connections .*idle for 8.1 s.*TTL 64/],
-  [['mtu-produce-at-broker'], ['never-acknowledged'], /MTU black hole.*1 other client host got responses/],
+  [['idle-reset-at-client'], ['reset-in-transit'], /4 connections .*TTL 64.*idle for 8.1 s/],
+  [['mtu-produce-at-broker'], ['never-acknowledged'], /1 other client host got responses.*MTU black hole/],
   [['mtu-produce-at-client', 'mtu-produce-at-broker'], ['never-acknowledged', 'answer-overdue'], /MTU black hole/],
 ];
 for (const [captures, chain, says] of cases) {

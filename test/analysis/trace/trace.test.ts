@@ -92,7 +92,10 @@ for (const [title, talks, ...expected] of scenes) test(title, async (t) => t.dee
 test('a stall shows without a readable request', async (t) => {
   const resent = [1200, 1600, 2400, 5100].map((at) => `${at} > 100 back=100`);
   const texts = await textsOf(scripted(['0 > 0 SYN', '1 < 0 SYN', '2 > 100', '3 < 100', '1000 > 100', ...resent, '5101 < 100']));
-  t.deepEqual(texts, ['opened a connection', "network stall: the client's data was not acknowledged for 4.1 s, 4 retransmissions"]);
+  t.deepEqual(texts, [
+    'opened a connection',
+    "network stall: the client's data was not acknowledged for 4.1 s, 4 retransmissions; Wireshark: tcp.port == 40000 and frame.number in {5..10}",
+  ]);
 });
 
 test('logins and TLS alerts are steps', async (t) => {

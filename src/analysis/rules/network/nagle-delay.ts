@@ -2,25 +2,31 @@ import { sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { faultFields, fromAndTo, partiesOf } from './shared/fault-finding.ts';
 import { faultsOf } from './shared/path-faults.ts';
-import { describeFault } from './shared/path-words.ts';
 
 export const nagleDelay: Rule = {
   code: 'nagle-delay',
   docs: {
-    what: "A sender held small writes back until its earlier data was acknowledged (Nagle's algorithm), and the receiver delayed that ACK.",
-    routineWhen: 'Some 40 ms more for each request do not matter.',
-    action: 'Set TCP_NODELAY in that client or proxy: socket.nagle.disable=true in librdkafka.',
+    title: "Nagle's algorithm and delayed ACKs",
+    what: "A sender held small writes back until its earlier data was acknowledged (Nagle's algorithm). The receiver delayed that ACK.",
+    routineWhen: 'About 40 ms more for each request do not matter.',
+    action: 'Set TCP_NODELAY in that client or proxy. In librdkafka, set socket.nagle.disable=true.',
   },
   *find(cluster) {
     for (const fault of faultsOf(cluster, 'nagle')) {
-      const { clients, servers, members } = describeFault(cluster, fault);
-      const [sender, receiver] = fault.episodes[0]?.sender === 'client' ? [clients, servers] : [servers, clients];
-      const each = say.duration(sumOf(fault.episodes, ({ millis }) => millis) / members.count);
-      const held = message`${sender} held data back ${say.times(members.count)}, for ${each} on average`;
+      const parties = partiesOf(cluster, fault);
+      const fields = faultFields(cluster, fault, parties);
+      const [sender, receiver] = fromAndTo(parties, fault.episodes[0]?.sender);
+      const average = say.duration(sumOf(fault.episodes, ({ millis }) => millis) / fields.count);
       yield {
-        ...members,
-        message: message`${held}, until a delayed ACK of ${receiver} came: Nagle's algorithm is on (no TCP_NODELAY), most likely`,
+        ...fields,
+        title: message`${sender.short} waited ${say.times(fields.count)} for a delayed ACK, ${average} on average`,
+        text: [
+          message`${sender.full} held small writes back ${say.times(fields.count)}, for ${average} on average`,
+          message`each write left only when a delayed ACK of ${receiver.full} arrived`,
+          message`probably the sender has Nagle's algorithm on (no TCP_NODELAY)`,
+        ],
       };
     }
   },

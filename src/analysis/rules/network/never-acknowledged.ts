@@ -1,69 +1,137 @@
-import { maxOf, sumOf } from '../../../printed/grouped.ts';
-import type { Message } from '../../../printed/message.ts';
-import { message } from '../../../printed/message.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { maxOf, sumOf, unique } from '../../../printed/grouped.ts';
+import { type Message, message } from '../../../printed/message.ts';
+import { unacknowledgedKinds } from '../../../printed/path-row.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import type { Harm } from '../../findings/harm.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { isDuring, outages } from '../brokers/shared/outages.ts';
-import { faultsOf, type PathFault } from './shared/path-faults.ts';
-import { clientsOn, describeFault, othersServed, shortestIdle } from './shared/path-words.ts';
+import { isDuring, type Outage, outages } from '../brokers/shared/outages.ts';
+import type { Cause, SignName } from './shared/causes.ts';
+import {
+  alternatives,
+  clientsOf,
+  faultFields,
+  fromAndTo,
+  idleBefore,
+  othersServed,
+  type Parties,
+  partiesOf,
+} from './shared/fault-finding.ts';
+import { faultsOf, isUnconfirmed, longestOf, type PathFault } from './shared/path-faults.ts';
 
 export const neverAcknowledged: Rule = {
   code: 'never-acknowledged',
   docs: {
+    title: 'Unacknowledged TCP data',
     what:
-      'TCP data went unacknowledged for seconds: the path was cut, dropped full-size segments, or had forgotten an idle connection. ' +
-      "A slow or frozen broker's kernel would have acknowledged it.",
+      'TCP data was not acknowledged for seconds. The kernel of a slow or frozen broker would have acknowledged it. ' +
+      'The finding names each cause that the capture supports and does not rule out. ' +
+      'These are a cut path, a host that is down, an MTU black hole, an idle timeout, a full accept queue, and loss.',
     routineWhen: 'A host or pod was removed without closing its connections.',
     action:
-      'After an idle time, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. For full-size ' +
-      'segments, lower the MTU or clamp the MSS, and let ICMP pass. Otherwise check routes, firewalls and the silent host.',
+      'For an idle timeout, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +
+      'For an MTU black hole, lower the MTU or clamp the MSS, and let ICMP pass. ' +
+      'For a full accept queue, find out why the broker accepts connections slowly, and check socket.listen.backlog.size and ' +
+      'net.core.somaxconn. Otherwise check routes, firewalls and the silent host.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive'],
   *find(cluster) {
-    for (const fault of faultsOf(cluster, 'cut', 'mtu', 'idle-drop')) {
-      const { clients, servers, blocked, members } = describeFault(cluster, fault);
-      const { stalls, first, kind } = fault;
-      // A follower is a client too.
-      const nodeIds = [cluster.brokers.nodeAt(members.server), ...clientsOn(cluster, stalls).clients.map(({ nodeId }) => nodeId)];
+    for (const fault of faultsOf(cluster, ...unacknowledgedKinds)) {
+      const parties = partiesOf(cluster, fault);
       yield {
-        ...members,
-        message: say.joined(
-          '; ',
-          sentence(cluster, fault, clients, servers),
-          othersServed(cluster, fault),
-          stalls.every(({ outcome }) => outcome === 'recovered') && message`then it recovered`,
-        ),
-        count: sumOf(stalls, ({ retransmissions }) => retransmissions + 1),
-        harm: { ...blocked, millis: kind === 'idle-drop' ? sumOf(stalls, ({ millis }) => millis) / blocked.clients : fault.millis },
-        explainedBy: outages(cluster).filter(
-          (outage) => nodeIds.includes(outage.nodeId ?? -1) && isDuring(cluster, outage, members.server, first),
-        ),
+        ...faultFields(cluster, fault, parties),
+        ...describe(cluster, fault, parties),
+        count: sumOf(fault.stalls, ({ retransmissions }) => retransmissions + 1),
+        harm: harmOf(fault, parties),
+        explainedBy: outagesBehind(cluster, fault),
       };
     }
   },
 };
 
-function sentence(cluster: Cluster, fault: PathFault, clients: Message, servers: Message): Message {
-  const { kind, stalls } = fault;
-  const isOfServer = stalls.every(({ sender }) => sender === 'server');
-  const [from, to] = isOfServer ? [servers, clients] : [clients, servers];
-  const time = message`${stalls.length > 1 ? 'up to ' : ''}${say.duration(maxOf(stalls, ({ millis }) => millis))}`;
-  if (kind === 'mtu') {
-    const isOneWay = stalls.every(({ sender }) => sender === stalls[0]?.sender);
-    const way = isOneWay ? message`from ${from} to ${to}` : message`between ${servers} and ${clients}`;
-    const dropped = message`The network dropped full-size segments ${way} for ${time}`;
-    return message`${dropped}, while smaller ones passed: a path MTU black hole, most likely`;
-  }
+function harmOf({ kind, stalls, millis }: PathFault, { clientCount }: Parties): Harm | null {
+  if (stalls.length === 1 && stalls.every(isUnconfirmed)) return null;
+  // Forgotten connections may lie far apart.
+  return {
+    kind: 'blocked',
+    clients: clientCount,
+    millis: kind === 'idle-drop' ? sumOf(stalls, (each) => each.millis) / clientCount : millis,
+  };
+}
+
+/** Outages of the server, or of a broker that is the client, as a follower is. */
+function outagesBehind(cluster: Cluster, { stalls, first }: PathFault): Outage[] {
+  const { server } = longestOf(stalls);
+  const nodeIds = [brokerAt(cluster, server).nodeId, ...clientsOf(cluster, stalls).map(({ nodeId }) => nodeId)];
+  return outages(cluster).filter((outage) => nodeIds.includes(outage.nodeId ?? -1) && isDuring(cluster, outage, server, first));
+}
+
+function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Finding, 'title' | 'text' | 'doubt'> {
+  const { stalls, signs } = fault;
+  const longest = longestOf(stalls);
+  const [from, to] = fromAndTo(parties, longest.sender);
+  const isOneWay = stalls.every(({ sender }) => sender === longest.sender);
+  const way = (form: 'short' | 'full') =>
+    isOneWay
+      ? message`from ${from[form]} to ${to[form]}`
+      : message`between ${parties.names.client[form]} and ${parties.names.server[form]}`;
+  const connections = unique(stalls, ({ stream }) => stream).length;
+  const why = [evidenceSentence(cluster, fault), othersServed(cluster, fault), causeSentence(fault, parties)];
+  if (stalls.every(isUnconfirmed))
+    return {
+      title: message`full-size segments ${way('short')} did not arrive`,
+      text: [message`data ${way('full')} did not arrive on ${say.counted(connections, 'connection')}`, ...why],
+      doubt: message`the capture has no later packet of that connection, so it cannot tell whether the fault lasted`,
+    };
+  const bound = longest.outcome !== 'recovered' ? 'at least ' : stalls.length > 1 ? 'up to ' : '';
+  const time = message`${bound}${say.duration(longest.millis)}`;
   const retransmissions = sumOf(stalls, (stall) => stall.retransmissions);
-  const despite = retransmissions === 0 ? '' : message`, despite ${say.counted(retransmissions, 'retransmission')}`;
-  const what = message`Data from ${from} to ${to} was not acknowledged for ${time}${despite}`;
-  if (kind === 'idle-drop') {
-    const idle = message`${say.counted(stalls.length, 'connection')} had been idle for ${shortestIdle(cluster, stalls)}`;
-    return message`${what}: ${idle}, and a firewall or NAT had forgotten ${stalls.length > 1 ? 'them' : 'it'}, most likely`;
+  // Beyond the fault, only the retransmission that arrived can be seen.
+  const hasFailures = stalls.some(({ evidence }) => (evidence?.failedRetransmissions ?? 0) > 0);
+  const despite = hasFailures ? message`, despite ${say.counted(retransmissions, 'retransmission')}` : '';
+  const hasRecovered = stalls.every(({ outcome }) => outcome === 'recovered') && !signs.includes('fallback');
+  return {
+    title: message`traffic ${way('short')} stalled for ${time}`,
+    text: [
+      message`data ${way('full')} was not acknowledged for ${time}${despite}`,
+      ...why,
+      hasRecovered && message`then the ${say.plural(connections, 'connection')} recovered`,
+    ],
+  };
+}
+
+/** The signs that tell most about the cause. */
+function evidenceSentence(cluster: Cluster, { signs, causes, stalls }: PathFault): Message | false {
+  const has = (sign: SignName) => signs.includes(sign);
+  const largest = (name: 'icmpMtu' | 'repairBytes') => maxOf(stalls, ({ evidence }) => evidence?.[name] ?? 0);
+  if (has('icmpTooBig'))
+    return message`a router reported a path MTU of ${largest('icmpMtu')} by ICMP, but the sender kept sending larger segments`;
+  if (has('repeatedSynAck')) return message`the server repeated its SYN-ACK, so it was reachable but had not completed the handshake`;
+  if (causes.includes('mtu')) {
+    const fallback = has('fallback') && message`until the sender fell back to segments of ${largest('repairBytes')} bytes`;
+    const smaller = (has('onlySmallerDelivered') || has('onlySmallerSacked')) && message`while smaller ones arrived`;
+    return say.joined(', ', message`the network dropped full-size segments`, smaller, fallback);
   }
-  if (stalls.every(({ passed }) => passed !== 'nothing')) return message`${what}: the network dropped it, while other connections worked`;
-  const serverRetransmits = stalls.some((stall) => stall.sender === 'server' && stall.retransmissions > 0);
-  if (!isOfServer && (serverRetransmits || othersServed(cluster, fault) !== null)) return message`${what}: the network path was cut`;
-  return message`${what}: the network path was cut, or the ${isOfServer ? 'client' : 'server'}'s whole host was down`;
+  if (causes.includes('idle-timeout'))
+    return message`${idleBefore(cluster, stalls)}${has('onlyIdleFailed') ? ', and another connection worked' : ''}`;
+  if (has('firstDataIgnored')) return message`it was the first data of a new connection, and other connections worked`;
+  if (has('pathDelivered')) return message`the network dropped it, while other data on that path arrived`;
+  return has('slowRepair') && message`the sender's retransmission timer took most of that time`;
+}
+
+function causeSentence({ causes, stalls }: PathFault, { hosts, servers }: Parties): Message {
+  const [receiver, count] =
+    longestOf(stalls).sender === 'client' ? (['server', servers.length] as const) : (['client', hosts.length] as const);
+  const words: Partial<Record<Cause, Message>> = {
+    'idle-timeout': message`a firewall or NAT had forgotten the ${say.plural(stalls.length, 'connection')}`,
+    'accept-queue': message`the server's accept queue was full`,
+    mtu: message`the path is an MTU black hole`,
+    cut: message`the network path was cut`,
+    'host-down': count === 1 ? message`the ${receiver}'s whole host was down` : message`the ${receiver} hosts were down`,
+    loss: message`the network lost single segments`,
+  };
+  const named = causes.flatMap((cause) => (words[cause] ? [words[cause]] : []));
+  if (named.length === 0) return message`the capture does not show why`;
+  return message`${named.length === 1 ? 'probably' : 'either'} ${alternatives(named)}`;
 }

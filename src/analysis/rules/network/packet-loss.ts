@@ -1,50 +1,71 @@
 import { maxOf, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { STALL_MILLIS } from '../../../tcp/connection-facts.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { MIN_RTO_MILLIS } from '../../timings.ts';
-import { faultsOf } from './shared/path-faults.ts';
-import { describeFault, otherHosts, servedMeanwhile, slowestProduce } from './shared/path-words.ts';
+import { faultFields, otherHosts, type Parties, partiesOf, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
+import { faultsOf, type PathFault } from './shared/path-faults.ts';
 import { bothWays } from './shared/paths.ts';
 
 /** From this share on, loss shows in the p99 of requests. */
 const HARMFUL_LOSS = 0.01;
 
+interface Loss {
+  readonly lost: number;
+  readonly sent: number;
+  readonly longestMillis: number;
+}
+
 export const packetLoss: Rule = {
   code: 'packet-loss',
   docs: {
+    title: 'Packet loss',
     what:
-      'The network lost TCP segments: they were retransmitted, and the receiver needed them. One capture point sees only a part of ' +
-      'the loss.',
-    routineWhen: 'It stays below 1 %, or every repair is quick, as on a link that a bulk transfer fills.',
-    action: 'Compare the paths: what the lossy ones share is the suspect. Check its error and drop counters, and its bandwidth limits.',
+      'The network lost TCP segments. They were retransmitted, and the receiver needed the retransmissions. ' +
+      'One capture point sees only a part of the loss.',
+    routineWhen: 'The loss stays below 1 %, or every repair is quick, as on a link that a bulk transfer fills.',
+    action:
+      'Compare the paths, and look for a link or device that only the lossy ones share. ' +
+      'Check its error and drop counters, and its bandwidth limits.',
   },
   *find(cluster) {
     for (const fault of faultsOf(cluster, 'loss')) {
-      const { clients, servers, blocked, members } = describeFault(cluster, fault);
-      const { episodes, millis } = fault;
-      const lost = sumOf(episodes, ({ amount }) => amount);
-      const share = Math.min(1, lost / sumOf(episodes, ({ chances }) => chances));
-      const longest = maxOf(episodes, ({ longestMillis }) => longestMillis);
-      const produce = slowestProduce(cluster, fault, Math.min(longest, MIN_RTO_MILLIS));
-      const sound = servedMeanwhile(cluster, fault, millis).filter((path) => bothWays(path, 'lost') === 0);
-      const what = message`at least ${Math.floor(share * 1000) / 10} % of the packets between ${servers} and ${clients}`;
-      const isHarmful = share >= HARMFUL_LOSS && longest >= MIN_RTO_MILLIS;
+      const parties = partiesOf(cluster, fault);
+      const fields = faultFields(cluster, fault, parties);
+      const loss = lossOf(fault);
+      const isHeavy = loss.lost / loss.sent >= HARMFUL_LOSS;
+      const millis = sumOf(fault.episodes, (episode) => episode.millis) / parties.clientCount;
       yield {
-        ...members,
-        message: say.joined(
-          '; ',
-          message`The network lost ${what} for ${say.duration(millis)}`,
-          produce,
-          (produce === null || longest >= STALL_MILLIS) && message`retransmissions delayed data by up to ${say.duration(longest)}`,
-          sound.length > 0 && message`${otherHosts(sound)} lost none`,
-        ),
-        count: lost,
-        harm: isHarmful ? { ...blocked, millis: sumOf(episodes, (episode) => episode.millis) / blocked.clients } : null,
+        ...fields,
+        ...describe(cluster, fault, parties, loss),
+        count: loss.lost,
+        harm: isHeavy && loss.longestMillis >= MIN_RTO_MILLIS ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
         // Slight loss explains nobody's lag.
-        subjects: share >= HARMFUL_LOSS ? members.subjects : [fault],
+        subjects: isHeavy ? fields.subjects : [fault],
       };
     }
   },
 };
+
+function lossOf({ episodes }: PathFault): Loss {
+  const lost = sumOf(episodes, ({ amount }) => amount);
+  const sent = sumOf(episodes, ({ chances }) => chances);
+  return { lost, sent: Math.max(lost, sent), longestMillis: maxOf(episodes, ({ longestMillis }) => longestMillis) };
+}
+
+function describe(cluster: Cluster, fault: PathFault, { names }: Parties, loss: Loss): Pick<Finding, 'title' | 'text'> {
+  const { lost, sent, longestMillis } = loss;
+  const percent = Math.floor((1000 * lost) / sent) / 10;
+  const produce = slowestProduce(cluster, fault, Math.min(longestMillis, MIN_RTO_MILLIS));
+  const withoutLoss = servedMeanwhile(cluster, fault, fault.millis).filter((path) => bothWays(path, 'lost') === 0);
+  return {
+    title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,
+    text: [
+      message`the network lost packets between ${names.client.full} and ${names.server.full} for ${say.duration(fault.millis)}`,
+      message`at least ${say.number(lost)} of ${say.counted(sent, 'segment')} (${percent} %) had to be retransmitted`,
+      say.joined(', and ', message`that delayed data by up to ${say.duration(longestMillis)}`, produce),
+      withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} lost none`,
+    ],
+  };
+}

@@ -1,34 +1,44 @@
 import { message } from '../../../printed/message.ts';
+import { otherSide } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { faultFields, idleBefore, partiesOf } from './shared/fault-finding.ts';
 import { faultsOf } from './shared/path-faults.ts';
-import { describeFault, shortestIdle } from './shared/path-words.ts';
 
 export const resetInTransit: Rule = {
   code: 'reset-in-transit',
   docs: {
-    what: "Connections were reset by something between client and broker: the resets have another TTL than their alleged sender's packets.",
+    title: 'Reset by a firewall or NAT',
+    what: 'Something between client and broker reset connections. The resets have another TTL than the packets of their alleged sender.',
     routineWhen: 'A load balancer resets idle connections on which no request is under way.',
     action:
-      'After an idle time, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. Otherwise read its log.',
+      'If the connections were idle, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +
+      "Otherwise read that device's log.",
   },
   *find(cluster) {
     for (const fault of faultsOf(cluster, 'reset', 'idle-reset')) {
-      const { clients, servers, blocked, members } = describeFault(cluster, fault);
+      const parties = partiesOf(cluster, fault);
+      const { client, server } = parties.names;
       const { stalls, kind } = fault;
-      const [ttl, usual] = stalls[0]?.ttls ?? [0, 0];
-      const idle = kind === 'idle-reset' ? message`, idle for ${shortestIdle(cluster, stalls)}` : '';
-      const what = message`${say.counted(stalls.length, 'connection')} of ${clients} to ${servers}${idle}`;
-      const proof = message`the reset has TTL ${ttl}, the ${stalls[0]?.sender === 'client' ? 'server' : 'client'}'s packets ${usual}`;
+      const [ttl, usualTtl] = stalls[0]?.ttls ?? [0, 0];
+      const allegedSender = otherSide(stalls[0]?.sender ?? 'client');
+      const connections = say.counted(stalls.length, 'connection');
       const interrupted = stalls.filter(({ millis }) => millis > 0).length;
+      const circumstances = say.joined(
+        ', and ',
+        kind === 'idle-reset' && idleBefore(cluster, stalls),
+        interrupted > 0 && message`data was under way on ${say.counted(interrupted, 'connection')}`,
+      );
       yield {
-        ...members,
-        message: say.joined(
-          '; ',
-          message`Something in between, such as a firewall or NAT, reset ${what}: ${proof}`,
-          interrupted > 0 && message`data was under way on ${interrupted}`,
-        ),
-        harm: kind === 'reset' || interrupted > 0 ? { ...blocked, millis: 0 } : null,
+        ...faultFields(cluster, fault, parties),
+        title: message`something between ${client.short} and ${server.short} reset ${connections}`,
+        text: [
+          message`something in between reset ${connections} of ${client.full} to ${server.full}`,
+          message`the reset has TTL ${ttl}, while the ${allegedSender}'s packets have TTL ${usualTtl}`,
+          circumstances.length > 0 && circumstances,
+          message`probably the sender of the reset is a firewall, NAT or load balancer`,
+        ],
+        harm: kind === 'reset' || interrupted > 0 ? { kind: 'blocked', clients: parties.clientCount, millis: 0 } : null,
       };
     }
   },

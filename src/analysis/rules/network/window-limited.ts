@@ -1,47 +1,73 @@
 import { maxOf, sumOf } from '../../../printed/grouped.ts';
-import { message, plain } from '../../../printed/message.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
+import type { Side } from '../../../tcp/connection-facts.ts';
 import { bytesText } from '../../../text/quantities.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { otherSide } from '../../entities/connections.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { faultsOf } from './shared/path-faults.ts';
-import { describeFault, slowestProduce } from './shared/path-words.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Cause } from './shared/causes.ts';
+import { alternatives, faultFields, fromAndTo, type Parties, partiesOf, slowestProduce } from './shared/fault-finding.ts';
+import { faultsOf, type PathFault } from './shared/path-faults.ts';
 
 export const windowLimited: Rule = {
   code: 'window-limited',
   docs: {
+    title: 'Throughput limited by a socket buffer',
     what:
-      'A sender had the same few bytes in flight in each round trip, and then waited for ACKs: a socket buffer held its throughput. ' +
-      "Only a capture with the connection's handshake shows whose.",
+      'A sender had the same few bytes in flight in each round trip, and then waited for ACKs. ' +
+      'A socket buffer or the congestion window limited its throughput. ' +
+      "Only a capture with the connection's handshake shows whether that was the receive buffer.",
     routineWhen: 'That throughput is enough.',
     action:
-      'Raise the buffers to bandwidth times round trip: send.buffer.bytes and receive.buffer.bytes in Java clients, ' +
-      'socket.send.buffer.bytes and socket.receive.buffer.bytes in brokers and librdkafka, and replica.socket.receive.buffer.bytes in ' +
-      'a broker that fetches as a follower. Linux caps them at net.core.wmem_max and rmem_max.',
+      'Raise the buffers to the bandwidth times the round trip. In Java clients they are send.buffer.bytes and receive.buffer.bytes. ' +
+      'In brokers and librdkafka they are socket.send.buffer.bytes and socket.receive.buffer.bytes. ' +
+      'A broker that fetches as a follower uses replica.socket.receive.buffer.bytes. ' +
+      'Linux caps them at net.core.wmem_max and net.core.rmem_max.',
   },
   *find(cluster) {
     for (const fault of faultsOf(cluster, 'window')) {
-      const { clients, servers, members } = describeFault(cluster, fault);
-      const total = (name: 'amount' | 'millis' | 'events' | 'confirmed') => sumOf(fault.episodes, (episode) => episode[name]);
-      const isUpload = fault.episodes[0]?.sender === 'client';
-      const [from, to] = isUpload ? [clients, servers] : [servers, clients];
-      const rttMillis = maxOf(fault.paths, (path) => path.rttMillis ?? 0);
-      const flight = plain(bytesText(Math.round(total('amount') / total('events'))));
-      const rate = plain(bytesText(Math.round((1000 * total('amount')) / total('millis'))));
-      const limit =
-        total('confirmed') > total('events') / 2
-          ? message`The ${isUpload ? 'server' : 'client'}'s receive buffer`
-          : message`A socket buffer or the congestion window`;
-      const why = message`only ${flight} from ${from} to ${to} were in flight per round trip of ${say.duration(rttMillis)}`;
+      const parties = partiesOf(cluster, fault);
+      const fields = faultFields(cluster, fault, parties);
       yield {
-        ...members,
-        message: say.joined(
-          '; ',
-          message`${limit} limited throughput to ${rate}/s per connection: ${why}`,
-          isUpload && slowestProduce(cluster, fault, 2 * rttMillis),
-        ),
+        ...fields,
+        ...describe(cluster, fault, parties),
         // A sender that is seldom held has throughput to spare.
-        subjects: total('millis') >= fault.millis / 4 ? members.subjects : [],
+        subjects: total(fault, 'millis') >= fault.millis / 4 ? fields.subjects : [],
       };
     }
   },
 };
+
+function total({ episodes }: PathFault, name: 'amount' | 'millis' | 'events' | 'confirmed' | 'contradicted'): number {
+  return sumOf(episodes, (episode) => episode[name]);
+}
+
+function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Finding, 'title' | 'text'> {
+  const sender = fault.episodes[0]?.sender ?? 'client';
+  const [from, to] = fromAndTo(parties, sender);
+  const rttMillis = maxOf(fault.paths, (path) => path.rttMillis ?? 0);
+  const flight = plain(bytesText(Math.round(total(fault, 'amount') / total(fault, 'events'))));
+  const rate = plain(`${bytesText(Math.round((1000 * total(fault, 'amount')) / total(fault, 'millis')))}/s`);
+  const produce = sender === 'client' && slowestProduce(cluster, fault, 2 * rttMillis);
+  const isScaleKnown = total(fault, 'confirmed') + total(fault, 'contradicted') > 0;
+  return {
+    title: message`throughput from ${from.short} to ${to.short} stayed at ${rate} per connection`,
+    text: [
+      message`only ${flight} from ${from.full} to ${to.full} were in flight per round trip of ${say.duration(rttMillis)}`,
+      say.joined(', and ', message`that limited each connection to ${rate}`, produce),
+      causeSentence(fault.causes, sender),
+      !isScaleKnown && message`the capture cannot tell which, because it lacks the window scale from the handshake`,
+    ],
+  };
+}
+
+function causeSentence(causes: readonly Cause[], sender: Side): Message {
+  const words: Partial<Record<Cause, Message>> = {
+    'receive-buffer': message`the ${otherSide(sender)}'s receive buffer`,
+    'send-buffer': message`the ${sender}'s send buffer`,
+    'congestion-window': message`the congestion window`,
+  };
+  const named = alternatives(causes.flatMap((cause) => (words[cause] ? [words[cause]] : [])));
+  return causes.length === 1 ? message`the TCP receive window was full, so the limit is ${named}` : message`the limit is either ${named}`;
+}

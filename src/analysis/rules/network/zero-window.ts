@@ -1,42 +1,45 @@
-import { maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../timings.ts';
-import { faultsOf, runsOf } from './shared/path-faults.ts';
-import { describeFault, othersServed } from './shared/path-words.ts';
+import { faultFields, fromAndTo, othersServed, partiesOf } from './shared/fault-finding.ts';
+import { faultsOf, longestOf, runsOf } from './shared/path-faults.ts';
 
-/** So many pauses are a rhythm: a consumer that reads only while it polls, or a producer that is throttled. */
-const RHYTHM_PAUSES = 3;
+/** So many pauses are regular: a consumer that reads only while it polls, or a producer that is throttled. */
+const REGULAR_PAUSES = 3;
+/** Stalls that overlap by more than this are one pause of their reader. */
+const OVERLAP_MILLIS = 1000;
 
 export const zeroWindow: Rule = {
   code: 'zero-window',
   docs: {
-    what:
-      'A client or broker stopped reading from its socket for seconds, so that its TCP receive window closed. The network was not at ' +
-      'fault.',
+    title: 'TCP zero window',
+    what: 'A client or broker stopped reading from its socket for seconds, so its TCP receive window closed. The network was not at fault.',
     routineWhen: 'A consumer takes that long between polls, or a broker throttles the client.',
     action: 'Look for a long garbage collection, a paused process or slow processing on the side that stopped reading.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', 'throttled'],
   *find(cluster) {
     for (const fault of faultsOf(cluster, 'client-window', 'server-window')) {
-      const { clients, servers, blocked, members } = describeFault(cluster, fault);
-      const isClient = fault.kind === 'client-window';
-      const [reader, writer] = isClient ? [clients, servers] : [servers, clients];
-      const millis = maxOf(fault.stalls, (stall) => stall.millis);
-      const pauses = runsOf(fault.stalls, -TIMEOUT_MILLIS / 5).length;
-      const time = message`${pauses > 1 ? message`${say.times(pauses)}, for up to` : 'for'} ${say.duration(millis)}`;
+      const parties = partiesOf(cluster, fault);
+      const fields = faultFields(cluster, fault, parties);
+      const { millis, presumedMillis, sender, outcome } = longestOf(fault.stalls);
+      const [writer, reader] = fromAndTo(parties, sender);
+      const pauses = runsOf(fault.stalls, -OVERLAP_MILLIS).length;
+      const bound = pauses > 1 ? message`${say.times(pauses)}, for up to` : outcome === 'open' ? 'for at least' : 'for';
+      const time = message`${bound} ${say.duration(millis)}`;
+      const isHarmful = presumedMillis >= (pauses < REGULAR_PAUSES ? TIMEOUT_MILLIS : REQUEST_TIMEOUT_MILLIS);
       yield {
-        ...members,
-        message: say.joined(
-          '; ',
-          message`${reader} stopped reading from ${writer} ${time}: its TCP receive window was closed`,
+        ...fields,
+        title: message`${reader.short} stopped reading from ${writer.short} ${time}`,
+        text: [
+          message`${reader.full} stopped reading from ${writer.full} ${time}`,
+          message`the reader's TCP receive window was closed (zero window), so the network was not at fault`,
           othersServed(cluster, fault),
-        ),
-        harm: millis >= (pauses < RHYTHM_PAUSES ? TIMEOUT_MILLIS : REQUEST_TIMEOUT_MILLIS) ? { ...blocked, millis } : null,
+        ],
+        harm: isHarmful ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
         // No broker makes a client stop reading.
-        ...(isClient ? { explainedBy: [] } : { subjects: [...members.subjects, members.server] }),
+        ...(sender === 'server' ? { explainedBy: [] } : { subjects: [...fields.subjects, fields.server] }),
       };
     }
   },

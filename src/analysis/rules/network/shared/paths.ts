@@ -1,9 +1,8 @@
 import type { PacketTime } from '../../../../capture/packet.ts';
-import { hostOf } from '../../../../printed/address.ts';
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
 import type { DirectionFacts, PathFacts } from '../../../../tcp/connection-facts.ts';
 import type { Stall } from '../../../entities/connections.ts';
-import { carriesKafka, isReversed, otherSide, pathFacts, resolved } from '../../../entities/connections.ts';
+import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved } from '../../../entities/connections.ts';
 import { inOrder } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
 import { derived } from '../../../model/cluster.ts';
@@ -33,7 +32,7 @@ export interface Path extends Pick<PathFacts, 'connections' | 'resets' | 'taps' 
 
 /** `client` may have a port. */
 export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): string {
-  return `${hostOf(client)} ${server.address}`;
+  return `${peerHost({ client })} ${server.address}`;
 }
 
 /** The stalls of connections that may be Kafka's, in order of time. */
@@ -53,7 +52,7 @@ export const paths = derived((cluster): Map<string, Path> => {
     .filter(({ server }) => carriesKafka(cluster, server));
   const stallsByPath = indexed(stalls(cluster), pathKey);
   const pathOf = (key: string, parts: NonEmpty<AtServer<PathFacts>>): Path => {
-    const [host, server] = [hostOf(parts[0].client), parts[0].server];
+    const [host, server] = [peerHost(parts[0]), parts[0].server];
     const toServer = sum(parts.map((part) => part.toServer));
     const toClient = sum(parts.map((part) => part.toClient));
     return {
@@ -74,7 +73,11 @@ export const paths = derived((cluster): Map<string, Path> => {
 });
 
 function reversed({ client, server, toServer, toClient, episodes, ...rest }: PathFacts): PathFacts {
-  const turned = episodes.map((episode) => ({ ...episode, sender: otherSide(episode.sender) }));
+  const turned = episodes.map((episode) => ({
+    ...episode,
+    sender: otherSide(episode.sender),
+    examples: episode.examples.map((example) => ({ ...example, client: server, sender: otherSide(example.sender) })),
+  }));
   return { ...rest, client: server, server: client, toServer: toClient, toClient: toServer, episodes: turned };
 }
 
@@ -82,6 +85,7 @@ function sum(parts: readonly DirectionFacts[]): PathDirection {
   const [fastest] = parts
     .filter(({ ackMillis }) => ackMillis !== null)
     .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
+  const mtus = parts.flatMap(({ mtu }) => mtu ?? []);
   return {
     isSeen: parts.some(({ isSeen }) => isSeen),
     bytes: sumOf(parts, ({ bytes }) => bytes),
@@ -91,6 +95,7 @@ function sum(parts: readonly DirectionFacts[]): PathDirection {
     zeroWindows: sumOf(parts, ({ zeroWindows }) => zeroWindows),
     ackMillis: fastest?.ackMillis ?? null,
     isAckBare: fastest?.isAckBare ?? false,
+    mtu: mtus.length === 0 ? null : Math.min(...mtus),
     counters: parts.flatMap(({ meter }) => (meter instanceof PathMeter ? meter.counter : [])),
   };
 }
@@ -100,8 +105,8 @@ export function bothWays({ toServer, toClient }: Path, count: 'bytes' | 'segment
   return toServer[count] + toClient[count];
 }
 
-/** Whether the server certainly sent data on a path within `millis` after a time. */
-export function isServedWithin({ toClient }: Path, at: PacketTime, millis: number): boolean {
+/** Whether a direction certainly carried new data within `millis` after a time. */
+export function hasDataWithin({ counters }: PathDirection, at: PacketTime, millis: number): boolean {
   const from = secondsOf(at);
-  return toClient.counters.some((counter) => counter.hasBucketWithin(from, from + millis / 1000));
+  return counters.some((counter) => counter.hasBucketWithin(from, from + millis / 1000));
 }

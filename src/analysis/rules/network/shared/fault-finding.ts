@@ -1,0 +1,149 @@
+import { indexed, maxOf, sumOf, unique } from '../../../../printed/grouped.ts';
+import { type Message, message } from '../../../../printed/message.ts';
+import type { Side } from '../../../../tcp/connection-facts.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
+import type { Stall } from '../../../entities/connections.ts';
+import type { Evidence } from '../../../findings/evidence.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { elapsed, spanOf } from '../../../instants.ts';
+import type { Client } from '../../../model/clients.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import { instantAt, secondsOf } from '../../../model/series.ts';
+import type { Server } from '../../../model/server.ts';
+import type { PathFault } from './path-faults.ts';
+import { hasDataWithin, type Path, paths } from './paths.ts';
+
+// What the findings about faults of a path have in common.
+
+/** One end of a fault's paths: briefly for the title, and with client ids and addresses for the text. */
+export interface EndNames {
+  readonly short: Message;
+  readonly full: Message;
+}
+
+/** Who is at the two ends of a fault's paths. */
+export interface Parties {
+  readonly clients: readonly Client[];
+  readonly hosts: readonly string[];
+  readonly servers: readonly Server[];
+  readonly names: Readonly<Record<Side, EndNames>>;
+  /** Clients, or hosts where those can't be read. */
+  readonly clientCount: number;
+}
+
+export function partiesOf(cluster: Cluster, { kind, stalls, paths }: PathFault): Parties {
+  const hosts = unique(paths, ({ host }) => host);
+  const servers = unique(paths, ({ server }) => server);
+  // A cut holds up every client of the path, whether its connection shows that or not.
+  const clients = stalls.length === 0 || kind === 'cut' ? [...new Set(paths.flatMap((path) => path.clients))] : clientsOf(cluster, stalls);
+  const names = { client: clientNames(clients, hosts), server: serverNames(cluster, servers) };
+  return { clients, hosts, servers, names, clientCount: Math.max(clients.length, hosts.length) };
+}
+
+export function clientsOf({ network }: Cluster, stalls: readonly Stall[]): Client[] {
+  return [...new Set(stalls.flatMap(({ stream }) => network.byStream.get(stream)?.client ?? []))];
+}
+
+/** `clients "a" and "b" on 10.0.0.9`, or `host 10.0.0.9`. The path of a client behind a proxy begins at the proxy. */
+function clientNames(clients: readonly Client[], hosts: readonly string[]): EndNames {
+  const addresses = say.listed(hosts.map(say.host));
+  const onlyHosts = message`${say.plural(hosts.length, 'host')} ${addresses}`;
+  const short = hosts.length === 1 ? onlyHosts : say.counted(hosts.length, 'host');
+  // The snapshot length may have cut an id off.
+  const ids = unique(clients, ({ id }) => id).filter((id) => id !== null);
+  if (ids.length === 0) return { short, full: onlyHosts };
+  const where = clients.every(({ host }) => hosts.includes(host)) ? 'on' : 'via';
+  const who = message`${say.plural(ids.length, 'client')} ${say.listed(ids.map(say.clientId))}`;
+  return { short, full: message`${who} ${where} ${hosts.length === 1 ? addresses : short}` };
+}
+
+function serverNames(cluster: Cluster, servers: readonly Server[]): EndNames {
+  const [first, ...others] = servers as [Server, ...Server[]];
+  if (others.length === 0) return { short: say.listener(cluster, first, 'short'), full: say.listener(cluster, first) };
+  const brokers = unique(servers, (server) => brokerAt(cluster, server));
+  if (brokers.every(({ nodeId }) => nodeId !== null))
+    return { short: brokers.length > 2 ? say.counted(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
+  return { short: say.counted(servers.length, 'server'), full: message`servers ${say.listed(servers.map(say.server))}` };
+}
+
+/** The sender's and the receiver's names. */
+export function fromAndTo({ names }: Parties, sender: Side | null | undefined): [from: EndNames, to: EndNames] {
+  return sender === 'server' ? [names.server, names.client] : [names.client, names.server];
+}
+
+/** All of a fault's finding but its words and its harm. */
+export function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts, servers }: Parties) {
+  const { stalls, episodes, first, millis, kind } = fault;
+  const [{ host, server }] = fault.paths;
+  const presumedMillis = Math.max(
+    millis,
+    maxOf(stalls, (stall) => elapsed(first, stall.first) + stall.presumedMillis),
+  );
+  // Forgotten connections may lie far apart, and explain nothing between them.
+  const isLasting = kind !== 'idle-drop' || stalls.length === 1;
+  return {
+    count: stalls.length + sumOf(episodes, ({ events }) => events),
+    first,
+    last: spanOf([...stalls, ...episodes]).last,
+    until: instantAt(secondsOf(first) + (presumedMillis || 0) / 1000),
+    client: stalls[0]?.client ?? host,
+    server: stalls[0]?.server ?? server,
+    ...(clients[0] && { clientId: clients[0].id }),
+    about: { clients, hosts, servers, brokers: unique(servers, (each) => brokerAt(cluster, each)) },
+    evidence: evidenceOf(fault, servers),
+    subjects: [fault, ...(isLasting ? [...clients, ...fault.paths] : [])],
+  } satisfies Partial<Finding>;
+}
+
+/** A trace has each stall and the first events of each episode, with their packets. */
+function evidenceOf({ stalls, episodes }: PathFault, servers: readonly Server[]): Evidence {
+  const hosts = unique([...stalls, ...episodes.flatMap(({ examples }) => examples)], ({ host }) => host);
+  return { view: 'trace', host: hosts.length === 1 ? hosts[0] : undefined, server: servers.length === 1 ? servers[0] : undefined };
+}
+
+/** `a or b`, `a, b, or c` */
+export function alternatives(items: readonly Message[]): Message {
+  return say.joined(items.length > 2 ? ', or ' : ' or ', items.length > 1 && say.joined(', ', ...items.slice(0, -1)), items.at(-1));
+}
+
+/** `Produce took up to 640 ms`, if that was during the fault and at least `minMillis`. */
+export function slowestProduce({ network }: Cluster, fault: PathFault, minMillis: number): Message | null {
+  const [slowest] = fault.paths
+    .flatMap(({ host, server }) => network.useOf(host, server)?.slowestProduces ?? [])
+    .filter(({ origin }) => elapsed(fault.first, origin.last) >= 0 && elapsed(fault.first, origin.first) <= fault.millis)
+    .sort((one, other) => other.millis - one.millis);
+  return slowest && slowest.millis >= minMillis ? message`Produce took up to ${say.duration(slowest.millis)}` : null;
+}
+
+const pathsByServer = derived((cluster) => indexed(paths(cluster).values(), ({ server }) => server));
+
+/** Other paths on which the fault's servers sent data within `millis` of its beginning. */
+export function servedMeanwhile(cluster: Cluster, fault: PathFault, millis: number): Path[] {
+  const hosts = new Set(fault.paths.map(({ host }) => host));
+  return unique(fault.paths, ({ server }) => server)
+    .flatMap((server) => pathsByServer(cluster).get(server) ?? [])
+    .filter((path) => !hosts.has(path.host) && hasDataWithin(path.toClient, fault.first, millis));
+}
+
+/** `1 other client host` */
+export function otherHosts(others: readonly Path[]): Message {
+  return say.counted(unique(others, ({ host }) => host).length, 'other client host');
+}
+
+/** Backoff makes a stall up to twice as long as its cause, so only the first half counts. */
+export function othersServed(cluster: Cluster, fault: PathFault): Message | null {
+  const others = servedMeanwhile(cluster, fault, (fault.stalls[0]?.presumedMillis ?? 0) / 2);
+  return others.length === 0 ? null : message`meanwhile ${otherHosts(others)} got responses`;
+}
+
+/** `the connection had been idle for 8 s`, by the shortest idle time. One that began before the capture was longer than it shows. */
+export function idleBefore({ capture }: Cluster, stalls: readonly Stall[]): Message {
+  const whole = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
+  const millis = (whole.length > 0 ? whole : stalls).reduce(
+    (least, { idleMillis }) => Math.min(least, idleMillis),
+    Number.POSITIVE_INFINITY,
+  );
+  const which = stalls.length === 1 ? 'connection' : say.counted(stalls.length, 'connection');
+  return message`the ${which} had been idle for ${say.duration(millis)}${whole.length === 1 && stalls.length === 1 ? '' : ' or more'}`;
+}
