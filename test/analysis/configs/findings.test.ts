@@ -66,6 +66,12 @@ for (const [title, talks, severity] of [
   });
 }
 
+test("an AlterConfigs without configs that only takes back another client's override is a notice", async (t) => {
+  const withoutOverrides = describe(0, 'topic:orders', [{ key: 'segment.ms', value: WEEK, source: 5 }]);
+  const verdicts = await verdictsOf([other(withoutOverrides, set(1, { 'segment.ms': HOUR })), ops(replace(2, {}))]);
+  t.deepEqual(verdicts, ['notice config-changed', 'notice configs-reset']);
+});
+
 test('an internal key is not expected in a later DescribeConfigs response', async (t) => {
   const setAndRead = (key: string) => [ops(set(1, { [key]: '1048576' }), describe(2, 'topic:orders', [{ key: 'flush.ms', value: '1' }]))];
   t.deepEqual(await verdictsOf(setAndRead('internal.segment.bytes')), ['notice config-changed']);

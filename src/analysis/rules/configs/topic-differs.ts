@@ -135,11 +135,12 @@ const reshapedTopics = derived((cluster) => {
 
 function* layoutDifferences(write: ConfigWrite, cluster: Cluster): Generator<Difference> {
   const { resource, layout, server } = write;
-  const topic = topicAt(cluster, resource.name, server);
-  if (layout === null || (!isAccepted(write) && reshapedTopics(cluster).has(topic))) return;
-  const [partitions, replicas] = isAccepted(write)
-    ? [layout.givenPartitions, layout.givenReplicas]
-    : [topic.partitionCount, topic.stateOf(0)?.replicas.length];
+  if (layout === null) return;
+  const existing = isAccepted(write) ? null : topicAt(cluster, resource.name, server);
+  if (existing && reshapedTopics(cluster).has(existing)) return;
+  const [partitions, replicas] = existing
+    ? [existing.partitionCount, existing.stateOf(0)?.replicas.length]
+    : [layout.givenPartitions, layout.givenReplicas];
   const counts = [
     ['partition count', 'partition', partitions, layout.partitions],
     ['replication factor', 'replica', replicas, layout.replicas],
