@@ -5,11 +5,19 @@ import { type Client, type Origin, originText } from './clients.ts';
 import { Lookups } from './lookups.ts';
 import type { Server } from './server.ts';
 
+/** An address in a Metadata response. */
+export interface AdvertisedAddress extends Pick<Server, 'address' | 'host' | 'port' | 'isLoopback'> {
+  /** The host is a name that clients must resolve. */
+  readonly isName: boolean;
+}
+
 /** A client that asked where the brokers are, and for nothing else. */
 export interface Bootstrap {
   readonly origin: Origin;
   /** The first few that were advertised to it; none if the server has no Metadata API. */
-  readonly addresses: readonly string[];
+  readonly advertised: readonly AdvertisedAddress[];
+  /** The client runs on another host than the server. */
+  readonly isRemote: boolean;
   /** Metadata requests for topics that exist. */
   requests: number;
   last: PacketPosition;
@@ -57,7 +65,7 @@ export class Bootstraps {
       limits,
       'bootstraps',
       MAX_SUMMARY_ROWS,
-      ({ origin, addresses }) => originText(origin) + textLength(...addresses),
+      ({ origin, advertised }) => originText(origin) + textLength(...advertised.map(({ address }) => address)),
     );
     this.reached = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
     this.sharedAddresses = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, ({ nodeIds }) => nodeIds.length);

@@ -8,7 +8,7 @@ import type { WatchedConnections } from '../../tcp/connection-facts.ts';
 import type { TlsFacts } from '../../tls/tls-facts.ts';
 import { isAfter } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
-import { type Origin, originText } from './clients.ts';
+import { type Client, type Origin, originText } from './clients.ts';
 import { Holes } from './holes.ts';
 
 /** What a broker may wait for before it responds. */
@@ -72,7 +72,7 @@ export interface TlsGroup {
 export interface Exposure extends SecretField {
   readonly first: PacketPosition;
   readonly apiName: string;
-  readonly clientId: string | null;
+  readonly client: Client;
   /** A principal that logs in without Kafka headers shows only later. */
   readonly sender: { readonly principal: string | null };
 }
@@ -118,7 +118,7 @@ export class Connections {
     );
     this.foreign = new BoundedList(limits, 'connections that are not Kafka', MAX_SUMMARY_ROWS);
     this.tls = new BoundedMap(limits, 'TLS listeners', MAX_SUMMARY_ROWS);
-    this.exposures = new BoundedList(limits, 'exposed secrets', MAX_SUMMARY_ROWS, ({ key, clientId }) => textLength(key, clientId));
+    this.exposures = new BoundedList(limits, 'exposed secrets', MAX_SUMMARY_ROWS, ({ key, client }) => textLength(key, client.id));
   }
 
   tlsEnded(facts: TlsFacts): void {

@@ -156,13 +156,13 @@ function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryR
     const alert = facts.alert && withMessages({ from: facts.alert.from, name: facts.alert.name, text }, { text: plain(text) });
     yield { type: 'tls', server, serverName, version, cipher, certificate, reason, alert, ...counts, ...packets.ref(first) };
   }
-  for (const { first, apiName, path, clientId, sender, key } of inOrder(exposures.all().filter((each) => isExposureChosen(each, scope))))
-    yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId, principal: sender.principal, key };
+  for (const { first, apiName, path, client, sender, key } of inOrder(exposures.all().filter((each) => isExposureChosen(each, scope))))
+    yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal, key };
 }
 
 /** The password of a login is exposed whatever was asked for on its connection. */
-function isExposureChosen({ apiName, first, clientId }: Exposure, scope: Scope): boolean {
-  return /^sasl/i.test(apiName) ? scope.filter?.head.clientId?.(clientId) !== false : scope.hasExchange(first);
+function isExposureChosen({ apiName, first, client }: Exposure, scope: Scope): boolean {
+  return /^sasl/i.test(apiName) ? scope.filter?.head.clientId?.(client.id) !== false : scope.hasExchange(first);
 }
 
 function apiMembers(apiKey: number): Pick<ApiRow, 'apiKey' | 'apiName'> {

@@ -1,8 +1,11 @@
-import { isLoopback } from '../../printed/address.ts';
+import { isIP } from '../../platform/node.ts';
+import { hostOf, isLoopback, portOf } from '../../printed/address.ts';
 import { grouped } from '../../printed/grouped.ts';
 import { apiNames, METADATA } from '../../schema/api-keys.ts';
 import { BROKER } from '../../schema/enums.ts';
+import type { Bootstrap } from '../model/bootstraps.ts';
 import { endpointOf } from '../model/brokers.ts';
+import type { Origin } from '../model/clients.ts';
 import type { Reader } from './reader.ts';
 import { preLoginApis } from './session.ts';
 
@@ -26,10 +29,11 @@ export const offers: Reader = {
   },
   request(apiKey, clientId, first, session, { clients, bootstraps }) {
     if (session.isBootstrapped || apiKey === METADATA || preLoginApis.has(apiKey)) return;
-    const { client, server } = session.origin(clients, clientId, apiKey, first, first);
+    const origin = session.origin(clients, clientId, apiKey, first, first);
+    const { client, server } = origin;
     session.isBootstrapped = client.isBootstrapped = true;
     bootstraps.unfinished.delete(client);
-    if (!isLoopback(client.host) && client.host !== server.host) bootstraps.reached.set(server, true);
+    if (isRemote(origin)) bootstraps.reached.set(server, true);
   },
 };
 
@@ -37,7 +41,7 @@ export const offers: Reader = {
 export const bootstraps: Reader = {
   ApiVersions({ origin }, cluster) {
     if (origin.client.isBootstrapped || cluster.servers.of(origin.server).offer?.versions.has(METADATA) !== false) return;
-    cluster.bootstraps.unfinished.ensure(origin.client, () => ({ origin, addresses: [], requests: 0, last: origin.last }));
+    cluster.bootstraps.unfinished.ensure(origin.client, () => newBootstrap(origin, []));
   },
   Metadata({ origin, request, response }, { bootstraps: model }) {
     if (response === null) return;
@@ -49,8 +53,7 @@ export const bootstraps: Reader = {
     for (const same of grouped(brokers, ({ address }) => address))
       if (same.length > 1) model.sharedAddresses.ensure(same[0].address, () => ({ nodeIds: same.map(({ nodeId }) => nodeId), origin }));
     if (origin.client.isBootstrapped || brokers.length === 0) return;
-    const addresses = brokers.slice(0, LISTED_ADDRESSES).map(({ address }) => address);
-    const bootstrap = model.unfinished.ensure(origin.client, () => ({ origin, addresses, requests: 0, last: origin.last }));
+    const bootstrap = model.unfinished.ensure(origin.client, () => newBootstrap(origin, brokers.slice(0, LISTED_ADDRESSES)));
     // A client also repeats its request while a topic is missing.
     if (!request?.topics?.length || response.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
@@ -63,3 +66,15 @@ export const bootstraps: Reader = {
     }
   },
 };
+
+function isRemote({ client, server }: Origin): boolean {
+  return !isLoopback(client.host) && client.host !== server.host;
+}
+
+function newBootstrap(origin: Origin, brokers: readonly { readonly address: string }[]): Bootstrap {
+  const advertised = brokers.map(({ address }) => {
+    const host = hostOf(address);
+    return { address, host, port: portOf(address), isLoopback: isLoopback(address), isName: isIP(host) === 0 };
+  });
+  return { origin, advertised, isRemote: isRemote(origin), requests: 0, last: origin.last };
+}

@@ -4,7 +4,6 @@ import { readSaslToken, saslBytes } from '../../decode/sasl.ts';
 import { secretFields } from '../../decode/secret-fields.ts';
 import { apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
-import { utf8Text } from '../../wire/text.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Reader } from './reader.ts';
@@ -21,14 +20,14 @@ export const exposedLogins: Reader = {
       apiName: 'SaslAuthenticate',
       path: 'authBytes',
       key: null,
-      clientId: origin.client.id,
+      client: origin.client,
       sender,
     });
   },
-  secretToken(first, session, { connections }) {
+  secretToken(first, session, { clients, connections }) {
     if (session.connection.tls !== undefined) return;
-    const clientId = session.clientId && utf8Text(session.clientId);
-    connections.exposures.push({ first: copyPosition(first), apiName: 'SASL token', path: 'token', key: null, clientId, sender: session });
+    const { client } = session.origin(clients, session.clientId, SASL_AUTHENTICATE, first, first);
+    connections.exposures.push({ first: copyPosition(first), apiName: 'SASL token', path: 'token', key: null, client, sender: session });
   },
 };
 
@@ -54,7 +53,7 @@ function expose(message: Decoded, first: PacketPosition, sender: Origin, { conne
       apiName: codeName(apiNames, sender.apiKey),
       path: inside + path,
       key,
-      clientId: sender.client.id,
+      client: sender.client,
       sender,
     });
   }

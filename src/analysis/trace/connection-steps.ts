@@ -4,10 +4,15 @@ import type { Closing, Exchange, KafkaConnection } from '../../kafka/exchange.ts
 import { API_VERSIONS, apiKeysOf, apiNames, FIND_COORDINATOR, LEAVE_GROUP } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
 import { durationText, many } from '../../text/quantities.ts';
+import type { Connection } from '../entities/connections.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';
+import { isHandshakeUnfinished } from '../rules/connections/shared/short-connections.ts';
 import { SLOW_MILLIS } from './classify.ts';
 import { type ConnectionEvent, type Entry, foldings, happeningEntry } from './step.ts';
+
+/** Time for a TLS handshake and a failed login, but not for work. */
+const BRIEF_MILLIS = 2000;
 
 const memberApis = apiKeysOf('JoinGroup', 'SyncGroup', 'Heartbeat');
 
@@ -19,17 +24,17 @@ interface Request extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationI
   readonly answered: PacketPosition | null;
 }
 
-/** What a connection was used for. */
-export class Use {
+/** What a connection was used for, which decides how its close is shown. */
+export class ConnectionHistory {
   software = '';
   last: Request | null = null;
   /** The oldest request that the close left without a response. */
   pending: Request | null = null;
-  /** For more than bootstrapping. */
+  /** It was used for more than bootstrapping. */
   hasWorked = false;
-  /** Only for admin requests that succeeded, after which a close tells nothing. */
+  /** It had only admin requests that succeeded, so its close is no news. */
   isAdmin = true;
-  /** Of a classic group. */
+  /** Its client is a member of a classic group. */
   isMember = false;
   /** Bytes went missing since the last whole exchange. */
   followsGap = false;
@@ -68,7 +73,7 @@ export function connectionsText(count: number): string {
   return count === 1 ? 'a connection' : many(count, 'connection');
 }
 
-export function connectEntry({ client, server, tls }: KafkaConnection, at: PacketPosition, { software }: Use): Entry {
+export function connectEntry({ client, server, tls }: KafkaConnection, at: PacketPosition, { software }: ConnectionHistory): Entry {
   return happeningEntry(
     'connect',
     foldings.connect,
@@ -80,22 +85,19 @@ export function connectEntry({ client, server, tls }: KafkaConnection, at: Packe
   );
 }
 
-export function closeEntry({ client, server }: KafkaConnection, { by, beganWithReset, at }: Closing, use: Use): Entry {
-  const { last, hasWorked, isMember, followsGap } = use;
-  const pending = use.pending ?? (last?.answered && isAfter(last.answered, at) ? last : null);
+export function closeEntry({ client, server }: KafkaConnection, { by, beganWithReset, at }: Closing, history: ConnectionHistory): Entry {
+  const { last, hasWorked, isMember } = history;
+  const pending = history.pending ?? (last?.answered && isAfter(last.answered, at) ? last : null);
   const waited = elapsed(pending?.first ?? null, at);
-  const cutsResponse = use.pending?.answering != null && isAfter(at, use.pending.answering);
+  const cutsResponse = history.pending?.answering != null && isAfter(at, history.pending.answering);
   const gaveUp = waited > SLOW_MILLIS || cutsResponse;
-  const planned = hasWorked ? (use.isAdmin ? foldings.adminClose : foldings.close) : foldings.setup;
+  const planned = hasWorked ? (history.isAdmin ? foldings.adminClose : foldings.close) : foldings.setup;
   const folding = by === 'client' && !gaveUp ? planned : foldings.close;
   // A broker closes the connection at a version that it doesn't know.
   const api = joined(' ', codeName(apiNames, (pending ?? last)?.apiKey ?? -1), by === 'server' && pending && `v${pending.apiVersion}`);
   const request = cutsResponse ? `the response to ${api}` : api;
-  const moment = pending
-    ? `${waited < 0 ? 'before' : 'during'} ${request}`
-    : followsGap || !last
-      ? 'after unread data'
-      : `after ${request}`;
+  const lastSeen = history.followsGap || !last ? 'unread data' : request;
+  const moment = pending ? `${waited < 0 ? 'before' : 'during'} ${request}` : `after ${lastSeen}`;
   const verb = beganWithReset ? 'reset' : 'closed';
   const text: ConnectionEvent['text'] = (count, notes, hasForeignResets) => {
     const when =
@@ -112,4 +114,14 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
     { client, server, first: at, last: at },
     { text, notes },
   );
+}
+
+/** How far a connection without a readable request had come when it was closed; empty if there is nothing to say. */
+export function unreadCloseMoment(connection: Connection): string {
+  const { attempts, clientBytes, serverBytes, endedBy, first, ended } = connection;
+  if (clientBytes + serverBytes === 0) return 'with no data in the capture';
+  if (attempts === 0) return '';
+  if (serverBytes === 0 && endedBy === 'server') return 'without a reply';
+  if (isHandshakeUnfinished(connection)) return 'during the TLS handshake';
+  return elapsed(first, ended) < BRIEF_MILLIS ? `within ${durationText(BRIEF_MILLIS)}` : '';
 }

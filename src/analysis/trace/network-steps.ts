@@ -11,15 +11,12 @@ import { elapsed, inOrder, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isUnconfirmed, type PathEpisode, pathFaults } from '../rules/network/shared/path-faults.ts';
 import { stalls } from '../rules/network/shared/paths.ts';
-import { connectionsText } from './connection-steps.ts';
+import { connectionsText, unreadCloseMoment } from './connection-steps.ts';
 import { type Entry, type Folding, foldings, happeningEntry } from './step.ts';
 
 export interface NetworkEntry extends Entry {
   readonly stream: number;
 }
-
-/** Time for a TLS handshake and a failed login, but not for work. */
-const BRIEF_MILLIS = 2000;
 
 type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
 
@@ -115,9 +112,7 @@ function unreadEntries(facts: Connection): NetworkEntry[] {
     isEmpty && (attempts === 0 || answer === null)
       ? []
       : [attempts > 0 ? entry(facts, foldings.connect, first, first, opening) : entry(facts, foldings.background, first, last, opening)];
-  const when = isEmpty
-    ? 'with no data in the capture'
-    : attempts > 0 && elapsed(first, ended) < BRIEF_MILLIS && `within ${durationText(BRIEF_MILLIS)}`;
+  const when = unreadCloseMoment(facts);
   if (ended !== null)
     entries.push(entry(facts, foldings.close, ended, ended, (count) => joined(' ', closer, connectionsText(count), when)));
   return entries;

@@ -14,7 +14,7 @@ import { utf8Text } from '../../wire/text.ts';
 import { isAfter } from '../instants.ts';
 import type { Scope } from '../scope/scope.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
-import { closeEntry, connectEntry, Use } from './connection-steps.ts';
+import { ConnectionHistory, closeEntry, connectEntry } from './connection-steps.ts';
 import { Rhythm } from './rhythm.ts';
 import { type Entry, foldings, happeningEntry } from './step.ts';
 import { type Break, StepMerger } from './step-merger.ts';
@@ -34,7 +34,7 @@ export interface TracedClient {
   lastTransfer: PacketPosition | null;
 }
 
-class Link extends Use {
+class Link extends ConnectionHistory {
   client: TracedClient | null = null;
   clientId: Uint8Array | null = null;
   isChosen = false;

@@ -187,7 +187,7 @@ export const configScenes: readonly Scene[] = [
     code: 'secrets-readable',
     about: "an unknown broker key may hold one, a topic's key doesn't",
     trigger: [ops(set(1, 'vendor.ldap.bind', 'x', 'broker:'))],
-    says: /^notice: "ops" sent vendor.ldap.bind in plaintext: .* may hold a plugin's secret$/,
+    says: /^notice: .* Client "ops" sent the value of vendor.ldap.bind in plaintext\. .* may be a plugin's secret\.$/,
     nearMiss: [ops(set(1, 'max.message.bytes', '5000000', 'broker:'))],
   },
   {

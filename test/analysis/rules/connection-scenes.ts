@@ -1,3 +1,4 @@
+import { bigEndian, concat } from '../../helpers/packets.ts';
 import { from, orders, unanswered } from '../cluster-lab.ts';
 import { apiVersions, describe, frame, metadata, type Raw, type Said, saslAuthenticate, saslHandshake, type Talk } from '../lab.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
@@ -53,6 +54,22 @@ const clusters = (...ids: string[]) =>
   );
 const misdirected = produce(2, { 'orders-0': { errorCode: 6 } });
 
+const written = produce(3, { 'orders-0': { records: [batch(1)] } });
+
+const sized = (width: number, ...parts: (Uint8Array | number[])[]) => concat(bigEndian(concat(...parts).length, width), ...parts);
+const handshakeRecord = (type: number, ...rest: (Uint8Array | number[])[]) =>
+  concat([22, 3, 3], sized(2, [type], sized(3, [3, 3], new Uint8Array(32), [0], ...rest)));
+const CIPHER = [0xc0, 0x2f];
+
+/** A TLS 1.2 connection that asks for a server name. Without a ServerHello, the server closes it. */
+function tlsTo(name: string, at: number, isAnswered: boolean): Talk {
+  const serverName = concat([0, 0], sized(2, sized(2, [0], sized(2, Buffer.from(name)))));
+  const says: Raw[] = [{ at, from: 'client', bytes: handshakeRecord(1, sized(2, CIPHER), [1, 0], sized(2, serverName)) }];
+  if (isAnswered) says.push({ at: at + 0.1, from: 'server', bytes: handshakeRecord(2, CIPHER, [0]) });
+  return { client: `10.0.0.9:${42_000 + at}`, says, closedBy: isAnswered ? null : 'server' };
+}
+const closedHellos = (name: string) => [10, 20, 30].map((at) => tlsTo(name, at, false));
+
 /** Two requests, then responses with these correlation ids. */
 function pipelined(...ids: number[]): Talk {
   const response = (correlationId: number): Raw => ({
@@ -68,35 +85,49 @@ export const connectionScenes: readonly Scene[] = [
     code: 'server-silent',
     about: 'SYNs without a reply, unlike one still on its way',
     trigger: [served, attempt('10.0.0.2:9092', 'ignored', 3)],
-    says: /^problem: 10.0.0.2:9092 gave no reply to 4 SYNs .* broker 2 advertises/,
+    says: /^problem: Host 10.0.0.9 got no reply when connecting to broker 2 \| .* 4 SYNs .*10.0.0.2:9092.* Broker 2 advertises/,
     nearMiss: [served, attempt('10.0.0.2:9092', 'ignored')],
   },
   {
     code: 'connection-refused',
     about: "a broker's port, unlike a database's",
     trigger: [served, attempt('10.0.0.5:9092', 'refused')],
-    says: /^problem: 10.0.0.5:9092 refused 1 connection of 10.0.0.9: nothing listens/,
+    says: /^problem: Server 10.0.0.5:9092 refused 1 connection from host 10.0.0.9 \| .* Probably nothing listens/,
     nearMiss: [served, attempt('10.0.0.5:5432', 'refused')],
   },
   {
     code: 'connection-refused',
     about: 'a broker that was starting is a notice',
     trigger: [attempt('10.0.0.1:9092', 'refused'), from('other', [read(5)])],
-    says: /^notice: .* it was starting/,
+    says: /^notice: .* it was probably starting/,
     nearMiss: [served],
   },
   {
     code: 'advertised-unreachable',
     about: 'a name, unless the client goes on',
     trigger: [from('app', byName)],
-    says: /^problem: 10.0.0.1:9092 advertises brokers at kafka-1.example:9092/,
+    says: /^problem: Client "app" never connected .* \| Broker 10.0.0.1:9092 advertises brokers at kafka-1.example:9092/,
     nearMiss: [from('app', [...byName, read(8)])],
+  },
+  {
+    code: 'advertised-unreachable',
+    about: 'a name, unless another client of the host works with that listener',
+    trigger: [from('probe', byName), from('shop', [written], { server: '10.0.0.1:9093' })],
+    says: /^problem: Client "probe" never connected/,
+    nearMiss: [from('probe', byName), from('shop', [written])],
+  },
+  {
+    code: 'advertised-unreachable',
+    about: 'a name, although the host works with another cluster',
+    trigger: [from('probe', byName), from('shop', [metadata(1, [[1, '10.0.1.1', 9092]], 'other'), written], { server: '10.0.1.1:9092' })],
+    says: /^problem: Client "probe" never connected/,
+    nearMiss: [from('probe', byName), from('shop', [written], { server: '10.0.0.2:9092' })],
   },
   {
     code: 'advertised-unreachable',
     about: 'localhost, unless a port is forwarded',
     trigger: [{ says: [local] }],
-    says: /each client's own host: "tool" \(10.0.0.9\) never connected/,
+    says: /Client "tool" .* never connected .* On host 10.0.0.9, a loopback address leads to the client's own host/,
     nearMiss: [{ says: [local] }, served],
   },
   {
@@ -117,35 +148,68 @@ export const connectionScenes: readonly Scene[] = [
     code: 'plain-to-tls',
     about: 'an alert for a request',
     trigger: [closedAfter(unanswered(hello), alert('server'))],
-    says: /^problem: 10.0.0.1:9092 speaks TLS, but .* spoke plaintext/,
+    says: /^problem: Host 10.0.0.9 sent plaintext to the TLS listener 10.0.0.1:9092 \| Client "tool" .* security.protocol=SSL/,
     nearMiss: [closedAfter(clientHello, alert('server'))],
   },
   {
     code: 'tls-to-plain',
     about: 'a listener, unlike a web server',
     trigger: [served, closedAfter(clientHello)],
-    says: /has no TLS, others speak plaintext to it$/,
+    says: /Other clients use that listener in plaintext, so it has no TLS\.$/,
     nearMiss: [served, { ...closedAfter(clientHello), server: '10.0.0.5:443' }],
+  },
+  {
+    code: 'tls-to-plain',
+    about: 'unless the address uses TLS for another server name',
+    trigger: closedHellos('b2.example'),
+    says: /Probably the listener has no TLS/,
+    also: ['capture-incomplete'],
+    nearMiss: [tlsTo('b1.example', 1, true), ...closedHellos('b2.example')],
+  },
+  {
+    code: 'connection-refused',
+    about: 'by a proxy that closes the connections for one server name',
+    trigger: [tlsTo('b1.example', 1, true), ...closedHellos('b2.example')],
+    says: /^problem: Server b2.example at 10.0.0.1:9092 closed 3 new connections before the TLS handshake .* or it is down/,
+    also: ['capture-incomplete'],
+    nearMiss: closedHellos('b2.example'),
+  },
+  {
+    code: 'connection-refused',
+    about: 'one closed ClientHello between successful ones is a notice',
+    trigger: [tlsTo('b2.example', 1, true), tlsTo('b2.example', 2, false), tlsTo('b2.example', 3, true)],
+    says: /^notice: .* Later connections succeeded/,
+    also: ['capture-incomplete'],
+    nearMiss: [tlsTo('b2.example', 1, true), tlsTo('b2.example', 3, true)],
+  },
+  {
+    code: 'connection-limit',
+    about: 'unless the older connections are to another server name',
+    trigger: [tlsTo('b2.example', 1, true), ...closedHellos('b2.example')],
+    says: /^problem: .* closed 3 new connections .* connection limit/,
+    also: ['capture-incomplete'],
+    nearMiss: [tlsTo('b1.example', 1, true), ...closedHellos('b2.example')],
   },
   {
     code: 'tls-refused',
     about: "the server's alert, unlike that of a client that got no reply",
     trigger: [closedAfter(clientHello, alert('server'))],
-    says: /^problem: TLS with 10.0.0.1:9092 failed on 1 connection of 10.0.0.9: the server/,
+    says: /^problem: TLS with server 10.0.0.1:9092 failed on 1 connection \(handshake_failure\) \| .* from host 10.0.0.9 .* The server found no/,
+    also: ['capture-incomplete'],
     nearMiss: [closedAfter(clientHello, alert('client'))],
   },
   {
     code: 'proxy-header',
     about: 'unless the server accepts it',
     trigger: [closedAfter(proxied, unanswered(hello))],
-    says: /^problem: 10.0.0.9 sends a PROXY protocol header/,
+    says: /^problem: .* \| Host 10.0.0.9 began 1 connection with a PROXY protocol header/,
     nearMiss: [closedAfter(proxied, hello)],
   },
   {
     code: 'not-a-broker',
     about: 'a web server',
     trigger: [{ says: [unanswered(hello), text(1.1, 'server', 'HTTP/1.1 400 Bad Request\r\n\r\n')] }],
-    says: /is not a Kafka broker: it replied to 10.0.0.9 in HTTP/,
+    says: / on 10.0.0.9 sent Kafka requests .* replied in HTTP, so it is not a Kafka broker/,
     nearMiss: [{ says: [browser, text(1.1, 'server', 'HTTP/1.1 200 OK\r\n\r\n')] }],
   },
   {
@@ -159,28 +223,36 @@ export const connectionScenes: readonly Scene[] = [
     code: 'login-wanted',
     about: 'unless the listener serves others without one',
     trigger: [closedAfter(hello, unanswered(orders(2)))],
-    says: /^problem: .* at Metadata: the listener requires a login/,
+    says: /^problem: .* got no response to Metadata.* Probably the listener requires a SASL login/,
     nearMiss: [served, closedAfter(hello, unanswered(orders(2)))],
   },
   {
     code: 'login-ran-out',
     about: 'after its lifetime',
     trigger: [closedAfter(...loginFor60s, unanswered(read(63)))],
-    says: /its login had expired/,
+    says: /The SASL session had expired, and the client had not re-authenticated/,
+    also: ['secrets-readable'],
     nearMiss: [closedAfter(...loginFor60s, unanswered(read(61)))],
   },
   {
     code: 'closed-unanswered',
     about: 'by the broker, unlike by the client',
     trigger: [{ ...closedAfter(read(1), unanswered(read(2))), handshake: false }],
-    says: /^problem: 10.0.0.1:9092 closed 1 connection of "tool" at DescribeConfigs without a response$/,
+    says: 'problem: Broker 10.0.0.1:9092 closed 1 connection without a response | Client "tool" got no response to DescribeConfigs. Broker 10.0.0.1:9092 closed 1 connection instead of responding.',
     nearMiss: [{ says: [read(1), unanswered(read(2))] }],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'after an idle time',
+    trigger: [closedAfter(read(1), unanswered(read(121)))],
+    says: /had been idle for 120 s, which probably exceeded an idle timeout/,
+    nearMiss: [closedAfter(read(1), read(121))],
   },
   {
     code: 'closed-unanswered',
     about: 'at the first request',
     trigger: [closedAfter(unanswered(hello))],
-    says: /it speaks TLS, or is not a Kafka broker/,
+    says: /the listener uses TLS, or it belongs to another service/,
     nearMiss: [closedAfter(hello)],
   },
   {
@@ -194,28 +266,28 @@ export const connectionScenes: readonly Scene[] = [
     code: 'version-refused',
     about: 'one that Kafka 4 removed',
     trigger: [served, closedAfter(unanswered(read(1, 0)))],
-    says: /version 0 .* brokers of Kafka 4 refuse that version/,
+    says: /version 0 .* runs Kafka 4, which refuses that version/,
     nearMiss: [served, closedAfter(read(0, 0), unanswered(read(1, 0)))],
   },
   {
     code: 'version-refused',
     about: 'one that the broker does not offer',
     trigger: [closedAfter(apiVersions(1, 'kgo', 'v1', 3), unanswered(read(2)))],
-    says: /it does not support that version$/,
+    says: /The broker does not support that version\.$/,
     nearMiss: [closedAfter(hello, unanswered(read(2)))],
   },
   {
     code: 'version-refused',
     about: 'after a refused ApiVersions',
     trigger: [closedAfter({ ...hello, response: { ...hello.response, errorCode: 35 } }, unanswered(orders(2)))],
-    says: /its ApiVersions had been refused/,
+    says: /had refused the client's ApiVersions request/,
     nearMiss: [closedAfter(hello, unanswered(orders(2)))],
   },
   {
     code: 'response-too-large',
     about: 'twice at the same response',
     trigger: [largeFetch(1), largeFetch(2)],
-    says: /^problem: "reader" closed the connection twice at a Fetch response of 39.2 KiB/,
+    says: /^problem: .* \| Client "reader" closed its connection twice when a Fetch response of 39.2 KiB arrived.* at most 29.3 KiB/,
     nearMiss: [largeFetch(1), { ...largeFetch(2), closedAt: 9 }],
   },
   {
@@ -229,70 +301,71 @@ export const connectionScenes: readonly Scene[] = [
     code: 'responses-out-of-order',
     about: 'left out',
     trigger: [pipelined(2)],
-    says: /never responded to DescribeConfigs/,
+    says: /never responded to 1 request.* DescribeConfigs/,
     nearMiss: [pipelined(1)],
   },
   {
     code: 'secrets-readable',
     about: 'PLAIN, unlike SCRAM',
     trigger: [{ says: loginFor60s }],
-    says: /^problem: Passwords were readable on the wire: 1 login, of "tool"$/,
+    says: /^problem: Passwords or tokens .* \| The connections of client "tool" carried 1 login in plaintext/,
     nearMiss: [{ says: [saslHandshake(1, 'SCRAM-SHA-256'), saslAuthenticate(2, 'n,,n=ann,r=x')] }],
   },
   {
     code: 'address-shared',
     about: 'brokers in turn, unlike one that was replaced',
     trigger: [brokers(1, 2, 1)],
-    says: /^notice: 10.0.0.1:9092 leads to several brokers, 1 and 2/,
+    says: /^notice: Address 10.0.0.1:9092 leads to 2 brokers in turn \| Brokers 1 and 2 /,
     nearMiss: [brokers(1, 2, 2)],
   },
   {
     code: 'address-shared',
     about: 'clusters in turn',
     trigger: [clusters('red', 'blue', 'red')],
-    says: /several clusters, "red" and "blue"/,
+    says: /Clusters "red" and "blue" responded in turn/,
     nearMiss: [clusters('red', 'blue')],
   },
   {
     code: 'address-shared',
     about: 'advertised for all brokers',
     trigger: [from('app', [orders(1, { host: 'kafka' }), misdirected])],
-    says: /^problem: Brokers 1, 2 and 3 advertise the same address, kafka:9092.* 1 request reached the wrong one/,
+    says: /^problem: Brokers 1, 2 and 3 advertise the same address .* kafka:9092.* 1 request reached the wrong broker/,
     nearMiss: [from('app', [orders(1), misdirected])],
   },
   {
     code: 'clusters-mixed',
     about: 'two cluster ids',
     trigger: [clusters('red'), { ...clusters('blue'), server: '10.0.0.2:9092' }],
-    says: /^notice: "ui" at 10.0.0.9 got metadata from 2 clusters/,
+    says: /^notice: Client "ui" got metadata from 2 clusters \| Client "ui" on 10.0.0.9 /,
     nearMiss: [clusters('red'), { ...clusters('red'), server: '10.0.0.2:9092' }],
   },
   {
     code: 'api-not-offered',
     about: 'a broker, unlike a controller',
     trigger: [{ says: [offer(3, 18)] }],
-    says: /does not offer DescribeConfigs, AlterConfigs and IncrementalAlterConfigs: its ApiVersions lists 2 other APIs$/,
+    says: /does not offer DescribeConfigs, AlterConfigs and IncrementalAlterConfigs\. Its ApiVersions response lists 2 other APIs\.$/,
     nearMiss: [{ says: [offer(18, 44)] }],
   },
   {
     code: 'kafka4-refuses',
     about: "unless it is the broker's highest version",
     trigger: [{ says: [read(2, 0)] }],
-    says: /^notice: "tool" uses DescribeConfigs version 0/,
+    says: /^notice: .* \| Client "tool" sent 1 request with DescribeConfigs version 0/,
     nearMiss: [{ says: [apiVersions(1, 'kgo', 'v1', 0), read(2, 0)] }],
   },
   {
     code: 'not-a-kafka-client',
     about: 'HTTP to a listener',
     trigger: [served, closedAfter(browser)],
-    says: /^notice: 10.0.0.9 speaks HTTP to the Kafka listener 10.0.0.1:9092, on 1 connection$/,
+    says: /^notice: Host 10.0.0.9 speaks HTTP to a Kafka listener \| .*10.0.0.1:9092\) on 1 connection\./,
     nearMiss: [closedAfter(browser)],
   },
   {
     code: 'health-checks',
     about: 'three empty connections',
     trigger: probes(3),
-    says: /^notice: 10.0.0.9 opened 3 connections/,
+    says: /^notice: Host 10.0.0.9 opened 3 empty connections .* probably health checks/,
+    also: ['capture-incomplete'],
     nearMiss: probes(2),
   },
   {

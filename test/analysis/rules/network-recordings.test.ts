@@ -29,7 +29,11 @@ for (const [captures, chain, says] of cases) {
 const UNDECIDED = 'the capture lacks the TCP evidence to tell the broker from the network';
 for (const [capture, code, says] of [
   [recording('partition-at-client'), 'broker-unresponsive', `was not heard from for 13.4 s, with its connections open: ${UNDECIDED}`],
-  [recording('idle-reset-at-client'), 'closed-unanswered', `^4 connections .* ended at .* without a response: ${UNDECIDED}`],
+  [
+    recording('idle-reset-at-client'),
+    'closed-unanswered',
+    'got no response .* A reset ended 4 connections .* The capture lacks the TCP evidence to tell the broker from the network',
+  ],
   [recording('mtu-produce-at-client'), 'answer-overdue', `^Produce .* had no response from .*: ${UNDECIDED}`],
   ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', 'closed all its connections at once: it stopped'],
 ] as const) {
@@ -106,5 +110,5 @@ test('refused handshakes last until the latest one, whichever host made it', asy
     says: [says(at, 'client', '\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00'), says(at + 0.1, 'server', '\x15\x03\x03\x00\x02\x02\x28')],
   });
   const rows = await summary(captureOf(refused(2), refused(60)), { filter: { since: '+30s', client: '10.0.0.60' } });
-  t.regex(rows.find((row) => row.type === 'finding')?.text ?? '', /^TLS with .* failed on 2 connections of several hosts: /);
+  t.regex(rows.find((row) => row.type === 'finding')?.text ?? '', /^TLS failed on 2 connections from several hosts to /);
 });

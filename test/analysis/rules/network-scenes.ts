@@ -18,7 +18,8 @@ const flights = (period: number, window: number) =>
 const bothEnds = (clockMillis: number) => ({ files: [scripted(exchanges(80)), scripted(exchanges(80), { clockMillis })] });
 
 const each = (length: number, talk: (at: number) => Talk) => Array.from({ length }, (_, index) => talk(index + 1));
-const hello = (at: number) => apiVersions(at, 'kgo', 'v1');
+const apiKeys = [3, 18, 32].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion: 12 }));
+const hello = (at: number) => ({ ...apiVersions(at, 'kgo', 'v1'), response: { errorCode: 0, throttleTimeMs: 0, apiKeys } });
 const rejected = each(3, (at) => from('late', [unanswered(hello(at))], { closedBy: 'server' }));
 const oneRecord = (at: number) => from('shop', [produce(at, { 'orders-0': { records: [batch(1)] } })]);
 /** TLS records of these sizes, from client and server by turns; the first two are of the handshake. */
@@ -190,42 +191,46 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'connection-limit',
     about: 'only while older connections stay open',
     trigger: [from('early', [hello(0), hello(9)]), ...rejected],
-    says: /^problem: Broker 10.0.0.1:9092 closed 3 new connections of "late" .*max.connections.per.ip/,
+    says: /^problem: Broker 10.0.0.1:9092 immediately closed 3 new connections from host 10.0.0.9 .* client "late" .*max.connections.per.ip/,
     nearMiss: [from('early', [hello(0)]), ...rejected],
   },
   {
     code: 'connection-churn',
     about: 'a producer for each record',
     trigger: each(30, oneRecord),
-    says: /^notice: "shop" .* opened 30 connections .* 30 carried a single Produce/,
+    says: /^notice: .* Client "shop" .* opened 30 connections .* 30 carried a single Produce/,
     nearMiss: each(29, oneRecord),
   },
   {
     code: 'closed-after-handshake',
     about: 'unlike clients that leave',
     trigger: each(3, tlsTalk('server', login)),
-    says: /^problem: 3 connections of 10.0.0.9 to server 10.0.0.1:9092 .* refused SASL login/,
+    says: /^problem: Host 10.0.0.9 lost 3 connections .* to server 10.0.0.1:9092.* Probably the SASL login failed/,
+    also: ['capture-incomplete'],
     nearMiss: each(3, tlsTalk('client', login)),
   },
   {
     code: 'closed-after-handshake',
     about: "unlike a server whose FIN answers the client's close_notify",
     trigger: each(3, tlsTalk('server', [...login.slice(0, -1), 40, 24])),
-    says: /refused SASL login/,
+    says: /Probably the SASL login failed/,
+    also: ['capture-incomplete'],
     nearMiss: each(3, tlsTalk('server', [...login, 40, 40])),
   },
   {
     code: 'closed-after-handshake',
     about: 'where the server closes a fifth of the connections first, not fewer',
     trigger: each(15, (at) => tlsTalk(at <= 3 ? 'server' : 'client', login)(at)),
-    says: /^problem: 15 connections/,
+    says: /^problem: Host 10.0.0.9 lost 15 connections/,
+    also: ['capture-incomplete'],
     nearMiss: each(16, (at) => tlsTalk(at <= 3 ? 'server' : 'client', login)(at)),
   },
   {
     code: 'tls-refused',
     about: 'an encrypted alert in place of Finished',
     trigger: each(3, tlsTalk('client', [200, 200, 24])),
-    says: /^problem: TLS with 10.0.0.1:9092 failed on 3 connections: .*inferred/,
+    says: /^problem: Host 10.0.0.9 aborted 3 TLS handshakes with server 10.0.0.1:9092 .* certificate.* inferred/,
+    also: ['capture-incomplete'],
     nearMiss: each(3, tlsTalk('client', [200, 200, 58])),
   },
 ];

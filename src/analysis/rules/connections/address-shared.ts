@@ -1,56 +1,75 @@
-import { sumOf } from '../../../printed/grouped.ts';
-import { message, plain, typed } from '../../../printed/message.ts';
+import { sumOf, unique } from '../../../printed/grouped.ts';
+import { message, typed } from '../../../printed/message.ts';
+import { DESCRIBE_CONFIGS, METADATA } from '../../../schema/api-keys.ts';
 import { errorCodesOf } from '../../../schema/error-codes.ts';
+import { brokerWithId } from '../../entities/brokers.ts';
+import { serverAt } from '../../entities/servers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
+import type { Sightings } from '../../model/bootstraps.ts';
+import type { Origin } from '../../model/clients.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Server } from '../../model/server.ts';
 
 const wrongBroker = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR');
 
 export const addressShared: Rule = {
   code: 'address-shared',
   docs: {
-    what: 'Several brokers or clusters are behind one address.',
-    routineWhen: 'It is a load balancer that is used only in bootstrap.servers.',
+    title: 'Shared broker address',
+    what: 'Several brokers or clusters are behind one address, so a request for one of them may reach another.',
+    routineWhen: 'The address is a load balancer that is used only in bootstrap.servers.',
     action:
-      'First make each broker reachable at an address of its own, which its certificate covers. ' +
-      'Then put that into advertised.listeners.',
+      'First make each broker reachable at an address of its own, which its certificate covers. Then put that address into ' +
+      'advertised.listeners.',
   },
-  *find({ bootstraps, errors }) {
-    for (const [address, { nodeIds, origin }] of bootstraps.sharedAddresses) {
-      const misdirected = errors.all().filter((each) => wrongBroker.has(each.code) && each.origin.server === origin.server);
-      const count = sumOf(misdirected, (each) => each.count);
-      const effect =
-        count === 0
-          ? ''
-          : message`; ${say.counted(count, 'request')} reached the wrong one (${say.listed(misdirected.map(({ code }) => say.error(code)))})`;
-      yield {
-        message: message`Brokers ${say.listed(nodeIds.map(say.node))} advertise the same address, ${say.endpoint(address)}: each needs its own${effect}`,
-        count: nodeIds.length,
-        ...spanOf([origin, ...misdirected]),
-        server: origin.server,
-        see: ['-f', 'line', '--api', 'Metadata', '--server', origin.server.address],
-        harm: count === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.origin, each.latest])),
-        subjects: misdirected,
-      };
-    }
-    for (const [kind, identities] of [
-      ['brokers', bootstraps.brokersAt],
-      ['clusters', bootstraps.clustersAt],
-    ] as const) {
-      // A broker that was replaced has two ids too, but the first never comes back.
-      for (const [server, { ids }] of [...identities].filter(([, { alternates }]) => alternates)) {
-        const names = say.listed(ids.map(({ id }) => (kind === 'brokers' ? plain(id) : typed('cluster', id))));
-        yield {
-          message: message`${say.server(server)} leads to several ${kind}, ${names}, in turn: a load balancer, most likely; a request for one of them may reach another`,
-          count: ids.length,
-          ...spanOf(ids.map(({ origin }) => origin.last)),
-          server,
-          see: see.lines(kind === 'brokers' ? 'DescribeConfigs' : 'Metadata', ['--server', server.address]),
-        };
-      }
-    }
+  *find(cluster) {
+    const { sharedAddresses, brokersAt, clustersAt } = cluster.bootstraps;
+    for (const [address, { nodeIds, origin }] of sharedAddresses) yield advertisedBySeveral(cluster, address, nodeIds, origin);
+    // A broker that was replaced has two ids too, but the first never comes back.
+    for (const [server, sightings] of brokersAt) if (sightings.alternates) yield leadsToSeveral(cluster, server, 'broker', sightings);
+    for (const [server, sightings] of clustersAt) if (sightings.alternates) yield leadsToSeveral(cluster, server, 'cluster', sightings);
   },
 };
+
+function advertisedBySeveral(cluster: Cluster, address: string, nodeIds: readonly number[], origin: Origin): Finding {
+  const { server } = origin;
+  const brokers = nodeIds.map((nodeId) => brokerWithId(cluster, nodeId, server));
+  const misdirected = cluster.errors.all().filter((each) => wrongBroker.has(each.code) && each.origin.server === server);
+  const count = sumOf(misdirected, (each) => each.count);
+  const errors = unique(misdirected, ({ code }) => code);
+  return {
+    title: message`${say.brokers(brokers)} advertise the same address`,
+    text: [
+      message`${say.brokers(brokers)} all advertise ${say.endpoint(address)}, but each broker needs an address of its own`,
+      count > 0 && message`as a result, ${say.counted(count, 'request')} reached the wrong broker (${say.listed(errors.map(say.error))})`,
+    ],
+    about: { brokers, servers: [server, serverAt(cluster, address)], errors },
+    count: nodeIds.length,
+    ...spanOf([origin, ...misdirected]),
+    server,
+    evidence: { view: 'lines', apis: [METADATA], server },
+    harm: count === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.origin, each.latest])),
+    subjects: misdirected,
+  };
+}
+
+function leadsToSeveral(cluster: Cluster, server: Server, kind: 'broker' | 'cluster', { ids }: Sightings): Finding {
+  const brokers = kind === 'broker' ? ids.map(({ id }) => brokerWithId(cluster, Number(id), server)) : [];
+  const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.listed(ids.map(({ id }) => typed('cluster', id)))}`;
+  return {
+    title: message`address ${say.server(server)} leads to ${say.counted(ids.length, kind)} in turn`,
+    text: [
+      message`${names} responded in turn at ${say.server(server)}`,
+      message`probably the address is a load balancer`,
+      message`a request for one ${kind} may reach another`,
+    ],
+    about: { brokers, servers: [server] },
+    count: ids.length,
+    ...spanOf(ids.map(({ origin }) => origin.last)),
+    server,
+    evidence: { view: 'lines', apis: [kind === 'broker' ? DESCRIBE_CONFIGS : METADATA], server },
+  };
+}

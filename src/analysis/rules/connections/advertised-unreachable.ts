@@ -1,97 +1,128 @@
-import { isIP } from '../../../platform/node.ts';
-import { hostOf, isLoopback } from '../../../printed/address.ts';
-import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../printed/grouped.ts';
 import { message, plain } from '../../../printed/message.ts';
+import { METADATA } from '../../../schema/api-keys.ts';
+import { mayBeOneCluster } from '../../entities/brokers.ts';
+import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/traffic.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import type { Rule } from '../../findings/rule.ts';
+import { type Finding, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Bootstrap } from '../../model/bootstraps.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { dnsName, type FailedLookup } from '../../model/lookups.ts';
+import type { Server } from '../../model/server.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../timings.ts';
+import { clientsInBrief, hostsInBrief } from './shared/per-server.ts';
 
 /** A client that can't reach a broker asks again within seconds; others wait for minutes (`metadata.max.age.ms`). */
 const MIN_REQUESTS = 5;
 const RETRY_MILLIS = 5000;
+const showValuesOf = ['advertised.listeners'];
 
 export const advertisedUnreachable: Rule = {
   code: 'advertised-unreachable',
   docs: {
+    title: 'Unreachable advertised listener',
     what: "Brokers advertise an address that their clients cannot use, such as localhost or a container's name.",
     routineWhen: 'The client only wanted metadata, or its other connections are not in the capture.',
     action:
-      'If brokers or other clients rely on the advertised address, add a listener for these clients. ' +
-      'Otherwise set advertised.listeners to an address that they can resolve and reach.',
+      'If brokers or other clients rely on the advertised address, add a listener for these clients. Otherwise set ' +
+      'advertised.listeners to an address that they can resolve and reach.',
   },
   *find(cluster) {
     const { unfinished, lookups } = cluster.bootstraps;
     // A local caching resolver responds to a loopback address.
-    const lookupOf = ({ origin, addresses: [first = ''] }: Bootstrap) =>
-      [origin.client.host, '127.0.0.1'].map((host) => lookups.failures.get(`${host} ${dnsName(hostOf(first))}`)).find(Boolean);
+    const lookupOf = ({ origin, advertised: [first] }: Bootstrap) =>
+      [origin.client.host, '127.0.0.1'].map((host) => lookups.failures.get(`${host} ${dnsName(first?.host ?? '')}`)).find(Boolean);
     const byLookup = indexed(unfinished.values(), lookupOf);
-    for (const group of grouped([...lookups.failures.values()], ({ origin }) => origin.server)) {
+    for (const group of grouped(lookups.failures.values(), ({ origin }) => origin.server)) {
       const waiting = group.flatMap((lookup) => byLookup.get(lookup) ?? []);
       yield unresolved(cluster, group, waiting);
     }
-    const stranded = byLookup.get(undefined)?.filter((each) => isStranded(cluster, each)) ?? [];
-    for (const group of grouped(stranded, ({ origin, addresses }) => [origin.server, addresses])) {
-      const [{ origin, addresses }] = group;
-      const why = addresses.every(isLoopback)
-        ? "which is each client's own host"
-        : "a name that clients can't resolve or reach, most likely";
-      const clients = say.listed(group.map(({ origin: { client } }) => message`${say.clientId(client.id)} (${say.host(client.host)})`));
-      yield {
-        message: message`${say.server(origin.server)} advertises brokers at ${say.listed(addresses.map(say.endpoint))} (advertised.listeners), ${why}: ${clients} never connected to any of them`,
-        count: group.length,
-        ...spanOf(group.map((each) => each.origin.last)),
-        ...sentBy(origin),
-        see: ['-f', 'line', '--api', 'Metadata', ...see.byClient(origin.client.id)],
-        harm: { kind: 'blocked', clients: group.length, millis: elapsed(origin.last, cluster.capture.end) },
-      };
-    }
+    const stranded = byLookup.get(undefined)?.filter((each) => neverLeftBootstrap(cluster, each)) ?? [];
+    for (const group of grouped(stranded, ({ origin, advertised }) => [origin.server, advertised])) yield neverConnected(cluster, group);
   },
 };
 
-const workingHosts = derived((cluster) => new Set(flowsOf(cluster).map(({ origin }) => origin.client.host)));
+/** The servers to which each host sent Produce or Fetch. */
+const usedServers = derived((cluster) => {
+  const byHost = indexed(flowsOf(cluster), ({ origin }) => origin.client.host);
+  return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ origin }) => origin.server)]));
+});
+
+/** Those of the cluster of a bootstrap server. */
+function serversUsedBy(cluster: Cluster, host: string, bootstrapServer: Server): Server[] {
+  return (
+    usedServers(cluster)
+      .get(host)
+      ?.filter((server) => mayBeOneCluster(cluster, server, bootstrapServer)) ?? []
+  );
+}
+
+function neverLeftBootstrap(cluster: Cluster, { origin, advertised, isRemote, requests, last }: Bootstrap): boolean {
+  const { client, server } = origin;
+  if (advertised.length === 0) return false;
+  // `localhost` works through a forwarded port, but then some remote client gets past its bootstrap.
+  if (advertised.every(({ isLoopback }) => isLoopback)) return isRemote && !cluster.bootstraps.reached.has(server);
+  const keepsAsking = requests >= MIN_REQUESTS && elapsed(origin.last, last) < requests * RETRY_MILLIS;
+  // If another client of the host works with this listener, the names resolve there, and this one is a probe.
+  const isReachable = serversUsedBy(cluster, client.host, server).some((used) => advertised.some(({ port }) => port === used.port));
+  return keepsAsking && !isReachable && advertised.every(({ isName }) => isName);
+}
+
+function neverConnected(cluster: Cluster, group: NonEmpty<Bootstrap>): Finding {
+  const [{ origin, advertised }] = group;
+  const clients = group.map((each) => each.origin.client);
+  const hosts = unique(clients, ({ host }) => host);
+  const where = message`${say.plural(hosts.length, 'host')} ${say.listed(hosts.map(say.host))}`;
+  const addresses = say.listed(advertised.map(({ address }) => say.endpoint(address)));
+  return {
+    title: message`${clientsInBrief(clients)} never connected to the advertised brokers`,
+    text: [
+      message`${say.listener(cluster, origin.server)} advertises brokers at ${addresses} (advertised.listeners)`,
+      message`${say.clients(clients)} got this metadata, but never connected to an advertised address`,
+      advertised.every(({ isLoopback }) => isLoopback)
+        ? message`on ${where}, a loopback address leads to the client's own host`
+        : message`probably ${where} cannot resolve or reach the advertised ${say.plural(advertised.length, 'name')}`,
+    ],
+    about: { servers: [origin.server, ...advertised.map(({ address }) => serverAt(cluster, address))], clients, hosts },
+    showValuesOf,
+    count: group.length,
+    ...spanOf(group.map((each) => each.origin.last)),
+    ...sentBy(origin),
+    evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
+    harm: { kind: 'blocked', clients: group.length, millis: elapsed(origin.last, cluster.capture.end) },
+  };
+}
 
 function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: readonly Bootstrap[]): Finding {
   const { origin } = waiting[0] ?? group[0];
   const { first, last } = spanOf(group);
   const count = sumOf(group, (each) => each.count);
-  const names = say.listed(group.map(({ name }) => say.host(name)));
-  const hosts = say.listed(group.map(({ host }) => say.host(host)));
-  const responses = message`DNS responded ${say.listed(group.map(({ error }) => plain(error)))} ${say.times(count)} (packet ${first.number})`;
+  const [names, hosts] = [unique(group, ({ name }) => name), unique(group, ({ host }) => host)];
+  const errors = say.listed(group.map(({ error }) => plain(error)));
   // An idempotent producer gets its id from the bootstrap server, so its bootstrap counts as finished.
-  const idle = group
-    .filter(({ host }) => !workingHosts(cluster).has(host))
-    .flatMap(({ host }) => cluster.network.useOf(host, origin.server)?.clients ?? []);
+  const idle = hosts
+    .filter((host) => serversUsedBy(cluster, host, origin.server).length === 0)
+    .flatMap((host) => cluster.network.useOf(host, origin.server)?.clients ?? []);
   const stuck = [...new Set([...waiting.map((each) => each.origin.client), ...idle])];
   // On Kubernetes a broker's name is gone while its pod restarts.
   const isHarmful = stuck.length > 0 || elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
+  const which = names.length === 1 ? message`the advertised name ${say.host(group[0].name)}` : say.counted(names.length, 'advertised name');
   return {
-    message: say.joined(
-      '; ',
-      message`${say.server(origin.server)} advertises ${names} (advertised.listeners), which ${hosts} can't resolve: ${responses}`,
-      stuck.length > 0 && message`the capture has no Produce or Fetch of ${say.listed(stuck.map(({ id }) => say.clientId(id)))}`,
-    ),
+    title: message`${hostsInBrief(hosts)} cannot resolve ${which}`,
+    text: [
+      message`${say.listener(cluster, origin.server)} advertises ${say.listed(names.map(say.host))} (advertised.listeners)`,
+      message`DNS responded to ${say.plural(hosts.length, 'host')} ${say.listed(hosts.map(say.host))} with ${errors} ${say.times(count)} (packet ${first.number})`,
+      stuck.length > 0 && message`the capture has no Produce or Fetch from ${say.clients(stuck)}`,
+    ],
+    about: { servers: [origin.server], clients: stuck, hosts },
+    showValuesOf,
     count,
     ...spanOf([origin.last, first, last]),
     ...(waiting.length > 0 ? sentBy(origin) : { server: origin.server }),
-    see: ['-f', 'line', '--api', 'Metadata', ...see.byClient(origin.client.id)],
+    evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
     harm: isHarmful ? { kind: 'blocked', clients: stuck.length, millis: elapsed(first, cluster.capture.end) } : null,
   };
-}
-
-function isStranded({ bootstraps }: Cluster, { origin, addresses, requests, last }: Bootstrap): boolean {
-  const { client, server } = origin;
-  if (addresses.length === 0) return false;
-  // `localhost` works through a forwarded port, but then some remote client gets past its bootstrap.
-  if (addresses.every(isLoopback)) return !isLoopback(client.host) && client.host !== server.host && !bootstraps.reached.has(server);
-  return (
-    requests >= MIN_REQUESTS &&
-    elapsed(origin.last, last) < requests * RETRY_MILLIS &&
-    addresses.every((address) => isIP(hostOf(address)) === 0)
-  );
 }

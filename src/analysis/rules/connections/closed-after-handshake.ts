@@ -2,7 +2,6 @@ import { maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { serverName } from '../network/shared/path-words.ts';
 import { perServer } from './shared/per-server.ts';
 import { unexplainedTls } from './shared/short-connections.ts';
 
@@ -12,21 +11,28 @@ const HANDSHAKE_RESPONSES = 2;
 export const closedAfterHandshake: Rule = {
   code: 'closed-after-handshake',
   docs: {
+    title: 'Connection closed after the TLS handshake',
     what:
-      'A server closed TLS connections of one host again and again, right after the handshake. Without keys the reason is inferred ' +
-      'from sizes and times.',
-    routineWhen: 'The server is no broker, and closes after each response.',
+      "A server repeatedly closed one host's connections right after the TLS handshake. Without TLS keys, the reason is inferred from" +
+      ' sizes and times.',
+    routineWhen: 'The server is not a Kafka broker, and closes the connection after each response.',
     action: 'Look for "Failed authentication" in the broker\'s log. Check the client\'s credentials, sasl.mechanism and certificate.',
   },
   find(cluster) {
     const dismissed = unexplainedTls(cluster, 'dismissed').filter(({ server }) => !hasForeignPort(server.address));
-    return perServer(dismissed, ({ clients, some }, group) => {
-      const closed = message`${some} of ${clients} to ${serverName(cluster, group[0].server)} were closed`;
-      const why =
-        maxOf(group, ({ responses }) => responses) > HANDSHAKE_RESPONSES
-          ? 'a few small records after the TLS handshake: a refused SASL login'
-          : 'right after the TLS handshake: a refused client certificate';
-      return { message: message`${closed} ${why}, most likely (inferred without keys)` };
+    return perServer(cluster, dismissed, ({ server, briefHosts, clients, connections }, group) => {
+      const mayHaveLoggedIn = maxOf(group, ({ responses }) => responses) > HANDSHAKE_RESPONSES;
+      return {
+        title: message`${briefHosts} lost ${connections} right after the TLS handshake`,
+        text: [
+          message`${clients} opened ${connections} to ${server}`,
+          mayHaveLoggedIn
+            ? message`each was closed after the TLS handshake and a few small messages`
+            : message`each was closed as soon as the TLS handshake ended`,
+          mayHaveLoggedIn ? message`probably the SASL login failed` : message`probably the server rejected the client certificate`,
+          message`this is inferred from sizes and times, without TLS keys`,
+        ],
+      };
     });
   },
 };

@@ -6,37 +6,42 @@ import { closedFor } from './shared/closings.ts';
 
 /** More than a default batch (`batch.size`). */
 const NOTABLE_BYTES = 32 << 10;
+const showValuesOf = ['socket.request.max.bytes'];
 
 export const closedUnanswered: Rule = {
   code: 'closed-unanswered',
   docs: {
-    what: 'A server closed the connection instead of responding.',
-    routineWhen: 'The connection had been idle, or the broker was shutting down, and the client retried.',
-    action: "Read the server's log at that time: only that says why for certain.",
+    title: 'Connection closed without a response',
+    what: 'A server closed the connection instead of responding to a request.',
+    routineWhen: 'The connection had been idle or the broker was shutting down, and the client retried.',
+    action: "Read the server's log at that time. Only the log gives the reason for certain.",
   },
   *find(cluster) {
-    yield* closedFor(
-      cluster,
-      'too-large',
-      ({ bytes }) => message`: the request of ${say.bytes(bytes)} is too large for it (socket.request.max.bytes), most likely`,
-    );
-    yield* closedFor(
-      cluster,
-      'not-kafka',
-      () => message` without a response: it speaks TLS, or is not a Kafka broker but ZooKeeper or the like, most likely`,
-    );
-    yield* closedFor(
-      cluster,
-      'idle',
-      ({ answeredAt, origin }) =>
-        message` without a response: ${say.duration(elapsed(answeredAt, origin.first))} idle was too long, most likely`,
-    );
-    yield* closedFor(cluster, 'stale', () => message` without a response: it may have dropped them before the capture began`);
-    yield* closedFor(
-      cluster,
-      'unknown',
-      ({ bytes }) =>
-        message` without a response${bytes < NOTABLE_BYTES ? '' : message`: the request of ${say.bytes(bytes)} may be too large (socket.request.max.bytes)`}`,
-    );
+    yield* closedFor(cluster, 'too-large', ({ bytes }) => ({
+      occasion: message`at a request of ${say.bytes(bytes)}`,
+      cause: [message`probably the request of ${say.bytes(bytes)} is too large for the broker (socket.request.max.bytes)`],
+      showValuesOf,
+    }));
+    yield* closedFor(cluster, 'not-kafka', () => ({
+      occasion: message`and never sent any data`,
+      cause: [message`probably the listener uses TLS, or it belongs to another service, such as ZooKeeper`],
+    }));
+    yield* closedFor(cluster, 'idle', ({ answeredAt, origin }) => {
+      const idle = say.duration(elapsed(answeredAt, origin.first));
+      return {
+        occasion: message`that had been idle for ${idle}`,
+        cause: [message`the connection had been idle for ${idle}, which probably exceeded an idle timeout`],
+      };
+    });
+    yield* closedFor(cluster, 'stale', () => ({
+      occasion: message`that began before the capture`,
+      cause: [message`the server may have dropped the connections before the capture began`],
+    }));
+    yield* closedFor(cluster, 'unknown', ({ bytes }) => ({
+      occasion: message`without a response`,
+      ...(bytes < NOTABLE_BYTES
+        ? { cause: [] }
+        : { cause: [message`the request of ${say.bytes(bytes)} may be too large (socket.request.max.bytes)`], showValuesOf }),
+    }));
   },
 };

@@ -1,27 +1,37 @@
 import { message, typed } from '../../../printed/message.ts';
+import { METADATA } from '../../../schema/api-keys.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
+import { clientsInBrief } from './shared/per-server.ts';
 
 export const clustersMixed: Rule = {
   code: 'clusters-mixed',
   docs: {
+    title: 'Metadata from several clusters',
     what: 'One client id on one host got metadata from several clusters.',
-    routineWhen: 'The client works with both on purpose, as MirrorMaker does, or several programs share the id.',
-    action: 'Check that all its bootstrap.servers belong to one cluster.',
+    routineWhen: 'The client works with several clusters on purpose, as MirrorMaker does, or several programs share the client id.',
+    action: "Check that all addresses in the client's bootstrap.servers belong to one cluster.",
   },
   *find({ bootstraps }) {
     for (const [client, { ids, alternates }] of bootstraps.clustersOf) {
-      if (ids.length < 2 || client.id === null || ids.some(({ origin }) => bootstraps.clustersAt.get(origin.server)?.alternates)) continue;
+      const servers = ids.map(({ origin }) => origin.server);
+      // One address that leads to several clusters is `address-shared`.
+      if (ids.length < 2 || client.id === null || servers.some((server) => bootstraps.clustersAt.get(server)?.alternates)) continue;
       const clusters = say.listed(ids.map(({ id, origin }) => message`${typed('cluster', id)} (${say.server(origin.server)})`));
       yield {
-        message: message`${say.clientId(client.id)} at ${say.host(client.host)} got metadata from ${ids.length} clusters, ${clusters}: its bootstrap.servers mix them, unless ${alternates ? 'it works with both on purpose' : 'it was moved'} or several programs share the id`,
+        title: message`${clientsInBrief([client])} got metadata from ${ids.length} clusters`,
+        text: [
+          message`client ${say.clientId(client.id)} on ${say.host(client.host)} got metadata from clusters ${clusters}`,
+          message`its bootstrap.servers may mix these clusters`,
+          message`this is harmless if the client ${alternates ? 'uses them on purpose' : 'was moved to another cluster'}, or if several programs share the id`,
+        ],
+        about: { servers, clients: [client], hosts: [client.host] },
         count: ids.length,
         ...spanOf(ids.map(({ origin }) => origin.last)),
         client: client.host,
         clientId: client.id,
-        see: see.lines('Metadata', see.byClient(client.id)),
+        evidence: { view: 'lines', apis: [METADATA], clients: [client] },
       };
     }
   },

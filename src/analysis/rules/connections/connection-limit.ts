@@ -1,26 +1,30 @@
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { clientsOn, serverName } from '../network/shared/path-words.ts';
 import { perServer } from './shared/per-server.ts';
 import { shortConnections } from './shared/short-connections.ts';
 
 export const connectionLimit: Rule = {
   code: 'connection-limit',
   docs: {
-    what: "A server closed a host's new connections without sending a byte, while it served that host's older ones.",
+    title: 'Connection limit reached',
+    what: "A server closed a host's new connections without sending any data, while it kept that host's older connections open.",
     routineWhen: 'Never.',
     action:
-      "The broker's log names the limit: max.connections.per.ip, its overrides, or a connection_creation_rate quota. Before you " +
-      'raise it, look for a client that leaks connections.',
+      "The broker's log names the limit: max.connections.per.ip, its overrides, or a connection_creation_rate quota. Before you raise" +
+      ' the limit, look for a client that leaks connections.',
   },
-  find(cluster) {
-    return perServer(shortConnections(cluster, 'rejected').flat(), (_, group) => {
-      const closed = message`closed ${say.counted(group.length, 'new connection')} of ${clientsOn(cluster, group).names} without a byte`;
-      const why = 'a connection limit (max.connections.per.ip), most likely';
+  find: (cluster) =>
+    perServer(cluster, shortConnections(cluster, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, { length }) => {
+      const connections = say.counted(length, 'new connection');
       return {
-        message: message`${serverName(cluster, group[0].server)} ${closed}, while it kept older ones from there open: ${why}`,
+        title: message`${briefServer} immediately closed ${connections} from ${briefHosts}`,
+        text: [
+          message`${server} closed ${connections} from ${clients} without sending any data`,
+          message`it kept older connections from the same address open`,
+          message`probably that address reached a connection limit (max.connections.per.ip)`,
+        ],
+        showValuesOf: ['max.connections.per.ip'],
       };
-    });
-  },
+    }),
 };

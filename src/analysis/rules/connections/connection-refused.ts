@@ -1,65 +1,119 @@
-import { hostOf } from '../../../printed/address.ts';
+import type { NonEmpty } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { isForKafka, tcpConnections } from '../../entities/connections.ts';
+import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
+import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/traffic.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Server } from '../../model/server.ts';
+import { TIMEOUT_MILLIS } from '../../timings.ts';
 import { isrExits } from '../brokers/shared/isr.ts';
-import { isDuring, outageConnections, outages } from '../brokers/shared/outages.ts';
-import { perServer } from './shared/per-server.ts';
+import { isDuring, type Outage, outageAt, outageConnections } from '../brokers/shared/outages.ts';
+import { type ConnectionWords, type Description, perServer } from './shared/per-server.ts';
+import { unansweredHellos } from './shared/unanswered-hellos.ts';
 
 export const connectionRefused: Rule = {
   code: 'connection-refused',
   docs: {
-    what: 'A host refused connections: nothing listens on that port, or a firewall rejects them.',
-    routineWhen: 'The broker was starting, and other brokers served meanwhile.',
-    action: 'Check that the broker runs, and its listeners and advertised.listeners.',
+    title: 'Connection refused',
+    what:
+      'A host refused connections, because nothing listens on the port or a firewall rejects them. A proxy refuses by accepting a ' +
+      'connection and closing it without a reply.',
+    routineWhen: 'The broker was starting, and other brokers served the clients meanwhile.',
+    action: 'Check that the broker is running. Then check its listeners and advertised.listeners, and any proxy in front of it.',
   },
   causedBy: ['broker-stopped'],
-  find(cluster) {
-    const all = tcpConnections(cluster);
-    const lastAccepted = new Map(all.filter(({ answer }) => answer === 'accepted').map(({ server, first }) => [server, first]));
-    const refused = all.filter(
-      (each) =>
-        each.answer === 'refused' &&
-        isForKafka(cluster, each.server) &&
-        !lastAccepted.has(serverAt(cluster, otherLocalhost(each.server))) &&
-        !outageConnections(cluster).has(each),
-    );
-    const served = new Set(flowsOf(cluster).map(({ origin }) => origin.client.host));
-    return perServer(refused, ({ server, clients, some }, group) => {
-      const address = group[0].server;
-      const { nodeId } = cluster.brokers.of(address);
-      const what = message`${server} refused ${some} of ${clients}`;
-      const outage = outages(cluster).find(
-        (each) =>
-          ((each.kind !== 'unresponsive' && each.nodeId === (nodeId ?? -1)) ||
-            each.stops.some((stop) => stop.server.host === address.host)) &&
-          group.every((attempt) => isDuring(cluster, each, address, attempt.first)),
-      );
-      if (outage !== undefined && (nodeId ?? outage.nodeId) === outage.nodeId) return { message: what, harm: null, explainedBy: [outage] };
-      const { first, last } = spanOf(group);
-      if (elapsed(last, lastAccepted.get(address) ?? null) > 0)
-        return { message: message`${what}, and accepted later ones: it was starting, most likely`, harm: null };
-      if (nodeId === null && group.every(({ client }) => served.has(hostOf(client))))
-        return { message: message`${what}: nothing listens there, most likely; other brokers serve these hosts`, harm: null };
-      const exits = isrExits(cluster, address, first, last);
-      if (exits.length > 0)
-        return {
-          message: message`${say.brokerNode(nodeId, address)} was down: it refused ${some} of ${clients}, and left the ISR`,
-          subjects: exits,
-        };
-      const though = nodeId === null ? '' : message`, though ${say.brokerNode(nodeId)} advertises that address (advertised.listeners)`;
-      return { message: message`${what}: nothing listens there, most likely${though}` };
-    });
-  },
+  find: (cluster) => [
+    ...perServer(cluster, refusedConnections(cluster), (words, group) => describeRefused(cluster, words, group)),
+    ...perServer(cluster, unansweredHellos(cluster).atTlsListeners, (words, group) => describeClosed(cluster, words, group)),
+  ],
 };
 
+/** When the latest of some connections to each server began. */
+function latestByServer(connections: readonly Connection[]) {
+  return new Map(connections.map(({ server, first }) => [server, first]));
+}
+
+const lastAccepted = derived((cluster) => latestByServer(tcpConnections(cluster).filter(({ answer }) => answer === 'accepted')));
+const lastServed = derived((cluster) => latestByServer(tcpConnections(cluster).filter(({ serverBytes }) => serverBytes > 0)));
+const workingHosts = derived((cluster) => new Set(flowsOf(cluster).map(({ origin }) => origin.client.host)));
+
+function refusedConnections(cluster: Cluster): Connection[] {
+  return tcpConnections(cluster).filter(
+    (each) =>
+      each.answer === 'refused' &&
+      isForKafka(cluster, each.server) &&
+      !acceptsAtOtherLocalhost(cluster, each.server) &&
+      !outageConnections(cluster).has(each),
+  );
+}
+
 /** `localhost` has two addresses: a client that is refused at one tries the other. */
-function otherLocalhost(server: Server): string {
-  const host = server.host;
-  return host === '::1' ? `127.0.0.1:${server.port}` : host === '127.0.0.1' ? `[::1]:${server.port}` : '';
+function acceptsAtOtherLocalhost(cluster: Cluster, { host, port }: Server): boolean {
+  if (host !== '::1' && host !== '127.0.0.1') return false;
+  return lastAccepted(cluster).has(serverAt(cluster, `${host === '::1' ? '127.0.0.1' : '[::1]'}:${port}`));
+}
+
+/** An outage of the server's broker, during which all these connections began. */
+function outageOf(cluster: Cluster, group: NonEmpty<Connection>): Outage | undefined {
+  const [{ server, first }] = group;
+  const { nodeId } = brokerAt(cluster, server);
+  const isOwn = (outage: Outage) => {
+    const hasStoppedThere = outage.stops.some((stop) => stop.server.host === server.host);
+    return nodeId === null ? hasStoppedThere : outage.nodeId === nodeId && (hasStoppedThere || outage.kind !== 'unresponsive');
+  };
+  return outageAt(
+    cluster,
+    server,
+    first,
+    (outage) => isOwn(outage) && group.every((each) => isDuring(cluster, outage, server, each.first)),
+  );
+}
+
+/** The SYNs were answered by resets. */
+function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): Description {
+  const [{ server }] = group;
+  const broker = brokerAt(cluster, server);
+  const { first, last } = spanOf(group);
+  const title = message`${words.briefServer} refused ${words.connections} from ${words.briefHosts}`;
+  const refused = message`${words.server} refused ${words.connections} from ${words.clients}`;
+  const outage = outageOf(cluster, group);
+  if (outage !== undefined) return { title, text: [refused, message`the broker was down at the time`], harm: null, explainedBy: [outage] };
+  if (elapsed(last, lastAccepted(cluster).get(server) ?? null) > 0)
+    return { title, text: [refused, message`it accepted later connections, so it was probably starting`], harm: null };
+  const notListening = message`probably nothing listens on that port`;
+  if (broker.nodeId === null && group.every(({ host }) => workingHosts(cluster).has(host)))
+    return { title, text: [refused, notListening, message`other brokers serve ${words.briefHosts}`], harm: null };
+  const exits = isrExits(cluster, server, first, last);
+  if (exits.length > 0) return { title, text: [refused, message`the broker also left the ISR, so it was down`], subjects: exits };
+  if (!isAdvertised(cluster, server)) return { title, text: [refused, notListening] };
+  return {
+    title,
+    text: [refused, message`${notListening}, although ${say.broker(broker)} advertises the address (advertised.listeners)`],
+    showValuesOf: ['advertised.listeners'],
+  };
+}
+
+/** A proxy accepts a connection and reads the server name before it finds that the broker is down. Then it can only close. */
+function describeClosed(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): Description {
+  const { first, last } = spanOf(group);
+  const outage = outageOf(cluster, group);
+  const isServedLater = elapsed(last, lastServed(cluster).get(group[0].server) ?? null) > 0;
+  const isHarmless = outage !== undefined || (isServedLater && elapsed(first, last) < TIMEOUT_MILLIS);
+  return {
+    title: message`${words.briefServer} closed ${say.counted(group.length, 'new connection')} before the TLS handshake`,
+    text: [
+      message`${words.server} closed ${words.connections} from ${words.clients} without replying to the ClientHello`,
+      message`other connections to that address did use TLS`,
+      outage === undefined
+        ? message`either the broker rejects new connections, or it is down and a proxy in front of it closes them`
+        : message`the broker was down at the time`,
+      isServedLater && message`later connections succeeded`,
+    ],
+    ...(isHarmless && { harm: null }),
+    ...(outage && { explainedBy: [outage] }),
+  };
 }

@@ -1,8 +1,8 @@
-import { hostOf } from '../../../printed/address.ts';
 import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { isForKafka, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
 import { perServer } from './shared/per-server.ts';
 
 const MIN_CONNECTIONS = 3;
@@ -10,18 +10,23 @@ const MIN_CONNECTIONS = 3;
 export const healthChecks: Rule = {
   code: 'health-checks',
   docs: {
-    what: 'A host opens connections and closes them without sending a byte.',
-    routineWhen: 'It is a load balancer or a liveness probe.',
-    action: 'Nothing.',
+    title: 'TCP health checks',
+    what: 'A host opens connections and closes them without sending any data.',
+    routineWhen: 'The host is a load balancer or a liveness probe.',
+    action: 'No action is needed.',
   },
   find(cluster) {
     const empty = tcpConnections(cluster).filter(
       ({ answer, attempts, clientBytes, serverBytes, endedBy, server }) =>
         answer === 'accepted' && attempts > 0 && clientBytes + serverBytes === 0 && endedBy === 'client' && isForKafka(cluster, server),
     );
-    const repeated = grouped(empty, ({ client, server }) => [hostOf(client), server]).filter(({ length }) => length >= MIN_CONNECTIONS);
-    return perServer(repeated.flat(), ({ server, clients, some }) => ({
-      message: message`${clients} opened ${some} to ${server} and closed them without a request: health checks, most likely`,
+    const repeated = grouped(empty, ({ host, server }) => [host, server]).filter(({ length }) => length >= MIN_CONNECTIONS);
+    return perServer(cluster, repeated.flat(), ({ server, briefServer, clients, briefHosts, connections }, { length }) => ({
+      title: message`${briefHosts} opened ${say.counted(length, 'empty connection')} to ${briefServer}`,
+      text: [
+        message`${clients} opened ${connections} to ${server}, and closed them without a request`,
+        message`these are probably health checks`,
+      ],
       harm: null,
     }));
   },

@@ -1,15 +1,17 @@
-import { grouped, sumOf } from '../../../printed/grouped.ts';
+import { grouped, sumOf, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { versionKey } from '../../model/requests.ts';
 import { closings } from './shared/closings.ts';
+import { clientsInBrief } from './shared/per-server.ts';
 
 export const kafka4Refuses: Rule = {
   code: 'kafka4-refuses',
   docs: {
-    what: 'A client uses versions of requests that Kafka 4 removed (KIP-896).',
+    title: 'API version removed in Kafka 4',
+    what: 'A client uses request versions that Kafka 4 removed (KIP-896).',
     routineWhen: 'No upgrade of the brokers is planned.',
     action: 'Upgrade the client before the brokers.',
   },
@@ -22,14 +24,21 @@ export const kafka4Refuses: Rule = {
     const served = [...cluster.requests.belowKafka4].flatMap(([key, old]) => (refusedNow.has(key) ? [] : old));
     for (const group of grouped(served, ({ origin }) => origin.client.id)) {
       const [{ origin }] = group;
+      const clients = unique(group, (each) => each.origin.client);
       const versions = say.listed(group.map((each) => message`${say.api(each.origin.apiKey)} version ${each.apiVersion}`));
+      const count = sumOf(group, ({ requests }) => requests);
       yield {
-        message: message`${say.clientId(origin.client.id)} uses ${versions}, which brokers of Kafka 4 refuse`,
-        count: sumOf(group, ({ requests }) => requests),
+        title: message`${clientsInBrief([origin.client])} uses request versions that Kafka 4 refuses`,
+        text: [
+          message`${say.clients(clients)} sent ${say.counted(count, 'request')} with ${versions}`,
+          message`brokers of Kafka 4 refuse such requests`,
+        ],
+        about: { clients },
+        count,
         first: origin.first,
         last: null,
         clientId: origin.client.id,
-        see: see.request(origin),
+        evidence: requestsLike(origin),
       };
     }
   },

@@ -5,9 +5,14 @@ import { closedFor } from './shared/closings.ts';
 export const loginRanOut: Rule = {
   code: 'login-ran-out',
   docs: {
+    title: 'SASL session expired',
     what: 'A broker closed a connection whose SASL session had expired (KIP-368).',
     routineWhen: 'The client reconnects and retries.',
     action: 'Use a client that re-authenticates, or raise connections.max.reauth.ms.',
   },
-  find: (cluster) => closedFor(cluster, 'login-expired', () => message`: its login had expired, and it had not re-authenticated`),
+  find: (cluster) =>
+    closedFor(cluster, 'login-expired', () => ({
+      occasion: message`whose SASL session had expired`,
+      cause: [message`the SASL session had expired, and the client had not re-authenticated`],
+    })),
 };

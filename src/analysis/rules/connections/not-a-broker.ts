@@ -1,61 +1,83 @@
-import { grouped } from '../../../printed/grouped.ts';
+import { indexed } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { apiNames } from '../../../schema/api-keys.ts';
+import { API_VERSIONS, apiNames } from '../../../schema/api-keys.ts';
 import { int16, int32 } from '../../../wire/bytes.ts';
 import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import type { Rule } from '../../findings/rule.ts';
+import { type Finding, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
-import { perServer } from './shared/per-server.ts';
+import { clientsInBrief, perServer } from './shared/per-server.ts';
+
+/** How the first reply of each protocol begins. */
+const GREETINGS = [
+  ['HTTP', 'HTTP/'],
+  ['SSH', 'SSH-'],
+] as const;
 
 export const notABroker: Rule = {
   code: 'not-a-broker',
   docs: {
-    what: 'A client speaks Kafka to a web server, an SSH server or a KRaft controller.',
+    title: 'Server is not a broker',
+    what: 'A client sends Kafka requests to a web server, an SSH server or a KRaft controller.',
     routineWhen: 'Never.',
     action: "Correct the client's bootstrap.servers.",
   },
-  *find(cluster) {
-    for (const [protocol, greeting] of [
-      ['HTTP', 'HTTP/'],
-      ['SSH', 'SSH-'],
-    ] as const) {
-      const wrong = tcpConnections(cluster).filter(
-        ({ clientBegins, serverBegins }) => beginsWith(serverBegins, greeting) && isKafkaRequest(clientBegins),
-      );
-      yield* perServer(wrong, ({ server, clients, some }) => ({
-        message: message`${server} is not a Kafka broker: it replied to ${clients} in ${protocol}, on ${some}; bootstrap.servers has the wrong address or port`,
-      }));
-    }
-    // Only a controller has no Metadata API. Brokers connect to it too, and send requests of their own unless they are cut short.
-    const hasGivenUp = (origin: Origin) => {
-      const connection = connectionOf(cluster, origin);
-      return (
-        elapsed(origin.first, origin.last) < TIMEOUT_MILLIS &&
-        (connection?.endedBy === 'client' || elapsed(origin.last, cluster.capture.end) > TIMEOUT_MILLIS)
-      );
-    };
-    const astray = [...cluster.bootstraps.unfinished.values()]
-      .filter(({ addresses }) => addresses.length === 0)
-      .map(({ origin }) => origin);
-    for (const origins of grouped(astray.filter(hasGivenUp), ({ server }) => server)) {
-      const [{ server }] = origins;
-      yield {
-        message: message`${say.server(server)} is a KRaft controller, and has no metadata for ${say.clientIds(origins)}: bootstrap.servers needs a broker's address`,
-        count: origins.length,
-        ...spanOf(origins.map(({ last }) => last)),
-        ...sentBy(origins[0]),
-        see: ['-f', 'line', '--api', 'ApiVersions', '--server', server.address],
-        harm: blockedDuring(origins),
-      };
-    }
-  },
+  find: (cluster) => [...otherProtocols(cluster), ...controllers(cluster)],
 };
+
+function otherProtocols(cluster: Cluster): Finding[] {
+  return GREETINGS.flatMap(([protocol, greeting]) => {
+    const wrong = tcpConnections(cluster).filter(
+      ({ clientBegins, serverBegins }) => beginsWith(serverBegins, greeting) && isKafkaRequest(clientBegins),
+    );
+    return perServer(cluster, wrong, ({ clients, connections }, [{ server }]) => ({
+      title: message`server ${say.server(server)} replied to Kafka requests in ${protocol}`,
+      text: [
+        message`${clients} sent Kafka requests to ${say.server(server)} on ${connections}`,
+        message`the server replied in ${protocol}, so it is not a Kafka broker`,
+        message`the client's bootstrap.servers has the wrong address or port`,
+      ],
+    }));
+  });
+}
 
 /** A size below 16 MiB, and the key of an API. */
 function isKafkaRequest(bytes: Uint8Array): boolean {
   return bytes.length >= 12 && bytes[0] === 0 && int32(bytes, 0) >= 8 && apiNames.has(int16(bytes, 4));
+}
+
+/** Only a controller has no Metadata API. */
+function controllers(cluster: Cluster): Finding[] {
+  const withoutMetadata = [...cluster.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
+  const abandoned = withoutMetadata.map(({ origin }) => origin).filter((origin) => hasGivenUp(cluster, origin));
+  return Array.from(
+    indexed(abandoned, ({ server }) => server),
+    ([server, origins]) => {
+      const clients = origins.map(({ client }) => client);
+      return {
+        title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,
+        text: [
+          message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`,
+          message`the client's bootstrap.servers needs the address of a broker`,
+        ],
+        about: { servers: [server], clients },
+        count: origins.length,
+        ...spanOf(origins.map(({ last }) => last)),
+        ...sentBy(origins[0]),
+        evidence: { view: 'lines', apis: [API_VERSIONS], server },
+        harm: blockedDuring(origins),
+      };
+    },
+  );
+}
+
+/** Brokers connect to a controller too. They send further requests after ApiVersions, unless the connection or the capture ends first. */
+function hasGivenUp(cluster: Cluster, origin: Origin): boolean {
+  const hasLeft = connectionOf(cluster, origin)?.endedBy === 'client' || elapsed(origin.last, cluster.capture.end) > TIMEOUT_MILLIS;
+  return hasLeft && elapsed(origin.first, origin.last) < TIMEOUT_MILLIS;
 }

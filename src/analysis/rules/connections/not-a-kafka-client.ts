@@ -1,6 +1,6 @@
-import { hostOf } from '../../../printed/address.ts';
 import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { brokerAt } from '../../entities/brokers.ts';
 import { resolved, speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -9,24 +9,30 @@ import { spanOf } from '../../instants.ts';
 export const notAKafkaClient: Rule = {
   code: 'not-a-kafka-client',
   docs: {
-    what: 'Something speaks HTTP, SSH or ZooKeeper to a Kafka listener.',
-    routineWhen: 'It is a scanner or a health check.',
-    action: "Correct that program's address. The broker logs an InvalidReceiveException each time.",
+    title: 'Other protocol on a Kafka listener',
+    what: 'A program speaks HTTP, SSH or the ZooKeeper protocol to a Kafka listener.',
+    routineWhen: 'The program is a scanner or a health check.',
+    action: 'Correct the address that the program uses. The broker logs an InvalidReceiveException each time.',
   },
   *find(cluster) {
-    const strangers = cluster.connections.foreign
+    const foreign = cluster.connections.foreign
       .all()
       .map((each) => resolved(cluster, each))
       .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(cluster, server));
-    for (const group of grouped(strangers, ({ client, server, protocol }) => [hostOf(client), server, protocol])) {
-      const [{ client, server, protocol }] = group;
+    for (const group of grouped(foreign, ({ host, server, protocol }) => [host, server, protocol])) {
+      const [{ client, host, server, protocol }] = group;
       yield {
-        message: message`${say.host(client)} speaks ${protocol} to the Kafka listener ${say.server(server)}, on ${say.counted(group.length, 'connection')}`,
+        title: message`host ${say.host(host)} speaks ${protocol} to a Kafka listener`,
+        text: [
+          message`host ${say.host(host)} sent ${protocol} to ${say.listener(cluster, server)} on ${say.counted(group.length, 'connection')}`,
+          message`that listener speaks only the Kafka protocol`,
+        ],
+        about: { brokers: [brokerAt(cluster, server)], servers: [server], hosts: [host] },
         count: group.length,
         ...spanOf(group.map(({ at }) => at)),
         client,
         server,
-        see: ['summary', '--rows', 'notKafka'],
+        evidence: { view: 'trace', server, host },
       };
     }
   },

@@ -1,4 +1,3 @@
-import { indexed } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { isProxyHeader, isTls, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
@@ -8,25 +7,24 @@ import { perServer } from './shared/per-server.ts';
 export const plainToTls: Rule = {
   code: 'plain-to-tls',
   docs: {
-    what: 'A client spoke plaintext to a TLS listener.',
-    routineWhen: 'It is a port scanner.',
+    title: 'Plaintext client on a TLS listener',
+    what: 'A client sent plaintext to a TLS listener.',
+    routineWhen: 'The client is a port scanner.',
     action:
-      "Set the client's security.protocol to SSL or SASL_SSL. Only if records and passwords may travel unencrypted, " +
-      'use a plaintext listener.',
+      "Set the client's security.protocol to SSL or SASL_SSL. Use a plaintext listener only if records and passwords may travel " +
+      'unencrypted.',
   },
   find(cluster) {
     const wrong = tcpConnections(cluster).filter(
       ({ clientBegins, serverBegins }) =>
         isTls(serverBegins) && clientBegins.length > 0 && !isTls(clientBegins) && !isProxyHeader(clientBegins),
     );
-    const requests = indexed(cluster.connections.unanswered.values(), ({ origin }) => origin.endpoint);
-    return perServer(wrong, ({ server, clients, some }, group) => {
-      const origins = group.flatMap(({ client }) => requests.get(client)?.[0].origin ?? []);
-      const who = origins.length === 0 ? clients : message`${say.clientIds(origins)} (${clients})`;
-      return {
-        message: message`${server} speaks TLS, but ${who} spoke plaintext to it, on ${some}: it needs security.protocol=SSL or SASL_SSL`,
-        see: ['summary', '--rows', 'tls'],
-      };
-    });
+    return perServer(cluster, wrong, ({ clients, briefHosts, connections }, [{ server }]) => ({
+      title: message`${briefHosts} sent plaintext to the TLS listener ${say.server(server)}`,
+      text: [
+        message`${clients} sent plaintext to ${say.server(server)} on ${connections}, and the listener replied in TLS`,
+        message`the client needs security.protocol=SSL or SASL_SSL`,
+      ],
+    }));
   },
 };

@@ -1,20 +1,33 @@
+import { unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { closedAt, isProxyHeader, tcpConnections } from '../../entities/connections.ts';
+import { closedAt, isProxyHeader, peerHost, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
 import { perServer } from './shared/per-server.ts';
 
 export const proxyHeader: Rule = {
   code: 'proxy-header',
   docs: {
-    what: 'A load balancer sends a PROXY protocol header, and the server closes the connection at it.',
+    title: 'PROXY protocol header rejected',
+    what: 'A load balancer sends a PROXY protocol header, and the server closes the connection when it receives the header.',
     routineWhen: 'Never.',
-    action: 'Unless a proxy in front of the broker expects the header, turn off the PROXY protocol for this backend.',
+    action: 'Turn off the PROXY protocol for this backend, unless a proxy in front of the broker expects the header.',
   },
-  find: (cluster) =>
-    perServer(
-      tcpConnections(cluster).filter((each) => closedAt(isProxyHeader, each)),
-      ({ server, clients, some }) => ({
-        message: message`${clients} sends a PROXY protocol header to ${server}, which closed ${some} at once: Apache Kafka does not accept one`,
-      }),
-    ),
+  find(cluster) {
+    // The sender of the header is at fault, not the client that the header names.
+    const closed = tcpConnections(cluster)
+      .filter((each) => closedAt(isProxyHeader, each))
+      .map((each) => ({ ...each, host: peerHost(each) }));
+    return perServer(cluster, closed, ({ server, briefServer, connections }, group) => {
+      const senders = unique(group, ({ host }) => host);
+      return {
+        title: message`${briefServer} closed ${connections} at a PROXY protocol header`,
+        text: [
+          message`${say.plural(senders.length, 'host')} ${say.listed(senders.map(say.host))} began ${connections} with a PROXY protocol header`,
+          message`${server} closed ${group.length === 1 ? 'it' : 'them'} without a reply`,
+          message`Apache Kafka does not accept this header`,
+        ],
+      };
+    });
+  },
 };

@@ -1,10 +1,11 @@
 import { grouped } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import type { Rule } from '../../findings/rule.ts';
+import { sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
+import { clientsInBrief } from './shared/per-server.ts';
 
 /** A client closes as soon as it has read the size. */
 const CLOSE_MILLIS = 250;
@@ -14,10 +15,12 @@ const RETRY_MILLIS = 10_000;
 export const responseTooLarge: Rule = {
   code: 'response-too-large',
   docs: {
-    what: 'A client closed the connection again and again at the same large response.',
+    title: 'Response too large for the client',
+    what: 'A client repeatedly closed the connection when the same large response arrived.',
     routineWhen: 'Never.',
     action:
-      "Raise the client's limit for responses (receive.message.max.bytes in librdkafka). A broker sends the first batch whole, whatever fetch.max.bytes says.",
+      "Raise the client's limit for responses (receive.message.max.bytes in librdkafka). A broker sends the first batch whole, even " +
+      'if it exceeds fetch.max.bytes.',
   },
   *find(cluster) {
     const closed = [...cluster.connections.closeTriggers.values()]
@@ -30,6 +33,7 @@ export const responseTooLarge: Rule = {
       });
     for (const group of grouped(closed, ({ origin, bytes }) => [origin.client.serial, origin.apiKey, bytes])) {
       const [{ origin, bytes, maxBytes }] = group;
+      const { client } = origin;
       const span = spanOf(group.map((each) => each.origin));
       // A broker sends the first batch whole, however little was asked for (KIP-74).
       const isOversized = maxBytes !== null && bytes > maxBytes;
@@ -38,15 +42,21 @@ export const responseTooLarge: Rule = {
       // A tool that runs now and then also closes after the same response, and once may be a shutdown.
       const isRetried = group.length > 1 && elapsed(span.first, span.last) < group.length * RETRY_MILLIS;
       if (!isRetried || !(isOversized || wasUnread)) continue;
-      const asked = !isOversized ? '' : message`, larger than the ${say.bytes(maxBytes)} that it asked for`;
+      const times = say.times(group.length);
       yield {
-        message: message`${say.sender(origin)} closed the connection ${say.times(group.length)} at a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)}${asked}: too large for the client, most likely`,
+        title: message`${clientsInBrief([client])} disconnected ${times} at a response of ${say.bytes(bytes)}`,
+        text: [
+          message`${say.client(client)} closed its connection ${times} when a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)} arrived`,
+          isOversized && message`the client had asked for at most ${say.bytes(maxBytes)}`,
+          message`probably the response is too large for the client`,
+        ],
+        about: { clients: [client] },
         count: group.length,
         ...span,
         ...sentBy(origin),
-        see: see.request(origin),
+        evidence: { view: 'trace', clients: [client], host: client.host },
         harm: { kind: 'blocked', clients: 1, millis: elapsed(span.first, span.last) },
-        subjects: [origin.client],
+        subjects: [client],
       };
     }
   },

@@ -1,33 +1,55 @@
-import { grouped } from '../../../printed/grouped.ts';
+import { grouped, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import { requestsLike } from '../../findings/evidence.ts';
+import type { Rule } from '../../findings/rule.ts';
+import { sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
 
 export const responsesOutOfOrder: Rule = {
   code: 'responses-out-of-order',
   docs: {
-    what: 'A server responded out of order, or left a response out. The protocol forbids both, and Java clients fail on it.',
+    title: 'Responses out of order',
+    what: 'A server responded out of order, or skipped a response. The protocol forbids both, and Java clients fail when it happens.',
     routineWhen: 'Never.',
-    action: 'Look for a proxy between client and broker, or a bug in a server that is not Apache Kafka.',
+    action: 'Look for a proxy between client and broker, or for a bug in a server that is not Apache Kafka.',
   },
-  *find({ connections }) {
-    const skipped = connections.unanswered.all().filter(({ reason }) => reason === 'not-answered-in-order');
-    for (const group of grouped([...connections.overtaken.values(), ...skipped], (each) => [each.origin.server, 'reason' in each])) {
+  *find(cluster) {
+    const { unanswered, overtaken } = cluster.connections;
+    const skipped = unanswered.all().filter(({ reason }) => reason === 'not-answered-in-order');
+    for (const group of grouped([...overtaken.values(), ...skipped], (each) => [each.origin.server, 'reason' in each])) {
       const [first] = group;
+      const { server } = first.origin;
       const origins = group.map(({ origin }) => origin);
-      const requests = message`${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))} of ${say.clientIds(origins)}`;
-      const what =
+      const clients = unique(origins, ({ client }) => client);
+      const [listener, briefListener] = [say.listener(cluster, server), say.listener(cluster, server, 'short')];
+      const responses = say.counted(group.length, 'response');
+      const affected = message`this affected ${say.listed(origins.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(clients)}`;
+      const words =
         'reason' in first
-          ? message`never responded to ${requests}, though it did to later requests`
-          : message`responded out of order to ${requests} (correlation id ${first.correlationId} after a later one)`;
+          ? {
+              title: message`${briefListener} skipped ${responses}`,
+              text: [
+                message`${listener} never responded to ${say.counted(group.length, 'request')}, although it responded to later ones on the same connection`,
+                affected,
+              ],
+            }
+          : {
+              title: message`${briefListener} sent ${responses} out of order`,
+              text: [
+                message`${listener} responded out of order ${say.times(group.length)}`,
+                affected,
+                message`the response with correlation id ${first.correlationId} came after the response to a later request`,
+              ],
+            };
       yield {
-        message: message`${say.server(first.origin.server)} ${what}, ${say.times(group.length)}`,
+        ...words,
+        about: { brokers: [brokerAt(cluster, server)], servers: [server], clients },
         count: group.length,
         ...spanOf(origins),
         ...sentBy(first.origin),
-        see: see.request(first.origin),
+        evidence: requestsLike(first.origin),
         harm: { kind: 'failed', count: group.length },
       };
     }

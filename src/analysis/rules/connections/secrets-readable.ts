@@ -1,8 +1,11 @@
 import { isSecretKey } from '../../../decode/secret-keys.ts';
+import { unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { inOrder, spanOf } from '../../instants.ts';
+import type { Client } from '../../model/clients.ts';
+import { clientsInBrief, type Description } from './shared/per-server.ts';
 
 const isSuspect = (key: string) => isSecretKey(key) || /pwd|pass|secret|credential/i.test(key);
 const SETS_CONFIGS = /AlterConfigs|Envelope/;
@@ -10,11 +13,12 @@ const SETS_CONFIGS = /AlterConfigs|Envelope/;
 export const secretsReadable: Rule = {
   code: 'secrets-readable',
   docs: {
-    what: 'Passwords or tokens crossed the network in plaintext. Whoever has the capture has them.',
+    title: 'Credentials sent in plaintext',
+    what: 'Passwords or tokens crossed the network in plaintext. Anyone who has the capture can read them.',
     routineWhen: 'It is a test cluster.',
     action:
-      'Share the capture only through --redact. Add a TLS listener, and move the clients to it with new credentials. ' +
-      'Only then revoke the old ones and close the old listener, or clients are locked out.',
+      'Share the capture only through --redact. Add a TLS listener, and move the clients to it with new credentials. Only then revoke' +
+      ' the old credentials and close the old listener, or clients will be locked out.',
   },
   *find({ connections }) {
     const all = inOrder(connections.exposures.all());
@@ -23,28 +27,47 @@ export const secretsReadable: Rule = {
     const exposures = all.filter(({ apiName, key }) => apiName !== 'Envelope' || !sent.has(key));
     const [first] = exposures;
     if (first === undefined) return;
-    const logins = exposures.filter(({ apiName }) => /^sasl/i.test(apiName)).length;
-    const others = exposures.length - logins;
-    const what = say.joined(
-      ' and ',
-      logins > 0 && say.counted(logins, 'login'),
-      others > 0 && say.counted(others, logins > 0 ? 'other secret' : 'secret'),
-    );
-    const clients = say.listed(exposures.map(({ clientId }) => say.clientId(clientId)));
+    const clients = unique(exposures, ({ client }) => client);
     // Hidden only because Apache Kafka doesn't define them: a vendor's setting, a typo, or a plugin's password.
-    const unknown = exposures.flatMap(({ key, apiName }) => (key === null || isSuspect(key) || !SETS_CONFIGS.test(apiName) ? [] : key));
-    const isCertain = unknown.length < exposures.length;
-    const keys = say.listed(unknown.map(say.configKey));
+    const unknownKeys = exposures.flatMap(({ key, apiName }) => (key === null || isSuspect(key) || !SETS_CONFIGS.test(apiName) ? [] : key));
+    const isCertain = unknownKeys.length < exposures.length;
+    const logins = exposures.filter(({ apiName }) => /^sasl/i.test(apiName)).length;
     yield {
-      message: isCertain
-        ? message`Passwords were readable on the wire: ${what}, of ${clients}`
-        : message`${clients} sent ${keys} in plaintext: Apache Kafka defines no such broker config, so it may hold a plugin's secret`,
+      ...(isCertain
+        ? describeSecrets(clients, logins, exposures.length - logins)
+        : describeUnknownKeys(clients, [...new Set(unknownKeys)])),
+      about: { clients, configKeys: isCertain ? [] : unknownKeys },
       count: exposures.length,
       ...spanOf(exposures.map((each) => each.first)),
-      clientId: first.clientId,
+      clientId: first.client.id,
       principal: first.sender.principal,
-      see: ['summary', '--rows', 'exposure'],
+      evidence: { view: 'summary', rows: 'exposure' },
       harm: isCertain ? { kind: 'secrets-exposed', count: exposures.length } : null,
     };
   },
 };
+
+function describeSecrets(clients: readonly Client[], logins: number, others: number): Description {
+  const secrets = say.joined(
+    ' and ',
+    logins > 0 && say.counted(logins, 'login'),
+    others > 0 && say.counted(others, logins > 0 ? 'other secret' : 'secret'),
+  );
+  return {
+    title: message`passwords or tokens of ${clientsInBrief(clients)} crossed the network in plaintext`,
+    text: [
+      message`the connections of ${say.clients(clients)} carried ${secrets} in plaintext`,
+      message`these passwords or tokens are readable for anyone who has the capture`,
+    ],
+  };
+}
+
+function describeUnknownKeys(clients: readonly Client[], keys: readonly string[]): Description {
+  return {
+    title: message`${clientsInBrief(clients)} sent ${say.counted(keys.length, 'unknown broker config')} in plaintext`,
+    text: [
+      message`${say.clients(clients)} sent the value of ${say.listed(keys.map(say.configKey))} in plaintext`,
+      message`Apache Kafka defines no such broker config, so the value may be a plugin's secret`,
+    ],
+  };
+}

@@ -1,5 +1,6 @@
 import { sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
 import { isForKafka, isIgnored, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -10,24 +11,33 @@ import { perServer } from './shared/per-server.ts';
 export const serverSilent: Rule = {
   code: 'server-silent',
   docs: {
-    what: 'Connection attempts to an address got no reply at all.',
-    routineWhen: 'It is an old entry in bootstrap.servers, and clients reach another.',
-    action: 'Check routes and firewalls, and advertised.listeners if a broker advertises that address.',
+    title: 'No reply to connection attempts',
+    what: 'Connection attempts (SYNs) to an address got no reply at all.',
+    routineWhen: 'The address is an old entry in bootstrap.servers, and clients reach another one.',
+    action: 'Check routes and firewalls. If a broker advertises the address, also check its advertised.listeners.',
   },
   causedBy: ['never-acknowledged'],
   find(cluster) {
     const ignored = tcpConnections(cluster).filter(
       (each) => isIgnored(each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
     );
-    return perServer(ignored, ({ server, clients, some }, group) => {
-      const { nodeId } = cluster.brokers.of(group[0].server);
-      const why =
-        nodeId === null
-          ? ''
-          : message`: ${say.brokerNode(nodeId)} advertises that address (advertised.listeners), and is down or unreachable from there`;
+    return perServer(cluster, ignored, ({ server, briefServer, clients, briefHosts, connections }, group) => {
+      const [{ server: silent }] = group;
+      const broker = brokerAt(cluster, silent);
+      const advertises = isAdvertised(cluster, silent);
+      const syns = say.counted(
+        sumOf(group, ({ attempts }) => attempts),
+        'SYN',
+      );
       return {
+        title: message`${briefHosts} got no reply when connecting to ${briefServer}`,
+        text: [
+          message`${clients} sent ${syns} for ${connections} to ${server}, and got no reply`,
+          advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
+          broker.nodeId !== null && message`either the broker is down, or the address is unreachable from ${briefHosts}`,
+        ],
+        showValuesOf: advertises ? ['advertised.listeners'] : [],
         subjects: group.flatMap((connection) => paths(cluster).get(pathKey(connection)) ?? []),
-        message: message`${server} gave no reply to ${sumOf(group, ({ attempts }) => attempts)} SYNs of ${clients}, for ${some}${why}`,
       };
     });
   },

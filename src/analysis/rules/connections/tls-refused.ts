@@ -1,46 +1,61 @@
 import { message, plain } from '../../../printed/message.ts';
+import { brokerAt } from '../../entities/brokers.ts';
 import { carriesKafka, closedAt, hasForeignPort, isTls, resolved, tcpConnections } from '../../entities/connections.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { perServer } from './shared/per-server.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { hostsInBrief, perServer } from './shared/per-server.ts';
 import { unexplainedTls } from './shared/short-connections.ts';
 
 export const tlsRefused: Rule = {
   code: 'tls-refused',
   docs: {
-    what: 'A TLS handshake failed. The alert says which side refused what; an encrypted alert is inferred from its size.',
-    routineWhen: 'It is a scanner that tries protocol versions.',
+    title: 'TLS handshake failed',
+    what: 'A TLS handshake failed. The alert shows which side refused, and why. An encrypted alert is recognised by its size.',
+    routineWhen: 'The client is a scanner that tries several protocol versions.',
     action: 'Check certificates, trust stores, ssl.client.auth and the enabled protocols on both sides.',
   },
-  *find(cluster) {
-    // A client also sends an alert when a plaintext listener closes on it.
-    const plaintext = new Set(
-      tcpConnections(cluster)
-        .filter((each) => closedAt(isTls, each))
-        .map(({ server }) => server),
-    );
-    for (const { facts, connections, last, hasOtherHosts } of cluster.connections.tls.values()) {
-      const { client, server, version, alert, first } = resolved(cluster, facts);
-      if (alert === null || (version === null && alert.from === 'client' && plaintext.has(server))) continue;
-      if (hasForeignPort(server.address) && !carriesKafka(cluster, server)) continue;
-      const some = message`${say.counted(connections, 'connection')} of ${hasOtherHosts ? 'several hosts' : say.host(client)}`;
-      yield {
-        message: message`TLS with ${say.server(server)} failed on ${some}: the ${alert.from} ${plain(alert.words)}`,
-        count: connections,
-        first,
-        last,
-        server,
-        see: ['summary', '--rows', 'tls'],
-        harm: { kind: 'failed', count: connections },
-      };
-    }
-    yield* perServer(unexplainedTls(cluster, 'aborted'), ({ server, clients, some }, { length }) => {
-      const seen = message`${clients} broke the handshake off with a record too short for Finished`;
-      return {
-        message: message`TLS with ${server} failed on ${some}: ${seen}, so it refused the certificate, most likely (inferred without keys)`,
-        see: ['summary', '--rows', 'tls'],
-        harm: { kind: 'failed', count: length },
-      };
-    });
-  },
+  find: (cluster) => [...readableAlerts(cluster), ...encryptedAlerts(cluster)],
 };
+
+function* readableAlerts(cluster: Cluster): Generator<Finding> {
+  // A client also sends an alert when a server closes the connection at its ClientHello.
+  const closing = new Set(tcpConnections(cluster).flatMap((each) => (closedAt(isTls, each) ? each.server : [])));
+  for (const { facts, connections: count, last, hasOtherHosts } of cluster.connections.tls.values()) {
+    const { host, server, version, alert, first } = resolved(cluster, facts);
+    if (alert === null || (version === null && alert.from === 'client' && closing.has(server))) continue;
+    const isTraced = carriesKafka(cluster, server);
+    if (hasForeignPort(server.address) && !isTraced) continue;
+    const connections = say.counted(count, 'connection');
+    const clients = hasOtherHosts ? message`several hosts` : hostsInBrief([host]);
+    yield {
+      title: message`TLS with ${say.listener(cluster, server, 'short')} failed on ${connections} (${plain(alert.name)})`,
+      text: [
+        message`TLS failed on ${connections} from ${clients} to ${say.listener(cluster, server)}`,
+        message`the ${alert.from} ${plain(alert.words)} (alert ${plain(alert.name)})`,
+      ],
+      about: { brokers: [brokerAt(cluster, server)], servers: [server], hosts: hasOtherHosts ? [] : [host] },
+      count,
+      first,
+      last,
+      server,
+      evidence: isTraced ? { view: 'trace', server, host } : { view: 'summary', rows: 'tls', server },
+      harm: { kind: 'failed', count },
+    };
+  }
+}
+
+function encryptedAlerts(cluster: Cluster): Finding[] {
+  return perServer(cluster, unexplainedTls(cluster, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, { length }) => {
+    const handshakes = say.counted(length, 'TLS handshake');
+    return {
+      title: message`${briefHosts} aborted ${handshakes} with ${briefServer}`,
+      text: [
+        message`TLS failed on ${connections} from ${clients} to ${server}`,
+        message`the client aborted each handshake, probably because it rejected the server's certificate`,
+        message`this is inferred without TLS keys, because the client's last message had the size of an alert`,
+      ],
+      harm: { kind: 'failed', count: length },
+    };
+  });
+}

@@ -1,30 +1,29 @@
 import { message } from '../../../printed/message.ts';
-import { closedAt, isForKafka, isTls, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
+import { speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import type { Server } from '../../model/server.ts';
-import { outageConnections } from '../brokers/shared/outages.ts';
 import { perServer } from './shared/per-server.ts';
-import { shortConnections } from './shared/short-connections.ts';
+import { unansweredHellos } from './shared/unanswered-hellos.ts';
 
 export const tlsToPlain: Rule = {
   code: 'tls-to-plain',
   docs: {
-    what: 'A client began a TLS handshake with a plaintext listener, which takes it for a request of 369 MB and closes.',
-    routineWhen: 'It is a port scanner.',
+    title: 'TLS client on a plaintext listener',
+    what:
+      'A client began a TLS handshake with a plaintext listener. The broker reads the ClientHello as a request of 369 MB, and closes ' +
+      'the connection.',
+    routineWhen: 'The client is a port scanner.',
     action: "Use the TLS listener's port, or correct the client's security.protocol.",
   },
-  find(cluster) {
-    const rejected = new Set(shortConnections(cluster, 'rejected').map(([{ server }]) => server));
-    const isLimited = (server: Server) => rejected.has(server) && !speaksPlaintextKafka(cluster, server);
-    const closed = tcpConnections(cluster).filter(
-      (each) =>
-        closedAt(isTls, each) && !isLimited(each.server) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
-    );
-    return perServer(closed, ({ server, clients, some }, group) => ({
-      // A proxy that routes by server name may close without an alert too.
-      message: message`${clients} spoke TLS to ${server}, which closed ${some} without a reply: the listener has no TLS, ${speaksPlaintextKafka(cluster, group[0].server) ? 'others speak plaintext to it' : 'most likely'}`,
-      see: ['summary', '--rows', 'tls'],
+  find: (cluster) =>
+    perServer(cluster, unansweredHellos(cluster).others, ({ server, briefServer, clients, connections }, group) => ({
+      title: message`${briefServer} closed ${connections} at the TLS ClientHello`,
+      text: [
+        message`${clients} began a TLS handshake with ${server}, which closed ${connections} without a reply`,
+        speaksPlaintextKafka(cluster, group[0].server)
+          ? message`other clients use that listener in plaintext, so it has no TLS`
+          : // A proxy that routes by server name may close without an alert too.
+            message`probably the listener has no TLS`,
+      ],
       harm: { kind: 'failed', count: group.length },
-    }));
-  },
+    })),
 };

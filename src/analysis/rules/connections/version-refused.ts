@@ -1,41 +1,57 @@
-import { grouped } from '../../../printed/grouped.ts';
+import { grouped, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { apiNames, DESCRIBE_CONFIGS } from '../../../schema/api-keys.ts';
+import { DESCRIBE_CONFIGS } from '../../../schema/api-keys.ts';
+import { brokerAt } from '../../entities/brokers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import type { Rule } from '../../findings/rule.ts';
+import { type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
 import { versionKey } from '../../model/requests.ts';
-import { closings } from './shared/closings.ts';
+import { type Closing, closings } from './shared/closings.ts';
+import { clientsAndHosts } from './shared/per-server.ts';
 
-const reasons = {
-  version: 'it does not support that version',
-  'old-version': 'brokers of Kafka 4 refuse that version, most likely',
-  unnegotiated: 'its ApiVersions had been refused, and it went on with a version too new for this broker, most likely',
-} as const;
+const causes: Partial<Record<Closing['why'], Sentences>> = {
+  version: [message`the broker does not support that version`],
+  'old-version': [message`probably the broker runs Kafka 4, which refuses that version`],
+  unnegotiated: [
+    message`the broker had refused the client's ApiVersions request, and the client went on without negotiating`,
+    message`probably the version is too new for this broker`,
+  ],
+};
 
 export const versionRefused: Rule = {
   code: 'version-refused',
   docs: {
-    what: 'A broker closed the connection at a version of a request that it does not support.',
+    title: 'Unsupported API version',
+    what: 'A broker closed the connection because it does not support the version of a request.',
     routineWhen: 'Never.',
     action:
-      'Let the client negotiate versions by ApiVersions, or upgrade it. Before upgrading brokers, ' +
-      'check that they will still accept your oldest clients.',
+      'Let the client negotiate versions with ApiVersions, or upgrade it. Before you upgrade brokers, check that they will still ' +
+      'accept your oldest clients.',
   },
   *find(cluster) {
-    const refused = closings(cluster).filter(({ why }) => why in reasons);
+    const refused = closings(cluster).filter(({ why }) => why in causes);
     for (const group of grouped(refused, ({ origin, apiVersion, why }) => [versionKey(origin, apiVersion), origin.server, why])) {
       const [{ origin, apiVersion, why }] = group;
+      const { client, server, apiKey } = origin;
+      const origins = group.map((each) => each.origin);
+      const clients = unique(origins, (each) => each.client);
+      const hosts = unique(clients, ({ host }) => host);
+      const request = message`${say.api(apiKey)} version ${apiVersion}`;
       yield {
-        message: message`${say.clientId(origin.client.id)} (${say.host(origin.endpoint)}) sent ${say.api(origin.apiKey)} version ${apiVersion} to ${say.server(origin.server)}, which closed the connection, ${say.times(group.length)}: ${reasons[why as keyof typeof reasons]}`,
+        title: message`${say.listener(cluster, server, 'short')} closed the connection at ${request}`,
+        text: [
+          message`${clientsAndHosts(clients, hosts)} sent ${say.counted(group.length, 'request')} with ${request}`,
+          message`${say.listener(cluster, server)} closed the connection instead of responding`,
+          ...(causes[why] ?? []),
+        ],
+        about: { brokers: [brokerAt(cluster, server)], servers: [server], clients, hosts },
         count: group.length,
-        ...spanOf(group.map((each) => each.origin)),
+        ...spanOf(origins),
         ...sentBy(origin),
-        see: see.lines(apiNames.get(origin.apiKey) ?? 'all', ['--status', 'unanswered'], see.byClient(origin.client.id)),
-        harm:
-          origin.apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(group.map((each) => each.origin)),
+        evidence: { view: 'trace', server, clients: [client], host: client.host },
+        harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(origins),
       };
     }
   },

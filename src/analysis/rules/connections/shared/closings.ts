@@ -1,29 +1,32 @@
-import { grouped } from '../../../../printed/grouped.ts';
+import { indexed, lastWhere, type NonEmpty, unique } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
 import { API_VERSIONS } from '../../../../schema/api-keys.ts';
 import { STALL_MILLIS } from '../../../../tcp/connection-facts.ts';
-import type { Connection } from '../../../entities/connections.ts';
-import { closedAt, connectionOf, isProxyHeader, isTls } from '../../../entities/connections.ts';
-import { attributed, wouldShowResponse } from '../../../findings/coverage.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
+import { type Connection, closedAt, connectionOf, isProxyHeader, isTls, peerHost } from '../../../entities/connections.ts';
+import { lacksTcpEvidence, wouldShowResponse } from '../../../findings/coverage.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
-import { type Finding, sentBy } from '../../../findings/rule.ts';
+import { type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
-import * as see from '../../../findings/see.ts';
-import { elapsed, spanOf } from '../../../instants.ts';
+import { elapsed, inOrder, spanOf } from '../../../instants.ts';
+import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { isClosed, type Unanswered } from '../../../model/connections.ts';
 import { versionKey } from '../../../model/requests.ts';
-import { IDLE_MILLIS } from '../../../timings.ts';
+import { EARLY_MILLIS, IDLE_MILLIS } from '../../../timings.ts';
 import { outageConnections } from '../../brokers/shared/outages.ts';
 import { mayBeOfStop } from '../../brokers/shared/stops.ts';
 import { faultBehind } from '../../network/shared/path-faults.ts';
 import { pathKey } from '../../network/shared/paths.ts';
+import type { Description } from './per-server.ts';
 import { shortConnections } from './short-connections.ts';
 
 /** The default of `socket.request.max.bytes`. */
 const MAX_REQUEST_BYTES = 100 << 20;
 /** The default of `sasl.server.max.receive.size`; nobody sets either limit lower. */
 const LARGE_REQUEST_BYTES = 512 << 10;
+/** A shorter time from the request to the close is not worth saying. */
+const NOTABLE_WAIT_MILLIS = 1000;
 
 /** A request at which the server closed the connection. Only the server's log says why for certain. */
 export interface Closing extends Unanswered {
@@ -44,30 +47,45 @@ export interface Closing extends Unanswered {
 /** Nothing in the request gave the server a reason to close. */
 const UNPROVOKED: readonly Closing['why'][] = ['unknown', 'idle', 'stale'];
 
-/** All that no outage and no mismatch of protocols explains. */
+const closedRequests = derived(({ connections }) =>
+  connections.unanswered.all().filter(({ reason }) => isClosed(reason) || reason === 'frame-too-large'),
+);
+
+/** All that no outage, network fault, connection limit or mismatch of protocols explains. */
 export const closings = derived((cluster): Closing[] => {
-  const unanswered = cluster.connections.unanswered.all().filter(({ reason }) => isClosed(reason) || reason === 'frame-too-large');
-  const clientHosts = new Set(unanswered.map(({ origin }) => origin.client.host));
-  const expired = new Set(unanswered.filter(({ login }) => login === 'expired').map(({ origin }) => origin.endpoint));
+  const requests = closedRequests(cluster);
+  const expired = new Set(requests.filter(({ login }) => login === 'expired').map(({ origin }) => origin.endpoint));
   const limited = new Set(shortConnections(cluster, 'rejected').map(([first]) => pathKey(first)));
-  return unanswered.flatMap((request): Closing[] => {
-    const { client, server, endpoint, first } = request.origin;
-    const connection = connectionOf(cluster, request.origin);
-    const afterMillis = elapsed(first, connection?.ended ?? null);
+  return requests.flatMap((request): Closing[] => {
+    const { origin } = request;
+    const connection = connectionOf(cluster, origin);
+    const afterMillis = elapsed(origin.first, connection?.ended ?? null);
     if (request.isUnsupported) return [{ ...request, why: 'version', afterMillis }];
-    // A proxy whose own request failed only passes that on.
-    const isProxy = client.host !== server.host && clientHosts.has(server.host);
-    if (connection?.endedBy !== 'server' || isProxy || outageConnections(cluster).has(connection)) return [];
-    if (afterMillis >= STALL_MILLIS && faultBehind(cluster, request.origin, connection.ended, afterMillis) !== null) return [];
+    if (connection?.endedBy !== 'server' || isPassedOnByProxy(cluster, origin, connection)) return [];
+    if (outageConnections(cluster).has(connection)) return [];
+    if (afterMillis >= STALL_MILLIS && faultBehind(cluster, origin, connection.ended, afterMillis) !== null) return [];
     if (connection.serverBytes === 0 && limited.has(pathKey(connection))) return [];
     if (isTls(connection.serverBegins) && !isTls(connection.clientBegins)) return [];
     if (closedAt(isProxyHeader, connection)) return [];
     // A broker also drops the responses under way when a login has expired (KIP-368).
-    const why = expired.has(endpoint) ? 'login-expired' : whyClosed(cluster, request, connection);
-    const isDoubtful = mayBeOfStop(cluster, connection) || !wouldShowResponse(cluster, request.origin, connection.ended);
+    const why = expired.has(origin.endpoint) ? 'login-expired' : whyClosed(cluster, request, connection);
+    const isDoubtful = mayBeOfStop(cluster, connection) || !wouldShowResponse(cluster, origin, connection.ended);
     return isDoubtful && UNPROVOKED.includes(why) ? [] : [{ ...request, why, afterMillis }];
   });
 });
+
+/** In order of time, by the TCP peer that sent them. */
+const closedRequestsByHost = derived((cluster) =>
+  indexed(inOrder(closedRequests(cluster).map(({ origin }) => origin)), ({ endpoint }) => peerHost({ client: endpoint })),
+);
+
+/** Whether the server is a proxy whose own request to a broker failed at that time. Then only that request is reported. */
+function isPassedOnByProxy(cluster: Cluster, { first }: Origin, connection: Connection): boolean {
+  const { server, ended } = connection;
+  if (peerHost(connection) === server.host) return false;
+  const own = lastWhere(closedRequestsByHost(cluster).get(server.host) ?? [], (each) => !(elapsed(ended, each.first) > EARLY_MILLIS));
+  return own !== undefined && !(elapsed(own.first, first) > EARLY_MILLIS);
+}
 
 function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempts }: Connection): Closing['why'] {
   const { origin, bytes, isSentWhole } = request;
@@ -83,27 +101,60 @@ function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempt
   return elapsed(request.answeredAt, origin.first) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
+interface Explanation extends Pick<Finding, 'showValuesOf'> {
+  /** Ends the title `broker 1 closed 2 connections …`. */
+  readonly occasion: Message;
+  readonly cause: Sentences;
+}
+
 /** One finding for each server that closed connections for this reason. */
-export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first: Closing) => Message): Finding[] {
+export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first: Closing) => Explanation): Finding[] {
   const chosen = closings(cluster).filter((closing) => closing.why === why);
-  return grouped(chosen, ({ origin }) => origin.server).map((group) => {
-    const [{ origin, afterMillis }] = group;
-    const origins = group.map((each) => each.origin);
-    const count = new Set(origins.map((each) => connectionOf(cluster, each))).size;
-    const apis = say.listed(origins.map(({ apiKey }) => say.api(apiKey)));
-    const after = afterMillis >= 1000 ? message` after ${say.duration(afterMillis)}` : '';
-    const server = say.server(origin.server);
-    const connections = message`${say.counted(count, 'connection')} of ${say.clientIds(origins)}`;
-    const blamed = message`${server} closed ${connections} at ${apis}${after}${explain(group[0])}`;
-    const seen = message`${connections} to ${server} ended at ${apis}${after} without a response`;
-    const mayBeNetwork = UNPROVOKED.includes(why) && origins.some((each) => connectionOf(cluster, each)?.isReset);
+  return Array.from(
+    indexed(chosen, ({ origin }) => origin.server),
+    ([server, group]) => {
+      const [{ origin, answeredAt }] = group;
+      const origins = group.map((each) => each.origin);
+      const clients = unique(origins, ({ client }) => client);
+      const connections = unique(origins, (each) => connectionOf(cluster, each));
+      const mayBeNetwork = UNPROVOKED.includes(why) && connections.some((each) => each?.isReset) && lacksTcpEvidence(cluster, server);
+      return {
+        ...describe(cluster, group, connections.length, mayBeNetwork ? null : explain(group[0])),
+        about: { brokers: [brokerAt(cluster, server)], servers: [server], clients },
+        count: connections.length,
+        ...spanOf(origins),
+        ...sentBy(origin),
+        evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
+        harm: why === 'stale' ? null : blockedDuring(origins),
+      };
+    },
+  );
+}
+
+/** Without an explanation, the capture doesn't show who ended the connections. */
+function describe(cluster: Cluster, group: NonEmpty<Closing>, count: number, explanation: Explanation | null): Description {
+  const [{ origin, afterMillis }] = group;
+  const [server, briefServer] = [say.listener(cluster, origin.server), say.listener(cluster, origin.server, 'short')];
+  const connections = say.counted(count, 'connection');
+  const clients = say.clients(group.map((each) => each.origin.client));
+  const apis = say.listed(group.map((each) => say.api(each.origin.apiKey)));
+  const delay =
+    afterMillis >= NOTABLE_WAIT_MILLIS &&
+    message`the ${count === 1 ? '' : 'first '}connection ended ${say.duration(afterMillis)} after the request`;
+  if (explanation === null)
     return {
-      message: mayBeNetwork ? attributed(cluster, origin.server, { blamed, seen }) : blamed,
-      count,
-      ...spanOf(origins),
-      ...sentBy(origin),
-      see: see.steps(['--server', group[0].origin.server.address], see.byClient(origins.map(({ client }) => client.id))),
-      harm: why === 'stale' ? null : blockedDuring(origins),
+      title: message`requests to ${briefServer} ended in a reset on ${connections}`,
+      text: [
+        message`${clients} got no response to ${apis}`,
+        message`a reset ended ${connections} to ${server}`,
+        delay,
+        message`the capture lacks the TCP evidence to tell the broker from the network`,
+      ],
     };
-  });
+  const { occasion, cause, ...rest } = explanation;
+  return {
+    title: message`${briefServer} closed ${connections} ${occasion}`,
+    text: [message`${clients} got no response to ${apis}`, message`${server} closed ${connections} instead of responding`, delay, ...cause],
+    ...rest,
+  };
 }

@@ -1,12 +1,11 @@
-import { indexed, type NonEmpty } from '../../../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
 import { API_VERSIONS } from '../../../../schema/api-keys.ts';
 import { uint16 } from '../../../../wire/bytes.ts';
 import type { Connection } from '../../../entities/connections.ts';
-import { carriesKafka, isTls, speaksPlaintextKafka, tcpConnections } from '../../../entities/connections.ts';
+import { carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../../entities/connections.ts';
 import { elapsed, isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { TIMEOUT_MILLIS } from '../../../timings.ts';
-import { pathKey } from '../../network/shared/paths.ts';
 
 /** Fewer connections may have ended for reasons of their own. */
 const MIN_REPEATS = 3;
@@ -31,7 +30,7 @@ type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
 
 const byEnding = derived((cluster) => {
   const all = tcpConnections(cluster).filter(({ server }) => carriesKafka(cluster, server));
-  const groups = [...indexed(all, pathKey).values()].flatMap((ofPath) => {
+  const groups = grouped(all, (each) => [peerHost(each), each.server]).flatMap((ofPath) => {
     let older: Connection | null = null;
     const endings = indexed(ofPath, (connection) => {
       const ending = endingOf(cluster, connection, older);
@@ -44,7 +43,7 @@ const byEnding = derived((cluster) => {
   return indexed(groups, ([ending]) => ending);
 });
 
-/** The connections of each path that ended again and again in one way. */
+/** The connections between each TCP peer and server that repeatedly ended in one way. */
 export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<Connection>[] {
   return (
     byEnding(cluster)
@@ -75,21 +74,30 @@ function joinRefused(endings: Map<Ending | null, NonEmpty<Connection>>): void {
   else endings.set('done', others);
 }
 
-/** `older` is the earlier connection of the path that was served longest. */
+/** `older` is the earlier connection from that peer that the server kept open longest. */
 function endingOf(cluster: Cluster, connection: Connection, older: Connection | null): Ending | null {
   const { attempts, answer, first, ended, endedBy, serverBytes, clientBegins, serverBegins } = connection;
   const millis = elapsed(first, ended);
   const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
   if (!isShort) return null;
   if (serverBytes === 0)
-    return older !== null && isRejected(connection, older) && beginsWell(cluster, connection, older) ? 'rejected' : null;
+    return older !== null && isRejected(connection, older) && beginsValidly(cluster, connection, older) ? 'rejected' : null;
   if (cluster.network.byStream.has(connection.stream)) return endedBy === 'client' ? 'done' : null;
   return isTls(clientBegins) && isTls(serverBegins) ? encryptedEnding(connection) : null;
 }
 
-function encryptedEnding({ clientBytes, clientBegins, endedBy, firstToAlert, responses }: Connection): Ending | null {
-  const afterHello = clientBytes - TLS_RECORD_HEAD - uint16(clientBegins, 3);
-  if (afterHello < FINISHED_BYTES) return afterHello >= ALERT_BYTES ? 'aborted' : null;
+function bytesAfterHello({ clientBytes, clientBegins }: Connection): number {
+  return clientBytes - TLS_RECORD_HEAD - uint16(clientBegins, 3);
+}
+
+/** Whether the client began a TLS handshake, and sent too little to have finished it. */
+export function isHandshakeUnfinished(connection: Connection): boolean {
+  return isTls(connection.clientBegins) && bytesAfterHello(connection) < FINISHED_BYTES;
+}
+
+function encryptedEnding(connection: Connection): Ending | null {
+  const { clientBytes, endedBy, firstToAlert, responses } = connection;
+  if (isHandshakeUnfinished(connection)) return bytesAfterHello(connection) >= ALERT_BYTES ? 'aborted' : null;
   // The FIN that answers a close_notify may come before that of its sender (RFC 8446, section 6.1).
   const closedBy = endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
   // A health check ends with the handshake.
@@ -104,15 +112,15 @@ function isRejected({ first, ended, endedBy }: Connection, older: Connection): b
 }
 
 /** Whether the client gave the server no reason to close. */
-function beginsWell(cluster: Cluster, { clientBegins, clientBytes, server }: Connection, older: Connection): boolean {
+function beginsValidly(cluster: Cluster, { clientBegins, clientBytes, server }: Connection, older: Connection): boolean {
   if (clientBytes === 0) return true;
   if (!speaksPlaintextKafka(cluster, server)) return isTls(clientBegins);
   // A broker before 0.10 closes at ApiVersions.
-  const takesIt = older.attempts === 0 || cluster.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
-  return takesIt && uint16(clientBegins, 0) === 0 && uint16(clientBegins, 4) === API_VERSIONS;
+  const acceptsApiVersions = older.attempts === 0 || cluster.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
+  return acceptsApiVersions && uint16(clientBegins, 0) === 0 && uint16(clientBegins, 4) === API_VERSIONS;
 }
 
-/** Those of a host and server between which no TLS alert could be read. */
+/** The same connections, where no TLS alert between their host and server could be read. */
 export function unexplainedTls(cluster: Cluster, ending: Ending): Connection[] {
   const { alerted } = cluster.network;
   return shortConnections(cluster, ending).flatMap((group) => (group.some(({ stream }) => alerted.has(stream)) ? [] : group));
