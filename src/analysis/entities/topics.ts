@@ -1,7 +1,10 @@
+import { indexed, unique } from '../../printed/grouped.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';
 import type { PartitionState } from '../model/topics.ts';
+import type { PartitionLog } from '../model/traffic.ts';
 import { interned } from './interned.ts';
+import { flowsOf, lagsOf } from './traffic.ts';
 
 /** A topic of one cluster, whether messages gave its name or its id. One object for each. */
 export class Topic {
@@ -63,4 +66,46 @@ const topics = derived(() => new Map<string, Topic>());
 export function topicAt(cluster: Cluster, nameOrId: string, server: Server): Topic {
   const name = cluster.topics.name(nameOrId);
   return interned(topics(cluster), cluster.topics.key(name, server), () => new Topic(cluster, name, server));
+}
+
+const likelyNames = derived((cluster) => {
+  const names = new Map<string, string>();
+  const unnamed = flowsOf(cluster).filter(({ role, topic }) => role === 'consumer' && cluster.traffic.isId(topic));
+  const commits = indexed(
+    lagsOf(cluster).filter(({ topic }) => cluster.topics.id(topic) === null),
+    ({ committer }) => committer?.client,
+  );
+  for (const [client, flows] of indexed(unnamed, ({ origin }) => origin.client)) {
+    const [name, ...others] = unique(commits.get(client) ?? [], ({ topic }) => topic);
+    if (name !== undefined && others.length === 0 && flows.length === 1) names.set(flows[0].topic, name);
+  }
+  return names;
+});
+
+/**
+ * The name of a topic, guessed where the capture has only its id: a consumer that fetches one topic by id and commits one by name
+ * means the same topic. Use it to relate facts, and never print it.
+ */
+export function likelyName(cluster: Cluster, nameOrId: string): string {
+  return likelyNames(cluster).get(nameOrId) ?? cluster.topics.name(nameOrId);
+}
+
+/** The topic with the {@link likelyName}. */
+export function likelyTopicAt(cluster: Cluster, nameOrId: string, server: Server): Topic {
+  return topicAt(cluster, likelyName(cluster, nameOrId), server);
+}
+
+/**
+ * Guesses which candidate is of `topic`, where one side has the topic's name and the other only its id. The candidates must agree
+ * with the topic in all else that is known, such as broker, partition and offset. Undefined unless exactly one fits.
+ */
+export function guessByTopic<Item>(topic: Topic, candidates: readonly Item[], topicOf: (item: Item) => Topic): Item | undefined {
+  const [item, ...others] = candidates.filter((each) => topicOf(each).isUnnamed !== topic.isUnnamed);
+  return others.length === 0 ? item : undefined;
+}
+
+/** A partition as each server showed it, under the topic's id and under its {@link likelyName}. */
+export function logsByServer(cluster: Cluster, nameOrId: string, partition: number, seenAt: Server): PartitionLog[] {
+  const name = likelyName(cluster, nameOrId);
+  return [nameOrId, name, cluster.topics.id(name, seenAt) ?? name].flatMap((key) => cluster.traffic.logsOf(key, partition));
 }

@@ -11,8 +11,8 @@ import type { Fetched } from './traffic-events.ts';
 
 /** Empty responses that follow each other faster are a busy loop: client libraries wait 100 ms or more by default. */
 export const BUSY_LOOP_MILLIS = 25;
-const FETCH_SESSION_ID_NOT_FOUND = 70;
-const INVALID_FETCH_SESSION_EPOCH = 71;
+export const FETCH_SESSION_ID_NOT_FOUND = 70;
+export const INVALID_FETCH_SESSION_EPOCH = 71;
 /** So many characters take the memory of one position. */
 const POSITION_TEXT = 256;
 

@@ -37,6 +37,7 @@ const evidence: Partial<Record<FindingCode, RegExp>> = {
   'given-up': UNANSWERED,
   'health-checks': /before any data/,
   'isr-shrunk': /ISR/,
+  'lag-growing': /PARTITION|Fetch/i,
   'leader-changed': /leader/,
   'login-ran-out': CLOSED,
   'login-refused': ERROR,

@@ -57,12 +57,12 @@ const numbered = (talk: Talk): Talk => ({ ...talk, says: talk.says.map((said, co
 
 const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   'a hang of 14 seconds': [[writer(24), reader(works(10), beats(24))], null],
-  'a hang of 15 seconds': [[writer(25), reader(works(10), beats(25))], /^notice: .*too short to tell this from a slow poll or a pause$/],
+  'a hang of 15 seconds': [[writer(25), reader(works(10), beats(25))], /^notice: .*too short to tell this from a slow poll or a pause\.$/],
   'a hang of 59 seconds': [[writer(69), reader(works(10), beats(69))], /^notice: /],
-  'a hang of 60 seconds': [[writer(70), reader(works(10), beats(70))], /^problem: .* \(usually 1 s at most\).* stayed in the group$/],
+  'a hang of 60 seconds': [[writer(70), reader(works(10), beats(70))], /^problem: .* usually advances within 1 s.* stayed in the group\.$/],
   'a hang after three moves': [[writer(70), reader(works(4), beats(70))], /^problem: /],
   'a hang after two moves': [[writer(70), reader(works(3), beats(70))], /^notice: /],
-  'a hang that ends after a minute': [[writer(70), reader(works(10), beats(70), commitsAll(70))], /^problem: .* then it resumed$/],
+  'a hang that ends after a minute': [[writer(70), reader(works(10), beats(70), commitsAll(70))], /^problem: .* Then the group resumed\.$/],
   'a commit that the capture lost': [
     without('lost', writer(70), numbered(reader(works(10), changed(commitsAll(20), { groupInstanceId: 'lost' }), beats(70)))),
     null,
@@ -72,7 +72,10 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
     /^problem: .* for (6\d|70)[.\d]* s/,
   ],
   'a slow poll that is late by less than three times': [[writer(175), reader([0, 30, 60, 90].map(commitsAll), beats(175))], null],
-  'a slow poll that is later': [[writer(180), reader([0, 30, 60, 90].map(commitsAll), beats(180))], /^problem: .*usually 30 s/],
+  'a slow poll that is later': [
+    [writer(180), reader([0, 30, 60, 90].map(commitsAll), beats(180))],
+    /^problem: .*usually advances within 30 s/,
+  ],
   'one of two members with one client id': [
     [
       writer(70),
@@ -83,7 +86,7 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
         each(70, (n) => changed(commitsOther(n + 0.5, endAt(n)), { memberId: 'b' })),
       ),
     ],
-    /^problem: .* partition 0 .*; "reader" \(10.0.0.9:40000\) stayed in the group$/,
+    /^problem: .* partition 0 .* Client "reader" \(10.0.0.9:40000\) stayed in the group\.$/,
   ],
   'a paused partition': [
     [
@@ -93,7 +96,7 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
         each(71, (n) => commitsOther(n + 0.6, endAt(n))),
       ),
     ],
-    /^problem: .* partition 0 .* went on with other partitions$/,
+    /^problem: .* partition 0 .* went on with other partitions\.$/,
   ],
   'a partition that waits for the backlog of another': [
     [
@@ -103,7 +106,7 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
         each(71, (n) => commitsOther(n + 0.6, n)),
       ),
     ],
-    /^problem: Group "billing" fell behind [^\n]*$/,
+    /^problem: The lag of group "billing" [^\n]*$/,
   ],
   'a partition that went to a member outside the capture': [
     [
@@ -127,27 +130,27 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
         each(71, (n) => commitsOther(n + 0.6, endAt(n))),
       ),
     ],
-    /^problem: .* at offset 0 of topic "orders" partition 0 /,
+    /^problem: .* from offset 0 in partition 0 of topic "orders" /,
   ],
   'a hang since before the capture, within max.poll.interval.ms': [
     [writer(300, 10), reader(beats(300)), exporter(0, 1, 300)],
-    /^notice: .*"reader" sent heartbeats but no commit; the capture is too short/,
+    /^notice: .*"reader" sent heartbeats but no commit\. The capture is too short/,
   ],
   'a hang since before the capture, beyond it': [[writer(300, 10), reader(beats(300)), exporter(0, 1, 302)], /^problem: /],
   'a group that nobody uses': [[writer(400, 10), exporter(0, 1, 400)], null],
   'a sink that fetches for 149 seconds without a commit': [[reader(commitsAll(0), each(150, keepsUp), beats(150))], null],
-  'a sink that fetches for longer': [[reader(commitsAll(0), each(152, keepsUp), beats(152))], /^notice: .* just commits rarely$/],
-  'a job that drains and leaves': [[writer(400, 10), reader(join(0, 1), works(1), leave(2))], /^notice: .* a job that will run again$/],
+  'a sink that fetches for longer': [[reader(commitsAll(0), each(152, keepsUp), beats(152))], /^notice: .* just commits rarely\.$/],
+  'a job that drains and leaves': [[writer(400, 10), reader(join(0, 1), works(1), leave(2))], /^notice: .* a job that will run again\.$/],
   'the time between two runs of a job': [
     [writer(400, 5), run(0, 20, 'first'), exporter(endAt(24), 150, 319), run(1, 320, 'second')],
-    /^notice: .* then it resumed; .* a scheduled job$/,
+    /^notice: .* Then the group resumed\. .* a scheduled job\.$/,
   ],
   'the time between two runs of a service': [
     [writer(400, 5), run(0, 0, 'first', 70), exporter(endAt(69), 150, 319), run(1, 320, 'second')],
-    /^problem: .* then it resumed$/,
+    /^problem: .* Then the group resumed\.$/,
   ],
-  'a service that leaves after 59 seconds': [[writer(130), reader(works(59), leave(59.5))], /^notice: .* a job that will run again$/],
-  'a service that leaves after a minute': [[writer(130), reader(works(61), leave(61))], /^problem: .* "reader" left the group$/],
+  'a service that leaves after 59 seconds': [[writer(130), reader(works(59), leave(59.5))], /^notice: .* a job that will run again\.$/],
+  'a service that leaves after a minute': [[writer(130), reader(works(61), leave(61))], /^problem: .* "reader" left the group\.$/],
   'a member that is killed': [[writer(40), reader(works(5))], /^notice: .* fell silent/],
   'a member whose partition a consumer of no known group takes over': [
     [writer(40), reader(works(5)), by('successor', 1, each(40, keepsUp).slice(10))],
@@ -167,7 +170,7 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
         commitsAll(70),
       ),
     ],
-    /^problem: Group "billing" fell behind [^\n]*$/,
+    /^problem: The lag of group "billing" [^\n]*$/,
   ],
   'a hang that ends after two moves': [[writer(70), reader(works(2), beats(70), commitsAll(70))], null],
   'a group that waits for a transaction of over a minute': [
@@ -176,11 +179,14 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   ],
   'restarts at the last record, which is never committed': [restarts((at) => offsetFetch(at, 9)), /^problem: .* is stuck at offset 9 /m],
   'restarts at the last record, whose own offset is committed': [restarts((at) => commits(at, 9)), /^(?!.* stuck ).* one too low/s],
-  'an offset above a recent high watermark': [[reader(listOffsets(1, -1, 125), outOfRange(2, 126))], /beyond the end of the log, 125/],
+  'an offset above a recent high watermark': [
+    [reader(listOffsets(1, -1, 125), outOfRange(2, 126))],
+    /beyond the end of the log, which is at 125/,
+  ],
   'an offset above an old high watermark': [[reader(listOffsets(1, -1, 125), outOfRange(61, 126))], /does not show whether/],
-  'a transaction of two minutes': [[reader(waitsAt(0, 50), waitsAt(120, 50))], /^notice: .* commits that rarely$/],
+  'a transaction of two minutes': [[reader(waitsAt(0, 50), waitsAt(120, 50))], /^notice: .* commits that rarely\.$/],
   'a longer transaction': [[reader(waitsAt(0, 50), waitsAt(121, 50))], /^problem: A transaction has been open/],
-  'regular long transactions': [[reader(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))], /^notice: .* took 50 s$/],
+  'regular long transactions': [[reader(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))], /^notice: .* took 50 s\.$/],
   'a transaction thrice as long as before': [[reader(waitsAt(0, 9), waitsAt(20, 9), waitsAt(21, 50), waitsAt(82, 50))], /^problem: /],
   'a reset of an empty group': [
     [by('tool', 0, describes, offsetFetch(1, 120), setsOffset(2, 500))],

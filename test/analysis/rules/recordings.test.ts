@@ -10,9 +10,9 @@ const causes: Readonly<Record<string, RegExp>> = {
   'acl-deleted': /^"access-review" deleted the ACL .* READ on topic "claims"; .*"connector-consumer-lake-0"/,
   'broker-frozen': /^Broker 3 .* responded to nothing for 16/,
   'broker-killed': /^Broker 1 .* no sign of a controlled shutdown/,
-  'open-transaction': /transaction.* "stocktaking".* has been open .* "stock" .* "reordering"/i,
-  'poison-record': /^"welcome-mail" .* stuck at offset 9 of topic "signups" partition 1/,
-  'slow-consumer': /^Group "thumbnails" fell behind on topic "photos"/,
+  'open-transaction': /^Transaction "stocktaking".* has been open .* "stock".* "reordering"/,
+  'poison-record': /^Client "welcome-mail" .* stuck at offset 9 in partition 1 of topic "signups"/,
+  'slow-consumer': /^The lag of group "thumbnails" on topic "photos" grew/,
 };
 
 for (const file of readdirSync(FOLDER).filter((name) => name.endsWith('.pcap.gz'))) {

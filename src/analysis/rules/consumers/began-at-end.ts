@@ -1,18 +1,20 @@
-import { grouped } from '../../../printed/grouped.ts';
+import { grouped, type NonEmpty } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { apiKeysOf } from '../../../schema/api-keys.ts';
 import { partitionOf } from '../../entities/traffic.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byClient, lines } from '../../findings/see.ts';
 import { isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { GroupStart } from '../../model/group-starts.ts';
-import { aboutTopic, consumer, partitionsIn } from './shared/consumers.ts';
+import { partitionAt } from './shared/consumers.ts';
 import { positionsOfReader } from './shared/readers.ts';
+import { aboutConsumers, consumerOf, fullNames, shortName } from './shared/wording.ts';
 
 export const beganAtEnd: Rule = {
   code: 'began-at-end',
   docs: {
+    title: 'Consumer began at the end of the log',
     what: "A consumer's group had no committed offset, so the consumer began at the end of the log. It does not read the earlier records.",
     routineWhen: 'The application wants only new records.',
     action:
@@ -21,21 +23,11 @@ export const beganAtEnd: Rule = {
   },
   *find(cluster) {
     const all = cluster.groupStarts.all().filter((start) => skipsRecords(cluster, start));
-    for (const starts of grouped(all, ({ origin, topic }) => [
-      cluster.groups.groupOf(origin.client, topic) ?? origin.client.serial,
-      topic,
-    ])) {
-      const [{ origin, topic }] = starts;
-      const who = say.listed(starts.map((start) => consumer(cluster, start)));
-      yield {
-        message: message`${who} had no committed offset in ${partitionsIn(topic, starts)} and began at the end, skipping the earlier records (auto.offset.reset)`,
-        count: starts.length,
-        ...spanOf(starts.map((start) => start.origin.last)),
-        ...sentBy(origin),
-        ...aboutTopic(topic),
-        see: lines('Fetch,ListOffsets,OffsetFetch', byClient(starts.map((start) => start.origin.client.id))),
-      };
-    }
+    const keyOf = (start: GroupStart) => [
+      consumerOf(cluster, start).group ?? start.origin.client.serial,
+      partitionAt(cluster, start).topic,
+    ];
+    for (const starts of grouped(all, keyOf)) yield describe(cluster, starts);
   },
 };
 
@@ -45,4 +37,26 @@ function skipsRecords(cluster: Cluster, start: GroupStart): boolean {
   if (end === null || end <= (partitionOf(cluster, topic, partition, origin.server)?.logStartOffset ?? 0)) return false;
   const position = positionsOfReader(cluster, start).find((each) => isAfter(each.origin.first, origin.first));
   return position !== undefined && position.firstOffset >= end;
+}
+
+function describe(cluster: Cluster, starts: NonEmpty<GroupStart>): Finding {
+  const [start] = starts;
+  const { topic } = partitionAt(cluster, start);
+  const consumers = starts.map((each) => consumerOf(cluster, each));
+  const partitions = starts.map((each) => partitionAt(cluster, each));
+  const about = { ...aboutConsumers(consumers), topics: [topic] };
+  return {
+    title: message`${shortName(consumerOf(cluster, start))} skipped the existing records of ${say.topic(topic)}`,
+    text: [
+      message`${fullNames(consumers)} had no committed offset in ${say.partitions(partitions)}`,
+      message`reading began at the end of the log (auto.offset.reset), so the earlier records were skipped`,
+    ],
+    about,
+    count: starts.length,
+    ...spanOf(starts.map(({ origin }) => origin.last)),
+    ...sentBy(start.origin),
+    resourceTypeName: 'TOPIC',
+    resourceName: topic.name,
+    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: about.clients },
+  };
 }

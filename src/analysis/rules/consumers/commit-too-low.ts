@@ -1,24 +1,35 @@
 import { indexed, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { groupAt } from '../../entities/groups.ts';
+import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, logOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byResource } from '../../findings/see.ts';
+import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import { lagsByGroup, partitionsIn } from './shared/consumers.ts';
+import { committedPartition, lagsByGroup } from './shared/consumers.ts';
 import { positionsOfGroup } from './shared/readers.ts';
+import { fullNames } from './shared/wording.ts';
 
 /** One or two records may just have taken long. */
 const MIN_SIGNS = 3;
 /** The default of `auto.commit.interval.ms`: until then the next commit may still come. */
 const COMMIT_SECONDS = 5;
 
+interface LowCommits {
+  readonly lags: readonly CommittedOffset[];
+  readonly example: CommittedOffset;
+  readonly committer: Origin;
+  readonly rereads: number;
+  /** Rereads, and low commits that were not soon corrected. */
+  readonly signs: number;
+}
+
 export const commitTooLow: Rule = {
   code: 'commit-too-low',
   docs: {
+    title: 'Committed offset one too low',
     what:
       'A consumer commits the offset of the last record that it processed, but Kafka expects the offset of the next record. ' +
       'The lag never reaches 0. After each restart or rebalance, the consumer processes one record of each partition again.',
@@ -28,43 +39,27 @@ export const commitTooLow: Rule = {
       'If it does, commit that offset plus one.',
   },
   *find(cluster) {
-    for (const [group, all] of lagsByGroup(cluster)) {
-      const moved = all.filter((lag) => lag.commits > 1 && logOf(cluster, lag)?.highWatermark.seen);
-      for (const [topic, ofTopic] of indexed(moved, (lag) => lag.topic)) {
-        // In a topic with transactions the last offset is a marker.
-        if (
-          !ofTopic.some((lag) => endsOneShort(cluster, lag)) ||
-          ofTopic.some((lag) => logOf(cluster, lag)?.skipped || everCaughtUp(cluster, lag))
-        )
-          continue;
-        const lags = ofTopic.filter((lag) => endsOneShort(cluster, lag) && hasFetchedLast(cluster, lag));
-        const [lag] = lags;
-        const rereads = sumOf(lags, (each) => countRereads(cluster, each));
-        const count = rereads + sumOf(lags, (each) => countRests(cluster, each));
-        if (!lag?.committer || count < MIN_SIGNS) continue;
-        const offset = lag.committed.value ?? 0;
-        const who = message`${say.sender(lag.committer)} of group ${say.groupName(group)}`;
-        const example = message`it read partition ${lag.partition} up to offset ${offset} and committed ${offset}, not ${offset + 1}`;
-        yield {
-          message: say.joined(
-            '; ',
-            message`${who} most likely commits one too low in ${partitionsIn(topic, lags)}: ${example}`,
-            rereads > 0 && message`on restarting it fetched the last record again ${say.times(rereads)}`,
-          ),
-          count,
-          first: instantAt(lag.committed.first?.time ?? 0),
-          last: lag.committer.last,
-          proof: lag.committer.first,
-          ...sentBy(lag.committer),
-          resourceTypeName: 'GROUP',
-          resourceName: group,
-          see: ['traffic', '--rows', 'lag', ...byResource('GROUP', lag.group)],
-          subjects: [groupAt(cluster, group, lag.server)],
-        };
+    for (const [group, lags] of lagsByGroup(cluster)) {
+      const moved = lags.filter((lag) => lag.commits > 1 && logOf(cluster, lag)?.highWatermark.seen);
+      for (const ofTopic of indexed(moved, ({ topic }) => topic).values()) {
+        const found = detect(cluster, ofTopic);
+        if (found !== null) yield describe(cluster, group, found);
       }
     }
   },
 };
+
+/** `all` are a group's offsets in one topic. */
+function detect(cluster: Cluster, all: readonly CommittedOffset[]): LowCommits | null {
+  const short = all.filter((lag) => endsOneShort(cluster, lag));
+  // In a topic with transactions the last offset is a marker.
+  if (short.length === 0 || all.some((lag) => logOf(cluster, lag)?.skipped || everCaughtUp(cluster, lag))) return null;
+  const lags = short.filter((lag) => hasFetchedLast(cluster, lag));
+  const [example] = lags;
+  const rereads = sumOf(lags, (lag) => countRereads(cluster, lag));
+  const signs = rereads + sumOf(lags, (lag) => countLastingCommits(cluster, lag));
+  return example?.committer && signs >= MIN_SIGNS ? { lags, example, committer: example.committer, rereads, signs } : null;
+}
 
 /** The first value may be older than the bug, or than any record. */
 function everCaughtUp(cluster: Cluster, lag: CommittedOffset): boolean {
@@ -89,7 +84,7 @@ function hasFetchedLast(cluster: Cluster, lag: CommittedOffset): boolean {
 }
 
 /** Commits of the last record's offset that stood until the log grew. */
-function countRests(cluster: Cluster, lag: CommittedOffset): number {
+function countLastingCommits(cluster: Cluster, lag: CommittedOffset): number {
   const log = logOf(cluster, lag);
   const end = secondsAt(cluster.capture.end);
   const points = lag.committed.points();
@@ -105,4 +100,30 @@ function countRereads(cluster: Cluster, lag: CommittedOffset): number {
   return positionsOfGroup(cluster, lag).filter(
     ({ firstOffset, origin }) => firstOffset === committed.value && secondsAt(origin.last) < secondsAt(committer?.first),
   ).length;
+}
+
+function describe(cluster: Cluster, group: Group, { lags, example, committer, rereads, signs }: LowCommits): Finding {
+  const partition = committedPartition(cluster, example);
+  const offset = example.committed.value ?? 0;
+  const who = fullNames([{ client: committer.client, group }]);
+  const where = say.partitions(lags.map((lag) => committedPartition(cluster, lag)));
+  return {
+    title: message`${say.group(group)} commits one offset less than it read from ${say.topic(partition.topic)}`,
+    text: [
+      message`${who} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
+      lags.length > 1 && message`the pattern is the same in ${where}`,
+      rereads > 0 && message`after restarts, the client fetched the last record again ${say.times(rereads)}`,
+      message`the client probably commits one too low, sending the last processed offset instead of the next one`,
+    ],
+    about: { clients: [committer.client], groups: [group], topics: [partition.topic] },
+    count: signs,
+    first: instantAt(example.committed.first?.time ?? 0),
+    last: committer.last,
+    proof: committer.first,
+    ...sentBy(committer),
+    resourceTypeName: 'GROUP',
+    resourceName: group.id,
+    evidence: { view: 'traffic', rows: 'lag', resource: group },
+    subjects: [group],
+  };
 }

@@ -1,30 +1,35 @@
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { type Message, message } from '../../../printed/message.ts';
-import { groupAt } from '../../entities/groups.ts';
-import { topicAt } from '../../entities/topics.ts';
+import type { Instant } from '../../../printed/time.ts';
+import { apiKeysOf } from '../../../schema/api-keys.ts';
 import { knownSince, logOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
+import type { Harm } from '../../findings/harm.ts';
 import { type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byResource, lines } from '../../findings/see.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { Wait } from '../../model/fetch-position.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/groups.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { lengthOf } from './shared/commit-rhythm.ts';
+import { lengthOf, movedAt } from './shared/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from './shared/commit-stalls.ts';
-import { lagsByGroup, memberName, partitionsIn, RESTART_SECONDS } from './shared/consumers.ts';
+import { committedPartition, lagsByGroup, memberName, RESTART_SECONDS } from './shared/consumers.ts';
 import { positionsOfGroup } from './shared/readers.ts';
+import { countedPartitions } from './shared/wording.ts';
 
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */
 const RARE_COMMIT_SECONDS = 150;
 
+const evidenceApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'LeaveGroup');
+
 export const consumerStopped: Rule = {
   code: 'consumer-stopped',
   docs: {
+    title: 'Committed offset not advancing',
     what:
       "A group's committed offset in a partition did not advance for much longer than usual, although records were waiting. " +
       'The finding is only a notice if the capture is too short to tell a hang from a slow poll, a deployment or a scheduled job.',
@@ -51,22 +56,23 @@ export const consumerStopped: Rule = {
     const stalls = [...stallsOf(cluster)]
       .filter((stall) => stall.usualSeconds !== null || !stall.isFetching || lengthOf(stall) >= RARE_COMMIT_SECONDS)
       .sort((one, other) => lengthOf(other) - lengthOf(one));
-    for (const same of grouped(stalls, (stall) => [stall.lag.group, stall.state, doubtOf(cluster, stall)])) yield findingOf(cluster, same);
+    const keyOf = (stall: CommitStall) => [stall.group, stall.state, doubtOf(cluster, stall)];
+    for (const same of grouped(stalls, keyOf)) yield describe(cluster, same);
   },
 };
 
 /** Why the capture can't tell that something is wrong; null if it can. */
 function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
-  const { state, usualSeconds: usual, owner, isFetching, lag } = stall;
+  const { state, usualSeconds, owner, isFetching, lag } = stall;
   if (state === 'resumed')
-    return isBetweenRuns(cluster, stall) ? message`the capture is too short to tell whether it is a scheduled job` : null;
+    return isBetweenRuns(cluster, stall) ? message`the capture is too short to tell whether this is a scheduled job` : null;
   if (stall.isUnconfirmed) return message`a consumer outside the capture may have taken over`;
   const isGone = state === 'left' || state === 'silent';
   if (isGone && mayBeJob(cluster, stall, owner, lag.committer))
-    return message`the capture is too short to tell whether it is a job that will run again`;
-  if (usual === null && isFetching) return message`the capture is too short to tell whether it just commits rarely`;
-  const patience = usual === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000 : 0;
-  if (lengthOf(stall) >= Math.max(patience, RESTART_SECONDS)) return null;
+    return message`the capture is too short to tell whether this is a job that will run again`;
+  if (usualSeconds === null && isFetching) return message`the capture is too short to tell whether the consumer just commits rarely`;
+  const allowedSeconds = usualSeconds === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000 : 0;
+  if (lengthOf(stall) >= Math.max(allowedSeconds, RESTART_SECONDS)) return null;
   return message`the capture is too short to tell this from ${isGone ? 'a restart' : 'a slow poll or a pause'}`;
 }
 
@@ -78,7 +84,7 @@ function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
   return hasGone && mayBeJob(cluster, stall, before.member, before.committer);
 }
 
-/** A job goes once it has read what there is. A service stays on, and one that hangs goes long after its last commit. */
+/** A job exits once it has read all records. A service keeps running after that, and one that hangs exits long after its last commit. */
 function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
   const since = Math.max(knownSince(cluster, lag) ?? 0, secondsAt(owner?.origin.first));
@@ -87,76 +93,81 @@ function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | 
   return !isService && goneAt - from < RESTART_SECONDS;
 }
 
-function consumerState(cluster: Cluster, stalls: NonEmpty<CommitStall>): Message | null {
-  const [{ state, owner, lag, isFetching }] = stalls;
-  if (state === 'resumed') return message`then it resumed`;
-  const names = stalls.flatMap((each) => (each.owner ? [memberName(cluster, each.owner)] : []));
-  const who = owner ? say.listed(names) : lag.committer && say.sender(lag.committer);
-  if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;
-  if (who === null) return idleMembers(cluster, lag.group);
-  if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;
-  if (state === 'left') return message`${who} left the group${owner?.end?.reason ? message` (${say.quoted(owner.end.reason)})` : ''}`;
-  return owner ? message`${who} stayed in the group${isFetching ? ' and kept fetching' : ''}` : message`the last commit came from ${who}`;
-}
-
-/** Those that may have a partition which was assigned before the capture began. */
-function idleMembers(cluster: Cluster, group: string): Message | null {
-  const committers = new Set(
-    lagsByGroup(cluster)
-      .get(group)
-      ?.map(({ member }) => member),
-  );
-  const names = cluster.groups
-    .membersOf(group)
-    .filter(
-      (member) => member.assignment === null && !committers.has(member) && wouldShow(cluster, member.latest, member.origin.last, null),
-    )
-    .map((member) => memberName(cluster, member));
-  return names.length === 0 ? null : message`${say.listed(names)} sent heartbeats but no commit`;
-}
-
-function findingOf(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
-  const [stall] = stalls;
-  const { from, to, offset, usualSeconds: usual, lag } = stall;
-  const lags = stalls.flatMap((each) => each.lags);
-  const origins = stalls.flatMap((each) => each.lag.committer ?? each.owner?.latest ?? []);
-  const count = sumOf(stalls, ({ records }) => records);
-  const where = say.listed(
-    Array.from(
-      indexed(lags, ({ topic }) => topic),
-      ([topic, same]) => partitionsIn(topic, same),
-    ),
-  );
-  const millis = lengthOf(stall) * 1000;
-  const place = lags.length === 1 ? message`at offset ${offset} of ${where}` : message`in ${where}`;
-  const effect = message`group ${say.groupName(lag.group)} did not advance ${place} for ${say.duration(millis)}`;
-  const rhythm = usual === null ? '' : message` (usually ${say.duration(Math.max(1, Math.ceil(usual)) * 1000)} at most)`;
-  // Whether an open transaction is a problem is for its own finding to say.
-  const isHeldBack = positionsOfGroup(cluster, lag)
+/** For most of the stall the group waited at the last stable offset. Whether that is a problem is for `transaction-open` to say. */
+function isHeldBack(cluster: Cluster, stall: CommitStall): boolean {
+  const overlapWith = ({ first, until }: Wait) => Math.min(stall.to, secondsAt(until.last)) - Math.max(stall.from, secondsAt(first));
+  return positionsOfGroup(cluster, stall.lag)
     .flatMap(({ wait, longestWait }) => [wait, longestWait])
-    .some((wait) => wait && Math.min(to, secondsAt(wait.until.last)) - Math.max(from, secondsAt(wait.first)) > lengthOf(stall) / 2);
-  const doubt = doubtOf(cluster, stall);
-  const isHarmful = doubt === null && !isHeldBack && lengthOf(stall) >= RESTART_SECONDS;
+    .some((wait) => wait !== null && overlapWith(wait) > lengthOf(stall) / 2);
+}
+
+function harmOf(cluster: Cluster, stalls: NonEmpty<CommitStall>, effect: Message): Harm | null {
+  const [longest] = stalls;
+  if (lengthOf(longest) < RESTART_SECONDS || doubtOf(cluster, longest) !== null || isHeldBack(cluster, longest)) return null;
+  return { kind: 'blocked', clients: new Set(stalls.map(({ owner }) => owner)).size, millis: lengthOf(longest) * 1000, effect };
+}
+
+/** `stalls` are of one group and have one verdict. The longest is first. */
+function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
+  const [stall] = stalls;
+  const { group, from, to, offset, usualSeconds, lag } = stall;
+  const partitions = stalls.flatMap(({ lags }) => lags.map((each) => committedPartition(cluster, each)));
+  const byTopic = indexed(partitions, ({ topic }) => topic);
+  const topics = [...byTopic.keys()];
+  const origins = stalls.flatMap((each) => each.lag.committer ?? each.owner?.latest ?? []);
+  const members = membersConcerned(cluster, stalls);
+  const records = sumOf(stalls, (each) => each.records);
+  const proof = stall.state === 'resumed' ? (lag.pause?.endedBy.first ?? null) : (latestRequest(origins) ?? lag.committed.seen);
+
+  const duration = say.duration(lengthOf(stall) * 1000);
+  const where = say.listed([...byTopic.values()].map(say.partitions));
+  const effect = message`${say.group(group)} did not advance ${partitions.length === 1 ? message`from offset ${offset} ` : ''}in ${where} for ${duration}`;
   return {
-    message: say.joined(
-      '; ',
-      message`${effect}${rhythm}, and its lag there reached ${say.counted(count, 'record')}`,
-      consumerState(cluster, stalls),
-    ),
-    doubt,
-    count,
+    title: message`${say.group(group)} made no progress for ${duration} in ${countedPartitions(partitions)}`,
+    text: [
+      effect,
+      usualSeconds !== null && message`it usually advances within ${say.duration(Math.max(1, Math.ceil(usualSeconds)) * 1000)}`,
+      message`its lag there reached ${say.counted(records, 'record')}`,
+      whatConsumerDid(cluster, stall, members),
+    ],
+    doubt: doubtOf(cluster, stall),
+    about: { groups: [group], topics, clients: [...origins, ...members.map(({ latest }) => latest)].map(({ client }) => client) },
+    count: records,
     first: instantAt(from),
     beganBy: instantAt(from + MIN_STALL_SECONDS / 2),
     last: instantAt(to),
-    proof: stall.state === 'resumed' ? (lag.pause?.endedBy.first ?? null) : (latestRequest(origins) ?? lag.committed.seen),
+    proof,
     resourceTypeName: 'GROUP',
-    resourceName: lag.group,
-    see: lines('OffsetCommit,TxnOffsetCommit,OffsetFetch,LeaveGroup', byResource('GROUP', lag.group)),
-    harm: isHarmful ? { kind: 'blocked', clients: new Set(stalls.map(({ owner }) => owner)).size, millis, effect } : null,
-    subjects: [
-      groupAt(cluster, lag.group, lag.server),
-      ...origins.map(({ client }) => client),
-      ...lags.map(({ topic }) => topicAt(cluster, topic, lag.server)),
-    ],
+    resourceName: group.id,
+    evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
+    harm: harmOf(cluster, stalls, effect),
+    subjects: [group, ...origins.map(({ client }) => client), ...topics],
   };
+}
+
+/** The last commit that moved the offset, unless the partition was idle for long after it. Never later than the proof. */
+function evidenceStart({ state, lag, from }: CommitStall, proof: Instant | null): Instant {
+  const lastMove = state === 'resumed' ? (lag.pause?.from ?? from) : movedAt(lag);
+  return instantAt(Math.min(Math.max(lastMove, from - MIN_STALL_SECONDS), proof === null ? from : secondsAt(proof)));
+}
+
+/** The owners of the partitions. Without an owner or a committer: the members that may have been assigned them before the capture began. */
+function membersConcerned(cluster: Cluster, stalls: NonEmpty<CommitStall>): Member[] {
+  const [{ owner, lag, group, state }] = stalls;
+  if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
+  if (lag.committer !== null || state === 'overtaken') return [];
+  const committers = new Set((lagsByGroup(cluster).get(group) ?? []).map(({ member }) => member));
+  const neverCommits = (member: Member) => !committers.has(member) && wouldShow(cluster, member.latest, member.origin.last, null);
+  return cluster.groups.membersOf(group.id).filter((member) => member.assignment === null && neverCommits(member));
+}
+
+function whatConsumerDid(cluster: Cluster, { state, owner, lag, isFetching }: CommitStall, members: readonly Member[]): Message | null {
+  if (state === 'resumed') return message`then the group resumed`;
+  const names = say.listed(members.map((member) => memberName(cluster, member)));
+  const who = owner ? names : lag.committer && say.client(lag.committer.client);
+  if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;
+  if (who === null) return members.length === 0 ? null : message`${names} sent heartbeats but no commit`;
+  if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;
+  if (state === 'left') return message`${who} left the group${owner?.end?.reason ? message` (${say.quoted(owner.end.reason)})` : ''}`;
+  return owner ? message`${who} stayed in the group${isFetching ? ' and kept fetching' : ''}` : message`the last commit came from ${who}`;
 }

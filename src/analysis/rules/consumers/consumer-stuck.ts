@@ -1,18 +1,20 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { FETCH } from '../../../schema/api-keys.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { type CommittedOffset, logOf, partitionOf } from '../../entities/traffic.ts';
+import type { Harm } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byClient, byResource, lines } from '../../findings/see.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition, Reread } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
-import { aboutTopic, partitionsIn, positionsOf, readerKey } from './shared/consumers.ts';
+import { partitionAt, positionsOf, readerKey } from './shared/consumers.ts';
 import { lagsOfReader, positionsOfReader } from './shared/readers.ts';
+import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
 
 /** Rebalances and a few retries read an offset less often, or for a shorter time. */
 const MIN_READS = 5;
@@ -30,6 +32,7 @@ interface Stuck extends Reread {
 export const consumerStuck: Rule = {
   code: 'consumer-stuck',
   docs: {
+    title: 'Consumer stuck at one offset',
     what: 'A consumer fetches the same offset again and again. Usually it fails on one record, and then seeks back or restarts.',
     routineWhen: 'The consumer retries a few times and then moves on.',
     action:
@@ -41,8 +44,12 @@ export const consumerStuck: Rule = {
     const all = [...seekingBack(cluster), ...restarting(cluster)].filter(
       ({ count, first, last }) => count >= MIN_READS && elapsed(first, last) >= MIN_MILLIS,
     );
-    const keyOf = ({ group, position, isOver }: Stuck) => [group ?? position.origin.client.serial, position.topic, isOver];
-    for (const same of grouped(all, keyOf)) yield findingOf(cluster, same);
+    const keyOf = ({ group, position, isOver }: Stuck) => [
+      group ?? position.origin.client.serial,
+      partitionAt(cluster, position).topic,
+      isOver,
+    ];
+    for (const same of grouped(all, keyOf)) yield describe(cluster, same);
   },
 };
 
@@ -109,29 +116,43 @@ function* restarting(cluster: Cluster): Generator<Stuck> {
   }
 }
 
-function findingOf(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
-  const [{ position, group, offset, count, first, last, isRestart, isOver }] = same;
-  const { origin, partition } = position;
-  const topic = cluster.topics.name(position.topic);
-  const waiting = (partitionOf(cluster, topic, partition, origin.server)?.highWatermark.value ?? offset) - offset;
-  const others = new Set(same.map((each) => each.position.partition)).size - 1;
+function harmOf({ first, last, isOver }: Stuck): Harm | null {
   const millis = elapsed(first, last);
-  const who = group === null ? say.sender(origin) : message`${say.sender(origin)} of group ${say.groupName(group)}`;
-  const reads = message`it ${isRestart ? 'started over at' : 'fetched'} that offset ${say.times(count)} in ${say.duration(millis)}`;
-  const guess = isRestart || !isRebalancing(cluster, group, count) ? ', most likely failing on a record' : '';
+  return isOver && millis < RETRY_MILLIS ? null : { kind: 'blocked', clients: 1, millis };
+}
+
+function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
+  const [stuck] = same;
+  const { position, offset, count, first, last, isRestart, isOver } = stuck;
+  const { origin } = position;
+  const partition = partitionAt(cluster, position);
+  const { topic } = partition;
+  const consumer = { client: origin.client, group: stuck.group === null ? null : groupAt(cluster, stuck.group, origin.server) };
+  const about = { ...aboutConsumers([consumer]), topics: [topic] };
+  const waiting = (partitionOf(cluster, position.topic, position.partition, origin.server)?.highWatermark.value ?? offset) - offset;
+  const others = new Set(same.map((each) => each.position.partition)).size - 1;
+  const mayFail = isRestart || !isRebalancing(cluster, stuck.group, count);
+
+  const isStuckAt = message`${isOver ? 'was' : 'is'} stuck at offset ${offset}`;
+  const reads = message`${isRestart ? 'started over at' : 'fetched'} that offset ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
   return {
-    message: say.joined(
-      '; ',
-      message`${who} ${isOver ? 'was' : 'is'} stuck at offset ${offset} of ${partitionsIn(topic, [position])}: ${reads}${guess}`,
-      isOver ? message`then it moved on` : waiting > 1 && message`${waiting} records are waiting`,
-      others > 0 && message`likewise in ${say.counted(others, 'other partition')}`,
-    ),
+    title: message`${shortName(consumer)} ${isStuckAt} of ${say.topic(topic)}`,
+    text: [
+      message`${fullNames([consumer])} ${isStuckAt} in ${say.partitions([partition])}`,
+      message`the client ${reads}${isOver ? ', and then moved on' : ''}`,
+      !isOver && waiting > 1 && message`there are ${say.counted(waiting, 'record')} waiting`,
+      others > 0 && message`the same happened in ${say.counted(others, 'other partition')}`,
+      mayFail && message`the application probably ${isOver ? 'failed' : 'fails'} on a record`,
+    ],
+    about,
     count,
     ...spanOf(same),
     ...sentBy(origin),
-    ...aboutTopic(topic),
-    see: lines('Fetch', isRestart ? byResource('TOPIC', topic) : byClient(origin.client.id)),
-    harm: isOver && millis < RETRY_MILLIS ? null : { kind: 'blocked', clients: 1, millis },
-    subjects: [origin.client, ...(group === null ? [] : [groupAt(cluster, group, origin.server)])],
+    resourceTypeName: 'TOPIC',
+    resourceName: topic.name,
+    // Each restart may have another client id.
+    evidence: { view: 'lines', apis: [FETCH], ...(isRestart ? { resource: topic } : { clients: about.clients }) },
+    harm: harmOf(stuck),
+    subjects: [origin.client, ...about.groups],
   };
 }

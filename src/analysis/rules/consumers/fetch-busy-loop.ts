@@ -1,53 +1,68 @@
-import { grouped, maxOf, sumOf } from '../../../printed/grouped.ts';
-import { message, plain } from '../../../printed/message.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { grouped, maxOf, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
+import { FETCH } from '../../../schema/api-keys.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byClient, lines } from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
-import { BUSY_LOOP_MILLIS } from '../../model/fetchers.ts';
+import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type Tally } from '../../model/fetchers.ts';
+import { clientOrCount } from './shared/wording.ts';
 
 const MIN_SPINS = 100;
-/** A client with sound settings may spin for a moment while it looks for a new leader. */
+/** A client with correct settings may spin for a moment while it looks for a new leader. */
 const MOMENT_MILLIS = 5000;
+
+/** The empty responses of one connection, and the settings of its latest Fetch. */
+interface Loop extends Tally, FetchRound {
+  /** What its client library calls `maxWaitMs`. */
+  readonly waitKey: string;
+}
 
 export const fetchBusyLoop: Rule = {
   code: 'fetch-busy-loop',
   docs: {
+    title: 'Fetch busy loop',
     what: 'A consumer sends Fetch requests without a pause and gets empty responses at once. This costs broker CPU and network bandwidth.',
     routineWhen: 'Never, though one such consumer does little harm. A long poll returns records just as quickly.',
     action: 'Set fetch.min.bytes to at least 1. Set fetch.max.wait.ms (fetch.wait.max.ms in librdkafka) to 100 or more.',
   },
   *find({ fetchers }) {
-    const loops = fetchers
-      .all()
-      .flatMap(({ spins, rounds, latest, isLibrdkafka }) =>
-        spins && spins.count >= Math.max(MIN_SPINS, rounds / 2) ? { ...spins, ...latest, waitKey: waitKeyOf(isLibrdkafka) } : [],
-      );
+    const loops = fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
     for (const same of grouped(loops, ({ minBytes, maxWaitMs, waitKey }) => [minBytes, maxWaitMs, waitKey])) {
-      const [{ origin, minBytes, maxWaitMs, waitKey }] = same;
-      const count = sumOf(same, (loop) => loop.count);
-      const { first, last } = spanOf(same);
-      const who = say.listed(same.map((loop) => say.sender(loop.origin)));
-      const setting =
-        minBytes <= 0
-          ? message`fetch.min.bytes is ${minBytes}`
-          : maxWaitMs < BUSY_LOOP_MILLIS && message`${plain(waitKey)} is ${maxWaitMs}`;
-      if (!setting && maxOf(same, (loop) => elapsed(loop.first, loop.last)) < MOMENT_MILLIS) continue;
-      yield {
-        message: say.joined(
-          ', because ',
-          message`${who} fetched in a busy loop: ${say.counted(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
-          setting,
-        ),
-        count,
-        first,
-        last,
-        ...sentBy(origin),
-        see: lines('Fetch', byClient(same.map((loop) => loop.origin.client.id))),
-      };
+      const isLasting = maxOf(same, ({ first, last }) => elapsed(first, last)) >= MOMENT_MILLIS;
+      if (isLasting || faultySetting(same[0]) !== null) yield describe(same);
     }
   },
 };
+
+function loopOf({ spins, rounds, latest, isLibrdkafka }: Fetcher): Loop | null {
+  return spins && spins.count >= Math.max(MIN_SPINS, rounds / 2) ? { ...spins, ...latest, waitKey: waitKeyOf(isLibrdkafka) } : null;
+}
+
+/** The setting that keeps the broker from waiting for records, if there is one. */
+function faultySetting({ minBytes, maxWaitMs, waitKey }: Loop): Message | null {
+  if (minBytes <= 0) return message`fetch.min.bytes is ${minBytes}`;
+  return maxWaitMs < BUSY_LOOP_MILLIS ? message`${plain(waitKey)} is ${maxWaitMs}` : null;
+}
+
+function describe(same: NonEmpty<Loop>): Finding {
+  const clients = same.map(({ origin }) => origin.client);
+  const count = sumOf(same, (loop) => loop.count);
+  const { first, last } = spanOf(same);
+  const setting = faultySetting(same[0]);
+  return {
+    title: message`${clientOrCount(clients)} sent ${say.counted(count, 'Fetch request')} in a busy loop`,
+    text: [
+      message`${say.clients(clients)} fetched in a busy loop and got ${say.counted(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
+      setting && message`the broker does not wait for records because ${setting}`,
+    ],
+    about: { clients },
+    count,
+    first,
+    last,
+    ...sentBy(same[0].origin),
+    evidence: { view: 'lines', apis: [FETCH], clients },
+  };
+}
 
 function waitKeyOf(isLibrdkafka: boolean | null): string {
   if (isLibrdkafka === null) return 'fetch.max.wait.ms (fetch.wait.max.ms in librdkafka)';

@@ -1,18 +1,44 @@
-import { grouped, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
+import { indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
+import { type Message, message } from '../../../printed/message.ts';
+import { FETCH } from '../../../schema/api-keys.ts';
+import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { lines } from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
-import type { Fetcher } from '../../model/fetchers.ts';
+import type { Client, Origin } from '../../model/clients.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH, type Tally } from '../../model/fetchers.ts';
+import { clientOrCount } from './shared/wording.ts';
 
 /** A connection loses a session or two when a broker restarts or its consumer pauses. */
 const MIN_LOSSES = 3;
+/** A client that opens this many sessions and continues none leaks them. */
 const MIN_LEAKED = 10;
+
+/** How often one connection lost its session. */
+interface Losses extends Tally {
+  readonly origin: Origin;
+}
+
+interface Cause {
+  readonly errorCode: number;
+  readonly sentence: Message;
+  /** Those that the sentence blames. */
+  readonly clients: readonly Client[];
+  readonly configKeys: readonly string[];
+}
+
+const wrongEpochCause: Cause = {
+  errorCode: INVALID_FETCH_SESSION_EPOCH,
+  sentence: message`this error means that Fetch requests were repeated or arrived out of order`,
+  clients: [],
+  configKeys: [],
+};
 
 export const fetchSessionsLost: Rule = {
   code: 'fetch-sessions-lost',
   docs: {
+    title: 'Fetch sessions lost',
     what:
       'Clients keep losing their fetch sessions (KIP-227). Usually the broker evicts them because its session cache is full. ' +
       'Each loss costs a full Fetch, but no records are lost.',
@@ -21,42 +47,55 @@ export const fetchSessionsLost: Rule = {
       'If a client opens a new session with each Fetch, upgrade that client. ' +
       'Otherwise raise max.incremental.fetch.session.cache.slots on the broker.',
   },
-  *find({ fetchers, brokers }) {
-    for (const atBroker of grouped(fetchers.all(), ({ latest }) => brokers.of(latest.origin.server).id)) {
-      yield* lost(
-        atBroker,
-        'sessionsEvicted',
-        'FETCH_SESSION_ID_NOT_FOUND',
-        leak(atBroker) ?? message`most likely the broker's session cache is full`,
-      );
-      yield* lost(atBroker, 'wrongEpochs', 'INVALID_FETCH_SESSION_EPOCH', message`requests were repeated or out of order`);
+  *find(cluster) {
+    for (const [broker, fetchers] of indexed(cluster.fetchers.all(), ({ latest }) => brokerAt(cluster, latest.origin.server))) {
+      const [evicted, ...moreEvicted] = lossesOf(fetchers, 'sessionsEvicted');
+      if (evicted) yield describe(cluster, broker, [evicted, ...moreEvicted], evictionCause(fetchers));
+      const [refused, ...moreRefused] = lossesOf(fetchers, 'wrongEpochs');
+      if (refused) yield describe(cluster, broker, [refused, ...moreRefused], wrongEpochCause);
     }
   },
 };
 
-function* lost(fetchers: readonly Fetcher[], kind: 'sessionsEvicted' | 'wrongEpochs', error: string, why: Message): Generator<Finding> {
-  const losses = fetchers.flatMap(({ [kind]: tally, latest: { origin } }) =>
-    tally && tally.count >= MIN_LOSSES ? { ...tally, origin } : [],
-  );
-  if (losses[0] === undefined) return;
-  const { origin } = losses[0];
-  const count = sumOf(losses, (each) => each.count);
-  const who = say.listed(losses.map((each) => say.sender(each.origin)));
-  yield {
-    message: message`${who} lost ${say.counted(count, 'fetch session')} at ${say.server(origin.server)} (${plain(error)}): ${why}`,
-    count,
-    ...spanOf(losses),
-    ...sentBy(origin),
-    see: lines('Fetch', ['--error', error]),
-  };
+function lossesOf(fetchers: readonly Fetcher[], kind: 'sessionsEvicted' | 'wrongEpochs'): Losses[] {
+  return fetchers.flatMap(({ [kind]: tally, latest: { origin } }) => (tally && tally.count >= MIN_LOSSES ? { ...tally, origin } : []));
 }
 
 /** Only a new session evicts another (`FetchSessionCacheShard.tryEvict`). */
-function leak(fetchers: readonly Fetcher[]): Message | null {
-  const added = (some: readonly Fetcher[]) => sumOf(some, ({ sessionsAdded }) => sessionsAdded);
-  const byClient = grouped(fetchers, ({ latest }) => latest.origin.client.serial);
-  const leaking = byClient.filter((own) => added(own) >= MIN_LEAKED && !own.some(({ reusesSessions }) => reusesSessions));
-  if (leaking.length === 0) return null;
-  const who = say.listed(leaking.map(([{ latest }]) => say.sender(latest.origin)));
-  return message`most likely evicted by ${who}, which opened ${added(leaking.flat())} sessions and never used one again`;
+function evictionCause(fetchers: readonly Fetcher[]): Cause {
+  const opened = (some: readonly Fetcher[]) => sumOf(some, ({ sessionsAdded }) => sessionsAdded);
+  const leaking = [...indexed(fetchers, ({ latest }) => latest.origin.client)].filter(
+    ([, own]) => opened(own) >= MIN_LEAKED && !own.some(({ reusesSessions }) => reusesSessions),
+  );
+  const clients = leaking.map(([client]) => client);
+  const leaked = sumOf(leaking, ([, own]) => opened(own));
+  const sentence =
+    clients.length === 0
+      ? message`the broker's session cache is probably full`
+      : message`the sessions were probably evicted by ${say.clients(clients)}, which opened ${say.counted(leaked, 'session')} and never used one again`;
+  return { errorCode: FETCH_SESSION_ID_NOT_FOUND, sentence, clients, configKeys: ['max.incremental.fetch.session.cache.slots'] };
+}
+
+function describe(cluster: Cluster, broker: Broker, losses: NonEmpty<Losses>, cause: Cause): Finding {
+  const [{ origin }] = losses;
+  const clients = losses.map((each) => each.origin.client);
+  const count = sumOf(losses, (each) => each.count);
+  return {
+    title: message`${clientOrCount(clients)} lost ${say.counted(count, 'fetch session')} at ${say.broker(broker)}`,
+    text: [
+      message`${say.clients(clients)} got ${say.error(cause.errorCode)} ${say.times(count)} from ${say.listener(cluster, origin.server)}, and lost a fetch session each time`,
+      cause.sentence,
+    ],
+    about: {
+      brokers: [broker],
+      servers: losses.map((each) => each.origin.server),
+      clients: [...clients, ...cause.clients],
+      errors: [cause.errorCode],
+    },
+    showValuesOf: cause.configKeys,
+    count,
+    ...spanOf(losses),
+    ...sentBy(origin),
+    evidence: { view: 'lines', apis: [FETCH], errors: [cause.errorCode] },
+  };
 }

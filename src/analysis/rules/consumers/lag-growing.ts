@@ -1,12 +1,13 @@
 import { grouped, groupedWithin, maxOf, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { FETCH } from '../../../schema/api-keys.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
 import { groupAt } from '../../entities/groups.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { likelyName, topicAt } from '../../entities/topics.ts';
 import { knownSince, lagAt, lagsOf, logOf, partitionOf } from '../../entities/traffic.ts';
 import { countClients } from '../../findings/harm.ts';
 import { type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byClient, byResource, lines } from '../../findings/see.ts';
 import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../findings/trend.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
@@ -15,26 +16,38 @@ import type { FetchPosition } from '../../model/fetch-position.ts';
 import { instantAt, type Point, secondsOf } from '../../model/series.ts';
 import type { PartitionLog } from '../../model/traffic.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { aboutTopic, positionsOf } from './shared/consumers.ts';
+import { positionsOf } from './shared/consumers.ts';
 import { lagsOfReader } from './shared/readers.ts';
+import { shortName } from './shared/wording.ts';
 
 /** Lag must grow by what is produced in so many seconds, and by so many records: less is the jitter of polls and batches. */
 const MIN_GROWTH_SECONDS = 3;
 const MIN_GROWTH_RECORDS = 10;
 /** A consumer that keeps up may have one poll in process and the next prefetched. */
 const BUFFERED_POLLS = 2;
+/** A partition with more than this share of the growth may be a hot one. */
+const DOMINANT_SHARE = 0.8;
 
 /** A group or a consumer in one topic. */
 interface Reading {
-  readonly origins: readonly [Origin, ...Origin[]];
+  readonly origins: NonEmpty<Origin>;
   readonly group: string | null;
+  /** As the model has it: there is a reading for each of perhaps 50,000 topics, and few need their entity. */
   readonly topic: string;
   readonly partitions: readonly { readonly log: PartitionLog | undefined; readonly lag: readonly Point[] }[];
+}
+
+interface Growth extends Rise {
+  /** Records that were written during the rise. */
+  readonly produced: number;
+  /** More than half of the growth is gone again. */
+  readonly isRecovering: boolean;
 }
 
 export const lagGrowing: Rule = {
   code: 'lag-growing',
   docs: {
+    title: 'Growing consumer lag',
     what:
       'A group or a consumer reads a topic more slowly than the topic is written, so its lag keeps growing. ' +
       'Lag is measured at each commit, or at each Fetch if the capture has no commits.',
@@ -56,19 +69,24 @@ export const lagGrowing: Rule = {
   ],
   *find(cluster) {
     for (const reading of readings(cluster)) {
-      const points = summed(reading.partitions.map(({ lag }) => lag));
-      const rise = riseOf(points);
-      if (rise === null) continue;
-      const { from, peak } = rise;
-      const produced = sumOf(reading.partitions, ({ log }) => endAt(log, peak.time) - endAt(log, from.time));
-      const perSecond = produced / (peak.time - from.time);
-      const pollSeconds = (peak.time - from.time) / points.filter(({ time }) => time > from.time && time <= peak.time).length;
-      const jitterSeconds = Math.max(MIN_GROWTH_SECONDS, BUFFERED_POLLS * pollSeconds);
-      if (produced > 0 && peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, jitterSeconds * perSecond))
-        yield findingOf(cluster, reading, rise, produced);
+      const growth = detectGrowth(reading);
+      if (growth !== null) yield describe(cluster, reading, growth);
     }
   },
 };
+
+function detectGrowth({ partitions }: Reading): Growth | null {
+  const points = summed(partitions.map(({ lag }) => lag));
+  const rise = riseOf(points);
+  if (rise === null) return null;
+  const { from, peak, latest } = rise;
+  const seconds = peak.time - from.time;
+  const produced = sumOf(partitions, ({ log }) => endAt(log, peak.time) - endAt(log, from.time));
+  const pollSeconds = seconds / points.filter(({ time }) => time > from.time && time <= peak.time).length;
+  const jitterRecords = Math.max(MIN_GROWTH_SECONDS, BUFFERED_POLLS * pollSeconds) * (produced / seconds);
+  const isGrowing = produced > 0 && peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, jitterRecords);
+  return isGrowing ? { ...rise, produced, isRecovering: latest.value < (from.value + peak.value) / 2 } : null;
+}
 
 function* readings(cluster: Cluster): Generator<Reading> {
   yield* byCommits(cluster);
@@ -85,7 +103,7 @@ function* byCommits(cluster: Cluster): Generator<Reading> {
   for (const same of groupedWithin(
     lags,
     ({ topic }) => topic,
-    ({ group }) => group,
+    ({ group, server }) => groupAt(cluster, group, server),
   )) {
     const [origin, ...others] = same.flatMap(({ committer }) => committer ?? []);
     const partitions = same.map((lag) => {
@@ -103,20 +121,19 @@ function* byFetches(cluster: Cluster): Generator<Reading> {
   const positions = positionsOf(cluster).filter((position) => position.behind?.first?.time !== position.behind?.last?.time);
   const byClientId = groupedWithin(
     positions,
-    ({ topic }) => cluster.topics.name(topic),
-    ({ origin }) => origin.client.serial,
+    ({ topic }) => likelyName(cluster, topic),
+    ({ origin }) => [origin.client.serial, clusterIdOf(cluster, origin.server)],
   );
   for (const same of [...byClientId].flatMap(byProcess)) {
     const { first, last } = spanOf(same.map(({ origin, behind }) => ({ first: origin.first, last: behind?.seen ?? origin.last })));
     if (elapsed(first, last) < MIN_RISE_SECONDS * 1000) continue;
     if (same.some((position) => lagsOfReader(cluster, position).some(({ commits }) => commits > 0))) continue;
-    const topic = cluster.topics.name(same[0].topic);
     const newest = new Map(same.map((position) => [position.partition, position]));
-    const partitions = [...newest.values()].map(({ origin, partition, behind }) => ({
+    const partitions = [...newest.values()].map(({ origin, topic, partition, behind }) => ({
       log: partitionOf(cluster, topic, partition, origin.server),
       lag: behind?.points() ?? [],
     }));
-    yield { origins: [same[0].origin], group: null, topic, partitions };
+    yield { origins: [same[0].origin], group: null, topic: same[0].topic, partitions };
   }
 }
 
@@ -127,40 +144,46 @@ function byProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[
   return grouped(positions, ({ partition }) => partition).some(overlap) ? grouped(positions, ({ origin }) => origin.endpoint) : [positions];
 }
 
-function findingOf(
-  cluster: Cluster,
-  { origins, group, topic, partitions }: Reading,
-  { from, peak, end, latest }: Rise,
-  produced: number,
-): Finding {
-  const who = group === null ? say.sender(origins[0]) : message`group ${say.groupName(group)}`;
+/** The number of the partition that has most of the growth, if one has. */
+function dominantPartition({ partitions }: Reading, { from, peak }: Growth): number | undefined {
+  const growthOf = (lag: readonly Point[]) => maxOf(lag, ({ value }) => value) - (lag[0]?.value ?? 0);
+  return partitions.find(({ lag }) => growthOf(lag) > DOMINANT_SHARE * (peak.value - from.value))?.log?.partition;
+}
+
+function describe(cluster: Cluster, reading: Reading, growth: Growth): Finding {
+  const { origins } = reading;
+  const [origin] = origins;
+  const { from, peak, end, latest, produced, isRecovering } = growth;
+  const topic = topicAt(cluster, reading.topic, origin.server);
+  const group = reading.group === null ? null : groupAt(cluster, reading.group, origin.server);
+  const groups = group === null ? [] : [group];
+  const clients = origins.map(({ client }) => client);
+  const dominant = dominantPartition(reading, growth);
   const millis = (peak.time - from.time) * 1000;
+
+  const who = shortName({ client: origin.client, group });
+  const title = message`${who} fell ${say.counted(peak.value, 'record')} behind on ${say.topic(topic)}`;
   // The tables give the lag at the start and the end of the capture, which differs by what was written since a commit.
-  const measured = group === null ? '' : ' (measured at its commits)';
-  const isRecovering = latest.value < (from.value + peak.value) / 2;
-  const effect = message`${who} fell ${say.counted(peak.value, 'record')} behind on topic ${say.topicName(topic)}`;
-  const growthOf = ({ lag }: Reading['partitions'][number]) => maxOf(lag, ({ value }) => value) - (lag[0]?.value ?? 0);
-  const mostlyIn = partitions.find((each) => growthOf(each) > 0.8 * (peak.value - from.value))?.log;
+  const measured = group === null ? '' : ', measured at its commits';
   return {
-    message: say.joined(
-      '; ',
-      message`${who} fell behind on topic ${say.topicName(topic)}: its lag grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}, while ${say.number(produced)} were written`,
+    title,
+    text: [
+      message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.counted(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
+      message`in that time, producers wrote ${say.counted(produced, 'record')}`,
       end
-        ? message`it caught up ${say.duration((end.time - peak.time) * 1000)} later`
-        : isRecovering && message`it has fallen to ${say.number(latest.value)} since`,
-    ),
+        ? message`the ${group === null ? 'client' : 'group'} caught up ${say.duration((end.time - peak.time) * 1000)} later`
+        : isRecovering && message`the lag has since fallen to ${say.number(latest.value)}`,
+    ],
+    about: { topics: [topic], groups, clients },
     count: peak.value,
     first: instantAt(from.time),
     last: instantAt((end ?? latest).time),
-    ...(group === null ? { ...sentBy(origins[0]), ...aboutTopic(topic) } : { resourceTypeName: 'GROUP', resourceName: group }),
+    ...(group === null
+      ? { ...sentBy(origin), resourceTypeName: 'TOPIC', resourceName: topic.name }
+      : { resourceTypeName: 'GROUP', resourceName: group.id }),
     proof: latestRequest(origins),
-    see: group === null ? lines('Fetch', byClient(origins[0].client.id)) : ['traffic', '--rows', 'group', ...byResource('GROUP', group)],
-    harm: isRecovering ? null : { kind: 'blocked', clients: countClients(origins), millis, effect },
-    subjects: [
-      ...origins.map(({ client }) => client),
-      ...(group === null ? [] : [groupAt(cluster, group, origins[0].server)]),
-      ...(mostlyIn ? [topicAt(cluster, topic, origins[0].server).partition(mostlyIn.partition)] : []),
-      topicAt(cluster, topic, origins[0].server),
-    ],
+    evidence: group === null ? { view: 'lines', apis: [FETCH], clients } : { view: 'traffic', rows: 'lag', resource: group },
+    harm: isRecovering ? null : { kind: 'blocked', clients: countClients(origins), millis, effect: title },
+    subjects: [...clients, ...groups, ...(dominant === undefined ? [] : [topic.partition(dominant)]), topic],
   };
 }

@@ -1,22 +1,25 @@
-import { grouped, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message } from '../../../printed/message.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { grouped, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
+import { message } from '../../../printed/message.ts';
+import { apiKeysOf } from '../../../schema/api-keys.ts';
+import { OFFSET_OUT_OF_RANGE } from '../../../schema/error-codes.ts';
+import { likelyTopicAt } from '../../entities/topics.ts';
 import { partitionOf } from '../../entities/traffic.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byClient, lines } from '../../findings/see.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition, Reset } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { aboutTopic, consumer, likelyName, partitionsIn, positionsOf, readerKey } from './shared/consumers.ts';
+import { partitionAt, positionsOf, readerKey } from './shared/consumers.ts';
 import { positionsOfReader } from './shared/readers.ts';
+import { aboutConsumers, consumerOf, fullNames, shortName } from './shared/wording.ts';
 
 /** A reset, with what other connections add to it. Offsets that the capture doesn't show are -1. */
 interface Jump extends Reset {
   readonly topic: string;
   readonly partition: number;
+  /** Which way the consumer was reset. Without a reset: whether the offset is known to be `beyond` the end of the log. */
   readonly kind: 'forward' | 'back' | 'beyond' | 'unknown';
   readonly logEnd: number;
 }
@@ -24,6 +27,7 @@ interface Jump extends Reset {
 export const recordsPassedOver: Rule = {
   code: 'records-passed-over',
   docs: {
+    title: 'Offset out of range',
     what:
       'A consumer fetched an offset that the broker does not have, and got OFFSET_OUT_OF_RANGE. ' +
       'Usually retention deleted the records before the consumer read them.',
@@ -39,35 +43,16 @@ export const recordsPassedOver: Rule = {
   *find(cluster) {
     const all = positionsOf(cluster).flatMap((position) => jumpOf(cluster, position) ?? []);
     const distinct = grouped(all, (jump) => [readerKey(cluster, jump), jump.from]).map(([jump]) => jump);
-    for (const jumps of grouped(distinct, ({ origin, topic, kind }) => [origin.client.id, topic, kind])) {
-      const [{ origin, topic, kind }] = jumps;
-      const [who, where] = [consumer(cluster, jumps[0]), partitionsIn(topic, jumps)];
-      // Offsets also count transaction markers and compacted records: hence "up to".
-      const skipped = kind === 'forward' ? sumOf(jumps, ({ from, to, skippedBefore }) => to - from + skippedBefore) : 0;
-      const effect =
-        skipped > 0
-          ? message`${who} skipped up to ${say.counted(skipped, 'record')} of ${where}`
-          : message`${who} fetched an out-of-range offset of ${where}`;
-      yield {
-        message: message`${effect}: ${why(jumps)}`,
-        count: jumps.length,
-        ...spanOf(jumps.flatMap((jump) => [jump.origin.last, jump.last])),
-        ...sentBy(origin),
-        ...aboutTopic(topic),
-        see: lines('Fetch,ListOffsets,OffsetFetch', byClient(origin.client.id)),
-        harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
-        subjects: [topicAt(cluster, likelyName(cluster, topic), origin.server)],
-      };
-    }
+    const keyOf = (jump: Jump) => [jump.origin.client.id, partitionAt(cluster, jump).topic, jump.kind];
+    for (const jumps of grouped(distinct, keyOf)) yield describe(cluster, jumps);
   },
 };
 
 /** Null where the same offset was served later: a follower or a new leader was just behind (KIP-392). */
 function jumpOf(cluster: Cluster, position: FetchPosition): Jump | null {
-  const { reset, partition } = position;
+  const { reset, topic, partition } = position;
   if (reset === null) return null;
   const { origin, from } = reset;
-  const topic = cluster.topics.name(position.topic);
   const isNext = (other: FetchPosition) => other.reset === null && isAfter(other.origin.first, origin.last);
   const to = reset.to >= 0 ? reset.to : (positionsOfReader(cluster, position).find(isNext)?.firstOffset ?? -1);
   const log = partitionOf(cluster, topic, partition, origin.server);
@@ -81,17 +66,60 @@ function jumpOf(cluster: Cluster, position: FetchPosition): Jump | null {
   return { ...reset, topic, partition, to, logStart, logEnd, kind: from < 0 || to < 0 ? unmoved : to > from ? 'forward' : 'back' };
 }
 
-function why(jumps: readonly [Jump, ...Jump[]]): Message {
+function describe(cluster: Cluster, jumps: NonEmpty<Jump>): Finding {
+  const [jump] = jumps;
+  const { origin } = jump;
+  const consumer = consumerOf(cluster, jump);
+  const consumers = jumps.map((each) => consumerOf(cluster, each));
+  const { topic } = partitionAt(cluster, jump);
+  const where = say.partitions(jumps.map((each) => partitionAt(cluster, each)));
+  const skipped = jump.kind === 'forward' ? sumOf(jumps, ({ from, to, skippedBefore }) => to - from + skippedBefore) : 0;
+
+  // Offsets also count transaction markers and compacted records: hence "up to".
+  const did = skipped > 0 ? message`skipped up to ${say.counted(skipped, 'record')}` : message`fetched an out-of-range offset`;
+  const effect = message`${fullNames(consumers)} ${did} in ${where}`;
+  return {
+    title: message`${shortName(consumer)} ${did} of ${say.topic(topic)}`,
+    text: [message`${effect}${skipped > 0 ? ' after' : ' and got'} ${say.error(OFFSET_OUT_OF_RANGE)}`, ...reasons(jumps)],
+    about: { ...aboutConsumers(consumers), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
+    count: jumps.length,
+    ...spanOf(jumps.flatMap((each) => [each.origin.last, each.last])),
+    ...sentBy(origin),
+    resourceTypeName: 'TOPIC',
+    resourceName: topic.name,
+    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [origin.client] },
+    harm: { kind: skipped > 0 ? 'records-lost' : 'failed', count: skipped, effect },
+    subjects: [likelyTopicAt(cluster, jump.topic, origin.server)],
+  };
+}
+
+function reasons(jumps: NonEmpty<Jump>): Sentences {
   const [{ kind, from, to, logStart, logEnd }] = jumps;
-  if (kind === 'beyond') return message`offset ${from} is beyond the end of the log, ${logEnd}, and the capture shows no reset`;
-  if (kind === 'unknown' && from >= 0 && from < logStart) return message`the log starts at ${logStart}, so offset ${from} has been deleted`;
-  if (kind === 'unknown') return message`the capture does not show whether it was deleted, or lies beyond the end of the log`;
-  if (kind === 'back')
-    return message`offset ${from} was beyond the end of the log, as after a topic is recreated or truncated; it went back to ${to}`;
-  if (jumps.some(({ skippedBefore }) => skippedBefore > 0)) return message`its offset fell out of range more than once`;
-  if (jumps.some(({ logStart }) => logStart < 0)) return message`its offset was out of range, and it was reset`;
-  const deleted = sumOf(jumps, (jump) => Math.max(0, Math.min(jump.logStart, jump.to) - jump.from));
-  const kept = sumOf(jumps, (jump) => jump.to - jump.from) - deleted;
-  if (kept === 0) return message`they were deleted before it read them, and it went on at the log start offset`;
-  return message`${deleted} had been deleted, and it jumped over ${kept} more that are still in the log, most likely by auto.offset.reset=latest`;
+  switch (kind) {
+    case 'forward':
+      return reasonsForSkipping(jumps);
+    case 'back':
+      return [
+        message`offset ${from} was beyond the end of the log, as happens after a topic is recreated or truncated`,
+        message`the client went back to offset ${to}`,
+      ];
+    case 'beyond':
+      return [message`offset ${from} is beyond the end of the log, which is at ${logEnd}`, message`the capture shows no reset`];
+    case 'unknown':
+      return from >= 0 && from < logStart
+        ? [message`the log starts at ${logStart}, so offset ${from} has been deleted`]
+        : [message`the capture does not show whether the offset was deleted or lies beyond the end of the log`];
+  }
+}
+
+function reasonsForSkipping(jumps: NonEmpty<Jump>): Sentences {
+  if (jumps.some(({ skippedBefore }) => skippedBefore > 0)) return [message`the client's offset fell out of range more than once`];
+  if (jumps.some(({ logStart }) => logStart < 0)) return [message`the client's offset was out of range, and was reset to a later one`];
+  const deleted = sumOf(jumps, ({ from, to, logStart }) => Math.max(0, Math.min(logStart, to) - from));
+  const kept = sumOf(jumps, ({ from, to }) => to - from) - deleted;
+  if (kept === 0) return [message`the records were deleted before the client read them`, message`it continued at the log start offset`];
+  return [
+    message`of these, ${say.number(deleted)} had been deleted`,
+    message`the client jumped over ${say.number(kept)} more that are still in the log, probably because of auto.offset.reset=latest`,
+  ];
 }

@@ -1,28 +1,29 @@
-import { grouped, indexed, sumOf } from '../../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { groupAt } from '../../entities/groups.ts';
+import { apiKeysOf, FETCH } from '../../../schema/api-keys.ts';
+import { guessByTopic } from '../../entities/topics.ts';
 import { partitionOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import { countClients } from '../../findings/harm.ts';
+import { countClients, type Harm } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byClient, lines } from '../../findings/see.ts';
 import { elapsed, isAfter } from '../../instants.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import { type FetchPosition, type Wait, waitMillis } from '../../model/fetch-position.ts';
 import type { TransactionalWriter } from '../../model/producers.ts';
 import { STALL_FACTOR } from './shared/commit-rhythm.ts';
-import { aboutTopic, consumer, partitionKey, partitionsIn, positionsOf, RESTART_SECONDS } from './shared/consumers.ts';
+import { partitionAt, positionsOf, RESTART_SECONDS } from './shared/consumers.ts';
+import { aboutConsumers, consumerOf, fullNames } from './shared/wording.ts';
 
 /** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */
 const MIN_MILLIS = 10_000;
 /** A producer that keeps writing may hold a transaction for a whole checkpoint interval: 60 s in Connect. */
 const CHECKPOINT_MILLIS = 120_000;
-const TOPIC_ID = /^[\w-]{21}[AQgw]$/;
 
 interface Blocked {
   readonly position: FetchPosition;
   readonly wait: Wait;
+  /** The producer that began a transaction at the last stable offset. */
   readonly owner: TransactionalWriter | undefined;
   /** No producer that can own the transaction went on writing; null where the capture would not show that. */
   readonly isAbandoned: boolean | null;
@@ -31,6 +32,7 @@ interface Blocked {
 export const transactionOpen: Rule = {
   code: 'transaction-open',
   docs: {
+    title: 'Long open transaction',
     what:
       'An open transaction holds back the last stable offset of a partition. ' +
       'Consumers with isolation.level=read_committed get no records beyond that offset, whichever producer wrote them.',
@@ -44,79 +46,100 @@ export const transactionOpen: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive'],
   *find(cluster) {
     const all = [...blockedIn(cluster)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
-    for (const same of grouped(all, ({ position, owner, wait }) => [
-      cluster.topics.name(position.topic),
-      owner?.transactionalId,
-      wait.isOver,
-    ]))
-      yield findingOf(cluster, same);
+    const keyOf = ({ position, owner, wait }: Blocked) => [partitionAt(cluster, position).topic, owner?.transactionalId, wait.isOver];
+    for (const same of grouped(all, keyOf)) yield describe(cluster, same);
   },
 };
 
+const writersIndex = derived((cluster) => {
+  const all = [...cluster.producers.writers.values()];
+  return {
+    byPartition: indexed(all, (writer) => partitionAt(cluster, writer)),
+    byNumberAndServer: indexed(all, ({ partition, origin }) => `${partition} ${origin.server}`),
+    byId: indexed(all, ({ transactionalId }) => transactionalId),
+  };
+});
+
 function* blockedIn(cluster: Cluster): Generator<Blocked> {
-  const writersIn = indexed(cluster.producers.writers.values(), (writer) => partitionKey(cluster, writer));
-  const writersAt = indexed(cluster.producers.writers.values(), ({ origin, partition }) => `${partition} ${origin.server}`);
-  const isUnnamed = ({ topic }: { topic: string }) => TOPIC_ID.test(cluster.topics.name(topic));
-  const writersWith = indexed(cluster.producers.writers.values(), ({ transactionalId }) => transactionalId);
   for (const position of positionsOf(cluster)) {
     const wait = [position.wait, position.longestWait].find((each) => waitMillis(each) >= MIN_MILLIS);
     if (!wait) continue;
-    const writers = writersIn.get(partitionKey(cluster, position)) ?? [];
-    const beganIt = ({ starts }: TransactionalWriter) => starts.includes(wait.offset);
-    // Where one side has the topic's name and the other only an id, broker, partition and offset must single out the producer.
-    const guess = () => {
-      const alike = (writersAt.get(`${position.partition} ${position.origin.server}`) ?? []).filter(
-        (each) => isUnnamed(each) !== isUnnamed(position) && beganIt(each),
-      );
-      return alike.length === 1 ? alike[0] : undefined;
-    };
-    const owner = writers.find(beganIt) ?? guess();
-    const suspects = owner ? (writersWith.get(owner.transactionalId) ?? []) : writers;
-    const isIdle = suspects.every(({ origin }) => elapsed(origin.last, wait.until.last) >= MIN_MILLIS);
-    const isSeen = suspects.length > 0 && suspects.every(({ origin }) => wouldShow(cluster, origin, origin.last, wait.until.last));
-    const isAbandoned = isIdle && !isSeen ? null : isIdle;
+    const { byPartition, byId } = writersIndex(cluster);
+    const owner = writerAt(cluster, position, wait.offset);
+    const suspects = (owner ? byId.get(owner.transactionalId) : byPartition.get(partitionAt(cluster, position))) ?? [];
     // The end may show on another connection only.
     const stable = partitionOf(cluster, position.topic, position.partition, position.origin.server)?.lastStableOffset ?? 0;
-    yield { position, wait: { ...wait, isOver: wait.isOver || stable > wait.offset }, owner, isAbandoned };
+    const isOver = wait.isOver || stable > wait.offset;
+    yield { position, wait: { ...wait, isOver }, owner, isAbandoned: haveStoppedWriting(cluster, suspects, wait) };
   }
 }
 
-function findingOf(cluster: Cluster, same: readonly [Blocked, ...Blocked[]]): Finding {
-  const [{ position, wait, owner, isAbandoned }] = same;
-  const topic = cluster.topics.name(position.topic);
-  const positions = same.map((each) => each.position);
-  const held = grouped(same, (each) => each.position.partition).map(([each]) => each.wait);
-  const count = sumOf(held, ({ highWatermark, offset }) => highWatermark - offset);
+/** The producer that began a transaction at an offset of a consumer's partition. */
+function writerAt(cluster: Cluster, position: FetchPosition, offset: number): TransactionalWriter | undefined {
+  const { byPartition, byNumberAndServer } = writersIndex(cluster);
+  const partition = partitionAt(cluster, position);
+  const beganThere = ({ starts }: TransactionalWriter) => starts.includes(offset);
+  const certain = byPartition.get(partition)?.find(beganThere);
+  if (certain !== undefined) return certain;
+  const alike = byNumberAndServer.get(`${position.partition} ${position.origin.server}`)?.filter(beganThere) ?? [];
+  return guessByTopic(partition.topic, alike, (writer) => partitionAt(cluster, writer).topic);
+}
+
+/** Null where they seem to have stopped, but the capture would not show their requests. */
+function haveStoppedWriting(cluster: Cluster, writers: readonly TransactionalWriter[], { until }: Wait): boolean | null {
+  if (!writers.every(({ origin }) => elapsed(origin.last, until.last) >= MIN_MILLIS)) return false;
+  return writers.length > 0 && writers.every(({ origin }) => wouldShow(cluster, origin, origin.last, until.last)) ? true : null;
+}
+
+/** Another transaction in the partition took about as long. */
+function isRegular(wait: Wait): boolean {
+  return waitMillis(wait) <= STALL_FACTOR * wait.otherMillis;
+}
+
+function harmOf(same: NonEmpty<Blocked>): Harm | null {
+  const [{ wait, isAbandoned }] = same;
   const millis = waitMillis(wait);
-  const name = owner && message`${say.quoted(owner.transactionalId)} of ${say.sender(owner.origin)}`;
-  const isCertain = owner && cluster.topics.name(owner.topic) === topic;
-  const transaction = name ? (isCertain ? message`Transaction ${name}` : message`A transaction, most likely ${name},`) : 'A transaction';
-  const readers = say.listed(positions.map((each) => consumer(cluster, each)));
-  const offsets = held.length === 1 ? message` (last stable offset ${wait.offset}, high watermark ${wait.highWatermark})` : '';
-  const groups = positions.flatMap(({ origin }) => cluster.groups.groupOf(origin.client, topic) ?? []);
-  const open = message`${transaction} ${wait.isOver ? 'was' : 'has been'} open for at least ${say.duration(millis)}`;
-  const records = say.counted(count, 'record');
-  const effect = wait.isOver ? message`could not read ${records} until it ended` : message`cannot read ${records}`;
-  const isRegular = millis <= STALL_FACTOR * wait.otherMillis;
-  const regular = isRegular ? message`; another took ${say.duration(wait.otherMillis)}` : '';
   const isUnusual = isAbandoned ?? (!wait.isOver && wait.otherMillis > 0 && millis >= RESTART_SECONDS * 1000);
+  if (isRegular(wait) || !(isUnusual || millis > CHECKPOINT_MILLIS)) return null;
+  return { kind: 'blocked', clients: countClients(same.map(({ position }) => position.origin)), millis };
+}
+
+/** `same` are the consumers that one transaction blocks in one topic. The longest wait is first. */
+function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
+  const [{ position, wait, owner }] = same;
+  const { topic } = partitionAt(cluster, position);
+  const consumers = same.map((each) => consumerOf(cluster, each.position));
+  const byPartition = indexed(same, (each) => partitionAt(cluster, each.position));
+  const records = sumOf([...byPartition.values()], ([longest]) => longest.wait.highWatermark - longest.wait.offset);
+  const { clients: readers, groups } = aboutConsumers(consumers);
+  const clients = owner ? [owner.origin.client, ...readers] : readers;
+  const isOwnerCertain = owner !== undefined && partitionAt(cluster, owner).topic === topic;
+
+  const name = owner && message`transaction ${say.quoted(owner.transactionalId)} of ${say.client(owner.origin.client)}`;
+  const duration = say.duration(waitMillis(wait));
+  const isOpen = message`${wait.isOver ? 'was' : 'has been'} open for at least ${duration} in ${say.partitions([...byPartition.keys()])}`;
+  const is = wait.isOver ? 'was' : 'is';
+  const unread = say.counted(records, 'record');
   return {
-    message: message`${open} in ${partitionsIn(topic, positions)}${offsets}: with read_committed, ${readers} ${effect}${regular}`,
-    doubt: isRegular || wait.isOver ? null : message`the capture is too short to tell whether its producer commits that rarely`,
-    count,
+    title: message`an open transaction ${wait.isOver ? 'blocked' : 'has blocked'} consumers of ${say.topic(topic)} for ${duration}`,
+    text: [
+      message`${name && isOwnerCertain ? name : 'a transaction'} ${isOpen}`,
+      name && !isOwnerCertain && message`it ${is} probably ${name}`,
+      byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
+      message`with read_committed, ${fullNames(consumers)} ${wait.isOver ? message`could not read ${unread} until the transaction ended` : message`cannot read ${unread}`}`,
+      isRegular(wait) && message`another transaction took ${say.duration(wait.otherMillis)}`,
+    ],
+    doubt: isRegular(wait) || wait.isOver ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
+    about: { topics: [topic], clients, groups },
+    count: records,
     first: wait.first,
     last: wait.until.last,
     ...(owner ? sentBy(owner.origin) : { server: position.origin.server }),
-    ...aboutTopic(topic),
+    resourceTypeName: 'TOPIC',
+    resourceName: topic.name,
     proof: owner && !isAfter(owner.origin.first, wait.first) ? owner.origin.first : null,
-    see: owner ? lines('Produce,EndTxn', byClient(owner.origin.client.id)) : lines('Fetch', byClient(position.origin.client.id)),
-    harm:
-      !isRegular && (isUnusual || millis > CHECKPOINT_MILLIS)
-        ? { kind: 'blocked', clients: countClients(positions.map(({ origin }) => origin)), millis }
-        : null,
-    subjects: [
-      ...[...(owner ? [owner] : []), ...positions].map(({ origin }) => origin.client),
-      ...groups.map((group) => groupAt(cluster, group, position.origin.server)),
-    ],
+    evidence: { view: 'lines', apis: owner ? apiKeysOf('Produce', 'EndTxn') : [FETCH], clients: [(owner ?? position).origin.client] },
+    harm: harmOf(same),
+    subjects: [...clients, ...groups],
   };
 }

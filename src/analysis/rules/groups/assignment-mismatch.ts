@@ -54,7 +54,7 @@ function strayOf(cluster: Cluster, { group, member, memberId, topics, assignment
   if (
     !stray ||
     lagsByGroup(cluster)
-      .get(group.id)
+      .get(groupAt(cluster, group.id, group.latest.server))
       ?.some((lag) => lag.member === member && lag.topic === stray.topic)
   )
     return null;

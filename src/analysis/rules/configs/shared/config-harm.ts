@@ -3,7 +3,7 @@ import { type Message, plain } from '../../../../printed/message.ts';
 import { configKey, topicKeyOf } from '../../../../schema/config-keys.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../../schema/enums.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
-import { topicAt } from '../../../entities/topics.ts';
+import { likelyName, topicAt } from '../../../entities/topics.ts';
 import { flowsOf } from '../../../entities/traffic.ts';
 import { elapsed, isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
@@ -11,7 +11,7 @@ import { countUntil, isAccepted, isCreation } from '../../../model/configs/cause
 import { type ConfigChange, type Description, LOOK_BACK, MAX_LAG_MILLIS } from '../../../model/configs/facts.ts';
 import { type ConfigValue, canonical, isSameValue, listItems } from '../../../model/configs/values.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
-import { likelyName, positionsOf } from '../../consumers/shared/consumers.ts';
+import { positionsOf } from '../../consumers/shared/consumers.ts';
 import { blamedChanges, fixingChanges } from '../../requests/shared/blame.ts';
 import type { Changes } from './batches.ts';
 

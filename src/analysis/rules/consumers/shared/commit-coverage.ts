@@ -1,6 +1,6 @@
-import { hostOf, isLoopback } from '../../../../printed/address.ts';
 import { indexed, lastWhere, type NonEmpty } from '../../../../printed/grouped.ts';
 import { connectionOf, tcpConnections } from '../../../entities/connections.ts';
+import { topicAt } from '../../../entities/topics.ts';
 import type { CommittedOffset } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
 import { elapsed } from '../../../instants.ts';
@@ -44,7 +44,7 @@ export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOf
 /** The servers at which the capture was taken, rather than at one of their clients. */
 const capturedServers = derived((cluster) => {
   const byServer = [...indexed(tcpConnections(cluster), ({ server }) => server).values()];
-  const own = byServer.filter((all) => all.some(({ client }) => isLoopback(hostOf(client)) || hostOf(client) !== hostOf(all[0].client)));
+  const own = byServer.filter((all) => all.some(({ server, host }) => server.isLoopback || host !== all[0].host));
   return new Set(own.map(([{ server }]) => server));
 });
 
@@ -60,6 +60,6 @@ const partlySeenGroups = derived((cluster) => {
 function lacksCommits(cluster: Cluster, lags: readonly CommittedOffset[]): boolean {
   const committed = lags.filter(({ commits }) => commits > 0);
   return [...indexed(committed, ({ topic }) => topic)].some(
-    ([topic, same]) => same.length < (cluster.topics.partitionCount(topic, same[0].server) ?? 0),
+    ([topic, same]) => same.length < (topicAt(cluster, topic, same[0].server).partitionCount ?? 0),
   );
 }

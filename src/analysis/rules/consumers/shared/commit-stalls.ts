@@ -1,4 +1,5 @@
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
+import { type Group, groupAt } from '../../../entities/groups.ts';
 import { type CommittedOffset, firstWaiting, knownSince, logOf } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
 import type { Cluster } from '../../../model/cluster.ts';
@@ -58,6 +59,7 @@ interface Standstill extends Span {
 
 /** The partitions of a topic that stood still at one consumer, with the times of the longest standstill. */
 export interface CommitStall extends Standstill {
+  readonly group: Group;
   readonly lags: readonly CommittedOffset[];
   readonly owner: Member | null;
   readonly records: number;
@@ -75,7 +77,7 @@ interface GroupState {
   mayRead(topic: string): boolean;
 }
 
-interface Consumer {
+interface ConsumerState {
   readonly group: GroupState;
   /** Null if it is no member, or the capture doesn't show which. */
   readonly owner: Member | null;
@@ -135,14 +137,14 @@ function stateOfGroup(cluster: Cluster, lags: NonEmpty<CommittedOffset>): GroupS
   };
 }
 
-function progressOf(cluster: Cluster, lags: readonly CommittedOffset[]): Pick<Consumer, 'advancedAt' | 'newestWrittenAt'> {
+function progressOf(cluster: Cluster, lags: readonly CommittedOffset[]): Pick<ConsumerState, 'advancedAt' | 'newestWrittenAt'> {
   const moved = lags.filter(({ committed }) => committed.first?.value !== committed.value);
   const writtenAt = (lag: CommittedOffset) => logOf(cluster, lag)?.highWatermark.passed((lag.committed.value ?? 0) - 1) ?? 0;
   return { advancedAt: maxOf(moved, movedAt), newestWrittenAt: maxOf(moved, writtenAt) };
 }
 
 /** The standstill of an offset that did not move again. */
-function currentStandstill(cluster: Cluster, lag: CommittedOffset, consumer: Consumer): Standstill | null {
+function currentStandstill(cluster: Cluster, lag: CommittedOffset, consumer: ConsumerState): Standstill | null {
   const { group, owner } = consumer;
   if (!mayStillStand(cluster, lag)) return null;
   if (owner === null && lag.commits <= MIN_INTERVALS && !group.mayRead(lag.topic)) return null;
@@ -207,6 +209,7 @@ function unusual(cluster: Cluster, all: NonEmpty<Standstill>, owner: Member | nu
   const standing = all.filter((each) => lengthOf(each) > STALL_FACTOR * usual);
   const records = sumOf(standing, ({ lag, offset, to }) => (logOf(cluster, lag)?.highWatermark.at(to) ?? offset) - offset);
   if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(cluster, siblings, longest)))) return [];
+  const group = groupAt(cluster, longest.lag.group, longest.lag.server);
   const lags = standing.map(({ lag }) => lag);
-  return [{ ...longest, lags, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
+  return [{ ...longest, group, lags, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
 }

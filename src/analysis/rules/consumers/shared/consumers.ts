@@ -1,13 +1,17 @@
-import { indexed, unique } from '../../../../printed/grouped.ts';
+import { indexed } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
-import { type CommittedOffset, flowsOf, lagsOf } from '../../../entities/traffic.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
+import { groupAt } from '../../../entities/groups.ts';
+import { interned } from '../../../entities/interned.ts';
+import { likelyTopicAt, logsByServer, type Partition, topicAt } from '../../../entities/topics.ts';
+import { type CommittedOffset, lagsOf } from '../../../entities/traffic.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
-import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { FetchPosition } from '../../../model/fetch-position.ts';
 import type { Member } from '../../../model/members.ts';
 import { secondsAt, secondsOf } from '../../../model/series.ts';
+import type { Server } from '../../../model/server.ts';
 import { itemsOf } from '../../../model/small-index.ts';
 import type { PartitionEvent } from '../../../model/traffic-events.ts';
 
@@ -23,45 +27,51 @@ export const positionsOf = derived(({ fetchers }): FetchPosition[] =>
   fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap(itemsOf)),
 );
 
-/** The same for a partition, whether its topic is given by name or by id. */
-export function partitionKey({ topics }: Cluster, { topic, partition }: Pick<PartitionEvent, 'topic' | 'partition'>): string {
-  return `${partition} ${topics.name(topic)}`;
+/** The partition that a request concerns. */
+export function partitionAt(cluster: Cluster, { origin, topic, partition }: PartitionEvent): Partition {
+  return topicAt(cluster, topic, origin.server).partition(partition);
+}
+
+/** The partition of a committed offset. */
+export function committedPartition(cluster: Cluster, { server, topic, partition }: CommittedOffset): Partition {
+  return topicAt(cluster, topic, server).partition(partition);
 }
 
 /** The same for a client in a partition, on any connection. */
-export function readerKey(cluster: Cluster, event: PartitionEvent): string {
-  return `${event.origin.client.serial} ${event.partition} ${likelyName(cluster, event.topic)}`;
+export function readerKey(cluster: Cluster, { origin, topic, partition }: PartitionEvent): string {
+  return `${origin.client.serial} ${partition} ${likelyTopicAt(cluster, topic, origin.server)}`;
 }
 
-export const lagsByGroup = derived((cluster) => indexed(lagsOf(cluster), ({ group }) => group));
+export const lagsByGroup = derived((cluster) => indexed(lagsOf(cluster), ({ group, server }) => groupAt(cluster, group, server)));
 
-const assigneesByGroup = derived(() => new Map<string, Map<string, Member>>());
+const assigneesByGroup = derived(() => new Map<string, Map<Partition, Member>>());
 
 /** The member that has a partition, or had it last; null where the capture doesn't show one. */
 export function ownerOf(cluster: Cluster, lag: CommittedOffset): Member | null {
   const { group, member, committer } = lag;
-  const assignees = assigneesByGroup(cluster).get(group) ?? assigneesOf(cluster, group);
-  assigneesByGroup(cluster).set(group, assignees);
-  const assignee = assignees.size === 0 ? undefined : assignees.get(partitionKey(cluster, lag));
+  const assignees = interned(assigneesByGroup(cluster), group, () => assigneesOf(cluster, group));
+  const assignee = assignees.size === 0 ? undefined : assignees.get(committedPartition(cluster, lag));
   if (assignee !== undefined && assignee.generation >= (member?.generation ?? 0)) return assignee;
   return member !== null && secondsOf(member.steadySince) <= secondsAt(committer?.last) ? member : null;
 }
 
-function assigneesOf(cluster: Cluster, group: string): Map<string, Member> {
-  const assignees = new Map<string, Member>();
+function assigneesOf(cluster: Cluster, group: string): Map<Partition, Member> {
+  const assignees = new Map<Partition, Member>();
   for (const member of [...cluster.groups.membersOf(group)].sort((one, other) => one.generation - other.generation))
     for (const { topic, partitions } of cluster.groups.participants.of(member)?.assignment ?? [])
-      for (const partition of partitions) assignees.set(partitionKey(cluster, { topic, partition }), member);
+      for (const partition of partitions) assignees.set(partitionAt(cluster, { origin: member.latest, topic, partition }), member);
   return assignees;
 }
 
-/** Whether a log grew in the middle of a time at the broker that a consumer fetched it from, so that it had no reason to go elsewhere. */
+/** Whether a log grew in the middle third of a time at the broker that a consumer fetched it from, so that it had no reason to go elsewhere. */
 export function grewAt(cluster: Cluster, { origin, topic, partition }: FetchPosition, from: number, to: number): boolean {
   const third = (to - from) / 3;
-  const name = likelyName(cluster, topic);
-  return [topic, name, cluster.topics.id(name, origin.server) ?? name]
-    .flatMap((key) => cluster.traffic.logsOf(key, partition))
-    .some(({ server, highWatermark: end }) => server.host === origin.server.host && end.at(from + third) !== end.at(to - third));
+  // Producers may use another listener of the broker, whose node id the capture need not show.
+  const isSameBroker = (server: Server) =>
+    server.isShared ? brokerAt(cluster, server) === brokerAt(cluster, origin.server) : server.host === origin.server.host;
+  return logsByServer(cluster, topic, partition, origin.server).some(
+    ({ server, highWatermark }) => isSameBroker(server) && highWatermark.at(from + third) !== highWatermark.at(to - third),
+  );
 }
 
 const withSharedId = derived(({ groups }) => {
@@ -69,35 +79,12 @@ const withSharedId = derived(({ groups }) => {
   return new Set(namesakes.filter(({ length }) => length > 1).flat());
 });
 
-/** `"worker-1"`; with its connection where other members have the same client id: `"rdkafka" (10.0.0.9:40000)`. */
+/** `client "worker-1"`; with its connection where other members have the same client id: `client "rdkafka" (10.0.0.9:40000)`. */
 export function memberName(cluster: Cluster, member: Member): Message {
   const { client, endpoint } = member.latest;
-  return withSharedId(cluster).has(member) ? message`${say.clientId(client.id)} (${say.endpoint(endpoint)})` : say.sender(member.latest);
-}
-
-const likelyNames = derived((cluster) => {
-  const unnamed = flowsOf(cluster).filter(({ role, topic }) => role === 'consumer' && cluster.traffic.isId(topic));
-  const commits = indexed(
-    lagsOf(cluster).filter(({ topic }) => cluster.topics.id(topic) === null),
-    ({ committer }) => committer?.client,
-  );
-  const names = new Map<string, string>();
-  for (const [client, flows] of indexed(unnamed, ({ origin }) => origin.client)) {
-    const [name, ...others] = unique(commits.get(client) ?? [], ({ topic }) => topic);
-    if (name !== undefined && others.length === 0 && flows.length === 1) names.set(flows[0].topic, name);
-  }
-  return names;
-});
-
-/** To relate findings, never to print: a consumer that fetches one topic by id and commits one by name means the same topic. */
-export function likelyName(cluster: Cluster, topic: string): string {
-  return likelyNames(cluster).get(topic) ?? cluster.topics.name(topic);
-}
-
-/** `"worker-1" of group "billing"` */
-export function consumer({ groups }: Cluster, { origin, topic }: { readonly origin: Origin; readonly topic: string }): Message {
-  const group = groups.groupOf(origin.client, topic);
-  return group === null ? say.sender(origin) : message`${say.sender(origin)} of group ${say.groupName(group)}`;
+  return withSharedId(cluster).has(member)
+    ? message`${client.id === null ? '' : 'client '}${say.clientId(client.id)} (${say.endpoint(endpoint)})`
+    : say.client(client);
 }
 
 /** `topic "orders" partitions 0 and 2` */

@@ -1,5 +1,6 @@
 import { indexed, maxOf } from '../../../../printed/grouped.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
+import { likelyName } from '../../../entities/topics.ts';
 import { type CommittedOffset, lagsOf } from '../../../entities/traffic.ts';
 import type { Client } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
@@ -7,7 +8,7 @@ import type { FetchPosition } from '../../../model/fetch-position.ts';
 import { secondsOf } from '../../../model/series.ts';
 import { MOST_LISTED } from '../../../model/small-index.ts';
 import type { PartitionEvent } from '../../../model/traffic-events.ts';
-import { likelyName, positionsOf } from './consumers.ts';
+import { positionsOf } from './consumers.ts';
 
 // Who reads a partition: connections by their fetches, groups by their commits. A Fetch names no group, so only the client relates them.
 // A partition may have 10,000 groups and a group 10,000 members, so no lookup may go through all of either.

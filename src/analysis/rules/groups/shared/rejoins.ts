@@ -1,5 +1,6 @@
 import { grouped, lastWhere } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
+import { groupAt } from '../../../entities/groups.ts';
 import { type CommittedOffset, knownSince, logOf } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
 import type { Finding } from '../../../findings/rule.ts';
@@ -62,7 +63,8 @@ function loopOf(rejoins: readonly Rejoin[], drains: boolean | null): Loop {
   return { rejoins, drains, isJob: mostly(rejoins, isRun) };
 }
 
-function loopsOf(cluster: Cluster, { id }: Group): Loop[] {
+function loopsOf(cluster: Cluster, { id, latest }: Group): Loop[] {
+  const group = groupAt(cluster, id, latest.server);
   const members = cluster.groups.membersOf(id);
   const runs = grouped(members, ({ origin }) => origin.client.host)
     .flatMap((ofHost) => runsOf(cluster, ofHost))
@@ -70,7 +72,7 @@ function loopsOf(cluster: Cluster, { id }: Group): Loop[] {
     .sort((one, other) => other.length - one.length);
   if (runs.length === 0) return [];
   const lastOf = (run: readonly Rejoin[]) => run.at(-1) as Rejoin;
-  const lags = (lagsByGroup(cluster).get(id) ?? []).filter((lag) => knownSince(cluster, lag) !== null);
+  const lags = (lagsByGroup(cluster).get(group) ?? []).filter((lag) => knownSince(cluster, lag) !== null);
   // Members that stay do the work of one that fails, and each of its visits interrupts them.
   const hasStayingMember = stayingMemberTest(members);
   const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
