@@ -1,5 +1,6 @@
 import test from 'ava';
 import { from } from '../cluster-lab.ts';
+import { outOfRange, reads } from '../consumer-lab.ts';
 import { range } from '../group-lab.ts';
 import { alter, describe, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
@@ -28,8 +29,8 @@ const created = create(1, { 'retention.ms': WEEK, 'cleanup.policy': 'delete' });
 const configured = (at: number) => set(at, { 'retention.ms': HOUR, 'cleanup.policy': 'compact,delete' });
 const written = (at: number) => other(produce(at, { 'orders-0': { records: [batch(2)] } }));
 const AT_RISK = ['problem retention-cut', 'problem safety-lowered'];
-const inCluster = (clusterId: string, host: string, said: Said) =>
-  from('ops', [metadata(0, [[1, host, 9092]], clusterId), said], { server: `${host}:9092` });
+const inCluster = (clusterId: string, host: string, ...says: Said[]) =>
+  from('ops', [metadata(0, [[1, host, 9092]], clusterId), ...says], { server: `${host}:9092` });
 
 for (const [title, talks, verdicts] of [
   ['is no problem right after its creation', [ops(created, configured(1.05))], ['notice config-changed']],
@@ -47,6 +48,16 @@ for (const [title, talks, verdicts] of [
     t.deepEqual(await verdictsOf(talks), [...verdicts]);
   });
 }
+
+test('only consumers in the same cluster show that a retention without a known old value was a cut', async (t) => {
+  const reader = (clusterId: string, host: string) => inCluster(clusterId, host, reads(1, 0, 10, 10), outOfRange(200, 10));
+  const cutsWith = async (talk: Talk) => {
+    const verdicts = await verdictsOf([inCluster('a', '10.0.0.1', set(2, { 'retention.ms': '1000' })), talk]);
+    return verdicts.includes('problem retention-cut');
+  };
+  t.true(await cutsWith(reader('a', '10.0.0.1')));
+  t.false(await cutsWith(reader('b', '10.0.0.2')));
+});
 
 const unchanged = describe(0, 'topic:orders', [
   { key: 'segment.ms', value: WEEK, source: 5 },

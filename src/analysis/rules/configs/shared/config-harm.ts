@@ -3,7 +3,7 @@ import { type Message, plain } from '../../../../printed/message.ts';
 import { configKey, topicKeyOf } from '../../../../schema/config-keys.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../../schema/enums.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
-import { likelyName, topicAt } from '../../../entities/topics.ts';
+import { likelyTopicAt, topicAt } from '../../../entities/topics.ts';
 import { flowsOf } from '../../../entities/traffic.ts';
 import { elapsed, isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
@@ -54,15 +54,16 @@ export const DELETION_MILLIS = 600_000;
 const resetsByTopic = derived((cluster) =>
   indexed(
     positionsOf(cluster).filter(({ reset }) => reset !== null),
-    ({ topic }) => likelyName(cluster, topic),
+    ({ topic, origin }) => likelyTopicAt(cluster, topic, origin.server),
   ),
 );
 
 /** Consumers of the topic fell out of range soon after a change, and none before. */
-function overtookConsumers({ resource, at }: ConfigChange, cluster: Cluster): boolean {
+function overtookConsumers({ resource, at, server }: ConfigChange, cluster: Cluster): boolean {
+  if (resource.type !== TOPIC) return false;
   const delays =
     resetsByTopic(cluster)
-      .get(resource.name)
+      .get(topicAt(cluster, resource.name, server))
       ?.map(({ reset }) => elapsed(at, reset?.origin.last ?? null)) ?? [];
   return delays.every((millis) => millis > 0) && delays.some((millis) => millis < DELETION_MILLIS);
 }
