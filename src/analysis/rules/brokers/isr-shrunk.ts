@@ -1,10 +1,12 @@
+import type { PacketPosition } from '../../../capture/packet.ts';
 import { indexed } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import * as see from '../../findings/see.ts';
-import { spanOf } from '../../instants.ts';
+import { elapsed, isAfter, spanOf } from '../../instants.ts';
+import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { adminOperations } from '../requests/shared/operations.ts';
 import { type OutOfSyncPeriod, outOfSyncPeriods } from './shared/isr.ts';
 import { outageBehind } from './shared/outages.ts';
@@ -22,15 +24,17 @@ export const isrShrunk: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
   *find(cluster) {
-    const reassigned = new Set(adminOperations(cluster).flatMap((each) => (each.kind === 'reassigned' ? each.topic : [])));
-    const unplanned = outOfSyncPeriods(cluster).filter(({ topic }) => !reassigned.has(topic));
+    const reassignments = indexed(adminOperations(cluster), (each) => (each.kind === 'reassigned' ? each.topic : null));
+    const unplanned = outOfSyncPeriods(cluster).filter(
+      (period) => !reassignments.get(period.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first)),
+    );
     const causeOf = ({ nodeId, state }: OutOfSyncPeriod) =>
       outageBehind(cluster, nodeId, state) ?? `${nodeId} ${clusterIdOf(cluster, state.server)}`;
     for (const [cause, group] of indexed(unplanned, causeOf)) {
       const [{ nodeId, topic }] = group;
       const span = spanOf(group.map(({ state, back }) => ({ first: state.since, last: back ?? state.since })));
       const isBack = group.every(({ back }) => back !== null);
-      const verb = group.some(({ hasLeft }) => hasLeft) ? 'left' : 'was missing from';
+      const verb = group.some(({ before }) => before !== null) ? 'left' : 'was missing from';
       yield {
         message: message`${say.brokerNode(nodeId)} ${verb} the ISR of ${say.partitionsByName(group)}${isBack ? ', and rejoined it' : ''}`,
         count: group.length,
@@ -43,3 +47,13 @@ export const isrShrunk: Rule = {
     }
   },
 };
+
+/** Whether a reassignment that was requested at this time may have added the replica or removed it. */
+function isPartOfReassignment({ state, before }: OutOfSyncPeriod, requested: PacketPosition): boolean {
+  if (!isAfter(state.since, requested)) return false;
+  // A new replica may take hours to catch up.
+  if (before === null) return true;
+  // When it has caught up, it takes the old one's place in the ISR.
+  const isReplaced = state.isr.some((nodeId) => !before.isr.includes(nodeId));
+  return isReplaced || elapsed(requested, state.since) < PROPAGATION_MILLIS;
+}

@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
 import type { Instant } from '../../../../printed/time.ts';
 import { type Interval, Intervals, interval } from '../../../findings/intervals.ts';
+import { elapsed } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Server } from '../../../model/server.ts';
 import type { PartitionState } from '../../../model/topics.ts';
@@ -11,34 +12,49 @@ export interface OutOfSyncPeriod {
   readonly nodeId: number;
   readonly topic: string;
   readonly partition: number;
-  /** The first without it in the ISR. */
+  /** The first state without the replica in the ISR. */
   readonly state: PartitionState;
-  /** An earlier state had it. */
-  readonly hasLeft: boolean;
+  /** The state before that; null if the replica was missing from the first one that was captured. */
+  readonly before: PartitionState | null;
   back: PacketPosition | null;
 }
 
-export const outOfSyncPeriods = derived(({ topics }): OutOfSyncPeriod[] => {
-  const all: OutOfSyncPeriod[] = [];
-  for (const { topic, partition, states } of topics.histories()) {
-    const replicas = states.at(-1)?.replicas ?? [];
-    // A replica that a reassignment adds or removes has not fallen behind.
-    const isReplicaThroughout = (nodeId: number) => states.every((state) => state.replicas.length === 0 || state.replicas.includes(nodeId));
-    for (const nodeId of (replicas.length > 0 ? replicas : states[0].isr).filter(isReplicaThroughout)) {
-      let open: OutOfSyncPeriod | null = null;
-      for (const state of states) {
-        if (state.isr.includes(nodeId)) {
-          if (open !== null) open.back = state.since;
-          open = null;
-        } else if (open === null) {
-          open = { nodeId, topic, partition, state, hasLeft: state !== states[0], back: null };
-          all.push(open);
-        }
-      }
+export const outOfSyncPeriods = derived(({ topics }): OutOfSyncPeriod[] =>
+  Array.from(topics.histories(), ({ topic, partition, states }) => {
+    const nodeIds = new Set(states.flatMap(({ replicas, isr }) => [...replicas, ...isr]));
+    return [...nodeIds].flatMap((nodeId) => periodsOf(nodeId, states).map((period) => ({ nodeId, topic, partition, ...period })));
+  }).flat(),
+);
+
+/** A replica that a reassignment adds has not fallen behind until it has been in the ISR. Neither has one that it removes. */
+function periodsOf(nodeId: number, states: readonly PartitionState[]) {
+  const periods: Pick<OutOfSyncPeriod, 'state' | 'before' | 'back'>[] = [];
+  const isInitialReplica = states.find(({ replicas }) => replicas.length > 0)?.replicas.includes(nodeId);
+  for (const [index, state] of states.entries()) {
+    const before = states[index - 1] ?? null;
+    const latest = periods.at(-1);
+    if (state.isr.includes(nodeId)) {
+      if (latest !== undefined) latest.back ??= state.since;
+    } else if (before === null ? isInitialReplica : before.isr.includes(nodeId) && !isRemoved(nodeId, states, index)) {
+      periods.push({ state, before, back: null });
     }
   }
-  return all;
-});
+  return periods;
+}
+
+/**
+ * Whether a node that left the ISR in this state was being removed from the replicas. A ZooKeeper controller shrinks the ISR first, and
+ * AlterPartition does not list replicas, so a later state may be the first to show the removal.
+ */
+function isRemoved(nodeId: number, states: readonly PartitionState[], index: number): boolean {
+  const left = states[index]?.since ?? null;
+  for (let later = index; later < states.length; later++) {
+    const { replicas, isr, since } = states[later] as PartitionState;
+    if (isr.includes(nodeId) || elapsed(left, since) > PROPAGATION_MILLIS) return false;
+    if (replicas.length > 0 && !replicas.includes(nodeId)) return true;
+  }
+  return false;
+}
 
 const byBeginning = derived((cluster) => new Intervals(outOfSyncPeriods(cluster), ({ state: { since } }) => interval(since, since)));
 
@@ -53,5 +69,5 @@ export function outOfSyncPeriodsWithin(cluster: Cluster, server: Server, span: I
 export function isrExits(cluster: Cluster, server: Server, first: Instant, last: Instant | null): PartitionState[] {
   const own = cluster.brokers.nodeAt(server);
   const all = own === null ? [] : outOfSyncPeriodsWithin(cluster, server, interval(first, last, 0, PROPAGATION_MILLIS));
-  return all.flatMap(({ nodeId, hasLeft, state }) => (hasLeft && nodeId === own ? state : []));
+  return all.flatMap(({ nodeId, before, state }) => (before !== null && nodeId === own ? state : []));
 }
