@@ -123,3 +123,22 @@ test('a hole that the receiver still had when the capture ended is not blamed on
   const codes = (await findingsIn('test/data/network/loss-without-sack-at-client.pcap.gz')).map(({ code }) => code);
   t.false(codes.includes('capture-incomplete'), codes.join());
 });
+
+test('a producer did not stop where the capture lacks the time in which it may have written', async (t) => {
+  const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } });
+  const INVALID_RECORD = 87;
+  const producer = from('shop', [...[2, 4, 6, 8, 10, 12, 14].map((at) => write(at)), write(16, INVALID_RECORD)]);
+  const reads = [0, 17, 30, 45, 59, 60].map((at) => read(at));
+  const capture = captureOf(producer, from('monitor', reads));
+  const hasStopped = async (keeps: Keeps) =>
+    (await findingsIn(await worsened(capture, keeps))).some(({ code }) => code === 'producer-stopped');
+  t.true(await hasStopped(() => true));
+  t.false(await hasStopped(({ share }) => share < 0.4 || share > 0.9));
+});
+
+test('a reset whose SYN is missing does not show that a stopped broker was back', async (t) => {
+  const busy = ['a', 'b', 'c'].map((id) => from(id, [read(1), unanswered(fetch(9.9, {}, {}))], { closedBy: 'server', closedAt: 10 }));
+  const capture = captureOf(monitor, ...busy, from('a', [], { syn: 'refused', closedAt: 30 }));
+  const withoutSyn = await worsened(capture, ({ share, isRequest }) => !(isRequest && share > 0.4 && share < 0.6));
+  t.regex((await problemsIn(withoutSyn)).join(), /not seen again/);
+});

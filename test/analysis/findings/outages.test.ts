@@ -123,3 +123,18 @@ test('an unreadable listener joins the freeze of a readable one', async (t) => {
   t.regex(text ?? '', /responded to nothing for 8 s/);
   t.deepEqual(others, []);
 });
+
+test('a follower that waits for its leader is not reported as silent', async (t) => {
+  const follows = (at: number) => fetch(at, {}, {}, { fields: { replicaId: 3 } });
+  const others = from(
+    'ui',
+    range(15).map((n) => read(2 * n)),
+  );
+  const held = from('shop', [write(1), { ...write(6), takes: 10 }]);
+  const isReported = async (lastFetch: Said) => {
+    const found = await findingsIn([monitor, others, held, from('fetcher', [follows(3), lastFetch], { closedBy: null })]);
+    return found.some(({ code }) => code === 'broker-unresponsive');
+  };
+  t.true(await isReported(follows(5)));
+  t.false(await isReported(unanswered(follows(5))));
+});
