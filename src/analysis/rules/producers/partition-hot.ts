@@ -31,7 +31,7 @@ export const partitionHot: Rule = {
       flowsOf(cluster).filter(({ role, records, topic }) => role === 'producer' && records > 0 && busy.has(topic)),
       ({ topic }) => topic,
     );
-    const captured = new Set(partitionsOf(cluster).map(({ server }) => cluster.brokers.of(server).nodeId));
+    const captured = new Set(partitionsOf(cluster).map(({ server }) => cluster.brokers.nodeAt(server)));
     const candidates = partitionsOf(cluster).filter(({ topic }) => busy.has(topic));
     for (const logs of grouped(candidates, ({ topic, server }) => [topic, clusterIdOf(cluster, server)])) {
       const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
