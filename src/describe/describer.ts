@@ -90,7 +90,7 @@ export class Describer {
     let peer = this.#peers.get(connection);
     if (peer === undefined || peer.clientId !== clientId) {
       const client = `${hostOf(connection.proxiedFor ?? connection.client)} ${clientId && term(utf8Text(clientId))}`;
-      peer = { client, clientId, firstRequest: first, lastRequest: first, produces: 0 };
+      peer = { client, clientId, firstRequest: first, lastRequest: first };
       this.#peers.set(connection, peer);
     }
     peer.lastRequest = first;

@@ -1,6 +1,6 @@
 import { isLater, type PacketPosition } from '../capture/packet.ts';
+import { Resends } from '../decode/records/resends.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
-import { latencyMillis } from '../printed/envelope.ts';
 import { FETCH } from '../schema/api-keys.ts';
 import { Recent } from './recent.ts';
 import type { PartitionTransfer, Transfer } from './transfer.ts';
@@ -12,7 +12,6 @@ export interface Peer {
   readonly clientId: Uint8Array | null;
   readonly firstRequest: PacketPosition;
   lastRequest: PacketPosition;
-  produces: number;
 }
 
 /** Offsets that were delivered without a break, half-open. */
@@ -24,26 +23,14 @@ interface Delivered {
   latest: number;
 }
 
-interface Sent extends Pick<PartitionTransfer, 'topic' | 'partition' | 'bytes'> {
-  readonly peer: Peer;
-  /** -1 for none. */
-  readonly offset: number;
-}
-
 /** An entry may keep the peer of a closed connection alive. */
 const PEER_BYTES = 300;
-/** The default of `max.in.flight.requests.per.connection`. */
-const MAX_IN_FLIGHT = 5;
-/** A client may have given up on a response that took this long. */
-const PATIENCE_MILLIS = 1000;
 
 /** Notices records that are fetched or sent again, and commits that go back. */
 export class Repeats {
   readonly #delivered = new Recent<Delivered>();
   readonly #commits = new Recent<number>();
-  /** By checksum: batches that failed or were answered late, and the first of each connection. */
-  readonly #inDoubt = new Recent<Sent, number>();
-  readonly #early = new Recent<Sent, number>();
+  readonly #resends = new Resends();
 
   /** Empty for routine. Takes each exchange once, in order. */
   markOf(transfer: Transfer, decoded: DecodedExchange, peer: Peer): string {
@@ -51,7 +38,6 @@ export class Repeats {
     const { apiKey, connection } = decoded.exchange;
     // Members of a share group get whole batches of which they acquire a part (KIP-932).
     if (kind === 'fetch') return apiKey === FETCH ? this.#fetched(transfer, connection.stream, peer) : '';
-    if (kind === 'produce') peer.produces++;
     let mark = '';
     for (const moved of partitions.all) {
       if (kind === 'produce') mark = this.#sent(moved, decoded, peer) || mark;
@@ -101,18 +87,17 @@ export class Repeats {
     return delivered;
   }
 
-  /** After a timeout, the retry on a new connection may be answered before the first attempt. */
-  #sent({ topic, partition, first, checksum, bytes }: PartitionTransfer, { reason, exchange }: DecodedExchange, peer: Peer): string {
-    if (bytes === 0 || reason === 'no-answer-asked') return '';
-    const isInDoubt = first < 0 || (latencyMillis(exchange) ?? 0) >= PATIENCE_MILLIS;
-    const isEarly = peer.produces <= MAX_IN_FLIGHT;
-    const other = this.#inDoubt.get(checksum) ?? (isInDoubt ? this.#early.get(checksum) : undefined);
-    if (isInDoubt || isEarly)
-      (isInDoubt ? this.#inDoubt : this.#early).set(checksum, { peer, topic, partition, bytes, offset: first }, PEER_BYTES);
-    if (other?.peer.client !== peer.client || other.topic !== topic || other.partition !== partition || other.bytes !== bytes) return '';
-    // Equal records of one millisecond make equal batches. Nobody retries on the connection that confirmed one.
-    if (other.offset >= 0 && other.peer === peer) return '';
-    return other.offset < 0 || other.offset === first ? 'batch sent again' : `same batch as ${topic}-${partition} @${other.offset}`;
+  #sent(moved: PartitionTransfer, { reason, exchange }: DecodedExchange, { client }: Peer): string {
+    const { topic, partition, first: baseOffset, checksum, maxTimestamp, errorCode } = moved;
+    if (moved.bytes === 0 || reason === 'no-answer-asked') return '';
+    const { stream } = exchange.connection;
+    const sentAt = millisOf(exchange.request.first);
+    const answeredAt = millisOf(exchange.response?.last);
+    const attempt = { client, stream, topic, partition, checksum, maxTimestamp, errorCode, baseOffset, sentAt, answeredAt };
+    const resend = this.#resends.check(attempt);
+    if (resend === null) return '';
+    const other = resend.retry === attempt ? resend.original : resend.retry;
+    return resend.kind === 'duplicate' ? `same batch as ${topic}-${partition} @${other.baseOffset}` : 'batch sent again';
   }
 
   #committed({ topic, partition, offset }: PartitionTransfer, group: string): string {
@@ -121,4 +106,8 @@ export class Repeats {
     this.#commits.set(key, offset);
     return offset < before ? `${topic}-${partition} goes back from @${before} to @${offset}` : '';
   }
+}
+
+function millisOf(at: PacketPosition | null | undefined): number {
+  return at ? (at.seconds + at.nanos / 1e9) * 1000 : Number.NaN;
 }

@@ -45,7 +45,11 @@ export interface PartitionTransfer {
   /** The records' offsets, half-open. */
   first: number;
   next: number;
+  /** Of the produced batches. */
   checksum: number;
+  maxTimestamp: number;
+  /** Of a Produce; null without a response. */
+  errorCode: number | null;
 }
 
 /** Of a caller that has made them already. */
@@ -79,7 +83,19 @@ export class Partitions {
   ensure(topic: string, partition: number): PartitionTransfer {
     const known = this.find(topic, partition);
     if (known !== undefined) return known;
-    const moved = { topic, partition, offset: -1, records: 0, isUncounted: false, bytes: 0, first: -1, next: -1, checksum: -1 };
+    const moved = {
+      topic,
+      partition,
+      offset: -1,
+      records: 0,
+      isUncounted: false,
+      bytes: 0,
+      first: -1,
+      next: -1,
+      checksum: -1,
+      maxTimestamp: -1,
+      errorCode: null,
+    };
     this.all.push(moved);
     this.#index?.set(`${partition} ${topic}`, moved);
     return moved;
@@ -139,12 +155,14 @@ function produced({ exchange, request, response }: DecodedExchange, asked: Outli
     moved.isUncounted = batches.problem !== null || records === NO_ENTRY;
     moved.bytes = batches.bytes;
     moved.checksum = batches.checksum;
+    moved.maxTimestamp = maxTimestamp;
     if (batches.count > 0) mode = asked.transactionalId ? 'transactional' : batches.producerId < 0 ? 'not idempotent' : 'idempotent';
     const millis = maxTimestamp < 0 ? 0 : now - maxTimestamp;
     if (Math.abs(millis) >= Math.abs(age?.millis ?? NOTABLE_AGE_MILLIS)) age = { millis, timestamp: maxTimestamp };
   });
   eachPartition(answered, partitions, say, (moved, { errorCode, offset }) => {
     moved.isUncounted ||= request?.error !== null && moved.bytes === 0;
+    moved.errorCode = errorCode;
     if (errorCode !== 0 || offset < 0) return;
     moved.first = offset;
     moved.next = offset + (moved.records || 1);

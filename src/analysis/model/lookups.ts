@@ -4,7 +4,7 @@ import { isIP } from '../../platform/node.ts';
 import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
-import { Recent } from './recent.ts';
+import { Recent } from '../../decode/records/recent.ts';
 
 /** How long a resolver waits for its name servers (`timeout` in resolv.conf(5)). */
 const RESOLVER_TIMEOUT_MILLIS = 5000;

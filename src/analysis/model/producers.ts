@@ -2,15 +2,13 @@ import { MAX_PRODUCERS } from '../../limits.ts';
 import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
-import { Duplicates, MIN_TIMEOUT_MILLIS } from './duplicates.ts';
+import { Duplicates } from './duplicates.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
 import type { PartitionEvent, Produced } from './traffic-events.ts';
 
 const KEPT_STARTS = 64;
 /** Delays are rounded to this, so that the series of a healthy producer hardly changes. */
 const DELAY_STEP_MILLIS = 100;
-/** Requests in flight at a timeout whose duplicates are found; the Java producer has five. */
-const FIRST_REQUESTS = 64;
 /** The default of `message.timestamp.after.max.ms` since Kafka 4.0 (KIP-1030). */
 const MAX_AHEAD_MILLIS = 3_600_000;
 /** Stream processors pass on the timestamps of their input, and may lag by hours. */
@@ -23,8 +21,6 @@ export interface Sender {
   readonly delay: Gauge;
   /** The sum of response and throttle times. */
   waitedMillis: number;
-  /** Since it began, or last stalled. */
-  requests: number;
   newestTimestamp: number;
   latest: Origin | null;
 }
@@ -78,8 +74,8 @@ export class Producers {
   /** `stream` is the number of the connection. */
   sent(stream: number, event: Produced, transactionalId?: string | null, throttleMillis = 0): void {
     const { origin, acks, errorCode } = event;
-    const { maxTimestamp, producerId } = event.batches;
-    if (producerId < 0) this.duplicates.sent(event, followsBreak(this.senders.get(stream), origin));
+    const { maxTimestamp } = event.batches;
+    this.duplicates.sent(stream, event);
     if ((errorCode === 0 || acks === 0) && maxTimestamp > 0 && isSkewed(origin, maxTimestamp)) this.#wroteSkewed(event);
     if (errorCode !== 0) return;
     if (transactionalId) this.#wroteInTransaction(transactionalId, event);
@@ -87,12 +83,10 @@ export class Producers {
       origin,
       delay: new Gauge(this.#resolution),
       waitedMillis: 0,
-      requests: 0,
       newestTimestamp: 0,
       latest: null,
     }));
     if (sender.latest === origin) return;
-    sender.requests = hasStalled(sender, origin) ? 1 : sender.requests + 1;
     sender.latest = origin;
     sender.waitedMillis += elapsed(origin.first, origin.last) + throttleMillis;
     if (maxTimestamp <= sender.newestTimestamp) return;
@@ -115,13 +109,4 @@ export class Producers {
     writer.nextOffset = baseOffset + batches.records;
     writer.origin = origin;
   }
-}
-
-function followsBreak(sender: Sender | undefined, origin: Origin): boolean {
-  return sender === undefined || sender.requests < FIRST_REQUESTS || hasStalled(sender, origin);
-}
-
-/** A request that only queued behind others is no stall. */
-function hasStalled({ latest }: Sender, { first, last }: Origin): boolean {
-  return elapsed(latest?.last ?? first, last) >= MIN_TIMEOUT_MILLIS && elapsed(first, last) >= MIN_TIMEOUT_MILLIS;
 }

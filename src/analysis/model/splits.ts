@@ -1,5 +1,5 @@
+import { Recent } from '../../decode/records/recent.ts';
 import { isAfter } from '../instants.ts';
-import { Recent } from './recent.ts';
 import type { Produced } from './traffic-events.ts';
 
 export const MESSAGE_TOO_LARGE = 10;

@@ -23,18 +23,6 @@ export interface Produced extends PartitionEvent {
   readonly logStartOffset: number;
 }
 
-export type Outcome = 'accepted' | 'refused' | 'unconfirmed';
-
-/** REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND: the leader has appended the batch, and may yet commit it. */
-const appendedErrors: readonly number[] = [7, 20];
-/** The broker has the batch already (`Sender.completeBatch`). */
-const DUPLICATE_SEQUENCE_NUMBER = 46;
-
-export function outcomeOf(errorCode: number | null): Outcome {
-  if (errorCode === 0 || errorCode === DUPLICATE_SEQUENCE_NUMBER) return 'accepted';
-  return errorCode === null || appendedErrors.includes(errorCode) ? 'unconfirmed' : 'refused';
-}
-
 /** Offsets are -1 where the message has none. */
 export interface Watermarks extends PartitionEvent {
   readonly highWatermark: number;

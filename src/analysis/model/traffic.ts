@@ -2,6 +2,7 @@ import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_FLOWS, MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
 import { PRODUCE } from '../../schema/api-keys.ts';
 import { errorFacts } from '../../schema/error-table.ts';
+import { type Outcome, outcomeOf } from '../../schema/produce-outcome.ts';
 import { isAfter } from '../instants.ts';
 import { Capacity, type Limits, type Owned } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
@@ -13,16 +14,7 @@ import { addSkipped, type SkippedOffsets } from './skipped-offsets.ts';
 import { byPartition, candidates, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import { Splits } from './splits.ts';
 import type { Topics } from './topics.ts';
-import {
-  type Batches,
-  type Fetched,
-  type Outcome,
-  outcomeOf,
-  type PartitionEvent,
-  type Produced,
-  type Role,
-  type Watermarks,
-} from './traffic-events.ts';
+import type { Batches, Fetched, PartitionEvent, Produced, Role, Watermarks } from './traffic-events.ts';
 
 const ACKS_ALL = -1;
 /** So many characters take the memory of one entry. */

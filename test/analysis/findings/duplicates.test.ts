@@ -1,0 +1,36 @@
+import test from 'ava';
+import { trace } from '../../../src/index.ts';
+import { range } from '../group-lab.ts';
+import { captureOf, type Said, type Talk } from '../lab.ts';
+import { findingsIn } from '../rules/scene.ts';
+import { batch, produce } from '../traffic-lab.ts';
+
+/** When the lab's captures begin. */
+const NOW = 1_700_000_000_000;
+const [NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT] = [6, 7];
+
+const write = (at: number, baseOffset: number, takes = 0.001, timestamp = NOW, errorCode = 0) =>
+  produce(at, { 'orders-0': { records: [batch(1, { timestamp })], baseOffset, errorCode } }, { takes });
+const fails = (at: number, errorCode: number) => write(at, -1, 0.001, NOW, errorCode);
+const others = (from: number, count: number) => range(count).map((n) => write(from + n / 100, 100 + n, 0.001, NOW + 1 + n));
+const connections = (...all: Said[][]): Talk[] => all.map((says, index) => ({ client: `10.0.0.9:${40_000 + index}`, says }));
+
+// biome-ignore format: a table
+const resends: readonly (readonly [about: string, talks: readonly Talk[], severity: string | undefined, mark: string | undefined])[] = [
+  ['after 700 ms', connections([write(1, 5, 0.8)], [write(1.7, 6)]), 'problem', 'same batch as'],
+  ['after a prompt response', connections([write(1, 5, 0.4)], [write(1.7, 6)]), undefined, undefined],
+  ['on the same connection', connections([write(1, 5, 0.8), write(2, 6)]), undefined, undefined],
+  ['behind 20 others of the new connection', connections([write(1, 5, 9)], [...others(2, 20), write(3, 6)]), 'problem', 'same batch as'],
+  ['after a stall of an old connection', connections([...others(0, 90), write(1, 5, 0.8)], [write(2, 6)]), 'problem', 'same batch as'],
+  ['after a refusal', connections([fails(1, NOT_LEADER_OR_FOLLOWER), write(2, 6)]), undefined, 'batch sent again'],
+  ['after a timeout and a refusal', connections([fails(1, REQUEST_TIMED_OUT), fails(2, NOT_LEADER_OR_FOLLOWER), write(3, 6)]),
+    'notice', 'batch sent again'],
+];
+
+for (const [about, talks, severity, mark] of resends) {
+  test(`summary and trace agree on a batch that is sent again ${about}`, async (t) => {
+    const finding = (await findingsIn(talks)).find(({ code }) => code === 'records-duplicated');
+    const steps = (await trace(captureOf(...talks))).map(({ text }) => text).join('\n');
+    t.deepEqual([finding?.severity, /same batch as|batch sent again/.exec(steps)?.[0]], [severity, mark]);
+  });
+}
