@@ -12,9 +12,10 @@ import { describeWaits, waitsByFault } from './shared/waits.ts';
 export const answerOverdue: Rule = {
   code: 'answer-overdue',
   docs: {
-    what: 'Clients had waited five seconds or more for a response when the capture ended.',
+    title: 'Request without a response',
+    what: 'When the capture ended, clients had been waiting for a response for five seconds or more.',
     routineWhen: 'The capture of that connection ended earlier than the rest.',
-    action: 'Check whether the server is frozen or overloaded, or capture for longer.',
+    action: 'Check whether the server is frozen or overloaded. Capture for longer to see whether the response arrives.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {

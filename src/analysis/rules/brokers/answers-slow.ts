@@ -33,9 +33,14 @@ const promptApis = apiKeysOf(
 export const answersSlow: Rule = {
   code: 'answers-slow',
   docs: {
-    what: 'Responses took over a second longer than their requests allowed for.',
-    routineWhen: 'It happens a few times, as while a broker starts.',
-    action: "If only acks=all and commits are late, check the followers. Otherwise check this broker's disks, CPU and request queue.",
+    title: 'Slow responses',
+    what:
+      'Responses were more than a second late. Time that a request allows the broker to wait, such as fetch.max.wait.ms, is not ' +
+      'counted.',
+    routineWhen: 'It happens only a few times, for example while a broker starts.',
+    action:
+      "If only offset commits and Produce requests with acks=all are late, check the followers. Otherwise check this broker's disks, " +
+      'CPU and request queue.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'change-broke-requests', 'isr-shrunk', ...networkCauses],
   *find(cluster) {

@@ -16,9 +16,10 @@ const quorumApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'Brok
 export const brokerStopped: Rule = {
   code: 'broker-stopped',
   docs: {
-    what: 'A broker closed all its connections: it was shut down, was killed, or crashed.',
+    title: 'Broker stopped',
+    what: 'A broker closed all its connections because it was shut down, was killed, or crashed.',
     routineWhen: 'It is a controlled shutdown, as in a rolling restart, and clients reach the new leaders within seconds.',
-    action: "If it was not planned, read the broker's log and its host's kernel log (the OOM killer) at that time.",
+    action: "If the stop was not planned, read the broker's log at that time. Also check its host's kernel log for the OOM killer.",
   },
   *find(cluster) {
     for (const outage of outages(cluster).filter(({ kind }) => kind !== 'unresponsive')) {

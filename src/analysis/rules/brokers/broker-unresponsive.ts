@@ -10,7 +10,10 @@ import { silentServers } from './shared/silent-servers.ts';
 export const brokerUnresponsive: Rule = {
   code: 'broker-unresponsive',
   docs: {
-    what: 'A broker kept its connections open, but responded to nothing or stopped fetching as a follower. Healthy brokers hold back acks=all until it leaves the ISR.',
+    title: 'Unresponsive broker',
+    what:
+      'A broker kept its connections open, but sent no responses or stopped fetching as a follower. Other brokers delay their responses ' +
+      'to acks=all requests until it leaves the ISR.',
     routineWhen: 'Never.',
     action: 'Look for a long garbage collection, a stalled disk, or a paused VM or container on that broker.',
   },

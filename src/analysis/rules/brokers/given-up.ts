@@ -11,9 +11,11 @@ import { describeWaits, waitsByFault } from './shared/waits.ts';
 export const givenUp: Rule = {
   code: 'given-up',
   docs: {
+    title: 'Request timed out at the client',
     what: 'Clients closed their connections after waiting five seconds or more for a response.',
     routineWhen: 'The client was shutting down.',
-    action: "Check the server's load and its followers. The request may have been carried out all the same.",
+    action:
+      "Check the server's load and its followers. The server may have carried out the request even though the client saw no response.",
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {

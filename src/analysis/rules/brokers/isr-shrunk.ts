@@ -14,13 +14,14 @@ import { outageBehind } from './shared/outages.ts';
 export const isrShrunk: Rule = {
   code: 'isr-shrunk',
   docs: {
+    title: 'Under-replicated partitions',
     what:
-      'A replica is not in the ISR, so its partitions are under-replicated. ' +
-      'Redpanda lists all replicas as the ISR, so there a lagging replica does not show.',
+      'A replica is not in the ISR, so its partitions are under-replicated. Redpanda always lists all replicas as the ISR, so a lagging ' +
+      'replica does not show there.',
     routineWhen:
-      'Its broker is being restarted, or is catching up after a reassignment. ' +
-      'Observers in Confluent Platform are outside the ISR by design.',
-    action: 'Check that broker. Produce with acks=all fails once the ISR is smaller than min.insync.replicas.',
+      "The replica's broker is being restarted, or is catching up after a reassignment. Observers in Confluent Platform are outside the " +
+      'ISR by design.',
+    action: "Check the replica's broker. Produce requests with acks=all fail once the ISR is smaller than min.insync.replicas.",
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
   *find(cluster) {

@@ -13,9 +13,10 @@ import { outageBehind } from './shared/outages.ts';
 export const leaderChanged: Rule = {
   code: 'leader-changed',
   docs: {
-    what: 'Another broker became the leader of partitions, or they lost their leader.',
+    title: 'Leader change or offline partition',
+    what: 'Another broker became the leader of some partitions, or the partitions lost their leader and went offline.',
     routineWhen: 'Clients reach the new leader within seconds, as in a rolling restart or a reassignment.',
-    action: "If it was not planned, read the old leader's log at that time.",
+    action: "If the change was not planned, read the old leader's log at that time.",
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed'],
   *find(cluster) {

@@ -21,9 +21,12 @@ const MIN_SECONDS = 5;
 export const partitionHot: Rule = {
   code: 'partition-hot',
   docs: {
-    what: 'One partition takes far more records than any other of its topic, so one broker and one consumer carry that load.',
-    routineWhen: 'The volume is low, one key must stay in order, or records without a key stick to a partition for batch.size bytes.',
-    action: "Look for a dominant key or a fixed partition in the producer. More partitions don't spread one key.",
+    title: 'Hot partition',
+    what: 'One partition receives far more records than any other of its topic. One broker and one consumer have to handle that load.',
+    routineWhen:
+      'The volume is low, or the records of one key must stay in order. Records without a key also stick to one partition for ' +
+      'batch.size bytes.',
+    action: 'Look for a dominant key or a fixed partition in the producer. Adding partitions does not spread the records of one key.',
   },
   *find(cluster) {
     const busy = new Set(partitionsOf(cluster).flatMap((log) => (written(log) >= MIN_RECORDS ? log.topic : [])));

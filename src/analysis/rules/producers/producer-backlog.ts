@@ -15,12 +15,15 @@ const MAX_QUEUED_MILLIS = 300_000;
 export const producerBacklog: Rule = {
   code: 'producer-backlog',
   docs: {
-    what: 'A producer creates records faster than it can send them: they are older and older when the broker acknowledges them.',
+    title: 'Producer backlog',
+    what:
+      'A producer creates records faster than it can send them. The time from the timestamp of a record to its acknowledgment keeps ' +
+      'growing.',
     routineWhen: 'A bulk load writes as fast as it can.',
     action:
-      'Check quotas and Produce latency. Raise batch.size and linger.ms, or compress, before records expire at delivery.timeout.ms. ' +
-      "Keep batch.size below the topic's max.message.bytes. The Java producer will not start if its delivery.timeout.ms is set lower " +
-      'than linger.ms plus request.timeout.ms.',
+      'Check quotas and Produce latency. Raise batch.size and linger.ms, or enable compression, before records expire at ' +
+      "delivery.timeout.ms. Keep batch.size below the topic's max.message.bytes. The Java producer will not start if its " +
+      'delivery.timeout.ms is set lower than linger.ms plus request.timeout.ms.',
   },
   causedBy: ['change-broke-requests', 'throttled', 'broker-unresponsive', 'broker-stopped', ...networkCauses, 'answers-slow'],
   *find({ producers }) {

@@ -22,9 +22,10 @@ const FACTOR = 5;
 export const producerStopped: Rule = {
   code: 'producer-stopped',
   docs: {
-    what: 'A producer wrote steadily, got an error that is not retriable, and sent nothing more to that topic.',
-    routineWhen: 'It was shut down, or another instance took over.',
-    action: "Read the application's log: some clients fail every send after one fatal error, until they are restarted.",
+    title: 'Producer stopped after an error',
+    what: 'A producer that had been writing steadily got an error that is not retriable. After that it sent nothing more to the topic.',
+    routineWhen: 'The producer was shut down, or another instance took over.',
+    action: "Read the application's log. After one fatal error, some clients fail every send until they are restarted.",
   },
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
   *find(cluster) {

@@ -9,12 +9,13 @@ import { networkCauses } from '../network/shared/path-faults.ts';
 export const recordsDuplicated: Rule = {
   code: 'records-duplicated',
   docs: {
-    what: 'A producer without idempotence sent a batch again after a timeout, and the log has it twice, or may have.',
+    title: 'Duplicate records',
+    what: 'A producer without idempotence sent a batch again after a timeout. The log contains that batch twice, or may contain it twice.',
     routineWhen: 'The consumers of the topic tolerate duplicates.',
     action:
       'On brokers before 2.8 with ACLs, first grant IDEMPOTENT_WRITE on the cluster, or every send will fail. Then set acks=all and ' +
-      'enable.idempotence=true in the producer. It will not start with retries=0, or with max.in.flight.requests.per.connection above ' +
-      '5. With acks=all, writes fail while the ISR is smaller than min.insync.replicas.',
+      'enable.idempotence=true in the producer. The producer will not start with retries=0, or with ' +
+      'max.in.flight.requests.per.connection above 5. With acks=all, writes fail while the ISR is smaller than min.insync.replicas.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
   *find({ producers, topics }) {

@@ -15,9 +15,12 @@ const WRONG_UNITS = [
 export const timestampsSkewed: Rule = {
   code: 'timestamps-skewed',
   docs: {
-    what: "Records have timestamps over a day before the capture's clock, or over an hour after it. Retention counts from these timestamps.",
-    routineWhen: "Old events are replayed or mirrored, the topic has LogAppendTime, or the capturing host's clock is wrong.",
-    action: "Check the producer's clock, and that it gives timestamps in milliseconds.",
+    title: 'Skewed record timestamps',
+    what:
+      "Records have timestamps more than a day before the capture's clock, or more than an hour after it. Retention is measured from " +
+      'these timestamps.',
+    routineWhen: "Old events are replayed or mirrored, the topic uses LogAppendTime, or the capturing host's clock is wrong.",
+    action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
   *find({ producers, topics }) {
     for (const group of grouped([...producers.skewed.values()], (each) => [each.origin.client.id, unitOf(each), isAhead(each)])) {
