@@ -43,6 +43,9 @@ export const wouldShowClosing = derived((cluster) => tcpConnections(cluster).som
 
 const pathsByServer = derived((cluster) => indexed(pathFacts(cluster), ({ server }) => server));
 
+/** A sentence for the findings about a server that {@link lacksTcpEvidence}. */
+export const NO_TCP_EVIDENCE = message`the capture lacks the TCP evidence to tell the broker from the network`;
+
 /** An extract lacks the ACKs, retransmissions and TTLs that show whose turn a wait was, and who sent a reset. */
 export function lacksTcpEvidence(cluster: Cluster, server: Server): boolean {
   const paths = pathsByServer(cluster).get(server.address);

@@ -1,13 +1,11 @@
 import { message } from '../../../printed/message.ts';
 import { FETCH } from '../../../schema/api-keys.ts';
-import { attributed } from '../../findings/coverage.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as see from '../../findings/see.ts';
-import { Server } from '../../model/server.ts';
-import { TIMEOUT_MILLIS } from '../../timings.ts';
+import * as say from '../../findings/say.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { waitsByCause } from './shared/outages.ts';
-import { describeWaits, waitsByFault } from './shared/waits.ts';
+import { unansweredWaits } from './shared/wait-finding.ts';
+import type { Wait } from './shared/waits.ts';
 
 export const answerOverdue: Rule = {
   code: 'answer-overdue',
@@ -19,25 +17,19 @@ export const answerOverdue: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {
-    for (const [cause, all] of [...waitsByCause(cluster), ...waitsByFault(cluster)]) {
-      const [wait, ...others] = all.filter(
-        (each) => each.outcome === 'overdue' && each.millis >= TIMEOUT_MILLIS && each.origin.apiKey !== FETCH,
-      );
-      if (wait === undefined) continue;
-      const { servers, apis, clients, longest, members } = describeWaits([wait, ...others]);
-      const when = message`by the end of the capture, after ${longest}`;
-      const what =
-        !(cause instanceof Server) && 'paths' in cause
-          ? message`${apis} of ${clients} had no response ${when}`
-          : attributed(cluster, wait.origin.server, {
-              blamed: message`${servers} had not answered ${apis} of ${clients} ${when}`,
-              seen: message`${apis} of ${clients} had no response from ${servers} ${when}`,
-            });
+    const isOverdue = ({ outcome, origin }: Wait) => outcome === 'overdue' && origin.apiKey !== FETCH;
+    for (const { cause, words, fields } of unansweredWaits(cluster, isOverdue)) {
+      const isNetwork = 'paths' in cause;
       yield {
-        ...members,
-        message: what,
-        see: see.lines('all', ['--status', 'unanswered'], cause instanceof Server ? ['--server', cause.address] : []),
-        explainedBy: [cause],
+        ...fields,
+        title: message`${say.counted(fields.count, 'request')} to ${words.titleBrokers} had no response after ${words.duration}`,
+        text: [
+          message`${words.requests} had no response by the end of the capture`,
+          isNetwork
+            ? message`the wait had lasted ${words.duration}`
+            : message`the wait for ${words.listeners} had lasted ${words.duration}`,
+          !isNetwork && lacksTcpEvidence(cluster, fields.server) && NO_TCP_EVIDENCE,
+        ],
       };
     }
   },

@@ -1,21 +1,24 @@
+import type { NonEmpty } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { apiKeysOf } from '../../../schema/api-keys.ts';
-import { attributed } from '../../findings/coverage.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
+import type { Evidence } from '../../findings/evidence.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { Server } from '../../model/server.ts';
 import type { PartitionChange, PartitionState } from '../../model/topics.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
+import { networkCauses, type PathFault } from '../network/shared/path-faults.ts';
 import { minIsrErrors } from '../requests/shared/blame.ts';
 import { reportableErrors } from '../requests/shared/triage.ts';
-import { waitsByCause } from './shared/outages.ts';
-import { describeWaits, type Wait, waitsByFault } from './shared/waits.ts';
+import { brokerOf, type Outage, waitsByCause } from './shared/outages.ts';
+import { describeWaits } from './shared/wait-finding.ts';
+import { type Wait, waitsByFault } from './shared/waits.ts';
 
-/** One late response may be of a broker that was busy for a moment. */
+/** Fewer late responses may come from a broker that was busy for a moment. */
 const MIN_RESPONSES = 5;
 /** A healthy broker responds to these within milliseconds; admin operations may take their time. */
 const promptApis = apiKeysOf(
@@ -45,53 +48,87 @@ export const answersSlow: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive', 'change-broke-requests', 'isr-shrunk', ...networkCauses],
   *find(cluster) {
     for (const [fault, all] of waitsByFault(cluster)) {
-      const [wait, ...others] = all.filter(({ outcome }) => outcome === 'late');
-      if (wait === undefined) continue;
-      const { apis, clients, longest, members } = describeWaits([wait, ...others]);
-      yield {
-        ...members,
-        message: message`${say.counted(members.count, 'response')} to ${apis} of ${clients} came late, by up to ${longest}`,
-        see: see.lines('all', ['--slower-than', '1s', '--server', wait.origin.server.address]),
-        explainedBy: [fault],
-      };
+      const [wait, ...others] = all.filter(isLate);
+      if (wait !== undefined) yield delayedByNetwork(cluster, fault, [wait, ...others]);
     }
     for (const [cause, all] of waitsByCause(cluster)) {
-      const isExplained = !(cause instanceof Server);
       // The finding of an outage says what was late at the broker itself.
-      const counts = ({ origin }: Wait) => (isExplained ? !cause.servers.includes(origin.server) : promptApis.has(origin.apiKey));
-      const [wait, ...others] = all.filter((each) => each.outcome === 'late' && counts(each));
+      const counts = ({ origin }: Wait) =>
+        cause instanceof Server ? promptApis.has(origin.apiKey) : !cause.servers.includes(origin.server);
+      const [wait, ...others] = all.filter((each) => isLate(each) && counts(each));
       if (wait === undefined) continue;
-      const { servers, apis, longest, members } = describeWaits([wait, ...others]);
-      const isOften = members.count >= MIN_RESPONSES;
-      if (!isExplained && !isOften && members.harm === null) continue;
-      const needIsr = wait.needsIsr && others.every(({ needsIsr }) => needsIsr);
-      const shrunk = needIsr && !isExplained ? shrunkAfter(cluster, wait) : [];
-      const { server } = wait.origin;
-      const broker = say.brokerNode(cluster.brokers.nodeAt(server), server);
-      const seen = message`${say.counted(members.count, 'response')} of ${broker} to ${apis} came late, by up to ${longest}`;
-      const hint = needIsr ? '; they wait for the whole ISR, so a follower may be the slow one' : '';
-      yield {
-        ...members,
-        message: isExplained
-          ? message`${servers} waited for that follower: ${say.counted(members.count, 'response')} to ${apis} took up to ${longest}`
-          : attributed(cluster, server, { blamed: message`${seen}${hint}`, seen }),
-        see: see.lines('all', ['--slower-than', '1s', '--server', server.address]),
-        harm: isOften || shrunk.length > 0 ? members.harm : null,
-        subjects: [wait, ...others].map(({ origin }) => origin.client),
-        explainedBy: [cause, ...shrunk, ...(needIsr ? belowMinIsr(cluster, wait) : [])],
-      };
+      const group: NonEmpty<Wait> = [wait, ...others];
+      if (!(cause instanceof Server)) yield delayedByFollower(cluster, cause, group);
+      else if (group.length >= MIN_RESPONSES || group.some(({ millis }) => millis >= TIMEOUT_MILLIS))
+        yield slowServer(cluster, cause, group);
     }
   },
 };
 
+const isLate = ({ outcome }: Wait) => outcome === 'late';
+
+function delayedByNetwork(cluster: Cluster, fault: PathFault, group: NonEmpty<Wait>): Finding {
+  const { words, fields } = describeLate(cluster, group);
+  return {
+    ...fields,
+    title: message`${say.counted(group.length, 'response')} reached ${words.titleClients} ${words.duration} late`,
+    text: [message`${words.responses} of ${words.clients} came late, by ${words.duration}`],
+    explainedBy: [fault],
+  };
+}
+
+function delayedByFollower(cluster: Cluster, outage: Outage, group: NonEmpty<Wait>): Finding {
+  const { words, fields } = describeLate(cluster, group);
+  const follower = brokerOf(cluster, outage);
+  const needIsr = group.every(({ needsIsr }) => needsIsr);
+  return {
+    ...fields,
+    title: message`${words.titleBrokers} waited ${words.duration} for ${say.broker(follower)} to replicate`,
+    text: [
+      message`${words.responses} came late, by ${words.duration}`,
+      message`${words.listeners} had to wait for a follower, ${say.broker(follower)}`,
+    ],
+    about: { ...fields.about, brokers: [...fields.about.brokers, follower] },
+    harm: group.length >= MIN_RESPONSES ? fields.harm : null,
+    subjects: fields.about.clients,
+    explainedBy: [outage, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
+  };
+}
+
+function slowServer(cluster: Cluster, server: Server, group: NonEmpty<Wait>): Finding {
+  const { words, fields } = describeLate(cluster, group);
+  const needIsr = group.every(({ needsIsr }) => needsIsr);
+  const shrunk = needIsr ? shrunkAfter(cluster, group[0]) : [];
+  return {
+    ...fields,
+    title: message`${say.counted(group.length, 'response')} from ${words.titleBrokers} came ${words.duration} late`,
+    text: [
+      message`${words.responses} from ${words.listeners} came late, by ${words.duration}`,
+      message`this delayed ${words.clients}`,
+      lacksTcpEvidence(cluster, server)
+        ? NO_TCP_EVIDENCE
+        : needIsr && message`such requests wait for the whole ISR, so a follower may be the slow broker`,
+    ],
+    harm: group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null,
+    subjects: fields.about.clients,
+    explainedBy: [server, ...shrunk, ...(needIsr ? belowMinIsr(cluster, group[0]) : [])],
+  };
+}
+
+function describeLate(cluster: Cluster, group: NonEmpty<Wait>) {
+  const { words, server, fields } = describeWaits(cluster, group);
+  const evidence: Evidence = { view: 'lines', slowerThanSeconds: 1, server };
+  return { words, fields: { ...fields, evidence } };
+}
+
 /** A leader responds as soon as the follower that it waits for is out of the ISR, and clients see that at their next metadata refresh. */
-function shrunkAfter({ topics, brokers }: Cluster, { origin }: Wait): PartitionState[] {
+function shrunkAfter(cluster: Cluster, { origin }: Wait): PartitionState[] {
   const explains = ({ from, to }: PartitionChange) =>
     to.isr.length < from.isr.length &&
-    to.leader === brokers.nodeAt(origin.server) &&
+    to.leader === brokerAt(cluster, origin.server).nodeId &&
     isAfter(to.since, origin.first) &&
     elapsed(origin.last, to.since) < TIMEOUT_MILLIS;
-  return topics.changes
+  return cluster.topics.changes
     .all()
     .filter(explains)
     .map(({ to }) => to);

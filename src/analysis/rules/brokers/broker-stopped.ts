@@ -1,10 +1,9 @@
-import { sumOf } from '../../../printed/grouped.ts';
 import { type Message, message } from '../../../printed/message.ts';
 import { apiKeysOf, FETCH, PRODUCE } from '../../../schema/api-keys.ts';
-import { attributed } from '../../findings/coverage.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { brokerCount } from '../../entities/brokers.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
+import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { describeOutage } from './shared/outage-finding.ts';
@@ -23,58 +22,90 @@ export const brokerStopped: Rule = {
   },
   *find(cluster) {
     for (const outage of outages(cluster).filter(({ kind }) => kind !== 'unresponsive')) {
-      const { broker, clients, millis, delay, members } = describeOutage(cluster, outage);
+      const { broker, listener, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
       const closed = outage.stops.flatMap((stop) => stop.closed);
-      const failed = sumOf(outage.stops, (stop) => stop.failed.length);
+      const failed = new Set(outage.stops.flatMap((stop) => stop.failed)).size;
       const isHarmless = mayBeReplaced(cluster, outage, failed);
-      const { back } = outage;
+      const { title, text } = describeStop(cluster, outage, broker, listener);
       const isGone = outage.kind === 'stopped' || closed.length > 0;
       yield {
-        ...members,
-        message: say.joined(
-          '; ',
-          message`${broker} ${howItStopped(cluster, outage)}`,
+        ...fields,
+        title,
+        text: [
+          ...text,
           delay?.effect ?? (!isHarmless && failed > 0 && message`${say.counted(failed, 'connection attempt')} failed`),
-          back === null ? isGone && message`it was not seen again` : message`it was back within ${say.duration(millis)}`,
-        ),
+          outage.back === null
+            ? isGone && message`the broker was not seen again`
+            : message`the broker was back within ${say.duration(millis)}`,
+        ],
         count: closed.length || 1,
         ...(closed[0] && { client: closed[0].client }),
-        see: see.steps(['--server', outage.seenAt.address]),
-        harm: delay ?? (isHarmless ? null : { kind: 'blocked', clients: clients, millis }),
+        evidence: { view: 'trace', server: outage.seenAt },
+        harm: delay ?? (isHarmless ? null : { kind: 'blocked', clients: clientCount, millis }),
       };
     }
   },
 };
 
-function howItStopped(cluster: Cluster, outage: Outage): Message {
-  const { kind, stops, hasHandedOver } = outage;
-  if (hasHandedOver || stops.some(({ handover }) => handover)) return message`handed over its partitions in a controlled shutdown`;
-  if (kind === 'shutdown') return message`asked for a controlled shutdown${stops.length > 0 ? ', and stopped' : ''}`;
+/** How the broker stopped, as far as the capture shows it. */
+function describeStop(cluster: Cluster, outage: Outage, broker: Message, listener: Message): { title: Message; text: Sentences } {
+  const { kind, stops, hasHandedOver, seenAt } = outage;
+  if (hasHandedOver || stops.some(({ handover }) => handover)) {
+    return {
+      title: message`${broker} went through a controlled shutdown`,
+      text: [message`${listener} handed over its partitions in a controlled shutdown`],
+    };
+  }
+  if (kind === 'shutdown') {
+    return {
+      title: message`${broker} began a controlled shutdown`,
+      text: [message`${listener} asked for a controlled shutdown${stops.length > 0 ? ', and stopped' : ''}`],
+    };
+  }
   // A leader doesn't see how its follower went down.
-  if (stops.length === 0) return message`stopped fetching as a follower and closed its connection: it went down, most likely`;
-  const stopped = message`closed all its connections at once: it stopped`;
-  const blamed = stops.some(({ isAbrupt }) => isAbrupt)
-    ? message`${stopped}, with no sign of a controlled shutdown`
-    : message`${stopped}, and the capture ${beganTooLate(cluster, outage) ? 'began too late to' : 'does not'} show how`;
-  const areResets = stops.every(({ closed }) => closed.every(({ isReset }) => isReset));
-  return areResets ? attributed(cluster, outage.seenAt, { blamed, seen: message`had all its connections reset at once` }) : blamed;
+  if (stops.length === 0) {
+    return {
+      title: message`${broker} stopped replicating from its leader`,
+      text: [message`${listener} stopped fetching as a follower and closed its connection`, message`it probably went down`],
+    };
+  }
+  if (stops.every(({ closed }) => closed.every(({ isReset }) => isReset)) && lacksTcpEvidence(cluster, seenAt)) {
+    return {
+      title: message`all connections to ${broker} were reset`,
+      text: [message`${listener} had all its connections reset at once`, NO_TCP_EVIDENCE],
+    };
+  }
+  const closedAll = message`${listener} closed all its connections at once`;
+  if (seenAt.isShared) {
+    return {
+      title: message`${broker} closed all its connections`,
+      text: [
+        closedAll,
+        message`its address serves several TLS server names, so either the broker stopped or a proxy in front of it failed`,
+      ],
+    };
+  }
+  if (stops.some(({ isAbrupt }) => isAbrupt)) {
+    return { title: message`${broker} stopped abruptly`, text: [closedAll, message`it stopped with no sign of a controlled shutdown`] };
+  }
+  return {
+    title: message`${broker} stopped`,
+    text: [closedAll, message`it stopped, but the capture ${beganTooLate(cluster, outage) ? 'began too late to' : 'does not'} show how`],
+  };
 }
 
-/** The servers that transferred records, and whether the cluster has only one broker. */
-const service = derived((cluster) => ({
-  serving: [...cluster.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)),
-  isAlone: cluster.brokers.count === 1,
-}));
+/** The servers that transferred records. */
+const recordServers = derived((cluster) => [...cluster.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)));
 
 /** Whether others may have taken over without harm: other brokers after a handover, or the other voters from a controller. */
 function mayBeReplaced(cluster: Cluster, outage: Outage, failedAttempts: number): boolean {
-  const { serving, isAlone } = service(cluster);
   const wasIdle = outage.stops.length > 0 && !outage.stops.some(({ wasBusy }) => wasBusy);
   const isServedElsewhere =
-    wasIdle && serving.some(({ server, lastResponse }) => !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0);
+    wasIdle &&
+    recordServers(cluster).some(({ server, lastResponse }) => !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0);
   const isUnclear = outage.stops.length > 0 && failedAttempts === 0 && !outage.stops.some(({ isAbrupt }) => isAbrupt);
   const mayBePlanned = outage.kind === 'shutdown' || isUnclear || isServedElsewhere || beganTooLate(cluster, outage);
-  return (mayBePlanned && (failedAttempts === 0 || !isAlone)) || isController(cluster, outage);
+  return (mayBePlanned && (failedAttempts === 0 || brokerCount(cluster) !== 1)) || isController(cluster, outage);
 }
 
 function isController(cluster: Cluster, { servers }: Outage): boolean {

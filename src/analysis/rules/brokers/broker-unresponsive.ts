@@ -1,11 +1,19 @@
-import { message } from '../../../printed/message.ts';
-import { attributed } from '../../findings/coverage.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { grouped, maxOf, type NonEmpty, unique } from '../../../printed/grouped.ts';
+import { type Message, message } from '../../../printed/message.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import type { Stall } from '../../entities/connections.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
+import { inOrder, spanOf } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { EARLY_MILLIS } from '../../timings.ts';
+import { clientsOf } from '../network/shared/fault-finding.ts';
+import { runsOf } from '../network/shared/path-faults.ts';
+import { pathKey } from '../network/shared/paths.ts';
 import { describeOutage } from './shared/outage-finding.ts';
-import { outages } from './shared/outages.ts';
-import { silentServers } from './shared/silent-servers.ts';
+import { type Outage, outages } from './shared/outages.ts';
+import { serverSilences } from './shared/silent-servers.ts';
 
 export const brokerUnresponsive: Rule = {
   code: 'broker-unresponsive',
@@ -18,24 +26,75 @@ export const brokerUnresponsive: Rule = {
     action: 'Look for a long garbage collection, a stalled disk, or a paused VM or container on that broker.',
   },
   *find(cluster) {
-    yield* silentServers(cluster);
-    for (const outage of outages(cluster).filter(({ kind }) => kind === 'unresponsive')) {
-      const { broker, clients, millis, delay, members } = describeOutage(cluster, outage);
-      const time = message`for ${outage.back === null ? 'the last ' : ''}${say.duration(millis)}`;
-      const what =
-        outage.servers.length > 0
-          ? attributed(cluster, outage.seenAt, {
-              blamed: message`responded to nothing ${time}, with its connections open: frozen, most likely`,
-              seen: message`was not heard from ${time}, with its connections open`,
-            })
-          : message`was silent as a follower ${time}: frozen or cut off, most likely`;
-      yield {
-        ...members,
-        message: say.joined('; ', message`${broker} ${what}`, delay?.effect, outage.back && message`then it recovered`),
-        count: 1,
-        see: outage.servers.length > 0 ? see.steps(['--server', outage.seenAt.address]) : see.lines('all', ['--slower-than', '2s']),
-        harm: { kind: 'blocked', clients: clients, millis },
-      };
-    }
+    // Listeners of one host that fall silent together are one process.
+    for (const ofHost of grouped(inOrder(serverSilences(cluster).flat()), ({ server }) => server.host))
+      for (const run of runsOf(ofHost, -EARLY_MILLIS)) yield inferredFromTcp(cluster, run);
+    for (const outage of outages(cluster)) if (outage.kind === 'unresponsive') yield unresponsiveBroker(cluster, outage);
   },
 };
+
+function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
+  const { broker, listener, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
+  const { seenAt, back } = outage;
+  const time = back === null ? message`for the last ${say.duration(millis)} of the capture` : message`for ${say.duration(millis)}`;
+  const ending = [delay?.effect, back && message`then the broker recovered`];
+  const common = { ...fields, count: 1, harm: { kind: 'blocked', clients: clientCount, millis } } as const;
+  if (outage.servers.length === 0) {
+    return {
+      ...common,
+      title: message`${broker} did not replicate ${time}`,
+      text: [message`${listener} was silent as a follower ${time}`, message`it was probably frozen or cut off from its leader`, ...ending],
+      evidence: { view: 'lines', slowerThanSeconds: 2 },
+    };
+  }
+  const account = lacksTcpEvidence(cluster, seenAt)
+    ? [message`${listener} was not heard from ${time}, while its connections stayed open`, NO_TCP_EVIDENCE]
+    : [
+        message`${listener} responded to nothing ${time}, while its connections stayed open`,
+        message`it was probably frozen${seenAt.isShared ? ', or cut off from a proxy in front of it' : ''}`,
+      ];
+  return {
+    ...common,
+    title: message`no response came from ${broker} ${time}`,
+    text: [...account, ...ending],
+    evidence: { view: 'trace', server: seenAt },
+  };
+}
+
+/** For servers whose Kafka can't be read. */
+function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
+  const [{ server }] = run;
+  const servers = unique(run, (stall) => stall.server);
+  const hosts = unique(run, ({ host }) => host);
+  // The snapshot length may have cut an id off.
+  const clients = clientsOf(cluster, run).filter(({ id }) => id !== null);
+  const millis = maxOf(run, (stall) => stall.millis);
+  const senders =
+    clients.length > 0 ? say.clients(clients) : message`${say.plural(hosts.length, 'host')} ${say.listed(hosts.map(say.host))}`;
+  const subject = servers.length > 1 ? message`host ${say.host(server.address)}` : say.listener(cluster, server, 'short');
+  return {
+    title: message`${subject} stopped responding for ${say.duration(millis)}`,
+    text: [
+      message`${say.listed(servers.map((each) => say.listener(cluster, each)))} sent no data to anybody in the capture for ${say.duration(millis)}`,
+      message`the kernel there acknowledged data on ${say.counted(run.length, 'connection')} of ${senders}, so the network was up`,
+      message`${likelyCause(run)} (inferred from TCP alone)`,
+      run.some(({ outcome }) => outcome === 'recovered') && message`then it recovered`,
+    ],
+    about: { brokers: servers.map((each) => brokerAt(cluster, each)), servers, clients, hosts },
+    count: 1,
+    ...spanOf(run),
+    server,
+    evidence: { view: 'trace', server },
+    harm: { kind: 'blocked', clients: Math.max(clients.length, hosts.length), millis },
+    subjects: servers,
+  };
+}
+
+function likelyCause(run: NonEmpty<Stall>): Message {
+  const names = new Set(run.flatMap(({ server }) => (server.isShared ? (server.name ?? []) : [])));
+  if (names.size > 1) return message`these names share one address, so the process there, a proxy or a broker, was probably frozen`;
+  // All requests of one host may be JoinGroups, or have acks=all.
+  return unique(run, pathKey).length > 1
+    ? message`the server was probably frozen`
+    : message`the server was either frozen, or waiting for a follower or a rebalance`;
+}

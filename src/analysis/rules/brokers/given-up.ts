@@ -1,12 +1,7 @@
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
-import { Server } from '../../model/server.ts';
-import { TIMEOUT_MILLIS } from '../../timings.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { waitsByCause } from './shared/outages.ts';
-import { describeWaits, waitsByFault } from './shared/waits.ts';
+import { unansweredWaits } from './shared/wait-finding.ts';
 
 export const givenUp: Rule = {
   code: 'given-up',
@@ -19,15 +14,14 @@ export const givenUp: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {
-    for (const [cause, all] of [...waitsByCause(cluster), ...waitsByFault(cluster)]) {
-      const [wait, ...others] = all.filter((each) => each.outcome === 'given-up' && each.millis >= TIMEOUT_MILLIS);
-      if (wait === undefined) continue;
-      const { servers, apis, clients, longest, members } = describeWaits([wait, ...others]);
+    for (const { words, fields } of unansweredWaits(cluster, ({ outcome }) => outcome === 'given-up')) {
       yield {
-        ...members,
-        message: message`${clients} gave up waiting for ${apis} from ${servers} after ${longest}, ${say.times(members.count)}`,
-        see: see.lines('all', ['--status', 'unanswered'], cause instanceof Server ? ['--server', cause.address] : []),
-        explainedBy: [cause],
+        ...fields,
+        title: message`${words.titleClients} gave up waiting for a response after ${words.duration}`,
+        text: [
+          message`${words.requests} got no response from ${words.listeners}`,
+          message`${fields.count === 1 ? 'the' : 'each time, the'} client gave up and closed the connection after waiting ${words.duration}`,
+        ],
       };
     }
   },

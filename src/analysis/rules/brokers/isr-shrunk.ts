@@ -1,10 +1,11 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
-import { indexed } from '../../../printed/grouped.ts';
+import { indexed, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
-import { aboutResource, type Rule } from '../../findings/rule.ts';
+import { apiKeysOf } from '../../../schema/api-keys.ts';
+import { type Broker, brokerWithId } from '../../entities/brokers.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { adminOperations } from '../requests/shared/operations.ts';
@@ -25,29 +26,48 @@ export const isrShrunk: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused'],
   *find(cluster) {
-    const reassignments = indexed(adminOperations(cluster), (each) => (each.kind === 'reassigned' ? each.topic : null));
+    const reassignments = indexed(adminOperations(cluster), (each) =>
+      each.kind === 'reassigned' ? topicAt(cluster, each.topic, each.origin.server) : null,
+    );
     const unplanned = outOfSyncPeriods(cluster).filter(
-      (period) => !reassignments.get(period.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first)),
+      (period) => !reassignments.get(period.partition.topic)?.some(({ origin }) => isPartOfReassignment(period, origin.first)),
     );
     const causeOf = ({ nodeId, state }: OutOfSyncPeriod) =>
-      outageBehind(cluster, nodeId, state) ?? `${nodeId} ${clusterIdOf(cluster, state.server)}`;
+      outageBehind(cluster, nodeId, state) ?? brokerWithId(cluster, nodeId, state.server);
     for (const [cause, group] of indexed(unplanned, causeOf)) {
-      const [{ nodeId, topic }] = group;
-      const span = spanOf(group.map(({ state, back }) => ({ first: state.since, last: back ?? state.since })));
-      const isBack = group.every(({ back }) => back !== null);
-      const verb = group.some(({ before }) => before !== null) ? 'left' : 'was missing from';
+      const states = group.map(({ state }) => state);
       yield {
-        message: message`${say.brokerNode(nodeId)} ${verb} the ISR of ${say.partitionsByName(group)}${isBack ? ', and rejoined it' : ''}`,
+        ...describe(brokerWithId(cluster, group[0].nodeId, group[0].state.server), group),
         count: group.length,
-        ...span,
-        ...aboutResource({ typeName: 'TOPIC', name: topic }),
-        see: see.lines('AlterPartition,Metadata,DescribeTopicPartitions'),
-        subjects: group.map(({ state }) => state),
-        explainedBy: typeof cause === 'string' ? group.map(({ state }) => state) : [cause],
+        ...spanOf(group.map(({ state, back }) => ({ first: state.since, last: back ?? state.since }))),
+        ...aboutResource({ typeName: 'TOPIC', name: group[0].partition.topic.name }),
+        evidence: { view: 'lines', apis: apiKeysOf('AlterPartition', 'Metadata', 'DescribeTopicPartitions') },
+        subjects: states,
+        explainedBy: 'kind' in cause ? [cause] : states,
       };
     }
   },
 };
+
+function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Finding, 'title' | 'text' | 'about'> {
+  const partitions = unique(periods, ({ partition }) => partition);
+  const stillOut = unique(
+    periods.filter(({ back }) => back === null),
+    ({ partition }) => partition,
+  );
+  const verb = periods.some(({ before }) => before !== null) ? 'left' : 'was missing from';
+  const isOne = partitions.length === 1;
+  return {
+    title: message`${say.counted(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated without ${say.broker(broker)}`,
+    text: [
+      message`${say.broker(broker)} ${verb} the ISR of ${say.partitions(partitions)}`,
+      stillOut.length === 0
+        ? message`it rejoined ${isOne ? 'the ISR' : 'all of them'} later`
+        : message`the capture does not show its return${stillOut.length < partitions.length ? message` to ${stillOut.length} of them` : ''}`,
+    ],
+    about: { brokers: [broker], topics: unique(partitions, ({ topic }) => topic) },
+  };
+}
 
 /** Whether a reassignment that was requested at this time may have added the replica or removed it. */
 function isPartOfReassignment({ state, before }: OutOfSyncPeriod, requested: PacketPosition): boolean {

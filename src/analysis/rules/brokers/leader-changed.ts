@@ -1,13 +1,16 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
-import { grouped, indexed, maxOf } from '../../../printed/grouped.ts';
+import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
-import { aboutResource, type Rule } from '../../findings/rule.ts';
+import { apiKeysOf } from '../../../schema/api-keys.ts';
+import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
+import { type Partition, topicAt } from '../../entities/topics.ts';
+import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
-import type { PartitionChange, PartitionState } from '../../model/topics.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { PartitionState } from '../../model/topics.ts';
 import { adminOperations } from '../requests/shared/operations.ts';
+import { partitionHistories } from './shared/isr.ts';
 import { outageBehind } from './shared/outages.ts';
 
 export const leaderChanged: Rule = {
@@ -20,47 +23,78 @@ export const leaderChanged: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed'],
   *find(cluster) {
-    const moves = inOrder(
-      [...cluster.topics.histories()].flatMap(({ topic, partition, states }) =>
-        states.slice(1).flatMap((to, index) => {
-          const from = states[index] as PartitionState;
-          return isMove(from, to)
-            ? { topic, partition, from, to, first: to.since, until: nextLeader(states, index + 1) ?? cluster.capture.end }
-            : [];
-        }),
-      ),
-    );
     const planned = indexed(adminOperations(cluster), (each) =>
-      each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
+      each.kind === 'reassigned' || each.kind === 'preferred-election' ? topicAt(cluster, each.topic, each.origin.server) : null,
     );
-    const causeOf = ({ topic, from, to }: PartitionChange) =>
+    const causeOf = ({ partition, from, to }: Move) =>
       outageBehind(cluster, from.leader, to) ??
-      planned.get(topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first ??
+      planned.get(partition.topic)?.findLast(({ origin }) => isAfter(to.since, origin.first))?.origin.first ??
       outageBehind(cluster, to.leader, to);
-    for (const [cause, all] of indexed(moves, causeOf)) {
+    for (const [cause, all] of indexed(detectMoves(cluster), causeOf)) {
       const away = cause !== undefined && 'nodeId' in cause ? cause.nodeId : null;
       for (const group of grouped(all, ({ to }) => [to.leader < 0, to.leader === away, clusterIdOf(cluster, to.server)])) {
-        const brokers = (side: 'from' | 'to') =>
-          say.listed([...new Set(group.map((each) => each[side].leader))].map((nodeId) => say.brokerNode(nodeId)));
-        const isOffline = group[0].to.leader < 0;
-        const sentence = isOffline
-          ? message`${say.partitionsByName(group)} had no leader after ${brokers('from')}`
-          : message`The leader of ${say.partitionsByName(group)} moved from ${brokers('from')} to ${brokers('to')}`;
         yield {
-          message: sentence,
+          ...describe(cluster, group),
           count: group.length,
           ...spanOf(group.map(({ to }) => to.since)),
-          ...aboutResource({ typeName: 'TOPIC', name: group[0].topic }),
-          see: see.lines('Metadata,DescribeTopicPartitions'),
-          harm: isOffline
-            ? { kind: 'blocked', clients: 1, millis: maxOf(group, ({ first, until }) => elapsed(first, until)), effect: sentence }
-            : null,
+          ...aboutResource({ typeName: 'TOPIC', name: group[0].partition.topic.name }),
+          evidence: { view: 'lines', apis: apiKeysOf('Metadata', 'DescribeTopicPartitions') },
           explainedBy: cause === undefined ? group.map(({ to }) => to) : [cause],
         };
       }
     }
   },
 };
+
+/** A partition got another leader, or lost its leader. */
+interface Move {
+  readonly partition: Partition;
+  readonly from: PartitionState;
+  readonly to: PartitionState;
+  readonly first: PacketPosition;
+  /** When it had a leader again. */
+  readonly back: PacketPosition | undefined;
+}
+
+function detectMoves(cluster: Cluster): Move[] {
+  return inOrder(
+    [...partitionHistories(cluster)].flatMap(({ partition, states }) =>
+      states.slice(1).flatMap((to, index) => {
+        const from = states[index] as PartitionState;
+        return isMove(from, to) ? { partition, from, to, first: to.since, back: nextLeader(states, index + 1) } : [];
+      }),
+    ),
+  );
+}
+
+/** For moves that all end with a leader, or all without. */
+function describe(cluster: Cluster, moves: NonEmpty<Move>): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
+  const leadersOf = (side: 'from' | 'to') => unique(moves, (move) => brokerWithId(cluster, move[side].leader, move[side].server));
+  const partitions = unique(moves, ({ partition }) => partition);
+  const topics = unique(partitions, ({ topic }) => topic);
+  const oldLeaders = leadersOf('from');
+  const which = say.partitions(partitions);
+  if (moves[0].to.leader >= 0) {
+    const newLeaders = leadersOf('to');
+    return {
+      title: message`${which} got a new leader`,
+      text: [message`the leadership of ${which} moved from ${say.brokers(oldLeaders)} to ${say.brokers(newLeaders)}`],
+      about: { brokers: [...oldLeaders, ...newLeaders], topics },
+    };
+  }
+  const millis = maxOf(moves, ({ first, back }) => elapsed(first, back ?? cluster.capture.end));
+  const effect = message`${which} went offline and had no leader`;
+  return {
+    title: message`${which} went offline`,
+    text: [
+      message`${which} had no leader`,
+      message`the last ${oldLeaders.length === 1 ? 'leader was' : 'leaders were'} ${say.brokers(oldLeaders)}`,
+      moves.every(({ back }) => back !== undefined) && message`the capture shows a leader again after ${say.duration(millis)}`,
+    ],
+    about: { brokers: oldLeaders, topics },
+    harm: { kind: 'blocked', clients: 1, millis, effect },
+  };
+}
 
 /** Kafka gives each new leader a new epoch. WarpStream names another leader to each client without one. */
 function isMove(from: PartitionState, to: PartitionState): boolean {

@@ -1,18 +1,17 @@
-import { grouped, indexed, maxOf, sumOf } from '../../../printed/grouped.ts';
+import { indexed, maxOf, sumOf, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
+import { type Partition, type Topic, topicAt } from '../../entities/topics.ts';
 import { flowsOf, partitionsOf } from '../../entities/traffic.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byResource } from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { PartitionLog } from '../../model/traffic.ts';
-import { aboutTopic, partitionsIn } from '../consumers/shared/consumers.ts';
+import type { Flow, PartitionLog } from '../../model/traffic.ts';
 
 const MIN_RECORDS = 200;
-/** A hot partition takes so many times the records of the next one. */
+/** A hot partition takes at least this multiple of the records of the next one. */
 const FACTOR = 3;
 /** Records without a key stick to one partition for `batch.size` bytes (KIP-794); this is many times its default. */
 const STICKY_BYTES = 256 * 1024;
@@ -29,49 +28,82 @@ export const partitionHot: Rule = {
     action: 'Look for a dominant key or a fixed partition in the producer. Adding partitions does not spread the records of one key.',
   },
   *find(cluster) {
-    const busy = new Set(partitionsOf(cluster).flatMap((log) => (written(log) >= MIN_RECORDS ? log.topic : [])));
-    const producersOf = indexed(
-      flowsOf(cluster).filter(({ role, records, topic }) => role === 'producer' && records > 0 && busy.has(topic)),
-      ({ topic }) => topic,
-    );
-    const captured = new Set(partitionsOf(cluster).map(({ server }) => cluster.brokers.nodeAt(server)));
-    const candidates = partitionsOf(cluster).filter(({ topic }) => busy.has(topic));
-    for (const logs of grouped(candidates, ({ topic, server }) => [topic, clusterIdOf(cluster, server)])) {
-      const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
-      const { topic, partition, producer } = hot;
-      const flows = producersOf.get(topic) ?? [];
-      if (producer === null || flows.length === 0 || !isHot(hot, others)) continue;
-      const bytes = (written(hot) * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
-      const mayBeSticky = !isWrittenAlongside(hot, others);
-      if (mayBeSticky && bytes <= STICKY_BYTES) continue;
-      const count = cluster.topics.partitionCount(topic, hot.server);
-      const seen = Math.max(
-        logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length,
-        ledBy(cluster, hot, captured),
-      );
-      const span = spanOf(flows.flatMap(({ first, origin }) => [first, origin.last]));
-      if (seen < 2 || !(elapsed(span.first, span.last) >= MIN_SECONDS * 1000)) continue;
-      const total = sumOf(logs, written);
-      const among = seen === count ? message`its ${seen} partitions` : message`the ${seen} partitions in the capture`;
-      // A producer with more records than all other partitions took must have written to this one.
-      const certain = flows.filter(({ records }) => records > total - written(hot)).map(({ origin }) => origin);
-      const [origin = producer] = certain;
-      const from = message`${flows.length === 1 ? 'all' : 'among them those'} from ${say.listed([origin, ...certain].map(say.sender))}`;
-      const share = message`${written(hot)} of the ${say.counted(total, 'record')} written to ${among}, ${from}`;
-      yield {
-        message: mayBeSticky
-          ? message`${partitionsIn(topic, [hot])} took ${share}: it is hot, unless they have no key and stick to it for a large batch.size`
-          : message`${partitionsIn(topic, [hot])} is hot: it took ${share}`,
-        count: written(hot),
-        ...span,
-        ...sentBy(origin.client === producer.client ? producer : origin),
-        ...aboutTopic(topic),
-        see: ['traffic', '--rows', 'partition', ...byResource('TOPIC', topic)],
-        subjects: [topicAt(cluster, topic, hot.server).partition(partition)],
-      };
-    }
+    for (const hot of detectHotPartitions(cluster)) yield describe(hot);
   },
 };
+
+interface HotPartition {
+  readonly partition: Partition;
+  readonly records: number;
+  /** Of the whole topic. */
+  readonly totalRecords: number;
+  /** The partitions whose traffic the capture would show. */
+  readonly seenPartitions: number;
+  readonly flows: readonly Flow[];
+  /** A request that wrote to it. */
+  readonly producer: Origin;
+  readonly mayBeSticky: boolean;
+}
+
+function* detectHotPartitions(cluster: Cluster): Generator<HotPartition> {
+  // By name first, so that no entity is made for each of many idle topics.
+  const busy = new Set(partitionsOf(cluster).flatMap((log) => (written(log) >= MIN_RECORDS ? log.topic : [])));
+  if (busy.size === 0) return;
+  const producersOf = indexed(
+    flowsOf(cluster).filter(({ role, records, topic }) => role === 'producer' && records > 0 && busy.has(topic)),
+    ({ topic, origin }) => topicAt(cluster, topic, origin.server),
+  );
+  const captured = new Set(unique(partitionsOf(cluster), ({ server }) => server).map((server) => brokerAt(cluster, server)));
+  const candidates = partitionsOf(cluster).filter(({ topic }) => busy.has(topic));
+  for (const [topic, logs] of indexed(candidates, (log) => topicAt(cluster, log.topic, log.server))) {
+    const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
+    const { producer } = hot;
+    const flows = producersOf.get(topic) ?? [];
+    if (producer === null || flows.length === 0 || !isHot(hot, others)) continue;
+    const bytes = (written(hot) * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
+    const mayBeSticky = !isWrittenAlongside(hot, others);
+    if (mayBeSticky && bytes <= STICKY_BYTES) continue;
+    const used = logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length;
+    const seenPartitions = Math.max(used, countLedBy(cluster, topic, captured));
+    const { first, last } = spanOfFlows(flows);
+    if (seenPartitions < 2 || !(elapsed(first, last) >= MIN_SECONDS * 1000)) continue;
+    const partition = topic.partition(hot.partition);
+    yield { partition, records: written(hot), totalRecords: sumOf(logs, written), seenPartitions, flows, producer, mayBeSticky };
+  }
+}
+
+function describe({ partition, records, totalRecords, seenPartitions, flows, producer, mayBeSticky }: HotPartition): Finding {
+  const { topic } = partition;
+  // A producer with more records than all other partitions took must have written to this one.
+  const certain = flows.filter((flow) => flow.records > totalRecords - records).map(({ origin }) => origin);
+  const [origin = producer] = certain;
+  const clients = [origin, ...certain].map(({ client }) => client);
+  const among =
+    seenPartitions === topic.partitionCount
+      ? message`the topic's ${seenPartitions} partitions`
+      : message`the ${seenPartitions} partitions in the capture`;
+  const name = say.partitions([partition]);
+  return {
+    title: message`${name} received ${Math.floor((100 * records) / totalRecords)} % of the records`,
+    text: [
+      message`${name} took ${say.number(records)} of the ${say.counted(totalRecords, 'record')} written to ${among}`,
+      flows.length === 1 ? message`all came from ${say.clients(clients)}` : message`its producers include ${say.clients(clients)}`,
+      message`the partition is hot, probably because of a dominant key or a fixed partition in the producer`,
+      mayBeSticky && message`the sticky partitioner can also cause this, if the records have no key and batch.size is large`,
+    ],
+    about: { topics: [topic], clients },
+    count: records,
+    ...spanOfFlows(flows),
+    ...sentBy(origin.client === producer.client ? producer : origin),
+    ...aboutResource({ typeName: 'TOPIC', name: topic.name }),
+    evidence: { view: 'traffic', rows: 'partition', resource: topic },
+    subjects: [partition],
+  };
+}
+
+function spanOfFlows(flows: readonly Flow[]) {
+  return spanOf(flows.flatMap(({ first, origin }) => [first, origin.last]));
+}
 
 function written({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
   return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
@@ -98,11 +130,11 @@ function isWrittenAlongside(hot: PartitionLog, others: readonly PartitionLog[]):
 }
 
 /** How many partitions of a topic these brokers lead. */
-function ledBy({ topics }: Cluster, { topic, server }: PartitionLog, nodes: ReadonlySet<number | null>): number {
+function countLedBy(cluster: Cluster, topic: Topic, brokers: ReadonlySet<Broker>): number {
   let count = 0;
   for (let partition = 0; ; partition++) {
-    const state = topics.partition(topic, partition, server);
+    const state = topic.stateOf(partition);
     if (state === undefined) return count;
-    if (nodes.has(state.leader)) count++;
+    if (brokers.has(brokerWithId(cluster, state.leader, state.server))) count++;
   }
 }

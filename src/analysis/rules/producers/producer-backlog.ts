@@ -1,8 +1,8 @@
-import { grouped } from '../../../printed/grouped.ts';
+import { grouped, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { PRODUCE } from '../../../schema/api-keys.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { byClient, lines } from '../../findings/see.ts';
 import { riseOf } from '../../findings/trend.ts';
 import type { Sender } from '../../model/producers.ts';
 import { instantAt } from '../../model/series.ts';
@@ -32,22 +32,25 @@ export const producerBacklog: Rule = {
       .sort((one, other) => other.growth - one.growth);
     for (const same of grouped(backlogs, ({ origin }) => origin.client.id)) {
       const [{ origin, growth, from, onset, peak, end, latest }] = same;
-      const effect = message`${say.sender(origin)} built up a backlog`;
+      const clients = unique(same, (each) => each.origin.client);
+      const effect = message`${say.clients(clients)} built up a backlog`;
       yield {
-        message: say.joined(
-          '; ',
-          message`${effect}: the time from a record's timestamp to its acknowledgement grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
-          end && message`it cleared ${say.duration((end.time - peak.time) * 1000)} later`,
-        ),
+        title: message`records of ${say.client(origin.client)} waited up to ${say.duration(growth)} longer than before`,
+        text: [
+          effect,
+          message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
+          end && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} later`,
+        ],
+        about: { clients },
         count: same.length,
         first: instantAt(from.time),
         beganBy: instantAt(onset.time),
         last: instantAt((end ?? latest).time),
         ...sentBy(origin),
         proof: origin.first,
-        see: lines('Produce', byClient(origin.client.id), ['--since', new Date(onset.time * 1000).toISOString()]),
+        evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
         harm: end ? null : { kind: 'blocked', clients: same.length, millis: growth, effect },
-        subjects: same.map((each) => each.origin.client),
+        subjects: clients,
       };
     }
   },

@@ -1,22 +1,22 @@
-import { grouped, indexed, maxOf } from '../../../printed/grouped.ts';
+import { grouped, indexed, maxOf, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { PRODUCE } from '../../../schema/api-keys.ts';
 import { errorFacts } from '../../../schema/error-table.ts';
+import { topicAt } from '../../entities/topics.ts';
 import { flowsOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import { countClients } from '../../findings/harm.ts';
+import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Flow } from '../../model/traffic.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../timings.ts';
 import { reportableErrors } from '../requests/shared/triage.ts';
 
-/** A producer that wrote for less has no rhythm: it may be a job that is done. */
+/** A producer that wrote for a shorter time may be a job that has finished. */
 const MIN_STEADY_MILLIS = 10_000;
-/** Its silence is so many times its longest pause. */
+/** A producer has stopped once its silence lasts this multiple of its longest pause. */
 const FACTOR = 5;
 
 export const producerStopped: Rule = {
@@ -29,22 +29,27 @@ export const producerStopped: Rule = {
   },
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
   *find(cluster) {
-    for (const group of grouped([...silencesAfterErrors(cluster)], ({ failure }) => [failure.origin.client.id, failure.code])) {
-      const [{ failure, flow, millis, pause }] = group;
-      const origins = group.map((each) => each.failure.latest);
-      const names = say.listed(group.map((each) => say.resource('TOPIC', each.flow.topic)));
-      const effect = message`${say.listed(origins.map(say.sender))} did not resume writing to ${names}`;
-      const silence = message`no Produce in the last ${say.duration(millis)}, where it had paused for about ${say.duration(pause)} at most`;
+    for (const group of grouped(silencesAfterErrors(cluster), ({ failure }) => [failure.origin.client.id, failure.code])) {
+      const [{ failure, topic, millis, pause }] = group;
+      const clients = unique(group, (each) => each.failure.latest.client);
+      const topics = unique(group, (each) => each.topic);
+      const effect = message`${say.clients(clients)} did not resume writing to ${say.topics(topics)}`;
       yield {
-        message: message`${effect} after ${say.error(failure.code)}: ${silence}`,
+        title: message`${say.client(failure.latest.client)} stopped producing after ${say.error(failure.code)}`,
+        text: [
+          message`${effect} after ${say.error(failure.code)}`,
+          message`it sent no Produce request there in the last ${say.duration(millis)} of the capture`,
+          message`before the error, its longest pause was about ${say.duration(pause)}`,
+        ],
+        about: { topics, clients, errors: [failure.code] },
         count: group.length,
         first: failure.last,
         last: cluster.capture.end,
         ...sentBy(failure.latest),
-        ...aboutResource({ typeName: 'TOPIC', name: flow.topic }),
-        see: see.request(failure.latest),
-        harm: { kind: 'blocked', clients: countClients(origins), millis, effect },
-        subjects: origins.map(({ client }) => client),
+        ...aboutResource({ typeName: 'TOPIC', name: topic.name }),
+        evidence: requestsLike(failure.latest),
+        harm: { kind: 'blocked', clients: clients.length, millis, effect },
+        subjects: clients,
       };
     }
   },
@@ -61,19 +66,19 @@ function* silencesAfterErrors(cluster: Cluster) {
   const byRequest = indexed(flows, ({ origin }) => origin);
   // A restarted producer may have another client id.
   const newest = new Map<string, Flow>();
-  for (const flow of flows) newest.set(`${flow.origin.client.host} ${flow.topic}`, flow);
+  for (const flow of flows) newest.set(`${flow.origin.client.host} ${topicAt(cluster, flow.topic, flow.origin.server)}`, flow);
   for (const failure of failures) {
     const { latest, last, resource } = failure;
-    const topic = cluster.topics.name(resource?.name ?? '');
-    const flow = byRequest.get(latest)?.find((each) => each.topic === topic);
+    const topic = topicAt(cluster, resource?.name ?? '', latest.server);
+    const flow = byRequest.get(latest)?.find((each) => each.topic === topic.name);
     if (flow === undefined || isAfter((newest.get(`${latest.client.host} ${topic}`) ?? flow).first, last)) continue;
     const [millis, pause] = [elapsed(last, cluster.capture.end), longestPause(flow)];
     const isSilent = pause !== null && millis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pause);
-    if (isSilent && wouldShow(cluster, { server: latest.server }, last, null)) yield { failure, flow, millis, pause };
+    if (isSilent && wouldShow(cluster, { server: latest.server }, last, null)) yield { failure, topic, millis, pause };
   }
 }
 
-/** In milliseconds; null for a producer without a rhythm. */
+/** In milliseconds; null for a producer that did not write steadily. */
 function longestPause({ volume }: Flow): number | null {
   const times = volume.buckets().map(({ time }) => time * 1000);
   const pauses = times.slice(1).map((time, index) => time - (times[index] as number));

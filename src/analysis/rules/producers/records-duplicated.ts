@@ -1,8 +1,9 @@
-import { grouped, sumOf } from '../../../printed/grouped.ts';
+import { grouped, sumOf, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 
@@ -18,27 +19,38 @@ export const recordsDuplicated: Rule = {
       'max.in.flight.requests.per.connection above 5. With acks=all, writes fail while the ISR is smaller than min.insync.replicas.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
-  *find({ producers, topics }) {
-    const all = [...producers.duplicates.repeats.values()];
-    for (const group of grouped(all, ({ retry, isProven }) => [retry.origin.client.id, isProven])) {
+  *find(cluster) {
+    for (const group of grouped(cluster.producers.duplicates.repeats.values(), ({ retry, isProven }) => [
+      retry.origin.client.id,
+      isProven,
+    ])) {
       const [{ original, retry, isProven }] = group;
-      const { origin } = original;
+      const { origin, errorCode } = original;
+      const topicOf = ({ topic, origin }: typeof retry) => topicAt(cluster, topic, origin.server);
+      const topics = unique(group, (each) => topicOf(each.retry));
+      const clients = unique(group, (each) => each.retry.origin.client);
       const records = sumOf(group, (each) => each.records);
       const batches = sumOf(group, (each) => each.batches);
-      const names = say.listed(group.map((each) => say.resource('TOPIC', topics.name(each.retry.topic))));
-      const wrote = isProven ? 'wrote' : 'may have written';
-      const effect = message`${say.sender(origin)} ${wrote} ${say.counted(records, 'record')} twice to ${names}`;
-      const after = original.errorCode ? say.error(original.errorCode) : say.duration(elapsed(origin.first, retry.origin.first));
-      const outcome = isProven
-        ? message`partition ${retry.partition} has ${batches > 1 ? 'the first' : 'it'} at offsets ${original.baseOffset} and ${retry.baseOffset}`
-        : message`only the retry was seen to be acknowledged`;
+      const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.counted(records, 'record')} twice to ${say.topics(topics)}`;
+      const after = errorCode ? say.error(errorCode) : say.duration(elapsed(origin.first, retry.origin.first));
+      const partition =
+        topics.length > 1 ? say.partitions([topicOf(retry).partition(retry.partition)]) : message`partition ${retry.partition}`;
+      const where = topics.length > 1 ? say.counted(topics.length, 'topic') : say.topics(topics);
       yield {
-        message: message`${effect}: it is not idempotent, and sent ${say.counted(batches, 'batch')} again after ${after}; ${outcome}`,
+        title: message`${where} ${isProven ? 'received' : 'may have received'} ${say.counted(records, 'duplicate record')}`,
+        text: [
+          effect,
+          message`the producer is not idempotent, and sent ${say.counted(batches, 'batch')} again after ${after}`,
+          isProven
+            ? message`${partition} has the ${batches > 1 ? 'first such ' : ''}batch at offsets ${original.baseOffset} and ${retry.baseOffset}`
+            : message`the capture shows an acknowledgment only for the retry`,
+        ],
+        about: { topics, clients, errors: errorCode ? [errorCode] : [] },
         count: records,
         ...spanOf(group.flatMap((each) => [each.original.origin, each.latest])),
         ...sentBy(origin),
-        ...aboutResource({ typeName: 'TOPIC', name: topics.name(retry.topic) }),
-        see: see.request(origin),
+        ...aboutResource({ typeName: 'TOPIC', name: topicOf(retry).name }),
+        evidence: requestsLike(origin),
         harm: isProven ? { kind: 'data-at-risk', count: records, effect } : null,
         subjects: [origin.client, origin.server],
       };

@@ -1,8 +1,9 @@
-import { grouped, sumOf } from '../../../printed/grouped.ts';
+import { grouped, sumOf, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
 import { isSkewed, type SkewedRecords, skewOf } from '../../model/producers.ts';
 
@@ -22,29 +23,35 @@ export const timestampsSkewed: Rule = {
     routineWhen: "Old events are replayed or mirrored, the topic uses LogAppendTime, or the capturing host's clock is wrong.",
     action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
-  *find({ producers, topics }) {
-    for (const group of grouped([...producers.skewed.values()], (each) => [each.origin.client.id, unitOf(each), isAhead(each)])) {
+  *find(cluster) {
+    for (const group of grouped(cluster.producers.skewed.values(), (each) => [each.origin.client.id, unitOf(each), isAhead(each)])) {
       const [first] = group;
       const { origin, timestamp } = first;
       const unit = unitOf(first);
       const records = sumOf(group, (each) => each.records);
-      const names = say.listed(group.map(({ topic }) => say.resource('TOPIC', topics.name(topic))));
-      const skew = unit
-        ? message`in ${unit} instead of milliseconds, most likely (${timestamp} is ${isAhead(first) ? 'far in the future' : 'in 1970'})`
-        : message`${say.duration(Math.abs(skewOf(origin, timestamp)))} ${isAhead(first) ? 'after' : 'before'} the capture's clock`;
+      const topics = unique(group, (each) => topicAt(cluster, each.topic, each.origin.server));
+      const clients = unique(group, (each) => each.origin.client);
+      const wrote = message`${say.clients(clients)} wrote ${say.counted(records, 'record')} to ${say.topics(topics)}`;
+      const skew = say.duration(Math.abs(skewOf(origin, timestamp)));
+      const wrongDate = isAhead(first) ? 'far in the future' : 'in 1970';
       // Streams deletes old events from its repartition topics on purpose.
       const isLost = unit === 'seconds' && group.some(({ isDeleted }) => isDeleted);
       yield {
-        message: say.joined(
-          '; ',
-          message`${say.sender(origin)} wrote ${say.counted(records, 'record')} to ${names} with timestamps ${skew}`,
-          isLost && message`the log start offset has passed some already, as retention counts from the timestamp`,
-        ),
+        title: message`${say.client(origin.client)} wrote timestamps ${unit ? wrongDate : message`${skew} in the ${isAhead(first) ? 'future' : 'past'}`}`,
+        text: [
+          unit
+            ? message`${wrote} with timestamps such as ${timestamp}, which is ${wrongDate}`
+            : message`${wrote} with timestamps ${skew} ${isAhead(first) ? 'after' : 'before'} the capture's clock`,
+          unit && message`the timestamps are probably in ${unit} instead of milliseconds`,
+          isLost && message`retention counts from the timestamp, and has already deleted some of these records`,
+          isLost && message`the log start offset has passed them`,
+        ],
+        about: { topics, clients },
         count: records,
         ...spanOf(group.flatMap((each) => [each.origin, each.latest])),
         ...sentBy(origin),
-        ...aboutResource({ typeName: 'TOPIC', name: topics.name(first.topic) }),
-        see: see.request(origin),
+        ...aboutResource({ typeName: 'TOPIC', name: topicAt(cluster, first.topic, origin.server).name }),
+        evidence: requestsLike(origin),
         harm: isLost ? { kind: 'records-lost', count: records } : null,
       };
     }

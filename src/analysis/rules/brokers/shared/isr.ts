@@ -1,5 +1,7 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
 import type { Instant } from '../../../../printed/time.ts';
+import { brokerAt, mayBeOneCluster } from '../../../entities/brokers.ts';
+import { type Partition, topicAt } from '../../../entities/topics.ts';
 import { type Interval, Intervals, interval } from '../../../findings/intervals.ts';
 import { elapsed } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
@@ -10,8 +12,7 @@ import { PROPAGATION_MILLIS } from '../../../timings.ts';
 /** A time in which a replica was not in the ISR. */
 export interface OutOfSyncPeriod {
   readonly nodeId: number;
-  readonly topic: string;
-  readonly partition: number;
+  readonly partition: Partition;
   /** The first state without the replica in the ISR. */
   readonly state: PartitionState;
   /** The state before that; null if the replica was missing from the first one that was captured. */
@@ -19,10 +20,16 @@ export interface OutOfSyncPeriod {
   back: PacketPosition | null;
 }
 
-export const outOfSyncPeriods = derived(({ topics }): OutOfSyncPeriod[] =>
-  Array.from(topics.histories(), ({ topic, partition, states }) => {
+/** The states, in order of time, of the partitions that changed or are under-replicated. */
+export function* partitionHistories(cluster: Cluster) {
+  for (const { topic, partition, states } of cluster.topics.histories())
+    yield { partition: topicAt(cluster, topic, states[0].server).partition(partition), states };
+}
+
+export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
+  Array.from(partitionHistories(cluster), ({ partition, states }) => {
     const nodeIds = new Set(states.flatMap(({ replicas, isr }) => [...replicas, ...isr]));
-    return [...nodeIds].flatMap((nodeId) => periodsOf(nodeId, states).map((period) => ({ nodeId, topic, partition, ...period })));
+    return [...nodeIds].flatMap((nodeId) => periodsOf(nodeId, states).map((period) => ({ nodeId, partition, ...period })));
   }).flat(),
 );
 
@@ -62,12 +69,12 @@ const byBeginning = derived((cluster) => new Intervals(outOfSyncPeriods(cluster)
 export function outOfSyncPeriodsWithin(cluster: Cluster, server: Server, span: Interval): OutOfSyncPeriod[] {
   return byBeginning(cluster)
     .overlapping(span)
-    .filter(({ state }) => cluster.brokers.mayBeOneCluster(server, state.server));
+    .filter(({ state }) => mayBeOneCluster(cluster, server, state.server));
 }
 
 /** The states with which the broker at an address left ISRs between two times, or soon after. */
 export function isrExits(cluster: Cluster, server: Server, first: Instant, last: Instant | null): PartitionState[] {
-  const own = cluster.brokers.nodeAt(server);
+  const own = brokerAt(cluster, server).nodeId;
   const all = own === null ? [] : outOfSyncPeriodsWithin(cluster, server, interval(first, last, 0, PROPAGATION_MILLIS));
   return all.flatMap(({ nodeId, before, state }) => (before !== null && nodeId === own ? state : []));
 }

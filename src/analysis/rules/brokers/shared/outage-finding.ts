@@ -1,6 +1,6 @@
 import { unique } from '../../../../printed/grouped.ts';
+import { message } from '../../../../printed/message.ts';
 import { PRODUCE } from '../../../../schema/api-keys.ts';
-import { brokerWithId } from '../../../entities/brokers.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import { lagsOf } from '../../../entities/traffic.ts';
 import { capturedUntil } from '../../../findings/coverage.ts';
@@ -10,34 +10,38 @@ import * as say from '../../../findings/say.ts';
 import { elapsed } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
-import { ISR_MILLIS, mayHost, type Outage, waitsByCause } from './outages.ts';
-import { describeWaits } from './waits.ts';
+import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from './outages.ts';
+import { describeWaits } from './wait-finding.ts';
 
 const consumedTopics = derived((cluster) => unique(lagsOf(cluster), ({ topic }) => topic));
 
-/** What the findings about outages have in common. */
+/** The phrases for an outage, its cost, and the fields that all findings about outages have. */
 export function describeOutage(cluster: Cluster, outage: Outage) {
-  const { nodeId, first, back } = outage;
-  const server = outage.servers[0] ?? (nodeId === null ? undefined : brokerWithId(cluster, nodeId, outage.seenAt).servers[0]);
-  const all = waitsByCause(cluster).get(outage) ?? [];
-  const ofRecords = all.filter(({ origin }) => origin.apiKey === PRODUCE);
-  const [wait, ...others] = (ofRecords.length > 0 ? ofRecords : all).filter(({ millis }) => millis >= SILENCE_MILLIS);
+  const { first, back } = outage;
+  const broker = brokerOf(cluster, outage);
+  const server = outage.servers[0] ?? broker.servers[0];
+  const waits = waitsByCause(cluster).get(outage) ?? [];
+  const ofRecords = waits.filter(({ origin }) => origin.apiKey === PRODUCE);
+  const [wait, ...others] = (ofRecords.length > 0 ? ofRecords : waits).filter(({ millis }) => millis >= SILENCE_MILLIS);
+  const delay = wait && describeWaits(cluster, [wait, ...others]).fields.harm;
   const cutOff = outage.stops.flatMap((stop) => stop.cutOff);
-  const until = back ?? { ...first, seconds: first.seconds + ISR_MILLIS / 1000 };
-  const consumed = outage.kind === 'shutdown' ? [] : consumedTopics(cluster);
-  const topics = consumed.filter((topic) => mayHost(cluster, outage, topic)).map((topic) => topicAt(cluster, topic, outage.seenAt));
+  const waitingClients = unique(waits, ({ origin }) => origin.client);
+  const topics = outage.kind === 'shutdown' ? [] : consumedTopics(cluster).filter((topic) => mayHost(cluster, outage, topic));
   return {
-    broker: say.brokerNode(nodeId, server),
-    clients: countClients([...all.map(({ origin }) => origin), ...cutOff]),
+    broker: say.broker(broker),
+    /** With its address. */
+    listener: server && broker.nodeId !== null ? message`${say.broker(broker)} (${say.server(server)})` : say.broker(broker),
+    clientCount: countClients([...waits.map(({ origin }) => origin), ...cutOff]),
     millis: elapsed(first, back ?? capturedUntil(cluster, outage.seenAt)),
-    delay: wait && describeWaits([wait, ...others]).members.harm,
-    members: {
+    delay,
+    fields: {
       first,
       last: back ?? first,
-      until,
-      proof: outage.kind === 'shutdown' ? null : (latestRequest(cutOff) ?? (wait ?? all[0])?.origin.first ?? null),
+      until: back ?? { ...first, seconds: first.seconds + ISR_MILLIS / 1000 },
+      proof: outage.kind === 'shutdown' ? null : (latestRequest(cutOff) ?? (wait ?? waits[0])?.origin.first ?? null),
       ...(server && { server }),
-      subjects: [outage, ...outage.servers, ...topics, ...all.map(({ origin }) => origin.client)],
+      about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: delay ? waitingClients : [] },
+      subjects: [outage, ...outage.servers, ...topics.map((topic) => topicAt(cluster, topic, outage.seenAt)), ...waitingClients],
     },
   };
 }

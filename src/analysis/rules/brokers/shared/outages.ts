@@ -1,8 +1,9 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
 import { indexed, lastWhere } from '../../../../printed/grouped.ts';
 import type { Instant } from '../../../../printed/time.ts';
-import { brokerWithId } from '../../../entities/brokers.ts';
+import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../../entities/brokers.ts';
 import { connectionOf } from '../../../entities/connections.ts';
+import { topicAt } from '../../../entities/topics.ts';
 import { lacksPackets, wouldShow, wouldShowResponse } from '../../../findings/coverage.ts';
 import { Intervals, interval } from '../../../findings/intervals.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
@@ -15,8 +16,30 @@ import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../../timings.ts';
 import { stalls } from '../../network/shared/paths.ts';
 import { coveredWaits, freezes } from './freezes.ts';
 import { outOfSyncPeriodsWithin } from './isr.ts';
-import { SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
+import { isNotAccepted, SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
 import { type Wait, waits } from './waits.ts';
+
+// When a broker was down. Each row has a test in test/analysis/findings/outages.test.ts.
+//
+// | sign                                                                      | verdict              | where            |
+// | ------------------------------------------------------------------------- | -------------------- | ---------------- |
+// | A listener closes all its connections, and                                |                      | stops.ts         |
+// |   - new ones are refused or get no reply                                  | stopped              |                  |
+// |   - a proxy closes new ones for its TLS server name without a reply       | stopped              |                  |
+// |   - this cuts off Produce or Fetch, and it is not back within 3 s         | stopped              |                  |
+// |   - it has just sent its clients to other leaders                         | shutdown             |                  |
+// |   - none of these: the connections may have been idle                     | unproven             |                  |
+// | A listener sends no response for 4 s, while                               |                      | freezes.ts       |
+// |   - several connections wait, one for something that needs no follower    | unresponsive         |                  |
+// |   - only one connection waits, or only requests that need the whole ISR   | unproven             |                  |
+// |   - its Kafka can't be read (silent-servers.ts judges those by TCP alone) | unproven             | signs            |
+// | A broker asks the controller for a controlled shutdown                    | shutdown             | addShutdowns     |
+// | A follower stops fetching, its leader holds back acks=all for 4 s, and    |                      | silentFollowers  |
+// |   - the follower closed its connection                                    | stopped              |                  |
+// |   - the connection stays open                                             | unresponsive         |                  |
+// |   - the follower is itself waiting for the leader                         | none                 |                  |
+//
+// Signs of one broker that coincide are one outage. An unproven sign is no outage by itself, but can join that of another listener.
 
 /** A follower that stops fetching is out of the ISR within one and a half `replica.lag.time.max.ms`. */
 export const ISR_MILLIS = 45_000;
@@ -64,7 +87,7 @@ function byTime(all: readonly Outage[]): Intervals<Outage> {
 }
 
 function signs(cluster: Cluster): Sign[] {
-  const at = (server: Server) => ({ nodeId: cluster.brokers.nodeAt(server), servers: [server], seenAt: server });
+  const at = (server: Server) => ({ nodeId: brokerAt(cluster, server).nodeId, servers: [server], seenAt: server });
   const stopped = stops(cluster).map((stop): Sign => {
     const { server, handover, back, isProven } = stop;
     const kind = handover ? 'shutdown' : 'stopped';
@@ -82,17 +105,18 @@ function signs(cluster: Cluster): Sign[] {
   return [...stopped, ...frozen, ...unread];
 }
 
-/** Joins the listeners of one node, or of one host where the node of one isn't known, that failed together. */
-function merged({ brokers }: Cluster, all: readonly Sign[]): Outage[] {
+/** Joins the listeners of one broker that failed together. */
+function merged(cluster: Cluster, all: readonly Sign[]): Outage[] {
   const startOf = ({ stops, first }: Outage) => stops[0]?.at ?? first;
-  const proven = all.filter(({ isProven }) => isProven).sort((one, other) => Number(one.nodeId === null) - Number(other.nodeId === null));
+  // The best identified listener comes first, and names the outage.
+  const vagueness = ({ nodeId, seenAt }: Sign) => Number(nodeId === null) + Number(seenAt.isShared && seenAt.name === null);
+  const proven = all.filter(({ isProven }) => isProven).sort((one, other) => vagueness(one) - vagueness(other));
   const index = new Intervals(proven, (sign) => interval(startOf(sign), sign.kind === 'unresponsive' ? sign.back : startOf(sign)));
   const kept = new Set<Outage>();
   for (const sign of [...proven, ...all.filter(({ isProven }) => !isProven)]) {
-    const { seenAt, nodeId, kind, isProven } = sign;
+    const { seenAt, kind, isProven } = sign;
     const isSame = (other: Outage) => {
-      const isOneBroker = nodeId === null ? other.seenAt.host === seenAt.host : other.nodeId === nodeId;
-      if (!kept.has(other) || !isOneBroker || !brokers.mayBeOneCluster(other.seenAt, seenAt)) return false;
+      if (!kept.has(other) || !isOneBroker(sign, other) || !mayBeOneCluster(cluster, other.seenAt, seenAt)) return false;
       // A connection whose FIN the capture lacks seems to wait for the stopped broker.
       if (kind === 'unresponsive' && other.kind !== kind) return elapsed(sign.first, startOf(other)) < SILENCE_MILLIS;
       return (kind === 'unresponsive') === (other.kind === 'unresponsive') && !other.servers.includes(seenAt);
@@ -103,6 +127,15 @@ function merged({ brokers }: Cluster, all: readonly Sign[]): Outage[] {
     else if (isProven) kept.add(sign);
   }
   return [...kept];
+}
+
+/** Without a node id, the listeners of one host are taken for one broker, unless the host routes to brokers by their TLS server names. */
+function isOneBroker({ nodeId, seenAt, stops }: Sign, outage: Outage): boolean {
+  if (nodeId !== null) return nodeId === outage.nodeId;
+  if (seenAt.host !== outage.seenAt.host) return false;
+  const isOtherName = seenAt.isShared && seenAt.name !== null && seenAt.name !== outage.seenAt.name;
+  // Where brokers are identified by their names, any other name is for bootstrapping. If nothing accepts connections, one process ended.
+  return !isOtherName || outage.nodeId !== null || stops.some(({ failed }) => failed.some(isNotAccepted));
 }
 
 function join(outage: Outage, { kind, seenAt, stops, first, lastResponse }: Sign): void {
@@ -122,7 +155,7 @@ const followerSilences = derived(
 function silencesWith(cluster: Cluster, { first, stops, seenAt }: Outage) {
   return followerSilences(cluster)
     .overlapping(interval(first, stops[0]?.at ?? first, EARLY_MILLIS, EARLY_MILLIS))
-    .filter(({ lastFetch }) => cluster.brokers.mayBeOneCluster(seenAt, lastFetch.server));
+    .filter(({ lastFetch }) => mayBeOneCluster(cluster, seenAt, lastFetch.server));
 }
 
 /**
@@ -141,15 +174,15 @@ function missingNode(cluster: Cluster, outage: Outage, all: Intervals<Outage>): 
   return (brokerWithId(cluster, nodeId, seenAt).servers[0] ?? seenAt).host === seenAt.host ? nodeId : null;
 }
 
-/** A broker repeats its wish to shut down until the controller has moved its leaderships (KIP-631). */
-function addShutdowns(all: Outage[], { servers, brokers }: Cluster): void {
+/** A broker repeats its request to shut down until the controller has moved its leaderships (KIP-631). */
+function addShutdowns(all: Outage[], cluster: Cluster): void {
   const closings = all.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
   const byClosing = new Intervals(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
   const open = new Map<number, Outage>();
   // A request without a response is reported late.
-  const announcements = servers.announcements.all().sort((one, other) => compareTimes(one.at, other.at));
+  const announcements = cluster.servers.announcements.all().sort((one, other) => compareTimes(one.at, other.at));
   for (const { kind, nodeId, server, at } of announcements) {
-    const isOwn = (outage: Outage) => (outage.nodeId ?? nodeId) === nodeId && brokers.mayBeOneCluster(outage.seenAt, server);
+    const isOwn = (outage: Outage) => (outage.nodeId ?? nodeId) === nodeId && mayBeOneCluster(cluster, outage.seenAt, server);
     let going = [open.get(nodeId)].find((outage) => outage && isOwn(outage));
     if (kind === 'start') {
       if (going?.servers.length === 0) going.back = at;
@@ -177,7 +210,7 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
   );
   const byEndpoint = indexed(waits(cluster), ({ origin }) => origin.endpoint);
   for (const { nodeId, lastFetch, to } of cluster.servers.followerSilences()) {
-    const isOwn = (each: Outage) => each.nodeId === nodeId && cluster.brokers.mayBeOneCluster(each.seenAt, lastFetch.server);
+    const isOwn = (each: Outage) => each.nodeId === nodeId && mayBeOneCluster(cluster, each.seenAt, lastFetch.server);
     if (known.findLast(interval(lastFetch.last, lastFetch.last), isOwn)) continue;
     if (!wouldShow(cluster, { server: lastFetch.server }, lastFetch.last, to)) continue;
     const connection = connectionOf(cluster, lastFetch);
@@ -201,10 +234,16 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
   }
 }
 
+export function brokerOf(cluster: Cluster, { nodeId, seenAt }: Outage): Broker {
+  return nodeId === null ? brokerAt(cluster, seenAt) : brokerWithId(cluster, nodeId, seenAt);
+}
+
 /** Whether something at a server of the same cluster happened during an outage, or so soon after it. */
-export function isDuring({ brokers }: Cluster, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
+export function isDuring(cluster: Cluster, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
   return (
-    elapsed(outage.first, at) > -EARLY_MILLIS && !(elapsed(outage.back, at) > graceMillis) && brokers.mayBeOneCluster(outage.seenAt, server)
+    elapsed(outage.first, at) > -EARLY_MILLIS &&
+    !(elapsed(outage.back, at) > graceMillis) &&
+    mayBeOneCluster(cluster, outage.seenAt, server)
   );
 }
 
@@ -246,8 +285,8 @@ function delays(cluster: Cluster, outage: Outage, { origin: { server, first }, n
 }
 
 /** False only if the broker is known to hold no replica of the topic. */
-export function mayHost({ topics }: Cluster, { nodeId, seenAt }: Outage, topic: string): boolean {
-  const replicas = topics.replicasOf(topic, seenAt);
+export function mayHost(cluster: Cluster, { nodeId, seenAt }: Outage, topic: string): boolean {
+  const { replicas } = topicAt(cluster, topic, seenAt);
   return nodeId === null || replicas.length === 0 || replicas.includes(nodeId);
 }
 

@@ -1,11 +1,12 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed, lastWhere, type NonEmpty } from '../../../../printed/grouped.ts';
+import { indexed, lastWhere } from '../../../../printed/grouped.ts';
 import { recordApis } from '../../../../schema/api-keys.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
 import type { Connection } from '../../../entities/connections.ts';
 import { connectionOf, isForKafka, isIgnored, tcpConnections } from '../../../entities/connections.ts';
 import { lacksPackets, wouldShow } from '../../../findings/coverage.ts';
 import { interval } from '../../../findings/intervals.ts';
-import { compareTimes, elapsed, isAfter } from '../../../instants.ts';
+import { compareTimes, elapsed, inOrder, isAfter } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { isClosed } from '../../../model/connections.ts';
@@ -18,6 +19,8 @@ import { outOfSyncPeriodsWithin } from './isr.ts';
 const STOP_MILLIS = 2000;
 /** Fewer connections may have been closed for reasons of their own. */
 const MIN_CONNECTIONS = 3;
+/** A proxy that drops fewer new connections may be enforcing a connection limit. */
+const MIN_DROPPED_ATTEMPTS = 2;
 /** No broker starts faster. */
 const RESTART_MILLIS = 3000;
 /** From the handover of the leaderships to the closing of the listeners. */
@@ -51,11 +54,18 @@ export interface Stop extends Closure {
 }
 
 /** Every stop of every listener. A server that dislikes a client, or closes idle connections, goes on serving others. */
-export const stops = derived((cluster): Stop[] =>
-  [...indexed(tcpConnections(cluster), ({ server }) => server)].flatMap(([server, all]) =>
-    isForKafka(cluster, server) ? Array.from(closuresOf(cluster, all), (closure) => stopOf(cluster, server, closure)) : [],
-  ),
-);
+export const stops = derived((cluster): Stop[] => {
+  // A connection that is not accepted has no TLS server name, so it counts for every name of its address.
+  const notAccepted = indexed(
+    tcpConnections(cluster).filter((each) => each.server.isShared && isNotAccepted(each)),
+    ({ server }) => server.address,
+  );
+  return [...indexed(tcpConnections(cluster), ({ server }) => server)].flatMap(([server, own]) => {
+    if (!isForKafka(cluster, server)) return [];
+    const all = server.isShared && server.name !== null ? inOrder([...own, ...(notAccepted.get(server.address) ?? [])]) : own;
+    return Array.from(closuresOf(cluster, server, all), (closure) => stopOf(cluster, server, closure));
+  });
+});
 
 /** Whether the server fell silent while a connection was open, in a capture that may lack the proof of a stop. */
 export function mayBeOfStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
@@ -89,7 +99,7 @@ function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
   const transfers = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));
   const lastProduce = silenceAt(cluster, server, at)?.lastProduce ?? null;
   const redirect = lastWhere(redirects.get(server) ?? [], (each) => !isAfter(each.at, at))?.at ?? null;
-  // One redirect stands for those of the next seconds. A Produce after these went to a leader.
+  // The model records one NOT_LEADER response every 4 s. A Produce response later than that means that the broker led again.
   const ledAgain = elapsed(redirect, lastProduce) >= SILENCE_MILLIS;
   const hasRedirected = elapsed(redirect, at) < SHUTDOWN_MILLIS && !ledAgain;
   const isServing = transfers.length > 0 || (!hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS);
@@ -109,12 +119,12 @@ function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
 function hasLeftIsr(cluster: Cluster, server: Server, at: PacketPosition, lastProduce: PacketPosition | null): boolean {
   return outOfSyncPeriodsWithin(cluster, server, interval(at, at, SHUTDOWN_MILLIS)).some(({ nodeId, state, back }) => {
     const wasActiveAgain = elapsed(back, at) > 0 || elapsed(state.since, lastProduce) > EARLY_MILLIS;
-    return nodeId === cluster.brokers.nodeAt(server) && !wasActiveAgain;
+    return nodeId === brokerAt(cluster, server).nodeId && !wasActiveAgain;
   });
 }
 
 /** The moments at which a server closed connections, and none that was open lived on. `all` are in the order in which they began. */
-function* closuresOf(cluster: Cluster, all: NonEmpty<Connection>): Generator<Closure> {
+function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[]): Generator<Closure> {
   const endOf = ({ ended, last }: Connection) => ended ?? last;
   const closings = all
     .filter((each) => each.endedBy === 'server' && isServed(each))
@@ -136,17 +146,26 @@ function* closuresOf(cluster: Cluster, all: NonEmpty<Connection>): Generator<Clo
     }
     const closedAll = elapsed(at, servedUntil) < STOP_MILLIS;
     const isStillDown = stoppedAfter === lastServed;
-    if (isStillDown || !(closedAll || seemsStopped(cluster, all[0].server, at, closed.length))) continue;
+    if (isStillDown || !(closedAll || seemsStopped(cluster, server, at, closed.length))) continue;
     stoppedAfter = lastServed;
     let again = begun;
     while (again < all.length && !isServed(all[again] as Connection)) again++;
     const attempts = all.slice(lastServed + 1, again).filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
-    const failed = attempts.some((each) => each.answer === 'refused' || isIgnored(each)) ? attempts : [];
+    const failed = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS ? attempts : [];
     const backlog = attempts.filter(({ first }) => elapsed(at, first) < STOP_MILLIS);
     // Connections that came and went within the moment were closed one by one.
     const open = closed.filter(({ first }) => isAfter(at, first));
     yield { at, closed: failed.length > 0 ? closed : open, backlog, failed, back: all[again]?.first ?? null };
   }
+}
+
+export function isNotAccepted(connection: Connection): boolean {
+  return connection.answer === 'refused' || isIgnored(connection);
+}
+
+/** A proxy that routes by the TLS server name accepts the connection, and closes it when it cannot reach that broker. */
+function isDroppedByProxy({ server, serverBytes, endedBy }: Connection): boolean {
+  return server.isShared && server.name !== null && serverBytes === 0 && endedBy === 'server';
 }
 
 /** A lone reset is a refusal whose SYN is missing. */

@@ -1,17 +1,12 @@
-import { indexed, maxOf, type NonEmpty, unique } from '../../../../printed/grouped.ts';
-import { message } from '../../../../printed/message.ts';
+import { indexed, maxOf, type NonEmpty } from '../../../../printed/grouped.ts';
 import type { Instant } from '../../../../printed/time.ts';
 import { connectionOf } from '../../../entities/connections.ts';
 import { capturedUntil } from '../../../findings/coverage.ts';
-import { countClients } from '../../../findings/harm.ts';
-import { sentBy } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
-import { compareTimes, elapsed, spanOf } from '../../../instants.ts';
+import { compareTimes, elapsed } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { isClosed, type LateResponse } from '../../../model/connections.ts';
 import { type Failure, THROTTLED } from '../../../model/errors.ts';
-import { TIMEOUT_MILLIS } from '../../../timings.ts';
 import { faultBehind, type PathFault } from '../../network/shared/path-faults.ts';
 
 /** A client's wait for a response, beyond what its request allowed the server. */
@@ -70,19 +65,4 @@ function mutedMillis(cluster: Cluster, { client, first }: Origin): number {
   const isAround = (each: Failure) =>
     elapsed(first, each.first) < each.longestThrottleMillis && elapsed(each.last, first) < each.longestThrottleMillis;
   return maxOf(throttles(cluster).get(client)?.filter(isAround) ?? [], (each) => each.longestThrottleMillis);
-}
-
-/** Waits in a sentence, and the members of its finding. */
-export function describeWaits(group: NonEmpty<Wait>) {
-  const origins = group.map(({ origin }) => origin);
-  const millis = maxOf(group, (wait) => wait.millis);
-  const words = {
-    servers: say.listed(unique(origins, ({ server }) => server).map((server) => say.server(server))),
-    apis: say.listed(unique(origins, ({ apiKey }) => apiKey).map((apiKey) => say.api(apiKey))),
-    clients: say.listed(unique(origins, ({ client }) => client.id).map((id) => say.clientId(id))),
-    longest: say.duration(millis),
-  };
-  const effect = message`${words.apis} of ${words.clients} waited up to ${words.longest}`;
-  const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: countClients(origins), millis, effect } as const) : null;
-  return { ...words, members: { count: group.length, ...spanOf(origins.map(({ first }) => first)), ...sentBy(group[0].origin), harm } };
 }
