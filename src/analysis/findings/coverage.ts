@@ -1,6 +1,6 @@
 import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
 import { indexed } from '../../printed/grouped.ts';
-import { type Message, message } from '../../printed/message.ts';
+import { message } from '../../printed/message.ts';
 import type { Instant } from '../../printed/time.ts';
 import { captureLosses, pathFacts, tcpConnections } from '../entities/connections.ts';
 import { elapsed, spanOf } from '../instants.ts';
@@ -50,13 +50,6 @@ export const NO_TCP_EVIDENCE = message`the capture lacks the TCP evidence to tel
 export function lacksTcpEvidence(cluster: Cluster, server: Server): boolean {
   const paths = pathsByServer(cluster).get(server.address);
   return paths?.every(({ toServer, toClient }) => !toServer.isSeen && !toClient.isSeen) === true;
-}
-
-/** A wait or a reset in words: `blamed` on the server if the capture would have shown a network fault, else only what was `seen`. */
-export function attributed(cluster: Cluster, server: Server, { blamed, seen }: Record<'blamed' | 'seen', Message>): Message {
-  return lacksTcpEvidence(cluster, server)
-    ? message`${seen}: the capture lacks the TCP evidence to tell the broker from the network`
-    : blamed;
 }
 
 /** The end of the captures, or of this server's if those of other hosts go on. */

@@ -1,10 +1,10 @@
 import type { PacketPosition } from '../../capture/packet.ts';
+import { Recent } from '../../decode/records/recent.ts';
 import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { isIP } from '../../platform/node.ts';
 import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
-import { Recent } from '../../decode/records/recent.ts';
 
 /** How long a resolver waits for its name servers (`timeout` in resolv.conf(5)). */
 const RESOLVER_TIMEOUT_MILLIS = 5000;

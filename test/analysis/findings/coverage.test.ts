@@ -54,7 +54,7 @@ for (const [lacking, keeps] of Object.entries(faults)) {
   });
 }
 
-for (const [name, says] of Object.entries({ frozen: /^Broker 3 .* responded to nothing/, killed: /^Broker 1 .* it stopped/ })) {
+for (const [name, says] of Object.entries({ frozen: /^Broker 3 .* responded to nothing/, killed: /^Broker 1 .* It stopped/ })) {
   test(`a ${name} broker is found although 2 % of the packets are missing`, async (t) => {
     t.regex((await problemsIn(await worsened(`test/data/cluster/broker-${name}.pcap.gz`, drops(2))))[0] ?? '', says);
   });

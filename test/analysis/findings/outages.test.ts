@@ -138,3 +138,75 @@ test('a follower that waits for its leader is not reported as silent', async (t)
   t.true(await isReported(follows(5)));
   t.false(await isReported(unanswered(follows(5))));
 });
+
+const following = (...times: number[]) => times.map((at) => fetch(at, {}, {}, { fields: { replicaId: 3 } }));
+const heldBack = (at = '10.0.0.1:9092') => from('shop', [write(1), { ...write(6), takes: 10 }], { server: at });
+const slowReader = () => from('app', [read(1), read(6, 10)], { server });
+const idle = () => [closed(), closed(), closed()];
+const cutOff = () => range(3).map(() => closed(unanswered(fetch(29.9, {}, {}))));
+const [STOPPED, SHUTDOWN, UNRESPONSIVE] = [
+  'Broker 3 stopped',
+  'Broker 3 went through a controlled shutdown',
+  'No response came from broker 3 for 10 s',
+];
+
+// The table at the head of outages.ts. Its rows on TLS server names, unreadable listeners and waiting followers have tests of their own.
+// biome-ignore format: a table
+const verdicts: readonly (readonly [sign: string, talks: readonly Talk[], title?: string])[] = [
+  ['closes all connections and refuses new ones', [...idle(), refused], STOPPED],
+  ['closes all connections and ignores new ones', [...idle(), { ...refused, syn: 'ignored', retransmissions: 2 }], STOPPED],
+  ['closes all connections during Fetch', cutOff(), 'Broker 3 stopped abruptly'],
+  ['closes all connections during Fetch, and is back at once', [...cutOff(), from('app', [read(32.5)], { server })]],
+  ['closes all connections after it sent clients to other leaders', [closed(write(28, 6))], SHUTDOWN],
+  ['closes all its idle connections', idle()],
+  ['responds on neither of two connections', [slowReader(), slowReader()], UNRESPONSIVE],
+  ['does not respond on its only connection', [slowReader()]],
+  ['holds back only acks=all', [heldBack(server), heldBack(server)]],
+  ['asks for a controlled shutdown', [from('3', [shutdown([])])], SHUTDOWN],
+  ['stops following and closes its connection', [heldBack(), from('f', following(1, 3, 5))], 'Broker 3 stopped replicating from its leader'],
+  ['stops following with its connection open', [heldBack(), from('f', following(1, 3, 5, 25))], 'Broker 3 did not replicate for 20 s'],
+];
+
+async function outageTitles(talks: readonly Talk[]) {
+  return (await findingsIn(talks)).filter(({ code }) => code.startsWith('broker-')).map(({ title }) => title);
+}
+
+for (const [sign, talks, title] of verdicts) {
+  test(`the verdict on a broker that ${sign}`, async (t) => {
+    t.deepEqual(await outageTitles([monitor, ...talks]), title === undefined ? [] : [title]);
+  });
+}
+
+const sized = (...bytes: number[]) => [bytes.length >> 8, bytes.length & 0xff, ...bytes];
+const INGRESS = '10.0.0.5:9093';
+
+/** A TLS connection to a server name behind one address, which the server closes at `closedAt`. */
+function named(name: string, at: number, closedAt: number | null, isServed = true): Talk {
+  const serverName = [0, 0, ...sized(...sized(0, ...sized(...Buffer.from(name))))];
+  const hello = [3, 3, ...Array(32).fill(at), 0, ...sized(0x13, 0x01), 1, 0, ...sized(...serverName)];
+  const clientHello = { from: 'client', at, bytes: Uint8Array.from([22, 3, 1, ...sized(1, 0, ...sized(...hello))]) } as const;
+  const reply = { from: 'server', at: at + 0.01, bytes: Uint8Array.from([23, 3, 3, ...sized(...Array(40).fill(7))]) } as const;
+  const end = closedAt === null ? { closedBy: null } : ({ closedBy: 'server', closedAt } as const);
+  return { ...from('', [], { server: INGRESS, ...end }), says: isServed ? [clientHello, reply] : [clientHello] };
+}
+
+const dropped = (name: string, ...times: number[]) => times.map((at) => named(name, at, at + 0.1, false));
+const crashes = (name: string) => [named(name, 1, 30), ...dropped(name, 31, 33)];
+const healthy = () => [named('b0.example', 1, null), named('b0.example', 40, null)];
+const closedAll = (name: string) => `Broker ${name} at ${INGRESS} closed all its connections`;
+
+test('a broker behind a shared address is named by its TLS server name when a proxy drops its connections', async (t) => {
+  t.deepEqual(await outageTitles([...healthy(), ...crashes('b1.example')]), [closedAll('b1.example')]);
+  t.deepEqual(await outageTitles([...healthy(), named('b1.example', 1, 30), ...dropped('b1.example', 31)]), []);
+});
+
+test('two brokers behind a shared address that stop together are two outages', async (t) => {
+  const titles = await outageTitles([...healthy(), ...crashes('b1.example'), ...crashes('b2.example')]);
+  t.deepEqual(titles.sort(), [closedAll('b1.example'), closedAll('b2.example')]);
+});
+
+test('the TLS server names of an address that refuses connections are one outage', async (t) => {
+  const talks = [named('b1.example', 1, 30), named('bootstrap.example', 2, 30), { ...refused, server: INGRESS }];
+  const found = (await findingsIn(talks)).filter(({ severity }) => severity === 'problem');
+  t.like(found, { length: 1, 0: { code: 'broker-stopped', count: 2 } });
+});

@@ -31,7 +31,7 @@ test('the leader epochs of a topic that was created again start over', async (t)
   const again = (at: number, leaderId: number, leaderEpoch: number) =>
     changed(orders(at, { leaderId, leaderEpoch }), { topicId: idOf('new') });
   t.deepEqual(await texts(from('ui', [orders(0, { leaderEpoch: 7 }), again(5, 2, 0), again(9, 3, 1)])), [
-    'The leader of partition 0 of topic "orders" moved from broker 2 to broker 3',
+    'The leadership of partition 0 of topic "orders" moved from broker 2 to broker 3.',
   ]);
 });
 
@@ -91,7 +91,7 @@ const listeners: readonly (readonly [about: string, talk: Talk, isBroker: boolea
 for (const [about, talk, isBroker] of listeners) {
   test(`a listener is ${isBroker ? '' : 'not '}identified by ${about}`, async (t) => {
     const frozen = ['a', 'b'].map((id) => from(id, [describe(20, 'topic:orders', [], { takes: 9 })], { server: INTERNAL }));
-    t.regex((await texts(talk, ...frozen))[0] ?? '', isBroker ? /^Broker 1 \(10.0.0.1:9091\)/ : /^10.0.0.1:9091/);
+    t.regex((await texts(talk, ...frozen))[0] ?? '', isBroker ? /^Broker 1 \(10.0.0.1:9091\)/ : /^Broker 10.0.0.1:9091/);
   });
 }
 

@@ -72,7 +72,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
   'a request that was queued before an outage waits for it too': [
     [monitor, ...stopped, shop(write(6, 0, { takes: 3.5 }), write(7, 0, { takes: 14 }))],
-    /^broker-stopped.* waited up to 11.5 s/,
+    /^broker-stopped.* waited 11.5 s/,
   ],
   "refusals at a stopped broker's other listener are its symptoms": [
     [monitor, ...stopped, from('a', [], { server: '10.0.0.3:9093', syn: 'refused', closedAt: 13 })],
@@ -84,7 +84,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
   'a broker that froze before the capture is silent and leaves the ISR': [[leavesIsr, ...ignored], /^broker-unresponsive: Broker 3/],
   'not if it stays in the ISR': [[monitor, ...ignored], /^answer-overdue/],
-  'a broker that follows again is back': [[monitor, ...stopped, follower(1, 10), follower(30, 60)], /back within 20 s$/],
+  'a broker that follows again is back': [[monitor, ...stopped, follower(1, 10), follower(30, 60)], /back within 20 s\.$/],
   'a broker with a host name is the follower that vanished': [[byName(), ...stopped, follower(1, 10)], /^broker-stopped: Broker 3 /],
   'a broker with a host name is the replica that left the ISR': [
     [byName(orders(20, { host: 'kafka-N', isrNodes: [1, 2] })), ...stopped],
@@ -92,7 +92,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
   'a broker stays unnamed where two followers vanished': [
     [byName(), ...stopped, follower(1, 10), follower(1, 10, 2)],
-    /^broker-stopped: 10.0.0.3/,
+    /^broker-stopped: Broker 10.0.0.3/,
   ],
   'a shutdown under a raised min.insync.replicas is no crash, and the cure is no risk': [
     [monitor, shutdown, follower(1, 9), ops(...minIsr('2')), underMinIsr, from('other', [write(9, 0, { takes: 11 })])],
@@ -149,7 +149,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
         ),
       ),
     ],
-    /^answers-slow.* built up a backlog$/,
+    /^answers-slow.* built up a backlog\.$/,
   ],
   'a missing topic is one finding for all APIs': [
     [

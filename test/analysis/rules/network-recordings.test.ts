@@ -26,16 +26,16 @@ for (const [captures, chain, says] of cases) {
   });
 }
 
-const UNDECIDED = 'the capture lacks the TCP evidence to tell the broker from the network';
+const UNDECIDED = 'The capture lacks the TCP evidence to tell the broker from the network';
 for (const [capture, code, says] of [
-  [recording('partition-at-client'), 'broker-unresponsive', `was not heard from for 13.4 s, with its connections open: ${UNDECIDED}`],
   [
-    recording('idle-reset-at-client'),
-    'closed-unanswered',
-    'got no response .* A reset ended 4 connections .* The capture lacks the TCP evidence to tell the broker from the network',
+    recording('partition-at-client'),
+    'broker-unresponsive',
+    `was not heard from for 13.4 s, while its connections stayed open. ${UNDECIDED}`,
   ],
-  [recording('mtu-produce-at-client'), 'answer-overdue', `^Produce .* had no response from .*: ${UNDECIDED}`],
-  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', 'closed all its connections at once: it stopped'],
+  [recording('idle-reset-at-client'), 'closed-unanswered', `got no response .* A reset ended 4 connections .* ${UNDECIDED}`],
+  [recording('mtu-produce-at-client'), 'answer-overdue', `Produce requests? .* had no response .* The wait for broker .*\\. ${UNDECIDED}`],
+  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', 'closed all its connections at once. It stopped'],
 ] as const) {
   test(`an extract of ${capture} blames only whom it can, and does not judge the network`, async (t) => {
     for (const options of [[], ['--redact']]) {

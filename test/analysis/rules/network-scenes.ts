@@ -169,7 +169,8 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'broker-unresponsive',
     about: 'from TCP alone, unless it serves somebody',
     trigger: after(silence(1000, 8000)),
-    says: /^problem: Server 10.0.0.1:9093 sent no data to anybody in the capture for 8 s.* 2 connections .*inferred.*recovered$/,
+    says: /^problem: .* \| Server 10.0.0.1:9093 sent no data to anybody in the capture for 8 s.* 2 connections .*inferred.*recovered\.$/,
+    also: ['capture-incomplete'],
     nearMiss: after(silence(1000, 8000), otherHost),
   },
   {
@@ -177,6 +178,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     about: 'from TCP alone, unlike long polls',
     trigger: after(silence(1000, 5000), silence(6010, 5000), silence(11_020, 9000)),
     says: /for 9 s/,
+    also: ['capture-incomplete'],
     nearMiss: after(repeated(3, 5010, (at) => silence(1000 + at, 5000))),
   },
   {

@@ -1,3 +1,4 @@
+import { leaders, range } from '../group-lab.ts';
 import type { Said, Talk } from '../lab.ts';
 import { type BatchOptions, batch, produce, topicNames } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
@@ -33,9 +34,29 @@ function failsAfter(steady: readonly number[], end: number, errorCode = INVALID_
   return [on(1, ...writes, write(20, 1, {}, { errorCode })), on(2, topicNames(end, 'orders'))];
 }
 const EVERY_TWO = [8, 10, 12, 14, 16, 18];
-const stopped = { code: 'producer-stopped', trigger: failsAfter(EVERY_TWO, 51), says: /did not resume/ } as const;
+const stopped = {
+  code: 'producer-stopped',
+  trigger: failsAfter(EVERY_TWO, 51),
+  says: /did not resume/,
+  also: ['records-refused'],
+} as const;
+
+/** Partition 0 takes all records of three partitions, at broker 1, which is advertised by its host name. */
+function hotAtNamedBroker(...leaderIds: number[]): Talk[] {
+  const said = leaders(0, ...leaderIds);
+  const brokers = [1, 2].map((nodeId) => ({ nodeId, host: `kafka-${nodeId}`, port: 9092, rack: null }));
+  const writes = range(10).map((n) => write(n + 1, 30, { valueBytes: 1000 }, { baseOffset: 30 * n }));
+  return [on(1, { ...said, response: { ...said.response, brokers } }, ...writes)];
+}
 
 export const producerScenes: readonly Scene[] = [
+  {
+    code: 'partition-hot',
+    about: 'at a broker that is advertised by host name; not where another leads the idle partitions',
+    trigger: hotAtNamedBroker(1, 1, 1),
+    says: /300 of the 300 records written to the topic's 3 partitions/,
+    nearMiss: hotAtNamedBroker(1, 2, 2),
+  },
   {
     code: 'records-refused',
     about: 'a batch that was split twice and accepted is no loss',
@@ -75,7 +96,7 @@ export const producerScenes: readonly Scene[] = [
     code: 'records-duplicated',
     about: 'the retry is acknowledged before the original; not with idempotence',
     trigger: retried({ takes: 3.5 }),
-    says: 'problem: "writer" wrote 2 records twice to topic "orders": it is not idempotent, and sent 1 batch again after 3 s; partition 0 has it at offsets 5 and 7',
+    says: 'problem: Topic "orders" received 2 duplicate records | Client "writer" wrote 2 records twice to topic "orders". The producer is not idempotent, and sent 1 batch again after 3 s. Partition 0 has the batch at offsets 5 and 7.',
     nearMiss: retried({ takes: 3.5 }, { producerId: 7, sequence: 0 }),
   },
   {
@@ -89,28 +110,29 @@ export const producerScenes: readonly Scene[] = [
     code: 'records-duplicated',
     about: 'a batch that timed out may be in the log, a refused one is not',
     trigger: [on(1, write(0, 2, {}, { errorCode: REQUEST_TIMED_OUT, baseOffset: -1 }), write(1, 2, {}))],
-    says: /^notice: "writer" may have written 2 records twice .* after REQUEST_TIMED_OUT/,
+    says: /^notice: .* \| Client "writer" may have written 2 records twice .* after REQUEST_TIMED_OUT/,
+    also: ['records-refused'],
     nearMiss: [on(1, write(0, 2, {}, { errorCode: NOT_LEADER_OR_FOLLOWER, baseOffset: -1 }), write(1, 2, {}))],
   },
   {
     code: 'timestamps-skewed',
     about: 'seconds, and retention follows; not records without a timestamp',
     trigger: [on(1, write(0, 5, { timestamp: NOW / 1000 }), write(9, 1, { timestamp: NOW / 1000 }, { baseOffset: 5, logStartOffset: 5 }))],
-    says: /^problem: "writer" wrote 6 records to topic "orders" with timestamps in seconds .*1700000000 is in 1970.*log start offset/,
+    says: /^problem: .* \| Client "writer" wrote 6 records to topic "orders" .*1700000000, which is in 1970.* in seconds .*log start offset/,
     nearMiss: [on(1, write(0, 5, { timestamp: -1 }))],
   },
   {
     code: 'timestamps-skewed',
     about: 'over a day old',
     trigger: [on(1, write(0, 5, { timestamp: NOW - DAY - 1000 }))],
-    says: /^notice: .* 24 h before the capture's clock$/,
+    says: /^notice: .* 24 h before the capture's clock\.$/,
     nearMiss: [on(1, write(0, 5, { timestamp: NOW - DAY + 1000 }))],
   },
   {
     code: 'timestamps-skewed',
     about: 'over an hour ahead',
     trigger: [on(1, write(0, 5, { timestamp: NOW + 3_601_000 }))],
-    says: /^notice: .* 60 min after the capture's clock$/,
+    says: /^notice: .* 60 min after the capture's clock\.$/,
     nearMiss: [on(1, write(0, 5, { timestamp: NOW + 3_599_000 }))],
   },
   { ...stopped, about: 'silent for longer than a request timeout', nearMiss: failsAfter(EVERY_TWO, 49) },

@@ -411,7 +411,7 @@ export const trafficScenes: readonly Scene[] = [
         spread(() => [2, 30, 2]),
       ),
     ],
-    says: 'notice: Topic "orders" partition 1 is hot: it took 300 of the 340 records written to the 3 partitions in the capture, all from "writer"',
+    says: /^notice: Partition 1 of topic "orders" received 88 % .* 300 of the 340 records written to the 3 partitions in the capture\. All came from client "writer"\. .* in the producer\.$/,
     nearMiss: [
       by(
         'writer',
@@ -431,7 +431,7 @@ export const trafficScenes: readonly Scene[] = [
         leaders(11, 1, 1, 1),
       ),
     ],
-    says: /300 of the 300 records written to its 3 partitions/,
+    says: /300 of the 300 records written to the topic's 3 partitions.* The sticky partitioner/,
     nearMiss: [
       by(
         'writer',
@@ -445,14 +445,14 @@ export const trafficScenes: readonly Scene[] = [
     code: 'producer-backlog',
     about: 'records wait longer and longer; not a clock that is off',
     trigger: delayed((n) => n / 2, 0.9),
-    says: `problem: "writer" built up a backlog: the time from a record's timestamp to its acknowledgement grew by 9.5 s within 19 s`,
+    says: /^problem: .* \| Client "writer" built up a backlog\. The time from a record's timestamp to its acknowledgment grew by 9.5 s within 19 s\.$/,
     nearMiss: delayed(() => 60, 0.9),
   },
   {
     code: 'producer-backlog',
     about: 'it clears; an idle producer that copies event times has none',
     trigger: delayed((n) => (n < 15 ? n / 2 : 0), 0.9),
-    says: /^notice: .*it cleared 1 s later$/,
+    says: /^notice: .*The backlog cleared 1 s later\.$/,
     nearMiss: delayed((n) => n / 2, 0.002),
   },
 ];

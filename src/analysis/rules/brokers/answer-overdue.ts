@@ -18,7 +18,7 @@ export const answerOverdue: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {
     const isOverdue = ({ outcome, origin }: Wait) => outcome === 'overdue' && origin.apiKey !== FETCH;
-    for (const { cause, words, fields } of unansweredWaits(cluster, isOverdue)) {
+    for (const { cause, server, words, fields } of unansweredWaits(cluster, isOverdue)) {
       const isNetwork = 'paths' in cause;
       yield {
         ...fields,
@@ -28,7 +28,7 @@ export const answerOverdue: Rule = {
           isNetwork
             ? message`the wait had lasted ${words.duration}`
             : message`the wait for ${words.listeners} had lasted ${words.duration}`,
-          !isNetwork && lacksTcpEvidence(cluster, fields.server) && NO_TCP_EVIDENCE,
+          !isNetwork && lacksTcpEvidence(cluster, server) && NO_TCP_EVIDENCE,
         ],
       };
     }
