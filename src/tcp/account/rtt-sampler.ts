@@ -12,6 +12,8 @@ const DELAYED_ACK_MILLIS = 30;
 const SMALL_FLIGHT_BYTES = 4096;
 /** On a shorter round trip, the scheduling of the sender looks like a wait for ACKs. */
 const MIN_LIMITED_RTT_MILLIS = 5;
+/** The time to a host and back includes up to so much for making the ACK. A write that Nagle's algorithm held leaves without that delay. */
+const ACK_WORK_MILLIS = 0.2;
 /** A flight of this share of the receive window fills it: a sender leaves room for less than a segment unused, and windows vary. */
 const FULL_WINDOW = 0.75;
 
@@ -57,7 +59,8 @@ export class RttSampler {
       const { samples, ackMillis } = sender.peer.sums;
       if (!this.isAnswered && samples > 0) {
         // The ACK has to travel from the tap to the sender, and the data back.
-        if (now - this.#ackedAt < 0.95 * ackMillis) return;
+        const isSmall = seqDiff(segment.seq, this.#seq) < SMALL_FLIGHT_BYTES;
+        if (now - this.#ackedAt < 0.95 * ackMillis - (isSmall ? ACK_WORK_MILLIS : 0)) return;
         if (now - this.#startedAt >= MIN_LIMITED_RTT_MILLIS) this.#judge(segment, sender, now);
       }
     }

@@ -232,3 +232,8 @@ test('trace has the packets of stalls and episodes as Wireshark filters', async 
     /held a small write back for 42 ms; Wireshark: tcp.port == 40000 and frame.number in \{49\.\.51\}$/m,
   );
 });
+
+test("Nagle's algorithm is found at a sender that goes on faster than it acknowledges", async (t) => {
+  const waits = repeated(10, 100, (at) => [`${2000 + at} > 30`, `${2042 + at} < 0`, ...exchange(2042.02 + at)]);
+  t.is(await causesOf([waits]), 'nagle');
+});
