@@ -1,4 +1,4 @@
-import { assignPosition, noPosition, type PacketPosition } from '../../capture/packet.ts';
+import { assignPosition, noPosition } from '../../capture/packet.ts';
 import type { Segment } from '../../net/segment.ts';
 import { FULL_SIZE_BYTES, STALL_MILLIS } from '../connection-facts.ts';
 import { seqDiff, seqGe, seqLt } from '../seq.ts';
@@ -59,9 +59,10 @@ export class RttSampler {
       const { samples, ackMillis } = sender.peer.sums;
       if (!this.isAnswered && samples > 0) {
         // The ACK has to travel from the tap to the sender, and the data back.
-        const isSmall = seqDiff(segment.seq, this.#seq) < SMALL_FLIGHT_BYTES;
-        if (now - this.#ackedAt < 0.95 * ackMillis - (isSmall ? ACK_WORK_MILLIS : 0)) return;
-        if (now - this.#startedAt >= MIN_LIMITED_RTT_MILLIS) this.#judge(segment, sender, now);
+        const earlyMillis = 0.95 * ackMillis - (now - this.#ackedAt);
+        if (earlyMillis <= ACK_WORK_MILLIS) this.#judgeNagle(segment, sender, now);
+        if (earlyMillis > 0) return;
+        if (now - this.#startedAt >= MIN_LIMITED_RTT_MILLIS) this.#judgeWindow(segment, sender, now);
       }
     }
     this.#state = 'sent';
@@ -99,28 +100,27 @@ export class RttSampler {
     sums.isAckBare = payloadLength === 0;
   }
 
-  #judge({ seq, packet }: Segment, sender: SenderState, now: number): void {
-    const flight = seqDiff(seq, this.#seq);
-    const isSteady = Math.abs(flight - this.#flightBefore) < flight / 4;
-    const reaction = now - this.#ackedAt - sender.peer.sums.ackMillis;
-    this.#flightBefore = flight;
-    if (flight >= SMALL_FLIGHT_BYTES) {
-      if (isSteady) this.#judgeWindow(packet, sender, flight, reaction, now);
-    } else if (seq === sender.next) this.#judgeNagle(packet, sender, reaction);
+  /** The time from the ACK's arrival at the sender until it went on. */
+  #reactionMillis({ peer }: SenderState, now: number): number {
+    return now - this.#ackedAt - peer.sums.ackMillis;
   }
 
-  /** `reaction` is the time from the ACK's arrival at the sender until it went on. */
-  #judgeNagle(packet: PacketPosition, sender: SenderState, reaction: number): void {
-    const { sums, peer, view, sentAt } = sender;
+  #judgeNagle({ seq, packet }: Segment, sender: SenderState, now: number): void {
+    const { sums, peer, view, sentAt, next } = sender;
     if (this.#ackedAt - sentAt - sums.ackMillis < DELAYED_ACK_MILLIS) return;
+    if (seq !== next || seqDiff(seq, this.#seq) >= SMALL_FLIGHT_BYTES) return;
     sums.delayedAcks++;
-    if (reaction >= 1 + peer.sums.ackMillis / 10) return;
+    if (this.#reactionMillis(sender, now) >= 1 + peer.sums.ackMillis / 10) return;
     const episode = view.note('nagle', sender, this.#first, packet, sums.delayedAcks);
     // A few segments look eager wherever the capture lacks an ACK.
     if (this.#eagerSegments > ++this.#nagleWaits) episode.contradicted++;
   }
 
-  #judgeWindow(packet: PacketPosition, sender: SenderState, flight: number, reaction: number, now: number): void {
+  #judgeWindow({ seq, packet }: Segment, sender: SenderState, now: number): void {
+    const flight = seqDiff(seq, this.#seq);
+    const isSteady = Math.abs(flight - this.#flightBefore) < flight / 4;
+    this.#flightBefore = flight;
+    if (flight < SMALL_FLIGHT_BYTES || !isSteady) return;
     const { peer, view } = sender;
     const { rttMillis } = view;
     // On a saturated link the queue makes rounds longer.
@@ -128,7 +128,7 @@ export class RttSampler {
     const isScaleKnown = !Number.isNaN(peer.windowFactor);
     const fillsWindow = flight > FULL_WINDOW * peer.window * (isScaleKnown ? peer.windowFactor : leastFactor(peer.window, flight));
     // A producer with acks=0 that writes by a timer has a steady flight too, but neither follows ACKs nor gets responses.
-    const isHeld = reaction < rttMillis / 10 || now - peer.sentAt < STALL_MILLIS;
+    const isHeld = this.#reactionMillis(sender, now) < rttMillis / 10 || now - peer.sentAt < STALL_MILLIS;
     const hasPaused = isHeld && this.#longestPause > rttMillis / 4;
     // A sender that paces its segments never pauses. A guessed scale may fit by chance, so it must also have had data left.
     if (!hasPaused && !(fillsWindow && (isScaleKnown || !this.#hasRunDry))) return;
