@@ -14,7 +14,8 @@ type View =
   | { readonly view: 'lines'; readonly apis?: Iterable<number> }
   /** `trace` also has the connects, closes and stalls that no exchange shows. */
   | { readonly view: 'trace' | 'timeline' }
-  | { readonly view: 'traffic' | 'summary'; readonly rows: string };
+  /** Tables show offsets as they were at the end of the capture, or `asOf` an earlier time. */
+  | { readonly view: 'traffic' | 'summary'; readonly rows: string; readonly asOf?: Instant | null };
 
 interface Selection {
   /** Chosen by their client id, if they all have the same one. */

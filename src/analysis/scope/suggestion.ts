@@ -57,7 +57,8 @@ export function suggestion(finding: Finding, scope: Scope): string[] {
     default: {
       // These views sum up a span of time, so a filter's time is kept only if the whole finding lies in it.
       const command = 'rows' in evidence ? [evidence.view, '--rows', evidence.rows] : [evidence.view];
-      return commandOf(command, own, [...filters, ...filterWords(scope.overlaps(last, first) ? { since, until } : {})]);
+      const asOf = 'asOf' in evidence && evidence.asOf ? { until: timeText(Math.ceil(millisOf(evidence.asOf)), scope) } : null;
+      return commandOf(command, own, [...filters, ...filterWords(asOf ?? (scope.overlaps(last, first) ? { since, until } : {}))]);
     }
   }
 }
@@ -146,15 +147,17 @@ function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidenc
   const chosen = scope.span;
   if (chosen.start !== null && scope.hasPacket(evidence)) since = Math.max(since, Math.floor(millisOf(chosen.start)));
   if (chosen.end !== null && scope.overlaps(evidence, null)) until = Math.min(until, Math.ceil(millisOf(chosen.end)));
-  const text = (millis: number) => {
-    const iso = new Date(millis).toISOString().replace(/\.?0{1,3}Z$/, 'Z');
-    if (elapsed(start, end) > UNAMBIGUOUS_MILLIS) return iso;
-    return iso.slice(iso.indexOf('T') + 1, scope.filter?.options.localTime ? undefined : -1);
-  };
   return filterWords({
-    since: since > millisOf(start) && text(since),
-    until: until > millisOf(start) && until < millisOf(end) && text(until),
+    since: since > millisOf(start) && timeText(since, scope),
+    until: until > millisOf(start) && until < millisOf(end) && timeText(until, scope),
   });
+}
+
+/** A time for `--since` or `--until`: without its date where that is unambiguous. */
+function timeText(millis: number, { cluster, filter }: Scope): string {
+  const iso = new Date(millis).toISOString().replace(/\.?0{1,3}Z$/, 'Z');
+  if (elapsed(cluster.capture.start, cluster.capture.end) > UNAMBIGUOUS_MILLIS) return iso;
+  return iso.slice(iso.indexOf('T') + 1, filter?.options.localTime ? undefined : -1);
 }
 
 function millisOf({ seconds, nanos }: PacketTime): number {

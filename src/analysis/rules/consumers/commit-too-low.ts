@@ -106,12 +106,12 @@ function describe(cluster: Cluster, group: Group, { lags, example, committer, re
   const partition = committedPartition(cluster, example);
   const offset = example.committed.value ?? 0;
   const who = fullNames([{ client: committer.client, group }]);
-  const where = say.partitions(lags.map((lag) => committedPartition(cluster, lag)));
+  const others = lags.filter((lag) => lag !== example).map((lag) => committedPartition(cluster, lag));
   return {
-    title: message`${say.group(group)} commits one offset less than it read from ${say.topic(partition.topic)}`,
+    title: message`${say.group(group)} commits the last read offset of ${say.topic(partition.topic)}, not the next`,
     text: [
       message`${who} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
-      lags.length > 1 && message`the pattern is the same in ${where}`,
+      others.length > 0 && message`the same happened in ${say.partitions(others)}`,
       rereads > 0 && message`after restarts, the client fetched the last record again ${say.times(rereads)}`,
       message`the client probably commits one too low, sending the last processed offset instead of the next one`,
     ],

@@ -134,12 +134,12 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
   const mayFail = isRestart || !isRebalancing(cluster, stuck.group, count);
 
   const isStuckAt = message`${isOver ? 'was' : 'is'} stuck at offset ${offset}`;
-  const reads = message`${isRestart ? 'started over at' : 'fetched'} that offset ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
+  const reads = message`${isRestart ? 'the group started over at' : 'the client fetched'} that offset ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
   return {
     title: message`${shortName(consumer)} ${isStuckAt} of ${say.topic(topic)}`,
     text: [
       message`${fullNames([consumer])} ${isStuckAt} in ${say.partitions([partition])}`,
-      message`the client ${reads}${isOver ? ', and then moved on' : ''}`,
+      message`${reads}${isOver ? ', and then moved on' : ''}`,
       !isOver && waiting > 1 && message`there are ${say.counted(waiting, 'record')} waiting`,
       others > 0 && message`the same happened in ${say.counted(others, 'other partition')}`,
       mayFail && message`the application probably ${isOver ? 'failed' : 'fails'} on a record`,

@@ -182,7 +182,10 @@ function describe(cluster: Cluster, reading: Reading, growth: Growth): Finding {
       ? { ...sentBy(origin), resourceTypeName: 'TOPIC', resourceName: topic.name }
       : { resourceTypeName: 'GROUP', resourceName: group.id }),
     proof: latestRequest(origins),
-    evidence: group === null ? { view: 'lines', apis: [FETCH], clients } : { view: 'traffic', rows: 'lag', resource: group },
+    evidence:
+      group === null
+        ? { view: 'lines', apis: [FETCH], clients }
+        : { view: 'traffic', rows: 'lag', resource: group, asOf: isRecovering ? instantAt(peak.time) : null },
     harm: isRecovering ? null : { kind: 'blocked', clients: countClients(origins), millis, effect: title },
     subjects: [...clients, ...groups, ...(dominant === undefined ? [] : [topic.partition(dominant)]), topic],
   };

@@ -1,6 +1,5 @@
 import { indexed } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
-import { brokerAt } from '../../../entities/brokers.ts';
 import { groupAt } from '../../../entities/groups.ts';
 import { interned } from '../../../entities/interned.ts';
 import { likelyTopicAt, logsByServer, type Partition, topicAt } from '../../../entities/topics.ts';
@@ -11,7 +10,6 @@ import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { FetchPosition } from '../../../model/fetch-position.ts';
 import type { Member } from '../../../model/members.ts';
 import { secondsAt, secondsOf } from '../../../model/series.ts';
-import type { Server } from '../../../model/server.ts';
 import { itemsOf } from '../../../model/small-index.ts';
 import type { PartitionEvent } from '../../../model/traffic-events.ts';
 
@@ -67,10 +65,8 @@ function assigneesOf(cluster: Cluster, group: string): Map<Partition, Member> {
 export function grewAt(cluster: Cluster, { origin, topic, partition }: FetchPosition, from: number, to: number): boolean {
   const third = (to - from) / 3;
   // Producers may use another listener of the broker, whose node id the capture need not show.
-  const isSameBroker = (server: Server) =>
-    server.isShared ? brokerAt(cluster, server) === brokerAt(cluster, origin.server) : server.host === origin.server.host;
   return logsByServer(cluster, topic, partition, origin.server).some(
-    ({ server, highWatermark }) => isSameBroker(server) && highWatermark.at(from + third) !== highWatermark.at(to - third),
+    ({ server, highWatermark }) => server.host === origin.server.host && highWatermark.at(from + third) !== highWatermark.at(to - third),
   );
 }
 
