@@ -4,7 +4,6 @@ import { groupAt } from '../../../entities/groups.ts';
 import { interned } from '../../../entities/interned.ts';
 import { likelyTopicAt, logsByServer, type Partition, topicAt } from '../../../entities/topics.ts';
 import { type CommittedOffset, lagsOf } from '../../../entities/traffic.ts';
-import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { FetchPosition } from '../../../model/fetch-position.ts';
@@ -88,8 +87,4 @@ export function partitionsIn(topic: string, items: readonly { readonly partition
   const numbers = [...new Set(items.map(({ partition }) => partition))].sort((one, other) => one - other);
   const listed = say.listed(numbers.map((each) => message`${each}`));
   return message`topic ${say.topicName(topic)} ${say.plural(numbers.length, 'partition')} ${listed}`;
-}
-
-export function aboutTopic(topic: string): Pick<Finding, 'resourceTypeName' | 'resourceName'> {
-  return { resourceTypeName: 'TOPIC', resourceName: topic };
 }
