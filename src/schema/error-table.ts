@@ -8,8 +8,10 @@ export interface ErrorFacts {
    * `RetriableException`s, these are the errors that clients recover from by themselves, as by rejoining a group.
    */
   readonly kind: 'success' | 'retriable' | 'failure';
-  /** A clause that can follow a colon. */
+  /** A sentence without its capital letter and full stop. */
   readonly meaning: string;
+  /** The broker and topic configs that `meaning` names. */
+  readonly configKeys: readonly string[];
   /** A sentence; null for a failure. */
   readonly routineWhen: string | null;
   readonly action: string;
@@ -20,18 +22,27 @@ export interface ErrorFacts {
 const success = (meaning: string, routineWhen: string): ErrorFacts => ({
   kind: 'success',
   meaning,
+  configKeys: [],
   routineWhen,
   action: 'Nothing.',
   fields: [],
 });
-const retriable = (meaning: string, routineWhen: string, action: string): ErrorFacts => ({
+const retriable = (meaning: string, routineWhen: string, action: string, configKeys: readonly string[] = []): ErrorFacts => ({
   kind: 'retriable',
   meaning,
+  configKeys,
   routineWhen,
   action,
   fields: [],
 });
-const failure = (meaning: string, action: string): ErrorFacts => ({ kind: 'failure', meaning, routineWhen: null, action, fields: [] });
+const failure = (meaning: string, action: string, configKeys: readonly string[] = []): ErrorFacts => ({
+  kind: 'failure',
+  meaning,
+  configKeys,
+  routineWhen: null,
+  action,
+  fields: [],
+});
 
 const ONCE = 'It is rare, and the retry succeeds.';
 const LEADER_MOVED = 'The leader just changed, as in a rolling restart, and the retry succeeds.';
@@ -61,7 +72,7 @@ const RAISE_FORMAT =
   'then raise its message.format.version, which cannot be lowered again.';
 const CHECK_RECONNECTS = 'If it repeats, look for timeouts and dropped connections of this client.';
 
-const UNKNOWN_CODE = failure('kafka-dissect does not know this error code', "Look it up in the protocol guide of the broker's release.");
+const UNKNOWN_CODE = failure('this error code is unknown to kafka-dissect', "Look it up in the protocol guide of the broker's release.");
 
 /** By error name, in the order of the codes. */
 export const errorTable: Readonly<Record<string, ErrorFacts>> = {
@@ -107,11 +118,13 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   MESSAGE_TOO_LARGE: failure(
     "a batch is larger than the topic's max.message.bytes",
     "Raise the topic's max.message.bytes (its default is the broker's message.max.bytes), or send smaller records.",
+    ['max.message.bytes'],
   ),
   STALE_CONTROLLER_EPOCH: retriable('the request came from a former controller', CONTROLLER_MOVED, CHECK_CONTROLLER),
   OFFSET_METADATA_TOO_LARGE: failure(
     "the commit's metadata is larger than offset.metadata.max.bytes",
     "Commit less metadata, or raise the broker's offset.metadata.max.bytes.",
+    ['offset.metadata.max.bytes'],
   ),
   NETWORK_EXCEPTION: retriable(
     'a connection closed before the response arrived',
@@ -142,14 +155,18 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   RECORD_LIST_TOO_LARGE: failure(
     "a batch is larger than the topic's segment.bytes",
     "Raise the topic's segment.bytes, or send smaller batches.",
+    ['segment.bytes'],
   ),
-  NOT_ENOUGH_REPLICAS: retriable('the ISR is smaller than min.insync.replicas, so nothing was written', ISR_RECOVERS, CHECK_MIN_ISR),
+  NOT_ENOUGH_REPLICAS: retriable('the ISR is smaller than min.insync.replicas, so nothing was written', ISR_RECOVERS, CHECK_MIN_ISR, [
+    'min.insync.replicas',
+  ]),
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: retriable(
     'the records were written, but the ISR fell below min.insync.replicas',
     ISR_RECOVERS,
     CHECK_MIN_ISR,
+    ['min.insync.replicas'],
   ),
-  INVALID_REQUIRED_ACKS: failure('acks must be 0, 1 or all', "Correct the producer's acks."),
+  INVALID_REQUIRED_ACKS: failure('the value of acks must be 0, 1 or all', "Correct the producer's acks."),
   ILLEGAL_GENERATION: retriable('the group has rebalanced since this member joined', REJOINS, CHECK_MEMBER),
   INCONSISTENT_GROUP_PROTOCOL: failure(
     'the member has no assignor or protocol type in common with the group',
@@ -162,6 +179,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INVALID_SESSION_TIMEOUT: failure(
     "session.timeout.ms is outside the broker's group.min.session.timeout.ms and group.max.session.timeout.ms",
     "Change the consumer's session.timeout.ms, or widen the broker's bounds.",
+    ['group.min.session.timeout.ms', 'group.max.session.timeout.ms'],
   ),
   REBALANCE_IN_PROGRESS: retriable(
     'the group is rebalancing',
@@ -178,6 +196,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INVALID_TIMESTAMP: failure(
     "a record's timestamp is outside the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms",
     "Check the producer's clock, and that its timestamps are in milliseconds.",
+    ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'],
   ),
   UNSUPPORTED_SASL_MECHANISM: failure(
     'the listener does not offer this SASL mechanism',
@@ -231,6 +250,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     "transaction.timeout.ms is above the broker's transaction.max.timeout.ms",
     "Raise the broker's maximum. Lower the producer's timeout only if its transactions, and its restarts, are shorter than that: a " +
       "sink that commits at checkpoints, as Flink's does, loses the records of a transaction that times out.",
+    ['transaction.max.timeout.ms'],
   ),
   CONCURRENT_TRANSACTIONS: retriable(
     'the previous transaction is still completing',
@@ -259,7 +279,11 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'A replica is moving between log directories.',
     "Check the broker's log and disks: one may be full or have failed.",
   ),
-  LOG_DIR_NOT_FOUND: failure("the directory is not in the broker's log.dirs", 'Use an absolute path that kafka-log-dirs --describe lists.'),
+  LOG_DIR_NOT_FOUND: failure(
+    "the directory is not in the broker's log.dirs",
+    'Use an absolute path that kafka-log-dirs --describe lists.',
+    ['log.dirs'],
+  ),
   SASL_AUTHENTICATION_FAILED: failure(
     'the broker rejected the credentials',
     'Check the user and the password or token. Each SCRAM mechanism has its own credential.',
@@ -313,6 +337,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   TOPIC_DELETION_DISABLED: failure(
     'delete.topic.enable is false',
     'First check which topics this client tries to delete: its next attempt would succeed. Then set delete.topic.enable=true.',
+    ['delete.topic.enable'],
   ),
   FENCED_LEADER_EPOCH: retriable(
     "the client's leader epoch is older than the broker's",
@@ -403,6 +428,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'a broker with this node.id is still registered',
     'A killed broker restarted within broker.session.timeout.ms.',
     'If it lasts, check that no two brokers share a node.id.',
+    ['node.id'],
   ),
   BROKER_ID_NOT_REGISTERED: failure('no broker with this id is registered', "Check the broker's id, and whether it was unregistered."),
   INCONSISTENT_TOPIC_ID: retriable(
@@ -462,6 +488,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   TELEMETRY_TOO_LARGE: failure(
     'the metrics are larger than telemetry.max.bytes',
     "Subscribe to fewer metrics, or raise the broker's telemetry.max.bytes.",
+    ['telemetry.max.bytes'],
   ),
   INVALID_REGISTRATION: failure(
     "the controller rejected the broker's registration",
@@ -584,6 +611,7 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
         'first set retention.ms=-1 and retention.bytes=-1 on the topic, and only then add "delete" to cleanup.policy: ' +
         'otherwise retention deletes every old key. Leave the internal topics of Kafka, Connect and Schema Registry as they are: ' +
         'Connect, for one, does not start unless its topics are only compacted.',
+      ['cleanup.policy'],
     ),
   },
   InitProducerId: {

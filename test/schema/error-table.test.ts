@@ -1,5 +1,6 @@
 import test from 'ava';
 import { apiFacts, apiKeyNamed, apiNames } from '../../src/schema/api-keys.ts';
+import { configKeys, isClientKey } from '../../src/schema/config-keys.ts';
 import { errorNames } from '../../src/schema/error-codes.ts';
 import { errorFacts, errorsByApi, errorTable } from '../../src/schema/error-table.ts';
 import { messages } from '../../src/schema/messages/messages.ts';
@@ -83,3 +84,11 @@ for (const [api, code, precondition, step] of [
     const [before = '', after] = errorFacts(keyOf(api), code).action.split(step);
     t.true(before.includes(precondition) && after !== undefined);
   });
+
+test('an error lists the broker and topic configs that its meaning names', (t) => {
+  const isServerKey = (key: string) => configKeys().get(key)?.some(isClientKey) === false;
+  for (const facts of [...Object.values(errorTable), ...Object.values(errorsByApi).flatMap((errors) => Object.values(errors))]) {
+    const named = facts.meaning?.match(/[a-z]+(\.[a-z\d]+)+/g) ?? [];
+    t.deepEqual(facts.configKeys ?? [], named.filter(isServerKey), facts.meaning);
+  }
+});

@@ -1,8 +1,12 @@
 import { indexed, unique } from '../../printed/grouped.ts';
+import { elapsed } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
+import type { Failure } from '../model/errors.ts';
 import type { Server } from '../model/server.ts';
 import type { PartitionState } from '../model/topics.ts';
 import type { PartitionLog } from '../model/traffic.ts';
+import { PROPAGATION_MILLIS } from '../timings.ts';
+import { mayBeOneCluster } from './brokers.ts';
 import { interned } from './interned.ts';
 import { flowsOf, lagsOf } from './traffic.ts';
 
@@ -23,6 +27,11 @@ export class Topic {
   /** The capture has only its id. */
   get isUnnamed(): boolean {
     return this.#cluster.traffic.isId(this.name);
+  }
+
+  /** No message gave its id, so a topic that the capture has only by its id may be this one. */
+  get hasUnknownId(): boolean {
+    return this.#cluster.topics.id(this.name, this.#seenAt) === null;
   }
 
   get partitionCount(): number | null {
@@ -108,4 +117,34 @@ export function guessByTopic<Item>(topic: Topic, candidates: readonly Item[], to
 export function logsByServer(cluster: Cluster, nameOrId: string, partition: number, seenAt: Server): PartitionLog[] {
   const name = likelyName(cluster, nameOrId);
   return [nameOrId, name, cluster.topics.id(name, seenAt) ?? name].flatMap((key) => cluster.traffic.logsOf(key, partition));
+}
+
+/** The topic that an error was for; null if it was for something else. */
+export function topicOfFailure(cluster: Cluster, { resource, origin }: Failure): Topic | null {
+  return resource?.typeName === 'TOPIC' ? topicAt(cluster, resource.name, origin.server) : null;
+}
+
+/** The error was for a topic id whose name isn't in the capture. */
+export function isForUnnamedTopic({ topics }: Cluster, { resource }: Failure): boolean {
+  return resource?.isId === true && topics.name(resource.name) === resource.name;
+}
+
+const clientAndError = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
+
+const failuresWithNames = derived((cluster) =>
+  indexed(
+    cluster.errors.all().filter((each) => each.resource?.typeName === 'TOPIC' && !isForUnnamedTopic(cluster, each)),
+    clientAndError,
+  ),
+);
+
+/**
+ * Guesses which topic an error for a bare topic id was for, by the same errors that the client got for a name at the same moment.
+ * A consumer of a deleted topic fetches it by id, for example, and commits its offsets by name.
+ */
+export function sameErrorsByName(cluster: Cluster, failure: Failure): Failure[] {
+  return (failuresWithNames(cluster).get(clientAndError(failure)) ?? []).filter(
+    ({ first, origin }) =>
+      Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS && mayBeOneCluster(cluster, origin.server, failure.origin.server),
+  );
 }

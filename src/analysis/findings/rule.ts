@@ -34,6 +34,8 @@ export interface About {
   readonly topics?: readonly Topic[];
   readonly groups?: readonly Group[];
   readonly clients?: readonly Pick<Client, 'id' | 'host'>[];
+  /** Client ids without a host, as a quota names them. */
+  readonly clientIds?: readonly string[];
   /** Client hosts whose client ids aren't known. */
   readonly hosts?: readonly string[];
   /** Other resources: users, ACLs, broker configs. */

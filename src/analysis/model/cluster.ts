@@ -44,8 +44,8 @@ export class Cluster {
   readonly network = new Network();
   readonly bootstraps = new Bootstraps(this.limits);
   readonly requests = new Requests(this.limits);
-  readonly errors = new Errors(this.limits);
-  readonly operations = new Operations(this.limits);
+  readonly errors = new Errors(this.limits, this.brokers);
+  readonly operations = new Operations(this.limits, this.brokers);
   readonly traffic = new Traffic(this.limits, this.topics);
   readonly offsets = new Offsets(this.limits, this.traffic.resolution);
   readonly groups = new Groups(this.limits, this.topics);

@@ -3,6 +3,7 @@ import type { SaslFacts } from '../../kafka/decoded-exchange.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { MESSAGE_TOO_LARGE } from './splits.ts';
 
@@ -32,7 +33,7 @@ export interface ErrorDetails {
   readonly mayCreate: boolean;
 }
 
-/** One error code that one client got from one API for one resource, in one episode. */
+/** One error code that one client got from one API for one resource of one cluster, in one episode. */
 export class Failure {
   /** Of the first request. */
   readonly origin: Origin;
@@ -97,13 +98,15 @@ export class Failure {
 
 /** The errors and throttles in responses of all APIs, and whether clients recovered from them. */
 export class Errors {
-  /** The latest episode of each code, by client, API and resource. */
+  /** The latest episode of each code in each cluster, by client, API and resource. */
   readonly #current: BoundedMap<string, Failure[]>;
   readonly #past: BoundedList<Failure>;
   /** Failures without a recovery, by API. */
   readonly #open = new WeakMap<Client, Record<number, number>>();
+  readonly #brokers: Brokers;
 
-  constructor(limits: Limits) {
+  constructor(limits: Limits, brokers: Brokers) {
+    this.#brokers = brokers;
     const textOf = ({ origin, resource, details: { message, group, transactionalId, fields } }: Failure) =>
       originText(origin) + textLength(resource?.name, message, group, transactionalId, fields.join());
     this.#current = new BoundedMap(limits, 'errors', MAX_SUMMARY_ROWS, (all) => all.reduce((sum, each) => sum + textOf(each), 0));
@@ -113,12 +116,12 @@ export class Errors {
   /** Counts one response. */
   failed(origin: Origin, code: number, resource: NamedResource | null, partitions: readonly number[], details: ErrorDetails): Failure {
     const key = keyOf(origin, resource, details.login);
-    const all = this.#current.get(key) ?? [];
-    let failure = all.find((each) => each.code === code);
+    const latest = this.#inCluster(key, origin).find((each) => each.code === code);
+    let failure = latest;
     if (failure === undefined || elapsed(failure.last, origin.first) >= PAUSE_MILLIS) {
-      if (failure !== undefined) this.#past.push(failure);
+      if (latest !== undefined) this.#past.push(latest);
       failure = new Failure(origin, code, resource, details);
-      this.#current.set(key, all.filter((each) => each.code !== code).concat(failure));
+      this.#current.set(key, (this.#current.get(key) ?? []).filter((each) => each !== latest).concat(failure));
     }
     if (code !== THROTTLED && (failure.count === 0 || failure.recovered !== null)) this.#countOpen(origin, 1);
     failure.failed(origin, partitions);
@@ -131,16 +134,23 @@ export class Errors {
   }
 
   succeeded(origin: Origin, resource: NamedResource | null, partition: number): void {
-    for (const failure of this.#current.get(keyOf(origin, resource, null)) ?? [])
+    for (const failure of this.#inCluster(keyOf(origin, resource, null), origin))
       if (failure.recovers(origin, partition)) this.#countOpen(origin, -1);
   }
 
   /** Records of a batch that was too large came again in a smaller one. */
   sentAgain(origin: Origin, name: string, records: number): void {
-    const failure = this.#current.get(keyOf(origin, { typeName: 'TOPIC', name }, null))?.find(({ code }) => code === MESSAGE_TOO_LARGE);
+    const failure = this.#inCluster(keyOf(origin, { typeName: 'TOPIC', name }, null), origin).find(
+      ({ code }) => code === MESSAGE_TOO_LARGE,
+    );
     if (failure === undefined || failure.records < records) return;
     failure.records -= records;
     failure.isResent = failure.records === 0;
+  }
+
+  /** The cluster is no part of the key, because a server's cluster id may become known in the middle of an episode. */
+  #inCluster(key: string, { server }: Origin): Failure[] {
+    return this.#current.get(key)?.filter(({ origin }) => this.#brokers.mayBeOneCluster(origin.server, server)) ?? [];
   }
 
   #countOpen({ client, apiKey }: Origin, change: number): void {

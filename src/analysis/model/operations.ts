@@ -1,9 +1,11 @@
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import { compareTimes, elapsed } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
 import type { Origin } from './clients.ts';
 import type { NamedResource } from './errors.ts';
 import type { Move } from './offsets.ts';
+import type { Server } from './server.ts';
 
 /** Codes have the names that kafka-acls prints. */
 export interface Acl extends NamedResource {
@@ -39,11 +41,16 @@ export type Operation = Action & { readonly origin: Origin };
 /** Admin operations other than changes of configs. */
 export class Operations {
   /** As DescribeAcls listed them. */
-  readonly describedAcls: BoundedMap<string, Acl>;
+  readonly describedAcls: BoundedMap<string, { readonly acl: Acl; readonly server: Server }>;
   readonly #operations: BoundedList<{ readonly action: Action; origin: Origin }>;
+  /** By client id and action. */
   readonly #latest: BoundedMap<string, { origin: Origin }>;
+  /** The periodic actions that have been recorded, by client, cluster and action. */
+  readonly #periodic: BoundedMap<string, true>;
+  readonly #brokers: Brokers;
 
-  constructor(limits: Limits) {
+  constructor(limits: Limits, brokers: Brokers) {
+    this.#brokers = brokers;
     this.describedAcls = new BoundedMap(limits, 'ACLs', MAX_SUMMARY_ROWS);
     this.#operations = new BoundedList(
       limits,
@@ -52,21 +59,38 @@ export class Operations {
       ({ action, origin }) => JSON.stringify(action).length + (origin.client.id?.length ?? 0),
     );
     this.#latest = new BoundedMap(limits, 'admin operations', MAX_SUMMARY_ROWS);
+    this.#periodic = new BoundedMap(limits, 'admin operations', MAX_SUMMARY_ROWS);
+  }
+
+  described(acl: Acl, server: Server): void {
+    this.describedAcls.set(JSON.stringify([acl, this.#brokers.clusterOf(server)]), { acl, server });
   }
 
   done(origin: Origin, action: Action): void {
+    if (this.#isRepetition(origin, action)) return;
     const key = JSON.stringify([origin.client.id, action]);
     const earlier = this.#latest.get(key);
-    // Consumers that assign their own partitions commit, and Kafka Streams purges, every few seconds.
-    if (earlier?.origin.client === origin.client && (action.kind === 'offsets-set' || action.kind === 'records-deleted')) return;
-    // A request completes after its copy in an Envelope, which it spans.
-    if (earlier !== undefined && elapsed(origin.first, earlier.origin.first) >= 0) {
+    // A request begins before, and completes after, the copy that a broker or a proxy forwards. That copy may come from another host.
+    if (
+      earlier &&
+      elapsed(origin.first, earlier.origin.first) >= 0 &&
+      this.#brokers.mayBeOneCluster(origin.server, earlier.origin.server)
+    ) {
       earlier.origin = { ...origin, principal: origin.principal ?? earlier.origin.principal };
       return;
     }
     const operation = { action, origin };
     this.#operations.push(operation);
     this.#latest.set(key, operation);
+  }
+
+  /** Consumers that assign their own partitions commit, and Kafka Streams purges, every few seconds. Only the first time is recorded. */
+  #isRepetition({ client, server }: Origin, action: Action): boolean {
+    if (action.kind !== 'offsets-set' && action.kind !== 'records-deleted') return false;
+    const key = JSON.stringify([client.serial, this.#brokers.clusterOf(server), action]);
+    if (this.#periodic.has(key)) return true;
+    this.#periodic.set(key, true);
+    return false;
   }
 
   /** In order of time. */

@@ -104,7 +104,7 @@ function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
     const acl = guard
       ? message`DESCRIBE_CONFIGS on ${guard} ${guard === 'CLUSTER' ? 'kafka-cluster' : typed(guard === 'GROUP' ? 'group' : 'topic', name, name)}`
       : null;
-    const hint = hintOf(cluster, episodes[0], last);
+    const hint = hintOf(cluster, episodes[0], last)?.ofRefusalRow ?? null;
     const row: RefusalRow = {
       type: 'refusal',
       ...packets.ref(first),

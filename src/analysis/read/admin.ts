@@ -93,10 +93,10 @@ const direct: Reader = {
         .map(({ name, mechanism }) => ({ kind, user: name, mechanism: codeName(scramMechanisms, mechanism) }));
     return [...of('credential-deleted', deletions), ...of('credential-set', upsertions)];
   }),
-  DescribeAcls({ response }, { operations }) {
+  DescribeAcls({ origin, response }, { operations }) {
     for (const resource of response?.resources ?? [])
       for (const acl of resource.acls.map((entry) => aclOf(resource, resource.patternType, entry)))
-        operations.describedAcls.set(JSON.stringify(acl), acl);
+        operations.described(acl, origin.server);
   },
 };
 

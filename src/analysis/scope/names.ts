@@ -71,6 +71,7 @@ export function statedNames(cluster: Cluster, { about = {}, message, clientId, r
   for (const { name } of topics) names.of(TOPIC).add(name);
   for (const { id } of groups) names.of(GROUP).add(id);
   for (const { id } of clients) names.clientIds.add(id);
+  for (const id of about.clientIds ?? []) names.clientIds.add(id);
   for (const host of hosts) names.clients.add(host);
   for (const resource of resources) names.add(resource);
   for (const code of errors) names.errors.add(code);

@@ -55,7 +55,7 @@ test('a finding has no value from another cluster', async (t) => {
 
 for (const [key, hint] of [
   ['log.retention.hours', /a broker config, which topics call retention.ms/],
-  ['retension.ms', /the nearest key is retention.ms/],
+  ['retension.ms', /The most similar key is retention.ms/],
   ['message.format.version', /removed after Kafka 3.9/],
   ['local.retention.ms', /needs Kafka 3.0/],
   ['vendor.placement', /vendor.placement"\.$/],

@@ -111,7 +111,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
   'a change is the likely cause for a topic known only by id': [
     [ops(compact), keyless(3)],
-    /^change-broke-requests.*not proven: the requests have only a topic id/,
+    /^change-broke-requests.*not proven, because the requests have only a topic id/,
   ],
   'not if the errors began much later': [[ops(compact), keyless(30)], /^records-refused/, /^config-changed/],
   'not if two topics were changed': [
@@ -121,7 +121,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
   "a user's quota is the likely cause where the login was not captured": [
     [from('ops', [userQuota], { server: BROKER_3 }), throttled],
-    /^change-broke-requests.*not proven: the login/,
+    /^change-broke-requests.*not proven, because the login/,
   ],
   'not on a listener without logins': [[ops(userQuota), throttled], /^cluster-changed/, /^throttled/],
   'the first ACL of a transactional id locks its producer out': [
@@ -159,7 +159,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
         during(1, 9, (at) => commit(at, 'billing', { 'orders-0': { committedOffset: 1, errorCode: UNKNOWN_TOPIC } })),
       ),
     ],
-    /^request-refused: Metadata and OffsetCommit/,
+    /^request-refused: Metadata and OffsetCommit from clients "shop" and "reader" /,
   ],
 };
 

@@ -124,6 +124,6 @@ for (const name of ['acl-deleted', 'broker-frozen', 'broker-killed', 'open-trans
 test.serial("a command has its finding's time and topic, and drops a filter that would hide the evidence", async (t) => {
   const rows = await findings('--client-id', 'billing', '--until', '00:20:05', 'captures/incident-max-message-bytes.pcap.gz');
   const [cause, symptom] = rows.map(({ see }) => see.join(' '));
-  t.is(cause, 'timeline --resource topic:invoices --key max.message.bytes');
-  t.regex(symptom ?? '', /--client-id billing --topic invoices\S* --since 00:19:54\S* --until 00:20:05$/);
+  t.is(cause, 'timeline --topic invoices --key max.message.bytes');
+  t.regex(symptom ?? '', /--client-id billing --error MESSAGE_TOO_LARGE --topic invoices\S* --since 00:19:54\S* --until 00:20:05$/);
 });

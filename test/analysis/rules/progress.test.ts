@@ -190,9 +190,9 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   'a transaction thrice as long as before': [[reader(waitsAt(0, 9), waitsAt(20, 9), waitsAt(21, 50), waitsAt(82, 50))], /^problem: /],
   'a reset of an empty group': [
     [by('tool', 0, describes, offsetFetch(1, 120), setsOffset(2, 500))],
-    /120 to 500, skipping up to 380 records$/,
+    /120 to 500, so the group skips up to 380 records\.$/,
   ],
-  'a rewind': [[by('tool', 0, offsetFetch(1, 120), setsOffset(2, 0))], /120 to 0, so that it reads up to 120 records again$/],
+  'a rewind': [[by('tool', 0, offsetFetch(1, 120), setsOffset(2, 0))], /120 to 0, so the group reads up to 120 records again\.$/],
   'a reset under the client id of a member': [[reader(leave(0)), by('reader', 1, setsOffset(2, 0))], /reset the offsets/],
   'a commit of a consumer that assigns its partitions': [[reader(offsetFetch(1, 120), setsOffset(2, 500))], null],
   'offsets that a mirror keeps in sync': [[by('mirror', 0, describes, setsOffset(1, 5), setsOffset(61, 9))], null],

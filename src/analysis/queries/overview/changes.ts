@@ -22,7 +22,8 @@ import {
 } from '../../rules/configs/shared/config-changes.ts';
 import { isHarmful } from '../../rules/configs/shared/config-harm.ts';
 import { repeatsAmong } from '../../rules/configs/shared/redundant-writes.ts';
-import { adminOperations, operationMessage } from '../../rules/requests/shared/operations.ts';
+import { operationMessage } from '../../rules/requests/shared/operation-findings.ts';
+import { adminOperations } from '../../rules/requests/shared/operations.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
 import type { Canvas } from './canvas.ts';
@@ -74,7 +75,8 @@ export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): M
       at: alike[0].origin.first,
       by: alike[0].origin,
       isHarmful: problems.has(alike[0].origin.first.number),
-      message: () => message`${operationMessage(alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
+      message: () =>
+        message`${operationMessage(cluster, alike[0])}${alike.length > 1 ? message`, and ${alike.length - 1} more like it` : ''}`,
     })),
   ];
   const cited = findings.map(({ at }) => at?.number);

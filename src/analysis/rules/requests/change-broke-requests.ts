@@ -1,62 +1,111 @@
 import { indexed } from '../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../printed/message.ts';
 import { codeName, resourceTypes } from '../../../schema/enums.ts';
-import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
+import { requestsLike } from '../../findings/evidence.ts';
+import { type About, aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { ConfigChange } from '../../model/configs/facts.ts';
+import type { Operation } from '../../model/operations.ts';
 import { changeMessage } from '../configs/shared/config-changes.ts';
-import { type CausingChange, culprits, cureOf, doubtAbout } from './shared/blame.ts';
-import { operationMessage, resourceOfAction } from './shared/operations.ts';
-import { describeErrors, reportableErrors } from './shared/triage.ts';
+import { type CausingChange, causingChanges, doubtAbout, fixOf } from './shared/blame.ts';
+import { type ErrorSummary, effectSentence, errorFinding, recoverySentence, summarize } from './shared/error-findings.ts';
+import { resourcesAt } from './shared/names.ts';
+import { aboutOperations, operationMessage, operationTitle, resourceOfOperation } from './shared/operation-findings.ts';
+import { reportableErrors } from './shared/triage.ts';
 
 export const changeBrokeRequests: Rule = {
   code: 'change-broke-requests',
   docs: {
-    what: 'Somebody changed a config, an ACL, a quota or a password, or deleted a topic, and requests then failed with the error that Kafka gives for that change.',
+    title: 'Requests failed after a change',
+    what: 'Somebody changed a config, an ACL, a quota or a password, or deleted a topic. Requests then failed with the error that Kafka gives after such a change.',
     routineWhen: 'The change was meant to stop those clients.',
-    action: 'Ask why the change was made: it may have revoked a leaked password, or protect data. Then undo it, or adapt the clients.',
+    action: 'Ask why the change was made. It may have revoked a leaked password, or protect data. Then undo it, or adapt the clients.',
   },
   causedBy: ['topic-replaced'],
   *find(cluster) {
-    for (const [causingChange, group] of indexed(reportableErrors(cluster), ({ failure }) => culprits(cluster).get(failure))) {
-      if (causingChange === undefined) continue;
-      const { change, origin, at } = causingChange;
-      const { effect, ending, members } = describeErrors(cluster, group);
-      const cure = cureOf(
-        causingChange,
-        group.map(({ failure }) => failure),
-      );
-      const isConfig = 'resource' in change;
-      const resource = isConfig
-        ? { typeName: codeName(resourceTypes, change.resource.type), name: change.resource.name }
-        : resourceOfAction(change);
-      const did = isConfig ? changeMessage(change) : message`${who(causingChange)} ${operationMessage(change)}`;
-      const doubts = group.map(({ failure }) => doubtAbout(cluster, causingChange, failure));
-      const doubt = doubts.includes(null) ? null : doubts[0];
-      yield {
-        message: message`${did}; ${effect}${cure ? message`, until ${who(cure)} ${undid(cure)}` : ending}${doubt ? message` (a likely link, not proven: ${doubt})` : ''}`,
-        count: members.count,
-        first: at,
-        last: members.last,
-        ...(origin && sentBy(origin)),
-        ...aboutResource(resource),
-        see: isConfig
-          ? ['timeline', ...see.byResource(resource.typeName, resource.name), ...see.byKey(change.key)]
-          : see.request(change.origin),
-        harm: !isConfig && change.kind === 'topic-deleted' ? { kind: 'records-lost', count: 1 } : members.harm,
-        explainedBy: [change],
-        subjects: [causingChange, change, ...members.subjects],
-      };
-    }
+    for (const [causingChange, errors] of indexed(reportableErrors(cluster), ({ failure }) => causingChanges(cluster).get(failure)))
+      if (causingChange !== undefined) yield describe(cluster, causingChange, summarize(cluster, errors));
   },
 };
 
-function who({ origin }: CausingChange): Message {
-  return origin === null ? plain('somebody') : say.sender(origin);
+function describe(cluster: Cluster, causingChange: CausingChange, summary: ErrorSummary): Finding {
+  const { change, origin, at } = causingChange;
+  const failures = summary.errors.map(({ failure }) => failure);
+  const { clause, sentence, about, ...fields } = 'resource' in change ? ofConfigChange(cluster, change) : ofOperation(cluster, change);
+  const symptoms = errorFinding(summary);
+  const fix = fixOf(causingChange, failures);
+  const doubts = failures.map((failure) => doubtAbout(cluster, causingChange, failure));
+  const doubt = doubts.includes(null) ? null : doubts[0];
+  const isDeletion = 'kind' in change && change.kind === 'topic-deleted';
+  return {
+    title: message`${symptomMessage(summary)} after ${clause}`,
+    text: [
+      sentence,
+      message`then ${effectSentence(summary)}`,
+      fix
+        ? message`this lasted until ${fix.origin ? say.actor(fix.origin) : 'somebody'} ${plain(fixText(fix))}`
+        : recoverySentence(summary),
+      doubt && message`the link is likely but not proven, because ${doubt}`,
+    ],
+    about: {
+      ...about,
+      clients: [...summary.clients, ...[origin, fix?.origin].flatMap((each) => each?.client ?? [])],
+      errors: summary.codes,
+    },
+    count: summary.count,
+    first: at,
+    last: summary.last,
+    ...(origin && sentBy(origin)),
+    ...fields,
+    harm: isDeletion ? { kind: 'records-lost', count: 1 } : (symptoms.harm ?? null),
+    explainedBy: [change],
+    subjects: [causingChange, change, ...summary.clients],
+  };
 }
 
-function undid({ change }: CausingChange) {
-  if ('resource' in change) return change.op === 'DELETE' ? 'removed it' : change.isUndo ? 'changed it back' : 'changed it again';
-  if (change.kind === 'quota') return change.value === null ? 'removed it' : 'raised it';
-  return change.kind === 'acl-deleted' ? 'deleted it' : 'created it again';
+/** The part of the finding that depends on the kind of change. */
+interface DescribedChange extends Pick<Finding, 'evidence' | 'resourceTypeName' | 'resourceName'> {
+  /** The end of the title. */
+  readonly clause: Message;
+  readonly sentence: Message;
+  readonly about: About;
+}
+
+function ofConfigChange(cluster: Cluster, change: ConfigChange): DescribedChange {
+  const resource = { typeName: codeName(resourceTypes, change.resource.type), name: change.resource.name };
+  const { brief, about } = resourcesAt(cluster, [resource], change.server);
+  return {
+    clause: message`${say.configKey(change.key)} of ${brief} was ${change.effect === 'changed' ? 'changed' : 'set'}`,
+    sentence: changeMessage(change),
+    about: { ...about, configKeys: [change.key] },
+    ...aboutResource(resource),
+    evidence: { view: 'timeline', resource, configKey: change.key },
+  };
+}
+
+function ofOperation(cluster: Cluster, operation: Operation): DescribedChange {
+  return {
+    clause: operation.kind === 'quota' ? message`quota ${plain(operation.key)} was set` : operationTitle(cluster, [operation]),
+    sentence: message`${say.actor(operation.origin)} ${operationMessage(cluster, operation)}`,
+    about: aboutOperations(cluster, [operation]),
+    ...aboutResource(resourceOfOperation(operation)),
+    evidence: requestsLike(operation.origin),
+  };
+}
+
+/** The beginning of the title. */
+function symptomMessage({ codes, records, count, apis, errors }: ErrorSummary): Message {
+  if (codes.length === 0) return message`requests were throttled ${say.times(count)}`;
+  if (records > 0) return message`the cluster refused ${say.counted(records, 'record')}`;
+  if (errors[0].family === 'login') return message`the login failed ${say.times(count)}`;
+  return message`${apis.length === 1 ? say.api(errors[0].failure.origin.apiKey) : 'requests'} failed ${say.times(count)}`;
+}
+
+function fixText({ change }: CausingChange): string {
+  if ('resource' in change)
+    return change.op === 'DELETE' ? 'removed the override' : change.isUndo ? 'undid the change' : 'changed the value again';
+  if (change.kind === 'quota') return change.value === null ? 'removed the quota' : 'raised the quota';
+  if ('acl' in change) return change.kind === 'acl-deleted' ? 'deleted the ACL' : 'created the ACL again';
+  return 'created the topic again';
 }

@@ -1,19 +1,25 @@
 import type { Rule } from '../../findings/rule.ts';
 import type { Operation } from '../../model/operations.ts';
 import { blamedChanges } from './shared/blame.ts';
-import { adminOperations, operationFindings, replacements } from './shared/operations.ts';
+import { operationFindings } from './shared/operation-findings.ts';
+import { adminOperations } from './shared/operations.ts';
+import { replacementFinding, replacements } from './shared/replacements.ts';
 
 const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
 
 export const clusterChanged: Rule = {
   code: 'cluster-changed',
   docs: {
-    what: "Somebody changed ACLs, quotas, passwords, partitions or a group's offsets, or deleted a group.",
-    routineWhen: 'It is planned work.',
-    action: 'Nothing, if you expected it.',
+    title: 'Admin operation',
+    what: 'Somebody changed ACLs, quotas, passwords, partitions or the offsets of a group, or deleted a group.',
+    routineWhen: 'The change was planned.',
+    action: 'Nothing needs to be done if you expected the change.',
   },
-  find(cluster) {
+  *find(cluster) {
+    // Replacing a temporary topic loses nothing, but the change of its configs may still matter.
+    for (const replacement of replacements(cluster))
+      if (replacement.wasTemporary && replacement.changes.length > 0) yield replacementFinding(cluster, replacement);
     const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(cluster).has(each);
-    return [...replacements(cluster, true), ...operationFindings(cluster, adminOperations(cluster).filter(isShown))];
+    yield* operationFindings(cluster, adminOperations(cluster).filter(isShown));
   },
 };

@@ -1,30 +1,50 @@
+import { unique } from '../../../printed/grouped.ts';
 import { message, plain, typed } from '../../../printed/message.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { describeErrors, reasonMessage, reportableErrorsOf } from './shared/triage.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { type ErrorSummary, errorFinding, frequencyMessage, reasonSentences, summarize } from './shared/error-findings.ts';
+import { briefClients } from './shared/names.ts';
+import { errorGroups } from './shared/triage.ts';
 
 export const loginRefused: Rule = {
   code: 'login-refused',
   docs: {
+    title: 'SASL authentication failed',
     what: 'A broker refused a SASL login.',
-    routineWhen: 'It is a scanner, or one mistyped password.',
+    routineWhen: 'The client is a security scanner, or somebody mistyped a password once.',
     action: "Check the client's credentials, and that its sasl.mechanism is enabled on that listener.",
   },
   causedBy: ['change-broke-requests'],
   *find(cluster) {
-    for (const group of reportableErrorsOf(cluster, 'login', ({ code, details }) => [code, details.login])) {
-      const {
-        origin,
-        details: { login },
-      } = group[0].failure;
-      const { clients, errors, often, members } = describeErrors(cluster, group);
-      const users = group.flatMap(({ failure }) => failure.details.login?.user ?? []).map((name) => typed('user', name));
-      const user = users.length > 0 ? message` as ${say.listed(users)}` : '';
-      const mechanism = login?.mechanism ? message` with ${plain(login.mechanism)}` : '';
-      yield {
-        ...members,
-        message: message`${say.server(origin.server)} refused the login of ${clients}${user}${mechanism} ${often}: ${errors}, ${reasonMessage(group[0].failure)}`,
-      };
-    }
+    for (const errors of errorGroups(cluster, 'login', ({ code, details }) => [code, details.login]))
+      yield describe(cluster, summarize(cluster, errors));
   },
 };
+
+function describe(cluster: Cluster, summary: ErrorSummary): Finding {
+  const { errors, failure, clients, codes, count } = summary;
+  const servers = unique(errors, (each) => each.failure.origin.server);
+  const brokers = servers.map((server) => brokerAt(cluster, server));
+  const logins = errors.flatMap((each) => each.failure.details.login ?? []);
+  const users = unique(logins, ({ user }) => user).flatMap((user) => (user === null ? [] : [typed('user', user)]));
+  const mechanisms = logins.flatMap(({ mechanism }) => (mechanism ? [plain(mechanism)] : []));
+  const refuser = servers.length === 1 ? say.listener(cluster, failure.origin.server) : say.brokers(brokers);
+  const credentials = say.joined(
+    ' ',
+    users.length > 0 && message`as ${say.plural(users.length, 'user')} ${say.listed(users)}`,
+    mechanisms.length > 0 && message`with mechanism ${say.listed(mechanisms)}`,
+  );
+  const finding = errorFinding(summary);
+  return {
+    ...finding,
+    title: message`the SASL login of ${briefClients(clients)} failed ${say.times(count)}`,
+    text: [
+      message`${refuser} refused the login of ${say.clients(clients)} ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
+      credentials.length > 0 && message`the ${say.plural(clients.length, 'client')} tried to log in ${credentials}`,
+      ...reasonSentences(failure),
+    ],
+    about: { ...finding.about, brokers, servers },
+  };
+}

@@ -1,16 +1,28 @@
-import { grouped } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { grouped, type NonEmpty, unique } from '../../../printed/grouped.ts';
+import { type Message, message } from '../../../printed/message.ts';
 import { errorCodesOf } from '../../../schema/error-codes.ts';
+import { brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
+import { type Topic, topicAt } from '../../entities/topics.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { outageConnections } from '../brokers/shared/outages.ts';
+import {
+  configKeysOf,
+  type ErrorSummary,
+  errorFinding,
+  failureSentences,
+  reasonSentences,
+  recoverySentence,
+  summarize,
+} from './shared/error-findings.ts';
 import { hintOf } from './shared/hints.ts';
-import { describeErrors, reasonMessage, reportableErrorsOf } from './shared/triage.ts';
+import { briefClients } from './shared/names.ts';
+import { errorGroups } from './shared/triage.ts';
 
 const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
 /** A broker closes as soon as the append has failed (`KafkaApis.handleProduceRequest`). */
@@ -19,52 +31,87 @@ const CLOSE_MILLIS = 1000;
 export const recordsRefused: Rule = {
   code: 'records-refused',
   docs: {
-    what: 'Brokers refused what a producer sent. With acks=0 they do so by closing the connection, and the producer never learns of it.',
-    routineWhen: 'The error is retriable, and a retry succeeds within seconds; or the Java producer splits a batch that is too large.',
+    title: 'Produce failed',
+    what: 'Brokers refused records that a producer sent. With acks=0 they do so by closing the connection, and the producer never learns that the records are lost.',
+    routineWhen:
+      'The error is retriable, and a retry succeeds within seconds. It is also routine when the Java producer splits a batch that is too large.',
     action:
-      'Run explain with the name of the error. Unless it can split the batch, a producer fails its records: at once, or for a retriable error after delivery.timeout.ms.',
+      'Run explain with the name of the error. Unless the producer can split the batch, it reports the records as failed. ' +
+      'It does so at once, or after delivery.timeout.ms if the error is retriable.',
   },
   causedBy: ['clients-fenced', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
   *find(cluster) {
-    for (const group of reportableErrorsOf(cluster, 'records', ({ code, isResent }) => [code, isResent])) {
-      const [{ failure, cause }] = group;
-      const { effect, resources, ending, members } = describeErrors(cluster, group);
-      const size =
-        sizeErrors.has(failure.code) && failure.smallestBatchBytes > 0
-          ? message`; the smallest had ${say.bytes(failure.smallestBatchBytes)}`
-          : '';
-      const what =
-        cause !== undefined && 'change' in cause
-          ? message`Produce to ${resources} failed`
-          : message`${effect} ${failure.isResent ? 'to' : 'in'} ${resources}`;
-      yield { ...members, message: message`${what}: ${reasonMessage(failure, hintOf(cluster, failure, members.last))}${size}${ending}` };
-    }
-    yield* refusedByClosing(cluster);
+    for (const errors of errorGroups(cluster, 'records', ({ code, isResent }) => [code, isResent]))
+      yield describeErrors(cluster, summarize(cluster, errors));
+    for (const closes of grouped(closesAfterProduce(cluster), ({ topics }) => topics)) yield describeCloses(cluster, closes);
   },
 };
 
-function* refusedByClosing(cluster: Cluster): Generator<Finding> {
-  const closed = [...cluster.connections.closeTriggers.values()]
-    .filter((each) => each.kind === 'acks-0')
-    .filter(({ origin }) => {
-      const connection = connectionOf(cluster, origin);
-      return (
-        connection?.endedBy === 'server' &&
-        elapsed(origin.first, connection.ended) < CLOSE_MILLIS &&
-        !outageConnections(cluster).has(connection)
-      );
-    });
-  for (const group of grouped(closed, ({ topics }) => topics)) {
-    const [{ origin, topics }] = group;
-    const origins = group.map((each) => each.origin);
-    const names = say.listed(topics.map((topic) => say.topicName(cluster.topics.name(topic))));
-    yield {
-      message: message`${say.server(origin.server)} closed the connection of ${say.clientIds(origins)} right after a Produce with acks=0 to topic ${names}, ${say.times(group.length)}: it refused the records, most likely, and they are lost`,
-      count: group.length,
-      ...spanOf(origins),
-      ...sentBy(origin),
-      see: see.lines('Produce', see.byClient(origins.map(({ client }) => client.id))),
-      harm: { ...blockedDuring(group.map((each) => each.origin)), kind: 'records-refused' },
-    };
-  }
+function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
+  const { errors, failure, last } = summary;
+  const hint = hintOf(cluster, failure, last);
+  const sizes = errors.map((each) => each.failure.smallestBatchBytes).filter((bytes) => bytes > 0);
+  const smallest = sizeErrors.has(failure.code) && sizes.length > 0 && sizes.reduce((one, other) => Math.min(one, other));
+  return {
+    ...errorFinding(summary),
+    title: titleOf(summary),
+    text: [
+      ...failureSentences(summary),
+      ...reasonSentences(failure, hint),
+      smallest !== false && message`the smallest refused batch had ${say.bytes(smallest)}`,
+      recoverySentence(summary),
+    ],
+    showValuesOf: configKeysOf(failure, hint),
+  };
+}
+
+function titleOf({ failure, clients, resources, records, count, isResent }: ErrorSummary): Message {
+  const error = say.error(failure.code);
+  if (isResent) return message`${briefClients(clients)} had to split ${say.counted(count, 'batch')} after ${error}`;
+  const target = resources.count > 0 ? message`to ${resources.brief}` : message`from ${briefClients(clients)}`;
+  if (records > 0) return message`Produce ${target} failed for ${say.counted(records, 'record')} with ${error}`;
+  return message`Produce ${target} failed ${say.times(count)} with ${error}`;
+}
+
+/** A Produce with acks=0, right after which the broker closed the connection. */
+interface Close {
+  readonly origin: Origin;
+  readonly topics: readonly Topic[];
+}
+
+function closesAfterProduce(cluster: Cluster): Close[] {
+  return [...cluster.connections.closeTriggers.values()].flatMap((trigger) => {
+    if (trigger.kind !== 'acks-0') return [];
+    const { origin } = trigger;
+    const connection = connectionOf(cluster, origin);
+    const isRefusal =
+      connection?.endedBy === 'server' &&
+      elapsed(origin.first, connection.ended) < CLOSE_MILLIS &&
+      !outageConnections(cluster).has(connection);
+    return isRefusal ? { origin, topics: trigger.topics.map((topic) => topicAt(cluster, topic, origin.server)) } : [];
+  });
+}
+
+function describeCloses(cluster: Cluster, closes: NonEmpty<Close>): Finding {
+  const [{ origin, topics }] = closes;
+  const origins = closes.map((each) => each.origin);
+  const clients = unique(origins, ({ client }) => client);
+  const servers = unique(origins, ({ server }) => server);
+  const brokers = unique(servers, (server) => brokerAt(cluster, server));
+  const connections = say.counted(closes.length, 'connection');
+  const closer = servers.length === 1 ? say.listener(cluster, origin.server) : say.brokers(brokers);
+  return {
+    title: message`${brokers.length === 1 ? say.brokers(brokers) : 'brokers'} closed ${connections} right after a Produce with acks=0`,
+    text: [
+      message`${say.clients(clients)} sent records to ${say.topics(topics)} with acks=0`,
+      message`${closer} closed the connection right after such a Produce ${say.times(closes.length)}`,
+      message`the records were probably refused and are lost, since a broker has no other way to report an error with acks=0`,
+    ],
+    about: { brokers, servers, topics, clients },
+    count: closes.length,
+    ...spanOf(origins),
+    ...sentBy(origin),
+    evidence: { view: 'trace', clients },
+    harm: { ...blockedDuring(origins), kind: 'records-refused' },
+  };
 }

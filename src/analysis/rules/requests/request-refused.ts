@@ -1,48 +1,66 @@
 import { message } from '../../../printed/message.ts';
 import { apiKeysOf, DESCRIBE_CONFIGS } from '../../../schema/api-keys.ts';
-import { aboutResource, type Rule } from '../../findings/rule.ts';
+import { topicOfFailure } from '../../entities/topics.ts';
+import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Failure } from '../../model/errors.ts';
 import { unknownTopicErrors } from './shared/blame.ts';
+import {
+  configKeysOf,
+  type ErrorSummary,
+  errorFinding,
+  failureSentences,
+  reasonSentences,
+  recoverySentence,
+  summarize,
+} from './shared/error-findings.ts';
 import { hintOf } from './shared/hints.ts';
-import { describeErrors, reasonMessage, reportableErrorsOf } from './shared/triage.ts';
+import { briefClients } from './shared/names.ts';
+import { errorGroups } from './shared/triage.ts';
 
-/** A refusal of these is the mistake of the tool that sent it, not a state of the cluster that many clients meet. */
-const ofOneClient = apiKeysOf('DescribeConfigs', 'AlterConfigs', 'IncrementalAlterConfigs', 'CreateTopics');
+/** A refusal of these is a mistake of the tool that sent the request, not a state of the cluster that affects many clients. Instances of one tool share a finding, which names their hosts. */
+const reportedByClient = apiKeysOf('DescribeConfigs', 'AlterConfigs', 'IncrementalAlterConfigs', 'CreateTopics');
 
 export const requestRefused: Rule = {
   code: 'request-refused',
   docs: {
-    what: "A broker refused requests. The finding has the broker's error message, which clients often don't log.",
-    routineWhen: 'It is one mistyped name, or a retry succeeded.',
+    title: 'Request failed with an error',
+    what: "A broker refused requests. The finding quotes the broker's error message, which clients often don't log.",
+    routineWhen: 'Somebody mistyped a name once, or a retry succeeded.',
     action: 'Run explain with the name of the error.',
   },
   causedBy: ['clients-fenced', 'group-unsettled', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
   *find(cluster) {
-    const hint = (failure: Failure) => hintOf(cluster, failure, failure.last);
-    const identity = (failure: Failure) => {
-      const { origin, code, details } = failure;
-      // A missing topic fails every API that its clients use.
-      if (unknownTopicErrors.has(code) && !ofOneClient.has(origin.apiKey)) return [hint(failure)];
-      return [origin.apiKey, code, details.message ?? hint(failure), ofOneClient.has(origin.apiKey) && origin.client.id];
-    };
-    for (const group of reportableErrorsOf(cluster, 'request', identity)) {
-      const [{ failure }] = group;
-      const { origin, resource, details } = failure;
-      const { apis, clients, errors, resources, often, ending, members } = describeErrors(cluster, group);
-      const where = resource
-        ? message` for ${resources}`
-        : details.group === null
-          ? ''
-          : message` in group ${say.listed(group.map((each) => say.groupName(each.failure.details.group ?? '')))}`;
-      // A broker's message about configs is specific; that about a coordinator only repeats the error.
-      const reason = reasonMessage(failure, details.message !== null && origin.apiKey === DESCRIBE_CONFIGS ? null : hint(failure));
-      yield {
-        ...members,
-        message: message`${apis} of ${clients} failed ${often}${where}: ${errors}, ${reason}${ending}`,
-        ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),
-        ...(resource && aboutResource({ ...resource, name: cluster.topics.name(resource.name) })),
-      };
-    }
+    for (const errors of errorGroups(cluster, 'request', (failure) => identityOf(cluster, failure)))
+      yield describe(cluster, summarize(cluster, errors));
   },
 };
+
+/** What the errors of one finding have in common. */
+function identityOf(cluster: Cluster, failure: Failure): unknown {
+  const { origin, code, details } = failure;
+  const hint = hintOf(cluster, failure, failure.last)?.sentence;
+  if (reportedByClient.has(origin.apiKey)) return [origin.apiKey, code, details.message ?? hint, origin.client.id];
+  // A missing topic fails every API that its clients use.
+  return unknownTopicErrors.has(code) ? [hint] : [origin.apiKey, code, details.message ?? hint];
+}
+
+function describe(cluster: Cluster, summary: ErrorSummary): Finding {
+  const { failure, clients, apis, codes, resources, count } = summary;
+  const { origin, code, resource, details } = failure;
+  // A broker's message about configs is specific; that about a coordinator only repeats the error.
+  const hint = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS ? null : hintOf(cluster, failure, failure.last);
+  const requests = apis.length === 1 ? say.api(origin.apiKey) : 'requests';
+  const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${briefClients(clients)}`;
+  const finding = errorFinding(summary);
+  return {
+    ...finding,
+    title: message`${requests} ${subject} failed ${codes.length === 1 ? message`with ${say.error(code)}` : say.times(count)}`,
+    text: [...failureSentences(summary), ...reasonSentences(failure, hint), recoverySentence(summary)],
+    about: { ...finding.about, configKeys: hint?.configKeys ?? [] },
+    showValuesOf: configKeysOf(failure, hint),
+    ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),
+    ...(resource && aboutResource({ ...resource, name: topicOfFailure(cluster, failure)?.name ?? resource.name })),
+  };
+}

@@ -1,24 +1,31 @@
-import { maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { describeErrors, reportableErrorsOf } from './shared/triage.ts';
+import { effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
+import { briefClients } from './shared/names.ts';
+import { errorGroups } from './shared/triage.ts';
 
 export const throttled: Rule = {
   code: 'throttled',
   docs: {
-    what: 'A client exceeded its quota. The broker then ignores its connection for a while (KIP-219), which looks like a slow broker to the client.',
-    routineWhen: 'The quota is meant to hold this client back.',
+    title: 'Quota exceeded',
+    what: 'A client exceeded its quota. The broker then stops reading from its connection for a while (KIP-219). To the client, that looks like a slow broker.',
+    routineWhen: 'The quota is meant to limit this client.',
     action:
-      'List the quotas with kafka-configs --describe three times: with --entity-type clients, with --entity-type users, ' +
-      'and with both, for the quotas of a user with a client id.',
+      'List the quotas with kafka-configs --describe, once with --entity-type clients and once with --entity-type users. ' +
+      'Run it a third time with both options, for the quotas of a user with a client id.',
   },
   causedBy: ['change-broke-requests'],
   *find(cluster) {
-    for (const group of reportableErrorsOf(cluster, 'throttle', ({ origin }) => [origin.client.id, origin.principal])) {
-      const { clients, apis, often, members } = describeErrors(cluster, group);
-      const longest = say.duration(maxOf(group, ({ failure }) => failure.longestThrottleMillis));
-      yield { ...members, message: message`A quota throttled ${clients} ${often}, for up to ${longest} after ${apis}` };
+    // All hosts with the same client id and principal share a quota (`ClientQuotaManager`).
+    for (const errors of errorGroups(cluster, 'throttle', ({ origin }) => [origin.client.id, origin.principal])) {
+      const summary = summarize(cluster, errors);
+      const { clients, apis, longestThrottleMillis } = summary;
+      yield {
+        ...errorFinding(summary),
+        title: message`brokers throttled ${briefClients(clients)} for up to ${say.duration(longestThrottleMillis)}`,
+        text: [effectSentence(summary), message`the throttle time was in responses to ${say.listed(apis.map(say.api))}`],
+      };
     }
   },
 };

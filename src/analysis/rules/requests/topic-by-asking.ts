@@ -1,39 +1,66 @@
-import { grouped } from '../../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { METADATA } from '../../../schema/api-keys.ts';
 import { UNKNOWN_TOPIC } from '../../../schema/error-codes.ts';
-import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
+import { type Topic, topicOfFailure } from '../../entities/topics.ts';
+import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import * as see from '../../findings/see.ts';
 import { elapsed, spanOf } from '../../instants.ts';
-import { creations } from './shared/hints.ts';
+import type { Origin } from '../../model/clients.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { creations } from './shared/operations.ts';
 
 /** A topic that appears later was created in another way. */
 const CREATION_MILLIS = 10_000;
+const AUTO_CREATE = 'auto.create.topics.enable';
+
+interface AutoCreation {
+  readonly topic: Topic;
+  /** The Metadata request that found it missing. */
+  readonly origin: Origin;
+}
 
 export const topicByAsking: Rule = {
   code: 'topic-by-asking',
   docs: {
-    what: 'A topic was missing, and existed seconds after a Metadata request that allowed the broker to create it.',
+    title: 'Topic created automatically',
+    what: 'A client asked for the metadata of a missing topic, and allowed the broker to create it. Seconds later the topic existed.',
     routineWhen: 'The cluster relies on auto.create.topics.enable.',
-    action: "Check the topic's name for a typo. It has the brokers' default partitions and configs.",
+    action: "Check the topic's name for a typo. The topic has the brokers' default number of partitions and default configs.",
   },
-  *find(cluster) {
-    const created = cluster.errors.all().filter(({ origin, code, details, resource, first, recovered }) => {
-      if (code !== UNKNOWN_TOPIC || !details.mayCreate || resource === null || creations(cluster).has(resource.name)) return false;
-      const millis = elapsed(first, recovered ?? cluster.topics.partition(resource.name, 0, origin.server)?.since ?? null);
-      return millis >= 0 && millis < CREATION_MILLIS;
-    });
-    const firstAskers = grouped(created, ({ resource }) => resource).map(([first]) => first);
-    for (const group of grouped(firstAskers, ({ origin }) => origin.client.id)) {
-      const [{ origin, resource }] = group;
-      yield {
-        message: message`${say.sender(origin)} auto-created topic ${say.listed(group.map((each) => say.topicName(each.resource?.name ?? '')))} by asking for its metadata, most likely (auto.create.topics.enable)`,
-        count: group.length,
-        ...spanOf(group.map(({ first }) => first)),
-        ...sentBy(origin),
-        ...(resource && aboutResource(resource)),
-        see: see.lines('Metadata', see.byClient(origin.client.id)),
-      };
-    }
-  },
+  find: (cluster) => grouped(detect(cluster), ({ origin }) => [origin.client.serial, clusterIdOf(cluster, origin.server)]).map(describe),
 };
+
+/** One for each topic, with the first client that asked for it. */
+function detect(cluster: Cluster): AutoCreation[] {
+  const requests = cluster.errors.all().flatMap((failure) => {
+    const { origin, code, details, first, recovered } = failure;
+    const topic = code === UNKNOWN_TOPIC && details.mayCreate ? topicOfFailure(cluster, failure) : null;
+    if (topic === null || creations(cluster).has(topic)) return [];
+    const millis = elapsed(first, recovered ?? topic.stateOf(0)?.since ?? null);
+    return millis >= 0 && millis < CREATION_MILLIS ? { topic, origin } : [];
+  });
+  return Array.from(indexed(requests, ({ topic }) => topic).values(), ([first]) => first);
+}
+
+function describe(created: NonEmpty<AutoCreation>): Finding {
+  const [{ topic, origin }] = created;
+  const topics = created.map((each) => each.topic);
+  const isOne = topics.length === 1;
+  const missing = isOne ? message`missing ${say.topic(topic)}` : message`${say.number(topics.length)} missing topics`;
+  return {
+    title: message`Metadata was requested for ${missing}, which then appeared`,
+    text: [
+      message`${say.actor(origin)} asked for the metadata of ${say.topics(topics)}, which did not exist`,
+      message`${isOne ? 'the topic' : 'each topic'} existed within seconds, so a broker probably auto-created it (${say.configKey(AUTO_CREATE)})`,
+    ],
+    about: { topics, clients: [origin.client], configKeys: [AUTO_CREATE] },
+    showValuesOf: [AUTO_CREATE],
+    count: created.length,
+    ...spanOf(created.map((each) => each.origin.last)),
+    ...sentBy(origin),
+    ...aboutResource({ typeName: 'TOPIC', name: topic.name }),
+    evidence: { view: 'lines', apis: [METADATA], clients: [origin.client] },
+  };
+}

@@ -1,12 +1,16 @@
 import type { Rule } from '../../findings/rule.ts';
-import { replacements } from './shared/operations.ts';
+import { replacementFinding, replacements } from './shared/replacements.ts';
 
 export const topicReplaced: Rule = {
   code: 'topic-replaced',
   docs: {
-    what: 'A topic was deleted and created again. It has its old name, and none of its records.',
-    routineWhen: 'It is a topic for tests.',
-    action: "Ask whoever did it. Consumers' committed offsets are gone too, and the new topic may have other configs.",
+    title: 'Topic deleted and created again',
+    what: 'A topic was deleted and created again. The new topic has the same name, but none of the old records.',
+    routineWhen: 'The topic is used only for tests.',
+    action: "Ask whoever did it. The consumers' committed offsets are gone too, and the new topic may have different configs.",
   },
-  find: (cluster) => Array.from(replacements(cluster, false), (finding) => ({ ...finding, harm: { kind: 'records-lost', count: 1 } })),
+  *find(cluster) {
+    for (const replacement of replacements(cluster))
+      if (!replacement.wasTemporary) yield { ...replacementFinding(cluster, replacement), harm: { kind: 'records-lost', count: 1 } };
+  },
 };

@@ -1,6 +1,7 @@
 import { type Message, message, plain } from '../../../../printed/message.ts';
 import { UNKNOWN_TOPIC } from '../../../../schema/error-codes.ts';
 import { requiredAcl } from '../../../../schema/required-acls.ts';
+import { topicOfFailure } from '../../../entities/topics.ts';
 import * as say from '../../../findings/say.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
@@ -19,27 +20,34 @@ export interface MissingAcl {
   readonly name: string | null;
 }
 
+function askerAndTopic(cluster: Cluster, failure: Failure): string {
+  const { principal, client } = failure.origin;
+  return `${principal ?? client.serial} ${topicOfFailure(cluster, failure)}`;
+}
+
 /** Topics that a principal may describe, since it was told that they don't exist. */
 const knownMissing = derived(
-  ({ errors }) =>
+  (cluster) =>
     new Set(
-      errors
+      cluster.errors
         .all()
         .filter(({ code }) => code === UNKNOWN_TOPIC)
-        .map(({ origin, resource }) => `${origin.principal ?? origin.client.serial} ${resource?.name}`),
+        .map((failure) => askerAndTopic(cluster, failure)),
     ),
 );
 
-/** The ACL for want of which a request failed; null for other errors. */
-export function missingAcl(cluster: Cluster, { origin, code, resource, details }: Failure): MissingAcl | null {
-  const wouldCreate = details.mayCreate && knownMissing(cluster).has(`${origin.principal ?? origin.client.serial} ${resource?.name}`);
+/** The ACL that a failed request needed; null for other errors. */
+export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | null {
+  const { origin, code, resource, details } = failure;
+  const wouldCreate = details.mayCreate && knownMissing(cluster).has(askerAndTopic(cluster, failure));
   // `TransactionMarkerChannelManager` has this client id.
   const isBroker = origin.client.nodeId !== null || origin.client.id?.endsWith('-txn-marker-sender');
   const required = requiredAcl(origin.apiKey, code, wouldCreate ? 'auto-create' : isBroker ? 'follower' : 'operator');
   if (required === null) return null;
   const { operation, resourceType: typeName } = required;
   const ofRequest = { CLUSTER: 'kafka-cluster', GROUP: details.group, TRANSACTIONAL_ID: details.transactionalId, TOPIC: null, USER: null };
-  return { operation, typeName, name: resource?.typeName === typeName ? cluster.topics.name(resource.name) : ofRequest[typeName] };
+  if (resource?.typeName !== typeName) return { operation, typeName, name: ofRequest[typeName] };
+  return { operation, typeName, name: topicOfFailure(cluster, failure)?.name ?? resource.name };
 }
 
 export function coversResource(acl: Acl, { typeName, name }: MissingAcl): boolean {
@@ -54,9 +62,13 @@ export function coversOperation({ operation, permission }: Acl, needed: MissingA
   );
 }
 
+/** `topic "orders"`, `the cluster` */
+export function aclResourceMessage({ typeName, name }: MissingAcl): Message {
+  if (typeName === 'CLUSTER') return plain('the cluster');
+  return name === null ? plain(`its ${typeName.toLowerCase().replace('_', ' ')}`) : say.resource(typeName, name);
+}
+
 /** `WRITE on topic "orders"` */
-export function aclMessage({ operation, typeName, name }: MissingAcl): Message {
-  const type = plain(typeName.toLowerCase().replace('_', ' '));
-  const where = typeName === 'CLUSTER' ? 'the cluster' : name === null ? message`its ${type}` : say.resource(typeName, name);
-  return message`${plain(operation)} on ${where}`;
+export function aclMessage(acl: MissingAcl): Message {
+  return message`${plain(acl.operation)} on ${aclResourceMessage(acl)}`;
 }

@@ -1,26 +1,29 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
-import { grouped, indexed } from '../../../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
 import { apiKeysOf } from '../../../../schema/api-keys.ts';
 import { topicKeyOf } from '../../../../schema/config-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../../schema/enums.ts';
 import { errorCodesOf, isAuthorizationError } from '../../../../schema/error-codes.ts';
+import { brokerAt, clusterIdOf, mayBeOneCluster } from '../../../entities/brokers.ts';
+import { isForUnnamedTopic, sameErrorsByName, topicAt, topicOfFailure } from '../../../entities/topics.ts';
 import { flowsOf, groupOfFlow, lagsOf } from '../../../entities/traffic.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
-import type { Client, Origin } from '../../../model/clients.ts';
+import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { ConfigChange } from '../../../model/configs/facts.ts';
 import { type Failure, THROTTLED } from '../../../model/errors.ts';
 import type { Acl, Operation } from '../../../model/operations.ts';
 import { secondsOf } from '../../../model/series.ts';
+import type { Server } from '../../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
 import { coversOperation, coversResource, type MissingAcl, missingAcl } from './acls.ts';
 import { adminOperations, neighbours } from './operations.ts';
 
 /** A quota is measured over 11 s (`quota.window.num`). */
 const ONSET_MILLIS = 15_000;
-/** One error may be of a client that was about to leave. */
+/** Fewer errors after the deletion of a topic may be those of a client that was about to stop anyway. */
 const MIN_UNKNOWN_TOPIC_ERRORS = 3;
-/** The latest changes that are held against one failure. */
+/** Only so many of the latest changes are examined for one failure. */
 const MAX_SUSPECTS = 1000;
 const PSEUDONYM = /^value-[\da-f]{12}$/;
 
@@ -29,6 +32,8 @@ export interface CausingChange {
   readonly change: ConfigChange | Operation;
   /** Null where its request isn't in the capture. */
   readonly origin: Origin | null;
+  /** A server of the cluster that was changed. */
+  readonly server: Server;
   readonly at: PacketPosition;
   /** The next change of the same thing. */
   next?: CausingChange | undefined;
@@ -69,53 +74,57 @@ const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEED
 const loginErrors = errorCodesOf('SASL_AUTHENTICATION_FAILED');
 export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'INCONSISTENT_TOPIC_ID');
 
-/** The change that caused each failure: the latest with a mechanism for it that was in force, unless the same had failed before without one. */
-export const culprits = derived((cluster) => {
-  const suspects = indexed(suspectsOf(cluster), ({ change }) => topicOfChange(change));
+/** The change that caused each failure: the latest one that was in force and can give that error, unless the error had occurred before it. */
+export const causingChanges = derived((cluster) => {
   const found = new Map<Failure, CausingChange>();
-  if (suspects.size === 0) return found;
-  const topicOf = ({ resource }: Failure) => (resource?.typeName === 'TOPIC' ? cluster.topics.name(resource.name) : null);
+  if (suspectsByTopic(cluster).size === 0) return found;
   const symptomOf = (failure: Failure) => {
     const { code, origin, details } = failure;
-    const isOwn = code === THROTTLED || details.login !== null || isAuthorizationError(code);
-    return [code, topicOf(failure), isOwn && [origin.client.serial, origin.apiKey, details.login]];
+    const isPerClient = code === THROTTLED || details.login !== null || isAuthorizationError(code);
+    const sender = isPerClient && [origin.client.serial, origin.apiKey, details.login];
+    return [code, clusterIdOf(cluster, origin.server), topicOfFailure(cluster, failure), sender];
   };
   const failures = inOrder(cluster.errors.all());
-  const withoutId = [...suspects]
-    .flatMap(([topic, all]) => (topic !== null && cluster.topics.id(topic) === null ? all : []))
-    .slice(-MAX_SUSPECTS);
   for (const alike of grouped(failures, symptomOf)) {
-    const [onset] = alike;
-    const all = [...new Set([null, topicOf(onset)])].flatMap((topic) => suspects.get(topic)?.slice(-MAX_SUSPECTS) ?? []);
-    const isCertain = (each: CausingChange) => doubtAbout(cluster, each, onset) === null;
-    const likely = all
-      .concat(isUnnamed(cluster, onset) ? withoutId : [])
-      .filter((each) => !isCertain(each) && errorsBeganAfter(cluster, each, onset));
-    const candidates = [...(likely.length === 1 ? likely : []), ...all.filter(isCertain)];
+    const candidates = candidatesFor(cluster, alike);
     for (const failure of alike) {
       const causingChange = candidates.findLast((each) => each.causes(failure) && wasInForce(cluster, each, failure));
       if (causingChange !== undefined) found.set(failure, causingChange);
-      // A topic is also unknown before it is created.
+      // An error without a change has another cause, which explains the later ones too. But a topic is also unknown before it is created.
       else if (!unknownTopicErrors.has(failure.code)) break;
     }
   }
-  // A Fetch may name the topic by an id whose name isn't in the capture, while a commit fails for its name at the same moment.
-  const errorOf = ({ origin, code }: Failure) => `${origin.client.serial} ${code}`;
-  const blamed = indexed(found, ([failure]) => errorOf(failure));
-  for (const failure of failures.filter((each) => isUnnamed(cluster, each) && !found.has(each))) {
-    const twin = blamed.get(errorOf(failure))?.find(([other]) => Math.abs(elapsed(other.first, failure.first)) < PROPAGATION_MILLIS);
-    if (twin !== undefined && wasInForce(cluster, twin[1], failure)) found.set(failure, twin[1]);
+  for (const failure of found.size === 0 ? [] : failures.filter((each) => isForUnnamedTopic(cluster, each) && !found.has(each))) {
+    const [causingChange] = sameErrorsByName(cluster, failure).flatMap((other) => found.get(other) ?? []);
+    if (causingChange !== undefined && wasInForce(cluster, causingChange, failure)) found.set(failure, causingChange);
   }
   return found;
 });
 
-function isUnnamed({ topics }: Cluster, { resource }: Failure): boolean {
-  return resource?.isId === true && topics.name(resource.name) === resource.name;
+/** By the name of the topic that was changed; null for changes that are not limited to one. */
+const suspectsByTopic = derived((cluster) => indexed(suspectsOf(cluster), ({ change }) => topicOfChange(change)));
+
+/** Changes of topics that a request may have named by an id. */
+const suspectsWithUnknownIds = derived((cluster) =>
+  [...suspectsByTopic(cluster)]
+    .flatMap(([name, suspects]) => (name === null ? [] : suspects.filter(({ server }) => topicAt(cluster, name, server).hasUnknownId)))
+    .slice(-MAX_SUSPECTS),
+);
+
+/** The changes that may explain some failures of one kind, the best last. One that isn't sure to apply counts only if no other fits as well. */
+function candidatesFor(cluster: Cluster, [onset]: NonEmpty<Failure>): CausingChange[] {
+  const topics = new Set([null, topicOfFailure(cluster, onset)?.name ?? null]);
+  const suspects = [...topics].flatMap((topic) => suspectsByTopic(cluster).get(topic)?.slice(-MAX_SUSPECTS) ?? []);
+  const isCertain = (each: CausingChange) => doubtAbout(cluster, each, onset) === null;
+  const likely = suspects
+    .concat(isForUnnamedTopic(cluster, onset) ? suspectsWithUnknownIds(cluster) : [])
+    .filter((each) => !isCertain(each) && errorsBeganAfter(cluster, each, onset));
+  return [...(likely.length === 1 ? likely : []), ...suspects.filter(isCertain)];
 }
 
 /** What a capture that begins mid-connection lacks to prove that a change applies to a failure. */
 export function doubtAbout(cluster: Cluster, { change }: CausingChange, failure: Failure) {
-  if (topicOfChange(change) !== null && isUnnamed(cluster, failure)) return 'the requests have only a topic id';
+  if (topicOfChange(change) !== null && isForUnnamedTopic(cluster, failure)) return 'the requests have only a topic id';
   const isOfUser = 'entity' in change && change.entity.some(({ type, name }) => type === 'user' && name !== null);
   return isOfUser && failure.origin.principal === null ? 'the login is not in the capture' : null;
 }
@@ -125,35 +134,32 @@ function errorsBeganAfter(cluster: Cluster, causingChange: CausingChange, onset:
   const { origin, resource, first } = onset;
   if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInForce(cluster, causingChange, onset) || !causingChange.causes(onset))
     return false;
-  const flows = flowsByClient(cluster).get(origin.client) ?? [];
-  return flows.some((flow) => isAfter(causingChange.at, flow.first) && (resource === null || flow.topic === resource.name));
+  return flowsBefore(cluster, origin, causingChange.at).some(({ topic }) => resource === null || topic === resource.name);
 }
 
 /** Config changes that ended failures, and may have restored a value that the capture doesn't have. */
 export const fixingChanges = derived((cluster) => {
-  const all = [...indexed(culprits(cluster).keys(), (failure) => culprits(cluster).get(failure))];
-  // Where the old value is known, `isUndo` says whether it was restored.
-  return new Set(
-    all.map(
-      ([causingChange, failures]) =>
-        causingChange &&
-        'from' in causingChange.change &&
-        causingChange.change.from.value === null &&
-        cureOf(causingChange, failures)?.change,
-    ),
-  );
+  const fixes = new Set<CausingChange['change']>();
+  for (const [causingChange, entries] of indexed(causingChanges(cluster), ([, causingChange]) => causingChange)) {
+    // Where the old value is known, `isUndo` says whether it was restored.
+    if (!('from' in causingChange.change) || causingChange.change.from.value !== null) continue;
+    const failures = entries.map(([failure]) => failure);
+    const fix = fixOf(causingChange, failures);
+    if (fix !== undefined) fixes.add(fix.change);
+  }
+  return fixes;
 });
 
 /** The changes that caused failures. */
-export const blamedChanges = derived((cluster) => new Set([...culprits(cluster).values()].map(({ change }) => change)));
+export const blamedChanges = derived((cluster) => new Set([...causingChanges(cluster).values()].map(({ change }) => change)));
 
-function wasInForce({ brokers }: Cluster, { origin, at, next }: CausingChange, failure: Failure): boolean {
+function wasInForce(cluster: Cluster, { server, at, next }: CausingChange, failure: Failure): boolean {
   if (!isAfter(failure.first, at) || elapsed(next?.at ?? null, failure.first) > PROPAGATION_MILLIS) return false;
-  return origin === null || brokers.mayBeOneCluster(origin.server, failure.origin.server);
+  return mayBeOneCluster(cluster, server, failure.origin.server);
 }
 
 /** The change after which the failures stopped, if there is one. */
-export function cureOf({ next }: CausingChange, failures: readonly Failure[]): CausingChange | undefined {
+export function fixOf({ next }: CausingChange, failures: readonly Failure[]): CausingChange | undefined {
   const { last } = spanOf(failures);
   return next !== undefined && elapsed(next.at, last) < PROPAGATION_MILLIS && !failures.some((each) => next.causes(each))
     ? next
@@ -182,6 +188,7 @@ function suspectsOf(cluster: Cluster): CausingChange[] {
     all.set(change, {
       change,
       origin: change.by,
+      server: change.server,
       at: change.by ? change.at : change.notBefore,
       causes: (failure) => configCauses(cluster, change, key, failure),
     });
@@ -190,6 +197,7 @@ function suspectsOf(cluster: Cluster): CausingChange[] {
     all.set(change, {
       change,
       origin: change.origin,
+      server: change.origin.server,
       at: change.origin.first,
       causes: (failure) => operationCauses(cluster, change, failure),
     });
@@ -198,7 +206,7 @@ function suspectsOf(cluster: Cluster): CausingChange[] {
   return [...all.values()].sort((one, other) => compareTimes(one.at, other.at));
 }
 
-function configCauses({ brokers, configs, topics }: Cluster, change: ConfigChange, key: string, failure: Failure): boolean {
+function configCauses(cluster: Cluster, change: ConfigChange, key: string, failure: Failure): boolean {
   const { resource, from, to } = change;
   const [errors, breaks] = mechanisms.get(key) as Mechanism;
   if (!errors.has(failure.code) || to.value === null) return false;
@@ -207,10 +215,10 @@ function configCauses({ brokers, configs, topics }: Cluster, change: ConfigChang
   if (!(PSEUDONYM.test(to.value) ? isPrompt : breaks(from.value, to.value, failure))) return false;
   if (resource.type !== BROKER) return resource.type === TOPIC;
   // A topic's own value overrides the broker's.
-  const topic = { type: TOPIC, name: topics.name(failure.resource?.name ?? '') };
-  const nodeId = brokers.nodeAt(failure.origin.server);
+  const topic = { type: TOPIC, name: topicOfFailure(cluster, failure)?.name ?? '' };
+  const { nodeId } = brokerAt(cluster, failure.origin.server);
   const isItsBroker = resource.name === '' || nodeId === null || resource.name === String(nodeId);
-  return isItsBroker && configs.valueAt(topic, key, failure.first, failure.origin.server)?.source !== DYNAMIC_TOPIC_CONFIG;
+  return isItsBroker && cluster.configs.valueAt(topic, key, failure.first, failure.origin.server)?.source !== DYNAMIC_TOPIC_CONFIG;
 }
 
 function operationCauses(cluster: Cluster, operation: Operation, failure: Failure): boolean {
@@ -240,25 +248,27 @@ function operationCauses(cluster: Cluster, operation: Operation, failure: Failur
 
 function aclCauses(cluster: Cluster, operation: Extract<Operation, { acl: Acl }>, failure: Failure): boolean {
   const { acl, kind } = operation;
-  const { principal, client } = failure.origin;
+  const { principal, client, server } = failure.origin;
   const needed = missingAcl(cluster, failure);
   if (needed === null || !coversResource(acl, needed)) return false;
-  const workedBefore = () => hadAccess(cluster, client, needed, operation.origin.last);
+  const workedBefore = () => hadAccess(cluster, failure.origin, needed, operation.origin.last);
   if ((kind === 'acl-created') === (acl.permission === 'DENY')) {
     const isItsPrincipal = acl.principal === 'User:*' || (principal === null ? workedBefore() : acl.principal === principal);
     if (isItsPrincipal && (acl.host === '*' || acl.host === client.host) && coversOperation(acl, needed)) return true;
   }
   // The first ACL of a resource shuts out everybody else if `allow.everyone.if.no.acl.found` is on. That the client had access without any shows that it is.
-  const isOther = (other: Acl) => coversResource(other, needed) && other.principal !== acl.principal;
+  const isOfOthers = (other: { acl: Acl; server: Server }) =>
+    coversResource(other.acl, needed) && other.acl.principal !== acl.principal && mayBeOneCluster(cluster, other.server, server);
   const isSeenBefore = (other: Operation) =>
     'acl' in other &&
     coversResource(other.acl, needed) &&
+    mayBeOneCluster(cluster, other.origin.server, server) &&
     (other.kind === 'acl-deleted' || isAfter(operation.origin.first, other.origin.first));
   return (
     kind === 'acl-created' &&
     workedBefore() &&
     !adminOperations(cluster).some(isSeenBefore) &&
-    ![...cluster.operations.describedAcls.values()].some(isOther)
+    ![...cluster.operations.describedAcls.values()].some(isOfOthers)
   );
 }
 
@@ -266,18 +276,26 @@ const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }
 const writersById = derived(({ producers }) => indexed(producers.writers.values(), ({ transactionalId }) => transactionalId));
 const commitsByClient = derived((cluster) => indexed(lagsOf(cluster), ({ committer }) => committer?.client));
 
-function hadAccess(cluster: Cluster, client: Client, { typeName, name, operation }: MissingAcl, before: PacketPosition): boolean {
-  const flows = (flowsByClient(cluster).get(client) ?? []).filter((flow) => isAfter(before, flow.first));
+/** The flows that the sender of a request had begun in that cluster by some time. */
+function flowsBefore(cluster: Cluster, { client, server }: Origin, before: PacketPosition) {
+  const flows = flowsByClient(cluster).get(client) ?? [];
+  return flows.filter(({ first, origin }) => isAfter(before, first) && mayBeOneCluster(cluster, origin.server, server));
+}
+
+/** Whether the sender of a request had used a resource of that cluster in this way before. */
+function hadAccess(cluster: Cluster, asker: Origin, { typeName, name, operation }: MissingAcl, before: PacketPosition): boolean {
+  const { client, server } = asker;
+  const flows = flowsBefore(cluster, asker, before);
   if (typeName === 'TRANSACTIONAL_ID')
     return (
       flows.length > 0 &&
       writersById(cluster)
         .get(name ?? '')
-        ?.some(({ origin }) => origin.client === client) === true
+        ?.some(({ origin }) => origin.client === client && mayBeOneCluster(cluster, origin.server, server)) === true
     );
   const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
   const committed = (commitsByClient(cluster).get(client) ?? []).filter(
-    (lag) => operation !== 'WRITE' && lag.committed.at(secondsOf(before)) !== null,
+    (lag) => operation !== 'WRITE' && mayBeOneCluster(cluster, lag.server, server) && lag.committed.at(secondsOf(before)) !== null,
   );
   const used = flows.filter(({ role }) => role !== otherRole).map((flow) => ({ topic: flow.topic, group: groupOfFlow(cluster, flow) }));
   return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name);

@@ -1,5 +1,4 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed } from '../../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../../printed/message.ts';
 import { DESCRIBE_CONFIGS, FIND_COORDINATOR } from '../../../../schema/api-keys.ts';
 import { configKey, configKeys, misplacedText } from '../../../../schema/config-keys.ts';
@@ -7,66 +6,91 @@ import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../../../schema/configs/key-t
 import { TOPIC } from '../../../../schema/enums.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../../schema/error-codes.ts';
 import { nearest } from '../../../../text/nearest.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
+import { type Topic, topicAt } from '../../../entities/topics.ts';
 import * as say from '../../../findings/say.ts';
 import { elapsed, isAfter } from '../../../instants.ts';
-import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { Cluster } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
+import type { Server } from '../../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
-import { adminOperations, neighbours } from './operations.ts';
+import { creations, neighbours } from './operations.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
 
-/** The CreateTopics operations of each topic; none if the capture shows several clusters. */
-export const creations = derived((cluster) =>
-  indexed(cluster.brokers.clusterIds.size > 1 ? [] : adminOperations(cluster), (each) =>
-    each.kind === 'topic-created' ? each.topic : null,
-  ),
-);
+/** An explanation of an error that is more specific than the meaning of its code. */
+export interface Hint {
+  readonly sentence: Message;
+  /** The broker and topic configs that the sentence names. */
+  readonly configKeys?: readonly string[];
+  /** For errors of DescribeConfigs: the `hint` member of a `refusal` row. Scripts may match it, so its words must not change. */
+  readonly ofRefusalRow?: Message;
+}
 
-/** What the rest of the capture says about an error. The words about DescribeConfigs are the `hint` of a `refusal` row, which scripts may match. */
-export function hintOf(cluster: Cluster, { code, origin, resource, details }: Failure, last: PacketPosition): Message | null {
-  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) {
-    const [topic, config] =
-      details.transactionalId === null
-        ? (['__consumer_offsets', 'offsets.topic'] as const)
-        : (['__transaction_state', 'transaction.state.log'] as const);
-    return message`${topic} has no leader, or ${config}.replication.factor asks for more brokers than there are, most likely`;
-  }
+/** What the rest of the capture says about an error that last occurred at `last`. */
+export function hintOf(cluster: Cluster, { code, origin, resource, details }: Failure, last: PacketPosition): Hint | null {
+  if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(details.transactionalId !== null);
   if (resource === null) return null;
-  if (code === UNKNOWN_TOPIC) {
-    const created = creations(cluster).get(resource.name)?.at(-1);
-    if (created && isAfter(created.origin.first, last)) return message`the topic did not exist yet: it was created later`;
-    const isNew =
-      created && elapsed(created.origin.last, last) < PROPAGATION_MILLIS && neighbours(cluster).get(created)?.next === undefined;
-    return isNew
-      ? message`the topic had just been created, and this broker did not know it yet`
-      : message`the broker has no topic of this name: misspelt, deleted, or of another cluster`;
-  }
+  if (code === UNKNOWN_TOPIC) return unknownTopicHint(cluster, topicAt(cluster, resource.name, origin.server), last);
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
   if (origin.apiKey !== DESCRIBE_CONFIGS) return null;
-  if (code === INVALID_TOPIC) return message`no topic can have this name`;
-  if (code !== INVALID_REQUEST) return null;
-  if (!resource.typeName.startsWith('BROKER'))
-    return resource.typeName === 'TOPIC' || details.message !== null ? null : message`the broker may be too old for resources of this type`;
-  const { nodeId } = cluster.brokers.of(origin.server);
-  if (!/^\d+$/.test(resource.name) || resource.name === String(nodeId)) return null;
-  return message`asked of broker ${nodeId === null ? say.server(origin.server) : say.node(nodeId)}: a broker tells of its own configs alone, so that ${plain(resource.name)} must be asked itself`;
+  if (code === INVALID_TOPIC) return inBothPlaces(message`no topic can have this name`);
+  if (code !== INVALID_REQUEST || resource.typeName === 'TOPIC') return null;
+  if (resource.typeName.startsWith('BROKER')) return wrongBrokerHint(cluster, origin.server, resource.name);
+  return details.message === null ? inBothPlaces(message`the broker may be too old for resources of this type`) : null;
+}
+
+function inBothPlaces(sentence: Message): Hint {
+  return { sentence, ofRefusalRow: sentence };
+}
+
+function coordinatorHint(isForTransactions: boolean): Hint {
+  const [topic, key] = isForTransactions
+    ? (['__transaction_state', 'transaction.state.log.replication.factor'] as const)
+    : (['__consumer_offsets', 'offsets.topic.replication.factor'] as const);
+  return {
+    sentence: message`probably the internal topic ${topic} has no leader, or ${say.configKey(key)} exceeds the number of brokers`,
+    configKeys: [key],
+  };
+}
+
+function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition): Hint {
+  const creation = creations(cluster).get(topic)?.at(-1);
+  if (creation && isAfter(creation.origin.first, last))
+    return {
+      sentence: message`the topic did not exist yet, and was created later`,
+      ofRefusalRow: message`the topic did not exist yet: it was created later`,
+    };
+  if (creation && elapsed(creation.origin.last, last) < PROPAGATION_MILLIS && neighbours(cluster).get(creation)?.next === undefined)
+    return inBothPlaces(message`the topic had just been created, and this broker did not know it yet`);
+  return {
+    sentence: message`the broker has no topic of this name, so the topic is misspelt, was deleted or is in another cluster`,
+    ofRefusalRow: message`the broker has no topic of this name: misspelt, deleted, or of another cluster`,
+  };
+}
+
+function wrongBrokerHint(cluster: Cluster, server: Server, wanted: string): Hint | null {
+  const { nodeId } = brokerAt(cluster, server);
+  if (!/^\d+$/.test(wanted) || wanted === String(nodeId)) return null;
+  const asked = nodeId === null ? say.server(server) : say.node(nodeId);
+  return {
+    sentence: message`the request went to broker ${asked}, but only broker ${plain(wanted)} itself can describe its configs`,
+    ofRefusalRow: message`asked of broker ${asked}: a broker tells of its own configs alone, so that ${plain(wanted)} must be asked itself`,
+  };
 }
 
 /** `LogConfig.validateNames` */
 const UNKNOWN_KEY = /Unknown topic config name: (\S{1,64})$/;
 
-function keyHint(errorMessage: string | null): Message | null {
+function keyHint(errorMessage: string | null): Hint | null {
   const key = UNKNOWN_KEY.exec(errorMessage ?? '')?.[1];
   if (key === undefined) return null;
   const [known, misplaced] = [configKey(TOPIC, key), misplacedText(TOPIC, key)];
-  if (known && known.until !== NEWEST_RELEASE) return plain(`the key was removed after Kafka ${known.until}`);
+  if (known && known.until !== NEWEST_RELEASE) return { sentence: plain(`the key was removed after Kafka ${known.until}`) };
   const since = (known?.earlier.at(-1) ?? known)?.since;
-  if (since) return since === OLDEST_RELEASE ? null : plain(`the key needs Kafka ${since}`);
-  if (misplaced) return plain(`that is ${misplaced}`);
-  const meant = nearest(
-    key,
-    [...configKeys().keys()].filter((name) => configKey(TOPIC, name)),
-  );
-  return meant === null ? null : message`the nearest key is ${say.configKey(meant)}`;
+  if (since) return since === OLDEST_RELEASE ? null : { sentence: plain(`the key needs Kafka ${since}`) };
+  if (misplaced) return { sentence: plain(`that is ${misplaced}`) };
+  const topicKeys = [...configKeys().keys()].filter((name) => configKey(TOPIC, name));
+  const meant = nearest(key, topicKeys);
+  return meant === null ? null : { sentence: message`the most similar key is ${say.configKey(meant)}`, configKeys: [meant] };
 }

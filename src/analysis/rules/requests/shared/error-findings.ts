@@ -1,0 +1,161 @@
+import { maxOf, type NonEmpty, sumOf, unique } from '../../../../printed/grouped.ts';
+import { type Message, message, plain } from '../../../../printed/message.ts';
+import { PRODUCE, SASL_AUTHENTICATE } from '../../../../schema/api-keys.ts';
+import { errorCodesOf } from '../../../../schema/error-codes.ts';
+import { errorFacts } from '../../../../schema/error-table.ts';
+import type { Harm } from '../../../findings/harm.ts';
+import { type About, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { elapsed, spanOf } from '../../../instants.ts';
+import type { Client } from '../../../model/clients.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import { type Failure, type NamedResource, THROTTLED } from '../../../model/errors.ts';
+import type { Hint } from './hints.ts';
+import { type Resources, resourcesAt } from './names.ts';
+import { configWriteApis, dataPathApis, type ReportableError } from './triage.ts';
+
+/** The rules about groups and exclusive ids may explain these. */
+const membershipErrors = errorCodesOf(
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'FENCED_MEMBER_EPOCH',
+  'REBALANCE_IN_PROGRESS',
+  'PRODUCER_FENCED',
+  'INVALID_PRODUCER_EPOCH',
+  'FENCED_INSTANCE_ID',
+  'UNRELEASED_INSTANCE_ID',
+);
+/** How the text begins that a broker sends when it has no specific reason (`Errors.INVALID_REQUEST`). */
+const GENERIC_MESSAGE = 'This most likely occurs because of a request being malformed by the client library';
+/** Errors that lasted less long are said without their duration. */
+const MIN_STATED_MILLIS = 1000;
+/** With more APIs, the suggested command asks for all, to stay readable. */
+const MAX_LISTED_APIS = 6;
+
+/** The figures of the errors, all of one cluster, that make one finding. */
+export interface ErrorSummary extends ReturnType<typeof spanOf> {
+  readonly errors: NonEmpty<ReportableError>;
+  /** The earliest one. */
+  readonly failure: Failure;
+  readonly clients: readonly Client[];
+  readonly apis: readonly number[];
+  /** Empty where all were throttled responses. */
+  readonly codes: readonly number[];
+  readonly resources: Resources;
+  /** Responses. */
+  readonly count: number;
+  /** Records that producers gave up. After a retriable error a batch is sent again, so its records are not counted. */
+  readonly records: number;
+  readonly millis: number;
+  readonly longestThrottleMillis: number;
+  /** Producers split all the refused batches, and sent their records again. */
+  readonly isResent: boolean;
+  readonly hasRecovered: boolean;
+}
+
+export function summarize(cluster: Cluster, errors: NonEmpty<ReportableError>): ErrorSummary {
+  const [{ failure }] = errors;
+  const failures = errors.map((each) => each.failure);
+  const refusals = failures.filter(({ code }) => code !== THROTTLED);
+  // Refused writes of configs are dated by their requests, as their rows are.
+  const span = spanOf(
+    failures.map((each) => (configWriteApis.has(each.origin.apiKey) ? { first: each.origin.first, last: each.latest.first } : each)),
+  );
+  return {
+    errors,
+    failure,
+    ...span,
+    clients: unique(failures, ({ origin }) => origin.client),
+    apis: unique(failures, ({ origin }) => origin.apiKey),
+    codes: unique(refusals, ({ code }) => code),
+    resources: resourcesAt(cluster, failures.flatMap(resourceOf), failure.origin.server),
+    count: sumOf(failures, ({ count }) => count),
+    records: sumOf(refusals, ({ code, records }) => (errorFacts(PRODUCE, code).kind === 'failure' ? records : 0)),
+    millis: elapsed(span.first, span.last),
+    longestThrottleMillis: maxOf(failures, (each) => each.longestThrottleMillis),
+    isResent: refusals.length > 0 && refusals.every(({ isResent }) => isResent),
+    hasRecovered: failures.every(({ recovered }) => recovered !== null),
+  };
+}
+
+/** The resource that the response names, else the group of the request. */
+function resourceOf({ resource, details: { group } }: Failure): NamedResource[] {
+  if (resource !== null) return [resource];
+  return group === null ? [] : [{ typeName: 'GROUP', name: group }];
+}
+
+/** All of a finding about errors but its words. */
+export function errorFinding(summary: ErrorSummary): Omit<Finding, 'title' | 'text'> & { readonly about: About } {
+  const { errors, failure, clients, apis, codes, resources, count, first, last } = summary;
+  const [{ cause }] = errors;
+  const explainedBy = cause === undefined ? errors.map((each) => each.failure) : [cause];
+  return {
+    about: { ...resources.about, clients, errors: codes },
+    count,
+    first,
+    last,
+    ...sentBy(failure.origin),
+    evidence: { view: 'lines', ...(apis.length <= MAX_LISTED_APIS && { apis }), errors: codes, clients },
+    harm: errors.some(({ isHarmful }) => isHarmful) ? harmOf(summary) : null,
+    subjects: clients,
+    ...(!codes.some((code) => membershipErrors.has(code)) && { explainedBy }),
+  };
+}
+
+function harmOf(summary: ErrorSummary): Harm {
+  const { errors, apis, clients, count, millis } = summary;
+  const effect = effectSentence(summary);
+  if (!apis.some((apiKey) => dataPathApis.has(apiKey))) return { kind: 'failed', count, effect };
+  const hasRefusedRecords = errors.some(({ family, failure }) => family !== 'throttle' && failure.origin.apiKey === PRODUCE);
+  return { kind: hasRefusedRecords ? 'records-refused' : 'blocked', clients: clients.length, millis, effect };
+}
+
+/** `once`, `24 times in 11 s` */
+export function frequencyMessage({ count, millis }: ErrorSummary): Message {
+  return message`${say.times(count)}${millis >= MIN_STATED_MILLIS ? message` in ${say.duration(millis)}` : ''}`;
+}
+
+/** Who was affected, how and how often. `target` says for which resources, and has its leading space. */
+export function effectSentence(summary: ErrorSummary, target: Message = []): Message {
+  const { apis, codes, count, records, millis } = summary;
+  const [clients, errors, frequency] = [say.clients(summary.clients), say.listed(codes.map(say.error)), frequencyMessage(summary)];
+  if (codes.length === 0)
+    return message`a quota throttled ${clients} for up to ${say.duration(summary.longestThrottleMillis)}, ${frequency}`;
+  if (records > 0) {
+    const period = millis >= MIN_STATED_MILLIS ? message` within ${say.duration(millis)}` : '';
+    return message`the cluster refused ${say.counted(records, 'record')} from ${clients}${target} with ${errors}${period}`;
+  }
+  if (summary.isResent)
+    return message`after ${errors}, ${clients} split ${say.counted(count, 'batch')}${target} and sent all the records again`;
+  const requests = apis.every((apiKey) => apiKey === SASL_AUTHENTICATE) ? plain('the login') : say.listed(apis.map(say.api));
+  return message`${requests} from ${clients}${target} failed ${frequency} with ${errors}`;
+}
+
+/** {@link effectSentence} with the resources. They get a sentence of their own where both lists would make it too long. */
+export function failureSentences(summary: ErrorSummary): Sentences {
+  const { clients, resources } = summary;
+  if (resources.count === 0) return [effectSentence(summary)];
+  if (clients.length === 1 || (clients.length === 2 && resources.count === 1))
+    return [effectSentence(summary, message` for ${resources.listed}`)];
+  return [effectSentence(summary), message`the requests were for ${resources.listed}`];
+}
+
+export function recoverySentence({ hasRecovered }: ErrorSummary): Message | null {
+  return hasRecovered ? message`later requests succeeded` : null;
+}
+
+/** Why a request failed: the broker's own words and the hint, or else what the error means. Then the request's fields that explain it. */
+export function reasonSentences({ origin: { apiKey }, code, details }: Failure, hint: Hint | null = null): Sentences {
+  const said = details.message?.startsWith(GENERIC_MESSAGE) ? null : details.message;
+  const fields = details.fields.map(([name, value]) => message`${plain(name)} ${typeof value === 'number' ? value : say.quoted(value)}`);
+  return [
+    said !== null && message`the broker said ${say.quoted(said)}`,
+    hint?.sentence ?? (said === null && plain(errorFacts(apiKey, code).meaning)),
+    fields.length > 0 && message`the request has ${say.listed(fields)}`,
+  ];
+}
+
+/** The configs that bear on an error. */
+export function configKeysOf({ origin: { apiKey }, code }: Failure, hint: Hint | null): string[] {
+  return [...errorFacts(apiKey, code).configKeys, ...(hint?.configKeys ?? [])];
+}

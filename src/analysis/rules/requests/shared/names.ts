@@ -1,0 +1,50 @@
+import { unique } from '../../../../printed/grouped.ts';
+import { type Message, message } from '../../../../printed/message.ts';
+import { groupAt } from '../../../entities/groups.ts';
+import { topicAt } from '../../../entities/topics.ts';
+import type { About } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import type { Client } from '../../../model/clients.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import type { NamedResource } from '../../../model/errors.ts';
+import type { Server } from '../../../model/server.ts';
+
+/** The distinct resources that requests to one cluster named: topics, groups and others. */
+export interface Resources {
+  readonly count: number;
+  /** `topics "a", "b", "c" and 7 more` */
+  readonly listed: Message;
+  /** For titles: `topic "a" and 9 other topics`. */
+  readonly brief: Message;
+  readonly about: Required<Pick<About, 'topics' | 'groups' | 'resources'>>;
+}
+
+export function resourcesAt(cluster: Cluster, named: readonly NamedResource[], server: Server): Resources {
+  const namesOf = (type: string) => named.filter(({ typeName }) => typeName === type).map(({ name }) => name);
+  const topics = unique(namesOf('TOPIC'), (name) => topicAt(cluster, name, server));
+  const groups = unique(namesOf('GROUP'), (id) => groupAt(cluster, id, server));
+  const others = named.filter(({ typeName }) => typeName !== 'TOPIC' && typeName !== 'GROUP');
+  const resources = [...new Map(others.map((each) => [`${each.typeName} ${each.name}`, each])).values()];
+  const each = [...topics.map(say.topic), ...groups.map(say.group), ...resources.map(({ typeName, name }) => say.resource(typeName, name))];
+  const noun = each.length === topics.length ? 'topic' : each.length === groups.length ? 'group' : 'resource';
+  return {
+    count: each.length,
+    listed: topics.length === each.length ? say.topics(topics) : say.listed(each),
+    brief: firstAndCount(each[0] ?? [], each.length, noun),
+    about: { topics, groups, resources },
+  };
+}
+
+/** For titles: `client "a"`, `client "a" and 9 other clients`. */
+export function briefClients(clients: readonly Client[]): Message {
+  const [first, ...others] = new Set(clients);
+  if (first === undefined) return [];
+  if (first.id && others.length > 0 && others.every(({ id }) => id === first.id))
+    return message`client ${say.clientId(first.id)} on ${others.length + 1} hosts`;
+  if (first.id && others.length > 0) return firstAndCount(message`client ${say.clientId(first.id)}`, others.length + 1, 'client');
+  return first.id ? say.client(first) : firstAndCount(message`host ${say.host(first.host)}`, others.length + 1, 'client');
+}
+
+function firstAndCount(first: Message, count: number, noun: string): Message {
+  return count > 1 ? message`${first} and ${say.number(count - 1)} other ${say.plural(count - 1, noun)}` : first;
+}

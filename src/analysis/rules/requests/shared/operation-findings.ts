@@ -1,0 +1,202 @@
+import { grouped, type NonEmpty } from '../../../../printed/grouped.ts';
+import { type Message, message, plain, typed } from '../../../../printed/message.ts';
+import { clusterIdOf } from '../../../entities/brokers.ts';
+import { topicAt } from '../../../entities/topics.ts';
+import { requestsLike } from '../../../findings/evidence.ts';
+import { type About, aboutResource, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { spanOf } from '../../../instants.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import type { NamedResource } from '../../../model/errors.ts';
+import type { Move } from '../../../model/offsets.ts';
+import type { Acl, Operation, QuotaEntity } from '../../../model/operations.ts';
+import { aclMessage, aclResourceMessage } from './acls.ts';
+import { resourcesAt } from './names.ts';
+import { topicOfOperation } from './operations.ts';
+
+/** Of the different things that one client did by one API, so many get a sentence. */
+const MAX_DESCRIBED = 4;
+
+/** One finding for what each client did to each cluster by each API. */
+export function operationFindings(cluster: Cluster, operations: readonly Operation[]): Finding[] {
+  const senderOf = ({ origin: { client, principal, apiKey, server } }: Operation) => [
+    client.serial,
+    principal,
+    apiKey,
+    clusterIdOf(cluster, server),
+  ];
+  return grouped(operations, senderOf).map((group) => operationFinding(cluster, group));
+}
+
+/** For operations of one client in one cluster. */
+export function operationFinding(cluster: Cluster, operations: NonEmpty<Operation>): Finding {
+  const [first] = operations;
+  const { origin } = first;
+  return {
+    title: operationTitle(cluster, operations),
+    text: operationSentences(cluster, operations),
+    about: aboutOperations(cluster, operations),
+    count: operations.length,
+    ...spanOf(operations.map((each) => each.origin.first)),
+    ...sentBy(origin),
+    ...aboutResource(resourceOfOperation(first)),
+    evidence: requestsLike(origin),
+    subjects: operations.flatMap((each) => {
+      const topic = topicOfOperation(cluster, each);
+      return topic === null ? [] : [each, each.origin.first, topic];
+    }),
+  };
+}
+
+export function resourceOfOperation(operation: Operation): NamedResource {
+  if ('topic' in operation) return { typeName: 'TOPIC', name: operation.topic };
+  if ('group' in operation) return { typeName: 'GROUP', name: operation.group };
+  if ('user' in operation) return { typeName: 'USER', name: operation.user };
+  return 'acl' in operation ? operation.acl : { typeName: 'QUOTA', name: operation.entity.map(({ name }) => name ?? '').join(' ') };
+}
+
+export function aboutOperations(cluster: Cluster, operations: NonEmpty<Operation>): About {
+  const [{ origin }] = operations;
+  const topics = operations.flatMap((each) => ('topics' in each ? each.topics : [])).map((name) => ({ typeName: 'TOPIC', name }));
+  const entities = operations.flatMap((each) => (each.kind === 'quota' ? each.entity : []));
+  const namesOf = (wanted: string) => entities.flatMap(({ type, name }) => (type === wanted && name !== null ? name : []));
+  return {
+    ...resourcesAt(cluster, [...operations.map(resourceOfOperation), ...topics], origin.server).about,
+    clients: [origin.client],
+    clientIds: namesOf('client-id'),
+    hosts: namesOf('ip'),
+  };
+}
+
+/** What happened, without who did it: `topic "orders" was deleted`. Where the operations are of several kinds, it is about the first kind. */
+export function operationTitle(cluster: Cluster, operations: NonEmpty<Operation>): Message {
+  const [first] = operations;
+  const alike = operations.filter(({ kind }) => kind === first.kind);
+  const { brief: target, count } = resourcesAt(cluster, alike.map(resourceOfOperation), first.origin.server);
+  switch (first.kind) {
+    case 'topic-created':
+      return message`${target} ${count === 1 ? 'was' : 'were'} created`;
+    case 'topic-deleted':
+    case 'group-deleted':
+      return message`${target} ${count === 1 ? 'was' : 'were'} deleted`;
+    case 'records-deleted':
+      return message`records of ${target} were deleted`;
+    case 'unclean-election':
+      return message`an unclean leader election was forced for ${target}`;
+    case 'preferred-election':
+      return message`the preferred leaders of ${target} were elected`;
+    case 'reassigned':
+      return message`partitions of ${target} were reassigned`;
+    case 'reassignment-cancelled':
+      return message`the reassignment of ${target} was cancelled`;
+    case 'partitions-added':
+      return message`partitions were added to ${target}`;
+    case 'offsets-set':
+    case 'offsets-deleted':
+      return message`the offsets of ${target} were ${first.kind === 'offsets-set' ? 'reset' : 'deleted'}`;
+    case 'acl-created':
+    case 'acl-deleted': {
+      const where = count === 1 ? message`${aclResourceMessage(first.acl)}${prefixNote(first.acl)}` : target;
+      const what = alike.length === 1 ? message`an ACL on ${where} was` : message`ACLs on ${where} were`;
+      return message`${what} ${first.kind === 'acl-created' ? 'created' : 'deleted'}`;
+    }
+    case 'quota':
+      if (alike.length > 1) return message`client quotas were changed ${say.times(alike.length)}`;
+      return message`quota ${plain(first.key)} was ${first.value === null ? 'removed' : 'set'} for ${quotaEntityMessage(first.entity.slice(0, 2))}`;
+    default:
+      return message`the password of ${target} was ${first.kind === 'credential-set' ? 'set' : 'deleted'}`;
+  }
+}
+
+function operationSentences(cluster: Cluster, operations: NonEmpty<Operation>): Sentences {
+  const [{ origin }] = operations;
+  const actions = grouped(operations, (each) => ({ ...each, origin: null, topic: null, group: null }));
+  const described = actions.length > MAX_DESCRIBED ? actions.slice(0, MAX_DESCRIBED - 1) : actions;
+  const others = actions.slice(described.length).flat().length;
+  return [
+    ...described.flatMap((alike, index) => [
+      message`${index === 0 ? say.actor(origin) : 'the client also'} ${actionMessage(cluster, alike)}`,
+      'topics' in alike[0] && alike[0].moved && moveSentence(alike[0].moved),
+    ]),
+    others > 0 && message`the client made ${say.number(others)} more such changes`,
+    operations.some(({ kind }) => kind === 'partitions-added') && message`record keys now map to different partitions`,
+  ];
+}
+
+/** Offsets also count transaction markers and compacted records, so the numbers of records are upper bounds. */
+function moveSentence({ partitions, from, to, forward, back }: Move): Message {
+  const moved = partitions === 1 ? message`the offset moved from ${from} to ${to}` : message`that applied to ${partitions} partitions`;
+  const effect = say.joined(
+    ' and ',
+    forward > 0 && message`skips up to ${say.counted(forward, 'record')}`,
+    back > 0 && message`reads up to ${say.counted(back, 'record')} again`,
+  );
+  if (effect.length > 0) return message`${moved}, so the group ${effect}`;
+  return partitions === 1 ? message`the offset stayed at ${to}` : message`the offsets of ${partitions} partitions stayed as they were`;
+}
+
+/** What an operation did, to follow who did it: `deleted topic "orders"`. */
+export function operationMessage(cluster: Cluster, operation: Operation): Message {
+  return actionMessage(cluster, [operation]);
+}
+
+/** For operations that differ only in their topics or groups. */
+function actionMessage(cluster: Cluster, alike: NonEmpty<Operation>): Message {
+  const [action] = alike;
+  const { server } = action.origin;
+  const targets = resourcesAt(cluster, alike.map(resourceOfOperation), server).listed;
+  switch (action.kind) {
+    case 'topic-created':
+      return message`created ${targets}`;
+    case 'topic-deleted':
+    case 'group-deleted':
+      return message`deleted ${targets}`;
+    case 'records-deleted':
+      return message`deleted records of ${targets}`;
+    case 'unclean-election':
+      return message`forced an unclean leader election for ${targets}`;
+    case 'preferred-election':
+      return message`elected the preferred leaders of ${targets}`;
+    case 'reassigned':
+      return message`reassigned partitions of ${targets}`;
+    case 'reassignment-cancelled':
+      return message`cancelled the reassignment of ${targets}`;
+    case 'partitions-added':
+      return message`increased ${targets} to ${action.count} partitions`;
+    case 'offsets-set':
+    case 'offsets-deleted': {
+      const topics = say.topics(action.topics.map((topic) => topicAt(cluster, topic, server)));
+      return message`${action.kind === 'offsets-set' ? 'reset' : 'deleted'} the offsets of ${targets} in ${topics}`;
+    }
+    case 'acl-created':
+    case 'acl-deleted':
+      return message`${action.kind === 'acl-created' ? 'created an' : 'deleted the'} ACL that ${grantMessage(action.acl)}`;
+    case 'quota': {
+      const quota = message`the quota ${plain(action.key)} of ${quotaEntityMessage(action.entity)}`;
+      if (action.value === null) return message`removed ${quota}`;
+      const unit = action.key.endsWith('_byte_rate') ? ' bytes per second' : '';
+      return message`set ${quota} to ${typed('value', `${action.value}`, `${action.value}`)}${unit}`;
+    }
+    default:
+      return message`${action.kind === 'credential-set' ? 'set' : 'deleted'} the ${plain(action.mechanism)} password of ${targets}`;
+  }
+}
+
+/** `allows "User:ann" WRITE on topic "orders"` */
+function grantMessage(acl: Acl): Message {
+  return message`${acl.permission === 'DENY' ? 'denies' : 'allows'} ${say.principal(acl.principal)} ${aclMessage(acl)}${prefixNote(acl)}`;
+}
+
+function prefixNote({ isPrefixed }: Acl) {
+  return isPrefixed ? ' (a prefix)' : '';
+}
+
+function quotaEntityMessage(entity: QuotaEntity): Message {
+  return say.listed(
+    entity.map(({ type, name }) =>
+      name === null
+        ? message`the default ${plain(type)}`
+        : message`${plain(type)} ${typed(type === 'user' ? 'user' : type === 'ip' ? 'host' : 'client', name)}`,
+    ),
+  );
+}
