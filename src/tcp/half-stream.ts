@@ -283,7 +283,9 @@ export class HalfStream {
 
   #dropAt(index: number): HeldSegment {
     const segment = this.held[index] as HeldSegment;
-    this.held.splice(index, 1);
+    // V8 removes the first element without moving the others, but only in `shift`.
+    if (index === 0) this.held.shift();
+    else this.held.splice(index, 1);
     this.heldBytes -= segment.bytes.length + HELD_OVERHEAD_BYTES;
     if (this.held.length === 0) this.holeAcked = null;
     return segment;
