@@ -6,7 +6,7 @@ export interface RebalanceMember {
   readonly clientId: string | null;
   /** Its connection to the coordinator. */
   readonly client: string | null;
-  /** `absent`: it was in the generation before, and neither left nor rejoined. */
+  /** `absent`: it was in the generation before, and neither left nor rejoined. A static member then stays in the group. */
   readonly outcome: 'joined' | 'rejoined' | 'left' | 'absent' | null;
   /** Why it joined or left, in its own words (KIP-800). */
   readonly statedReason: string | null;

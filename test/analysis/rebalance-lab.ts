@@ -24,3 +24,12 @@ export function synced(at: number, memberId: string, given: Readonly<Record<stri
   const assignment = all.find((each) => each.memberId === memberId)?.assignment ?? '';
   return changed(sync(at, memberId, []), { generationId: 2, assignments: all[0]?.memberId === memberId ? all : [] }, { assignment });
 }
+
+export function asStatic(said: Said, groupInstanceId: string): Said {
+  return changed(said, { groupInstanceId });
+}
+
+/** The JoinGroup of a static member's new process, which the coordinator gives a new member id. */
+export function restart(at: number, generation: number, instanceId: string, memberId: string, leader: string): Said {
+  return changed(asStatic(join(at, generation, memberId), instanceId), {}, { leader });
+}

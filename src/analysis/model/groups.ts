@@ -21,6 +21,7 @@ export class Groups {
   readonly #groups: BoundedMap<string, Group>;
   readonly #members: BoundedList<Member>;
   readonly #byMemberId: BoundedMap<string, Member>;
+  readonly #byInstanceId: BoundedMap<string, Member>;
   readonly #memberships: BoundedMap<string, true>;
   /** By client and topic. The group is null where processes with one client id read the topic in several groups. */
   readonly #subscriptions: BoundedMap<string, { readonly topic: string; group: Group | null }>;
@@ -36,9 +37,10 @@ export class Groups {
       limits,
       'group members',
       MAX_GROUP_MEMBERS,
-      ({ group, id, origin }) => group.id.length + id.length + originText(origin),
+      ({ group, firstId, origin }) => group.id.length + firstId.length + originText(origin),
     );
     this.#byMemberId = new BoundedMap(limits, 'member ids', MAX_GROUP_MEMBERS);
+    this.#byInstanceId = new BoundedMap(limits, 'static members', MAX_GROUP_MEMBERS);
     this.#memberships = new BoundedMap(limits, 'clients of groups', MAX_GROUP_MEMBERS);
     this.#subscriptions = new BoundedMap(limits, 'subscriptions', MAX_GROUP_MEMBERS);
   }
@@ -54,16 +56,48 @@ export class Groups {
     member.hasLostCoordinator = false;
     member.generation = Math.max(member.generation, generation);
     member.latest = origin;
-    if (isAfter(origin.last, member.group.latest.last)) member.group.latest = origin;
+    const { group } = member;
+    if (isAfter(origin.last, group.latest.last)) group.latest = origin;
+    if (generation > (group.current?.generation ?? 0)) group.current = { generation, since: origin.last };
     return member;
   }
 
+  /** Whether the group had this generation before a request was sent; null if the capture showed none of its generations. */
+  hadGeneration({ first }: Origin, groupId: string, generation: number): boolean | null {
+    const current = this.#groups.get(groupId)?.current;
+    return current ? current.generation === generation && isAfter(first, current.since) : null;
+  }
+
+  /** A member gave its `group.instance.id`, and was not fenced. */
+  identified(member: Member, instanceId: string): void {
+    if (member.instanceId !== null) return;
+    member.instanceId = instanceId;
+    this.#byInstanceId.set(memberKey(member.group.id, instanceId), member);
+  }
+
+  /** The latest member with this `group.instance.id`. */
+  staticMember(groupId: string, instanceId: string): Member | undefined {
+    return this.#byInstanceId.get(memberKey(groupId, instanceId));
+  }
+
+  /** A process took the place of a static member, under a new member id. */
+  replaced(member: Member, { client }: Origin, memberId: string): void {
+    const { group } = member;
+    // The former process may go on sending requests, which are fenced. They update a copy that no query sees.
+    this.#byMemberId.set(memberKey(group.id, member.id), { ...member });
+    this.#byMemberId.set(memberKey(group.id, memberId), member);
+    this.#addClient(client, group);
+    member.id = memberId;
+    member.end = null;
+  }
+
   #add(origin: Origin, id: string, memberId: string, isNew: boolean): Member {
-    const { client } = origin;
-    const group = this.#groups.ensure(id, () => ({ id, isNew, generation: 0, rebalances: null, latest: origin }));
+    const group = this.#groups.ensure(id, () => ({ id, isNew, generation: 0, current: null, rebalances: null, latest: origin }));
     const member = {
       group,
       id: memberId,
+      firstId: memberId,
+      instanceId: null,
       origin,
       isNew,
       latest: origin,
@@ -78,10 +112,14 @@ export class Groups {
     };
     this.#members.push(member);
     this.#byMemberId.set(memberKey(id, memberId), member);
-    if (!this.isMember(client, id)) this.#onlyGroup.set(client, this.#onlyGroup.has(client) ? null : group);
-    this.#memberships.set(`${client.serial} ${id}`, true);
+    this.#addClient(origin.client, group);
     this.#byGroup = null;
     return member;
+  }
+
+  #addClient(client: Client, group: Group): void {
+    if (!this.isMember(client, group.id)) this.#onlyGroup.set(client, this.#onlyGroup.has(client) ? null : group);
+    this.#memberships.set(`${client.serial} ${group.id}`, true);
   }
 
   /** The coordinator moved a member to its present generation. */
@@ -100,7 +138,7 @@ export class Groups {
   }
 
   /** A member subscribes to a topic, is assigned a part of it or commits there. Null: its group isn't one of consumers. */
-  consumes({ group, origin: { client } }: Member, topic: string | null): void {
+  consumes({ group, latest: { client } }: Member, topic: string | null): void {
     this.#onlyGroup.set(client, null);
     if (topic === null) return;
     const subscription = this.#subscriptions.ensure(`${client.serial} ${topic}`, () => ({ topic, group }));

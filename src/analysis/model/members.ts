@@ -8,16 +8,26 @@ export interface Group {
   readonly isNew: boolean;
   /** The highest generation or member epoch that a rebalance ended with. */
   generation: number;
+  /** The highest generation or member epoch that any exchange showed, and when it first did. */
+  current: { readonly generation: number; readonly since: PacketPosition } | null;
   /** Those that were completed during the capture. */
   rebalances: { readonly count: number; readonly first: PacketPosition; readonly last: PacketPosition } | null;
   /** The last request of a member. */
   latest: Origin;
 }
 
-/** One stay in a group: a consumer that leaves and joins again is a new member, even with the same member id. */
+/**
+ * One stay in a group: a consumer that leaves and joins again is a new member, even with the same member id. A static member stays
+ * the same one across restarts, unless it misses a rebalance.
+ */
 export interface Member {
   readonly group: Group;
-  readonly id: string;
+  /** A static member gets a new one at each restart. */
+  id: string;
+  /** The id of its first request, by which the store counts its size. */
+  readonly firstId: string;
+  /** Its `group.instance.id`, which makes it static (KIP-345). */
+  instanceId: string | null;
   /** Its first request in the capture. */
   readonly origin: Origin;
   /** That request was its join. */

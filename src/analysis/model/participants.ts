@@ -21,6 +21,8 @@ interface Facts {
   readonly sync?: Origin;
   /** It was in no earlier generation. */
   readonly isNew?: boolean | undefined;
+  /** It joined a generation that the group already had, as a static member does after a restart. */
+  readonly isWithoutRebalance?: boolean;
   readonly leaderId?: string;
   /** The one that the coordinator chose, and those that the member offered. */
   readonly assignor?: string | undefined;
@@ -40,7 +42,7 @@ export interface Participant extends Facts {
   readonly origin: Origin;
 }
 
-/** Who took part in which rebalance. findings/rebalances.ts puts the accounts together. */
+/** Who took part in which rebalance. rules/groups/shared/rebalances.ts puts the accounts together. */
 export class Participants {
   readonly #all: BoundedMap<string, Participant>;
   #latestTopics: readonly string[] = [];

@@ -41,7 +41,7 @@ function isChosen(scope: Scope, { group, participants, absent, left, first, last
   return hasRequest && (scope.hasResource({ type: GROUP, name: group.id }) || participants.some(hasTopic));
 }
 
-function membersOf(cluster: Cluster, { participants, late, absent, left, unsynced }: Rebalance): RebalanceMember[] {
+function membersOf(cluster: Cluster, { participants, late, absent, retained, left, unsynced }: Rebalance): RebalanceMember[] {
   const [waitedFor, neverSynced] = [new Set<Member | undefined>([...late, ...absent]), new Set<Member | undefined>(unsynced)];
   const row = (facts: Partial<Participant> & Pick<Participant, 'memberId'>, outcome: RebalanceMember['outcome']): RebalanceMember => {
     const { memberId, member, join, sync, topics, assignment } = facts;
@@ -63,6 +63,12 @@ function membersOf(cluster: Cluster, { participants, late, absent, left, unsynce
   };
   const gone = (member: Member) =>
     row({ member, memberId: member.id, reason: member.end?.reason ?? undefined }, member.end?.how === 'left' ? 'left' : 'absent');
-  const joined = (each: Participant) => row(each, each.isNew === undefined ? null : each.isNew ? 'joined' : 'rejoined');
-  return [...participants.map(joined), ...Array.from(new Set([...absent, ...left]), gone)];
+  const retainedById = new Map(retained.map((member) => [member.id, member]));
+  const listed = (each: Participant) => {
+    const member = retainedById.get(each.memberId);
+    if (member !== undefined) return row({ ...each, member }, 'absent');
+    return row(each, each.isNew === undefined ? null : each.isNew ? 'joined' : 'rejoined');
+  };
+  const removed = [...new Set([...absent, ...left])].filter(({ id }) => !retainedById.has(id));
+  return [...participants.map(listed), ...removed.map(gone)];
 }

@@ -1,5 +1,7 @@
 import { ConsumerProtocol } from '../../decode/records/own-records.ts';
 import { viewOf } from '../../decode/views.ts';
+import { elapsed } from '../instants.ts';
+import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
@@ -10,7 +12,10 @@ import type { ReadExchange, Reader } from './reader.ts';
 /** COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR */
 const coordinatorErrors: readonly unknown[] = [15, 16];
 const UNKNOWN_MEMBER_ID = 25;
+const FENCED_INSTANCE_ID = 82;
 const FENCED_MEMBER_EPOCH = 110;
+/** A rebalance takes longer than this, since the other members learn of it only by their next heartbeat. */
+const AT_ONCE_MILLIS = 100;
 
 const consumerProtocol = new ConsumerProtocol();
 
@@ -44,24 +49,32 @@ export const groupMembers: Reader = {
   ShareGroupHeartbeat: consumerHeartbeat,
   StreamsGroupHeartbeat(exchange, cluster) {
     const { origin, request } = exchange;
-    const member = heartbeatMember(exchange, cluster);
-    if (member?.end === null && member.generation > (request?.memberEpoch ?? 0))
+    const { member, isWithoutRebalance } = readHeartbeat(exchange, cluster) ?? {};
+    if (member?.end === null && !isWithoutRebalance && member.generation > (request?.memberEpoch ?? 0))
       cluster.groups.participants.learned(origin, member.group, member.generation, member.id, { member, join: origin });
   },
 };
 
-function readJoin({ origin, request, response, decoded }: ReadExchange<'JoinGroup'>, { groups }: Cluster): void {
+function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): void {
+  const { origin, request, response, decoded } = exchange;
   // A new member gets its id with success, or with MEMBER_ID_REQUIRED (KIP-394).
   const memberId = request?.memberId || response?.memberId;
   if (request === null || !memberId) return;
+  const { groupId, groupInstanceId } = request;
   const generation = response?.errorCode === 0 ? response.generationId : 0;
-  const known = groups.member(request.groupId, memberId);
-  const isNew = request.memberId === '' || (known?.isNew && known.generation === 0);
-  const member = groups.seen(origin, request.groupId, memberId, generation, request.memberId === '');
+  const isStable = joinsStableGroup(exchange, groups);
+  const previous = request.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(groupId, groupInstanceId) : undefined;
+  const isReplacement = previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, origin, generation));
+  if (isReplacement) groups.replaced(previous, origin, memberId);
+  const startsStay = request.memberId === '' && !isReplacement && !isStable;
+  const known = groups.member(groupId, memberId);
+  const isNew = startsStay || (known?.isNew && known.generation === 0);
+  const member = groups.seen(origin, groupId, memberId, generation, startsStay);
+  readInstanceId(groups, member, groupInstanceId, response);
   member.sessionTimeoutMillis = request.sessionTimeoutMs;
   member.pollIntervalMillis = request.rebalanceTimeoutMs ?? request.sessionTimeoutMs;
   member.assignment = null;
-  if (generation > 0) groups.rebalanced(member);
+  if (generation > 0 && !isStable) groups.rebalanced(member);
   readError(groups, member, response);
   const isConsumer = request.protocolType === 'consumer';
   const topicsIn = (metadata?: Buffer) => (isConsumer ? embedded('ConsumerProtocolSubscription', metadata)?.topics : undefined);
@@ -80,9 +93,34 @@ function readJoin({ origin, request, response, decoded }: ReadExchange<'JoinGrou
   if (decoded.exchange.reason === 'capture-ended') participants.learned(origin, member.group, PENDING, memberId, own);
   if (response?.errorCode !== 0) return;
   const chosen = { leaderId: response.leader, assignor: response.protocolName ?? undefined };
+  if (isStable) {
+    if (!participants.of(member)) participants.learned(origin, member.group, generation, memberId, { ...own, isWithoutRebalance: true });
+    return;
+  }
   participants.learned(origin, member.group, generation, memberId, { ...own, ...chosen });
   for (const each of response.members)
     participants.learned(origin, member.group, generation, each.memberId, { ...chosen, topics: topicsIn(each.metadata) });
+}
+
+/**
+ * Whether the coordinator returned the group's present generation, without a rebalance. It does so for a static member that restarts,
+ * and for a follower that repeats its JoinGroup. From version 9 a static leader is told to skip the assignment (KIP-814); before
+ * that, the response names its former member id as the leader (`GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin`).
+ */
+function joinsStableGroup({ origin, request, response }: ReadExchange<'JoinGroup'>, groups: Groups): boolean {
+  if (request === null || response?.errorCode !== 0) return false;
+  if (response.leader === response.memberId) return response.skipAssignment === true;
+  const isQuickRestart = request.memberId === '' && Boolean(request.groupInstanceId) && elapsed(origin.first, origin.last) < AT_ONCE_MILLIS;
+  return groups.hadGeneration(origin, request.groupId, response.generationId) ?? isQuickRestart;
+}
+
+/** Whether a static member that restarts during a rebalance is still in its group, and was in the generation before. */
+function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member, join: Origin, nextGeneration: number): boolean {
+  return end === null && generation === nextGeneration - 1 && elapsed(latest.last, join.first) <= sessionTimeoutMillis;
+}
+
+function readInstanceId(groups: Groups, member: Member, instanceId: string | null | undefined, response: { errorCode: number } | null): void {
+  if (instanceId && response !== null && response.errorCode !== FENCED_INSTANCE_ID) groups.identified(member, instanceId);
 }
 
 function readSync(exchange: ReadExchange<'SyncGroup'>, cluster: Cluster): void {
@@ -111,33 +149,41 @@ function assignmentIn(bytes: Buffer): Assignment | undefined {
 function classicMember({ origin, request, response }: ReadExchange<'SyncGroup' | 'Heartbeat'>, { groups }: Cluster): Member | null {
   if (!request?.memberId) return null;
   const member = groups.seen(origin, request.groupId, request.memberId, request.generationId);
+  readInstanceId(groups, member, request.groupInstanceId, response);
   readError(groups, member, response);
   return member;
 }
 
 /** A member joins with epoch 0, and leaves with -1, or with -2 if it is static. */
-function heartbeatMember(
+function readHeartbeat(
   { origin, request, response }: ReadExchange<`${'Consumer' | 'Share' | 'Streams'}GroupHeartbeat`>,
   { groups }: Cluster,
-): Member | null {
+): { member: Member; isWithoutRebalance: boolean } | null {
   const memberId = request?.memberId || response?.memberId;
   if (request === null || !memberId) return null;
   const { groupId, memberEpoch } = request;
   const nextEpoch = response?.errorCode === 0 ? response.memberEpoch : memberEpoch;
   if (nextEpoch === 0 && memberEpoch === 0) return null;
-  const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0);
+  const instanceId = 'instanceId' in request ? request.instanceId : null;
+  const previous = memberEpoch === 0 && instanceId ? groups.staticMember(groupId, instanceId) : undefined;
+  // A new member raises the group's epoch, and a static one that returns doesn't.
+  const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(origin, groupId, nextEpoch) === true;
+  if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, origin, memberId);
+  const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
+  readInstanceId(groups, member, instanceId, response);
   if (memberEpoch < 0) groups.ended(member, 'left');
-  else if (nextEpoch > memberEpoch) groups.rebalanced(member);
+  else if (nextEpoch > memberEpoch && !isWithoutRebalance) groups.rebalanced(member);
   readError(groups, member, response);
-  return member;
+  return { member, isWithoutRebalance };
 }
 
 /** Either side sends only the fields that changed (KIP-848). */
 function consumerHeartbeat(exchange: ReadExchange<'ConsumerGroupHeartbeat' | 'ShareGroupHeartbeat'>, cluster: Cluster): void {
   const { origin, request, response } = exchange;
   const { groups } = cluster;
-  const member = heartbeatMember(exchange, cluster);
-  if (member === null || member.end !== null || request === null) return;
+  const heartbeat = readHeartbeat(exchange, cluster);
+  if (heartbeat === null || heartbeat.member.end !== null || request === null) return;
+  const { member, isWithoutRebalance } = heartbeat;
   const { rebalanceTimeoutMs = -1, serverAssignor, topicPartitions } = 'serverAssignor' in request ? request : {};
   if (rebalanceTimeoutMs > 0) member.pollIntervalMillis = rebalanceTimeoutMs;
   for (const topic of request.subscribedTopicNames ?? []) groups.consumes(member, topic);
@@ -150,6 +196,7 @@ function consumerHeartbeat(exchange: ReadExchange<'ConsumerGroupHeartbeat' | 'Sh
     learned({
       member,
       isNew: request.memberEpoch === 0,
+      isWithoutRebalance,
       join: { ...origin, first: (member.revocation ?? origin).first },
       topics: request.subscribedTopicNames ?? before?.topics,
       assignors: serverAssignor ? [serverAssignor] : before?.assignors,

@@ -49,7 +49,8 @@ export function accountTable(row: RebalanceRow, cells: Cells): Table {
 }
 
 function countMembers({ members, hasAllMembers }: RebalanceRow): string {
-  const { length } = members.filter(({ outcome }) => outcome !== 'left' && outcome !== 'absent');
+  // A static member that did not rejoin is still in the leader's list, which has its subscription.
+  const { length } = members.filter(({ outcome, topics }) => outcome !== 'left' && (outcome !== 'absent' || topics !== null));
   return `${hasAllMembers ? '' : '≥'}${countText(length)}`;
 }
 

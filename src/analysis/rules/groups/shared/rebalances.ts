@@ -14,6 +14,9 @@ const TOGETHER_MILLIS = 1000;
 /** A leader may refresh its metadata before it assigns. */
 const SYNC_MILLIS = 5000;
 
+/** A classic group has no members before this generation. */
+export const FIRST_GENERATION = 1;
+
 /** The account of one generation or epoch of a group. */
 export interface Rebalance {
   readonly group: Group;
@@ -32,6 +35,8 @@ export interface Rebalance {
   readonly late: readonly Member[];
   /** Members of the generation before that were waited for, and never joined. */
   readonly absent: readonly Member[];
+  /** The static ones among the absent, which stay in the group all the same. */
+  readonly retained: readonly Member[];
   /** Members of the generation before that left. */
   readonly left: readonly Member[];
   readonly unsynced: readonly Member[];
@@ -40,7 +45,8 @@ export interface Rebalance {
 /** In order of time. */
 export const rebalancesOf = derived((cluster): Rebalance[] => {
   const all: { first: PacketPosition; rebalance: Rebalance }[] = [];
-  for (const [group, participants] of indexed(cluster.groups.participants.all(), (each) => each.group)) {
+  const inRebalances = [...cluster.groups.participants.all()].filter(({ isWithoutRebalance }) => !isWithoutRebalance);
+  for (const [group, participants] of indexed(inRebalances, (each) => each.group)) {
     const byLastGeneration = indexed(cluster.groups.membersOf(group.id), ({ generation }) => generation);
     for (const same of generationsOf(participants)) {
       const rebalance = accountOf(cluster, same, byLastGeneration);
@@ -67,14 +73,14 @@ function accountOf(cluster: Cluster, participants: Generation, byLastGeneration:
   const [{ group, generation, origin }] = participants;
   const isPending = generation === PENDING;
   const isClassic = origin.apiKey === JOIN_GROUP || origin.apiKey === SYNC_GROUP;
-  // A static member that restarts gets the present generation without a rebalance (KIP-345).
+  // A follower may repeat its JoinGroup after the rebalance.
   const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, origin.last));
   const { first, last } = spanOf([origin, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
   const joinedAt = isPending ? (cluster.capture.end ?? last) : isClassic ? origin.last : last;
   const leader = participants.find(({ join, memberId, leaderId }) => join && memberId === leaderId);
 
   const isLate = ({ join }: Participant) => {
-    if (join === undefined || isPending) return false;
+    if (join === undefined || isPending || (isClassic && generation === FIRST_GENERATION)) return false;
     if (!isClassic) return elapsed(join.first, join.last) >= TOGETHER_MILLIS;
     return elapsed(first, join.first) >= TOGETHER_MILLIS && elapsed(join.first, joinedAt) < TOGETHER_MILLIS;
   };
@@ -89,13 +95,25 @@ function accountOf(cluster: Cluster, participants: Generation, byLastGeneration:
   const hasWaited = isClassic && late.length === 0 && elapsed(first, joinedAt) >= TOGETHER_MILLIS;
   const previous = isPending ? maxOf([...byLastGeneration.keys()], (each) => each) : generation - 1;
   const earlier = isClassic && previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
-  const absent = hasWaited ? earlier.filter(isAbsent) : [];
+  const retained = hasWaited ? retainedMembers(cluster, participants, first, joinedAt) : [];
+  const absent = hasWaited ? [...retained, ...earlier.filter(isAbsent)] : [];
   const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.origin.first, joinedAt) >= 0);
 
   const unsynced = participants.flatMap((each) => (isClassic && !isPending && neverSynced(cluster, each) ? (each.member ?? []) : []));
   const times = { first, joinedAt, last: isPending ? joinedAt : last };
-  const members = { participants, leader, late, absent, left, unsynced };
+  const members = { participants, leader, late, absent, retained, left, unsynced };
   return { group, server: origin.server, generation: isPending ? null : generation, isClassic, ...times, ...members };
+}
+
+/**
+ * At the rebalance timeout the coordinator removes only dynamic members. A static one that has not rejoined is in the leader's list,
+ * and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
+ */
+function retainedMembers(cluster: Cluster, participants: Generation, from: Instant, to: Instant): Member[] {
+  return participants.flatMap(({ group, generation, memberId, join, sync }) => {
+    const member = join || sync ? undefined : cluster.groups.member(group.id, memberId);
+    return member?.instanceId && member.generation < generation && wouldShow(cluster, member.latest, from, to) ? member : [];
+  });
 }
 
 function neverSynced(cluster: Cluster, { join, sync, member }: Participant): boolean {
