@@ -11,7 +11,7 @@ const origin = { client, endpoint: '10.0.0.9:40000', principal: null, server: ne
 test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) => {
   const { groups, limits } = new Cluster();
   for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) groups.seen(origin, 'billing', `m${member}`, 1);
-  t.is(groups.membersOf('billing').length, MAX_GROUP_MEMBERS);
+  t.is([...groups.members()].length, MAX_GROUP_MEMBERS);
   t.is(groups.member('billing', 'm0'), undefined);
   t.is(limits.dropped.get('group members'), 1);
 });

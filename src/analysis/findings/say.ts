@@ -102,6 +102,11 @@ export function client({ id, host: address }: Pick<Client, 'id' | 'host'>): Mess
   return message`client ${clientId(id)}${DEFAULT_ID.test(id) ? message` on ${host(address)}` : ''}`;
 }
 
+/** `client "till" on 10.0.0.8`, where the host tells several processes apart. */
+export function clientOnHost({ id, host: address }: Pick<Client, 'id' | 'host'>): Message {
+  return id ? message`client ${clientId(id)} on ${host(address)}` : client({ id, host: address });
+}
+
 /** `client "a"`, `clients "a" and "b"`; `client "a" on 3 hosts`. */
 export function clients(all: readonly Pick<Client, 'id' | 'host'>[]): Message {
   const byId = [...indexed(all, ({ id }) => id).values()];

@@ -52,7 +52,7 @@ export class Cluster {
   readonly groupStarts = new GroupStarts(this.limits);
   readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
   readonly producers = new Producers(this.limits, this.traffic.resolution);
-  readonly exclusiveIds = new ExclusiveIds(this.limits);
+  readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 
   /** For a run without an end, whose memory must not grow as clients reconnect. */
   forgetReplacedConnections(): void {

@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
 import type { Origin } from './clients.ts';
 
 /** An id that only one client may use at a time: the `group.instance.id` in a group, or without a group a `transactional.id`. */
@@ -23,21 +24,24 @@ export class ExclusiveIds {
   readonly fencings: BoundedMap<string, Fencing>;
   readonly #holders: BoundedMap<string, { readonly holder: Origin; readonly previous: Origin | undefined }>;
 
-  constructor(limits: Limits) {
+  readonly #brokers: Brokers;
+
+  constructor(limits: Limits, brokers: Brokers) {
+    this.#brokers = brokers;
     this.fencings = new BoundedMap(limits, 'fenced clients', MAX_GROUP_MEMBERS);
     this.#holders = new BoundedMap(limits, 'transactional and instance ids', MAX_GROUP_MEMBERS);
   }
 
   /** The coordinator accepted a request with this id. */
-  held(holder: Origin, { group, id }: ExclusiveId): void {
-    const key = JSON.stringify([group, id]);
+  held(holder: Origin, used: ExclusiveId): void {
+    const key = this.#keyOf(holder, used);
     const previous = this.#holders.get(key)?.holder;
     if (previous?.endpoint !== holder.endpoint) this.#holders.set(key, { holder, previous });
   }
 
   /** Counts only where a rival was seen: a producer is also fenced when its transaction times out. */
   fenced(origin: Origin, { group, id }: ExclusiveId, errorCode: number): void {
-    const key = JSON.stringify([group, id]);
+    const key = this.#keyOf(origin, { group, id });
     const { holder: rival, previous } = this.#holders.get(key) ?? {};
     // Two processes with one client id on one host differ by their connections to the coordinator.
     if (rival === undefined || (rival.client === origin.client && previous?.endpoint !== origin.endpoint)) return;
@@ -45,5 +49,10 @@ export class ExclusiveIds {
     const fencing = this.fencings.ensure(`${client.serial} ${key}`, () => ({ group, id, origin, rival, errorCode, count: 0, last }));
     fencing.count++;
     fencing.last = last;
+  }
+
+  /** An id is exclusive only within its cluster. */
+  #keyOf({ server }: Origin, { group, id }: ExclusiveId): string {
+    return JSON.stringify([this.#brokers.clusterIds.size > 1 ? this.#brokers.clusterOf(server) : null, group, id]);
   }
 }

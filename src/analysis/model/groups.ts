@@ -1,10 +1,11 @@
+import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import { indexed } from '../../printed/grouped.ts';
 import { isAfter } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
-import type { Group, Member } from './members.ts';
+import type { Member } from './members.ts';
 import { Participants } from './participants.ts';
+import type { Server } from './server.ts';
 import type { Topics } from './topics.ts';
 
 /** The default of `session.timeout.ms` and of `group.consumer.session.timeout.ms`. */
@@ -14,33 +15,46 @@ export const POLL_INTERVAL_MILLIS = 300_000;
 /** Clients cut the reason of a LeaveGroup to this length (`JoinGroupRequest.maybeTruncateReason`). */
 const REASON_LENGTH = 255;
 
-/** Groups and their members. Committed offsets are part of the traffic. */
+/** A topic, by name or id, that a client reads as a member of a group. */
+export interface Subscription {
+  readonly topic: string;
+  /** Null where processes with one client id read the topic in several groups. */
+  groupId: string | null;
+  /** The coordinator. */
+  readonly server: Server;
+}
+
+/**
+ * The members of groups. Which cluster a coordinator belongs to may be learned later, so entities/memberships.ts sorts the members into
+ * groups. Member ids contain a UUID, and are unique over all clusters. Committed offsets are part of the traffic.
+ */
 export class Groups {
   readonly participants: Participants;
   readonly #topics: Topics;
-  readonly #groups: BoundedMap<string, Group>;
   readonly #members: BoundedList<Member>;
   readonly #byMemberId: BoundedMap<string, Member>;
-  readonly #byInstanceId: BoundedMap<string, Member>;
+  /** By coordinator and group: the highest generation or member epoch that an exchange showed, and when it first did. */
+  readonly #generations: BoundedMap<string, { readonly generation: number; readonly since: PacketPosition }>;
+  /** By coordinator, group and `group.instance.id`. */
+  readonly #staticMembers: BoundedMap<string, Member>;
   readonly #memberships: BoundedMap<string, true>;
-  /** By client and topic. The group is null where processes with one client id read the topic in several groups. */
-  readonly #subscriptions: BoundedMap<string, { readonly topic: string; group: Group | null }>;
+  /** By client and topic. */
+  readonly #subscriptions: BoundedMap<string, Subscription>;
   /** The only group of a client, while none of its topics is known. */
-  readonly #onlyGroup = new WeakMap<Client, Group | null>();
-  #byGroup: Map<string, Member[]> | null = null;
+  readonly #onlyGroup = new WeakMap<Client, string | null>();
 
   constructor(limits: Limits, topics: Topics) {
     this.participants = new Participants(limits);
     this.#topics = topics;
-    this.#groups = new BoundedMap(limits, 'groups', MAX_GROUP_MEMBERS);
     this.#members = new BoundedList(
       limits,
       'group members',
       MAX_GROUP_MEMBERS,
-      ({ group, firstId, origin }) => group.id.length + firstId.length + originText(origin),
+      ({ groupId, firstId, origin }) => groupId.length + firstId.length + originText(origin),
     );
     this.#byMemberId = new BoundedMap(limits, 'member ids', MAX_GROUP_MEMBERS);
-    this.#byInstanceId = new BoundedMap(limits, 'static members', MAX_GROUP_MEMBERS);
+    this.#generations = new BoundedMap(limits, 'groups', MAX_GROUP_MEMBERS);
+    this.#staticMembers = new BoundedMap(limits, 'static members', MAX_GROUP_MEMBERS);
     this.#memberships = new BoundedMap(limits, 'clients of groups', MAX_GROUP_MEMBERS);
     this.#subscriptions = new BoundedMap(limits, 'subscriptions', MAX_GROUP_MEMBERS);
   }
@@ -52,49 +66,91 @@ export class Groups {
     // A request without a response is reported late.
     if (isAfter(member.latest.last, origin.last)) return member;
     const hasMoved = member.hasLostCoordinator || origin.endpoint !== member.latest.endpoint;
-    if (hasMoved || generation > member.generation) member.steadySince = origin.last;
+    if (hasMoved || generation > member.generation) {
+      member.steadySince = origin.last;
+      this.#noteGeneration(origin, groupId, generation);
+    }
     member.hasLostCoordinator = false;
     member.generation = Math.max(member.generation, generation);
     member.latest = origin;
-    const { group } = member;
-    if (isAfter(origin.last, group.latest.last)) group.latest = origin;
-    if (generation > (group.current?.generation ?? 0)) group.current = { generation, since: origin.last };
     return member;
   }
 
-  /** Whether the group had this generation before a request was sent; null if the capture showed none of its generations. */
-  hadGeneration({ first }: Origin, groupId: string, generation: number): boolean | null {
-    const current = this.#groups.get(groupId)?.current;
-    return current ? current.generation === generation && isAfter(first, current.since) : null;
+  /** Whether the group had this generation before a request was sent; null if its coordinator showed no generation so far. */
+  hadGeneration({ server, first }: Origin, groupId: string, generation: number): boolean | null {
+    const known = this.#generations.get(`${server} ${groupId}`);
+    return known ? known.generation === generation && isAfter(first, known.since) : null;
   }
 
   /** A member gave its `group.instance.id`, and was not fenced. */
   identified(member: Member, instanceId: string): void {
-    if (member.instanceId !== null) return;
+    const key = `${member.latest.server} ${memberKey(member.groupId, instanceId)}`;
+    // A new member takes the id over. A known one is only added at a new coordinator, since it may have been replaced.
+    if (member.instanceId === null || !this.#staticMembers.has(key)) this.#staticMembers.set(key, member);
     member.instanceId = instanceId;
-    this.#byInstanceId.set(memberKey(member.group.id, instanceId), member);
   }
 
-  /** The latest member with this `group.instance.id`. */
-  staticMember(groupId: string, instanceId: string): Member | undefined {
-    return this.#byInstanceId.get(memberKey(groupId, instanceId));
+  /** The latest member with this `group.instance.id` at the coordinator of a request. */
+  staticMember({ server }: Origin, groupId: string, instanceId: string): Member | undefined {
+    return this.#staticMembers.get(`${server} ${memberKey(groupId, instanceId)}`);
   }
 
   /** A process took the place of a static member, under a new member id. */
   replaced(member: Member, { client }: Origin, memberId: string): void {
-    const { group } = member;
+    const { groupId } = member;
     // The former process may go on sending requests, which are fenced. They update a copy that no query sees.
-    this.#byMemberId.set(memberKey(group.id, member.id), { ...member });
-    this.#byMemberId.set(memberKey(group.id, memberId), member);
-    this.#addClient(client, group);
+    this.#byMemberId.set(memberKey(groupId, member.id), { ...member });
+    this.#byMemberId.set(memberKey(groupId, memberId), member);
+    this.#addClient(client, groupId);
     member.id = memberId;
     member.end = null;
   }
 
-  #add(origin: Origin, id: string, memberId: string, isNew: boolean): Member {
-    const group = this.#groups.ensure(id, () => ({ id, isNew, generation: 0, current: null, rebalances: null, latest: origin }));
+  assigned(member: Member, partitions: number): void {
+    if (member.assignment?.partitions !== partitions) member.assignment = { partitions, since: member.latest.last };
+  }
+
+  ended(member: Member, how: 'left' | 'removed', reason?: string | null): void {
+    member.end ??= { how, origin: member.latest, reason: reason ? [...reason.slice(0, REASON_LENGTH)].join('') : null };
+  }
+
+  /** A member subscribes to a topic, is assigned a part of it or commits there. Null: its group isn't one of consumers. */
+  consumes({ groupId, latest: { client, server } }: Member, topic: string | null): void {
+    this.#onlyGroup.set(client, null);
+    if (topic === null) return;
+    const subscription = this.#subscriptions.ensure(`${client.serial} ${topic}`, () => ({ topic, groupId, server }));
+    if (subscription.groupId !== groupId) subscription.groupId = null;
+  }
+
+  member(groupId: string, memberId: string): Member | undefined {
+    return this.#byMemberId.get(memberKey(groupId, memberId));
+  }
+
+  /** Past and present ones of all groups, in the order in which they appeared. */
+  members(): Iterable<Member> {
+    return this.#members.values();
+  }
+
+  subscriptions(): Iterable<Readonly<Subscription>> {
+    return this.#subscriptions.values();
+  }
+
+  /** The id of the group in which a client reads a topic, given by name or id; null where none or several are seen. */
+  groupOf(client: Client, topic: string): string | null {
+    const name = this.#topics.name(topic);
+    const [byName, byId] = [name, this.#topics.id(name) ?? topic].map((key) => this.#subscriptions.get(`${client.serial} ${key}`));
+    if (byName && byId && byName.groupId !== byId.groupId) return null;
+    return (byName ?? byId)?.groupId ?? this.#onlyGroup.get(client) ?? null;
+  }
+
+  /** At any time in the capture. */
+  isMember(client: Client, groupId: string): boolean {
+    return this.#memberships.has(`${client.serial} ${groupId}`);
+  }
+
+  #add(origin: Origin, groupId: string, memberId: string, isNew: boolean): Member {
     const member = {
-      group,
+      groupId,
       id: memberId,
       firstId: memberId,
       instanceId: null,
@@ -111,78 +167,19 @@ export class Groups {
       end: null,
     };
     this.#members.push(member);
-    this.#byMemberId.set(memberKey(id, memberId), member);
-    this.#addClient(origin.client, group);
-    this.#byGroup = null;
+    this.#byMemberId.set(memberKey(groupId, memberId), member);
+    this.#addClient(origin.client, groupId);
     return member;
   }
 
-  #addClient(client: Client, group: Group): void {
-    if (!this.isMember(client, group.id)) this.#onlyGroup.set(client, this.#onlyGroup.has(client) ? null : group);
-    this.#memberships.set(`${client.serial} ${group.id}`, true);
+  #addClient(client: Client, groupId: string): void {
+    if (!this.isMember(client, groupId)) this.#onlyGroup.set(client, this.#onlyGroup.has(client) ? null : groupId);
+    this.#memberships.set(`${client.serial} ${groupId}`, true);
   }
 
-  /** The coordinator moved a member to its present generation. */
-  rebalanced({ group, generation, latest: { last } }: Member): void {
-    if (generation <= group.generation) return;
-    group.generation = generation;
-    group.rebalances = { count: (group.rebalances?.count ?? 0) + 1, first: group.rebalances?.first ?? last, last };
-  }
-
-  assigned(member: Member, partitions: number): void {
-    if (member.assignment?.partitions !== partitions) member.assignment = { partitions, since: member.latest.last };
-  }
-
-  ended(member: Member, how: 'left' | 'removed', reason?: string | null): void {
-    member.end ??= { how, origin: member.latest, reason: reason ? [...reason.slice(0, REASON_LENGTH)].join('') : null };
-  }
-
-  /** A member subscribes to a topic, is assigned a part of it or commits there. Null: its group isn't one of consumers. */
-  consumes({ group, latest: { client } }: Member, topic: string | null): void {
-    this.#onlyGroup.set(client, null);
-    if (topic === null) return;
-    const subscription = this.#subscriptions.ensure(`${client.serial} ${topic}`, () => ({ topic, group }));
-    if (subscription.group !== group) subscription.group = null;
-  }
-
-  member(groupId: string, memberId: string): Member | undefined {
-    return this.#byMemberId.get(memberKey(groupId, memberId));
-  }
-
-  all(): Iterable<Group> {
-    return this.#groups.values();
-  }
-
-  subscriptions(): Iterable<{ readonly topic: string; readonly group: Group | null }> {
-    return this.#subscriptions.values();
-  }
-
-  /** The group in which a client reads a topic, given by name or id; null where none or several are seen. */
-  groupOf(client: Client, topic: string): string | null {
-    const name = this.#topics.name(topic);
-    const [byName, byId] = [name, this.#topics.id(name) ?? topic].map((key) => this.#subscriptions.get(`${client.serial} ${key}`));
-    if (byName && byId && byName.group !== byId.group) return null;
-    return ((byName ?? byId)?.group ?? this.#onlyGroup.get(client))?.id ?? null;
-  }
-
-  /** At any time in the capture. */
-  isMember(client: Client, groupId: string): boolean {
-    return this.#memberships.has(`${client.serial} ${groupId}`);
-  }
-
-  /** At any time in the capture. */
-  hasMembers(groupId: string): boolean {
-    return this.#groups.has(groupId);
-  }
-
-  /** Past and present ones. Ask in queries, not while reading. */
-  membersOf(groupId: string): readonly Member[] {
-    this.#byGroup ??= indexed(this.#members.values(), ({ group }) => group.id);
-    return this.#byGroup.get(groupId) ?? [];
-  }
-
-  rebalancesOf(groupId: string): number {
-    return this.#groups.get(groupId)?.rebalances?.count ?? 0;
+  #noteGeneration({ server, last }: Origin, groupId: string, generation: number): void {
+    const key = `${server} ${groupId}`;
+    if (generation > (this.#generations.get(key)?.generation ?? 0)) this.#generations.set(key, { generation, since: last });
   }
 }
 

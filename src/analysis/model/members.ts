@@ -1,27 +1,12 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import type { Origin } from './clients.ts';
 
-/** A group of which the capture shows a member, in any protocol. */
-export interface Group {
-  readonly id: string;
-  /** Its first member in the capture joined there. */
-  readonly isNew: boolean;
-  /** The highest generation or member epoch that a rebalance ended with. */
-  generation: number;
-  /** The highest generation or member epoch that any exchange showed, and when it first did. */
-  current: { readonly generation: number; readonly since: PacketPosition } | null;
-  /** Those that were completed during the capture. */
-  rebalances: { readonly count: number; readonly first: PacketPosition; readonly last: PacketPosition } | null;
-  /** The last request of a member. */
-  latest: Origin;
-}
-
 /**
  * One stay in a group: a consumer that leaves and joins again is a new member, even with the same member id. A static member stays
  * the same one across restarts, unless it misses a rebalance.
  */
 export interface Member {
-  readonly group: Group;
+  readonly groupId: string;
   /** A static member gets a new one at each restart. */
   id: string;
   /** The id of its first request, by which the store counts its size. */

@@ -2,7 +2,7 @@ import { MAX_GROUP_MEMBERS } from '../../limits.ts';
 import { sumOf } from '../../printed/grouped.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
-import type { Group, Member } from './members.ts';
+import type { Member } from './members.ts';
 
 /** The generation of a JoinGroup that the coordinator still held when the capture ended. */
 export const PENDING = -1;
@@ -35,7 +35,7 @@ interface Facts {
 
 /** One member in one generation or epoch of its group. */
 export interface Participant extends Facts {
-  readonly group: Group;
+  readonly groupId: string;
   readonly generation: number;
   readonly memberId: string;
   /** The first exchange that showed it. */
@@ -58,15 +58,15 @@ export class Participants {
   }
 
   /** Of a member's latest generation. */
-  of({ group, generation, id }: Pick<Member, 'group' | 'generation' | 'id'>): Participant | undefined {
-    return this.#all.get(keyOf(group, generation, id));
+  of({ groupId, generation, id }: Pick<Member, 'groupId' | 'generation' | 'id'>): Participant | undefined {
+    return this.#all.get(keyOf(groupId, generation, id));
   }
 
-  learned(origin: Origin, group: Group, generation: number, memberId: string, facts: Facts): void {
-    const key = keyOf(group, generation, memberId);
+  learned(origin: Origin, groupId: string, generation: number, memberId: string, facts: Facts): void {
+    const key = keyOf(groupId, generation, memberId);
     const known = this.#all.get(key);
     const topics = known?.topics ?? (facts.topics && this.#shared(facts.topics, key));
-    this.#all.set(key, { group, generation, memberId, origin, ...known, ...facts, topics });
+    this.#all.set(key, { groupId, generation, memberId, origin, ...known, ...facts, topics });
   }
 
   #shared(topics: readonly string[], key: string): readonly string[] {
@@ -77,8 +77,8 @@ export class Participants {
     return this.#latestTopics;
   }
 
-  #textOf({ group, generation, memberId, origin, topics = [], assignors = [], assignment = [], ...facts }: Participant): number {
-    const own = this.#firstSubscribers.get(topics) === keyOf(group, generation, memberId) ? topics : [];
+  #textOf({ groupId, generation, memberId, origin, topics = [], assignors = [], assignment = [], ...facts }: Participant): number {
+    const own = this.#firstSubscribers.get(topics) === keyOf(groupId, generation, memberId) ? topics : [];
     const names = sumOf([...own, ...assignors], ({ length }) => ENTRY_TEXT + length);
     const assigned = sumOf(assignment, ({ topic, partitions }) => ENTRY_TEXT + topic.length + partitions.length);
     return names + assigned + originText(origin) + textLength(facts.leaderId, facts.assignor, facts.reason);
@@ -89,6 +89,6 @@ export function countPartitions(assignment: Assignment): number {
   return sumOf(assignment, ({ partitions }) => partitions.length);
 }
 
-function keyOf(group: Group, generation: number, memberId: string): string {
-  return `${generation} ${group.id.length} ${group.id}${memberId}`;
+function keyOf(groupId: string, generation: number, memberId: string): string {
+  return `${generation} ${groupId.length} ${groupId}${memberId}`;
 }

@@ -51,7 +51,7 @@ export const groupMembers: Reader = {
     const { origin, request } = exchange;
     const { member, isWithoutRebalance } = readHeartbeat(exchange, cluster) ?? {};
     if (member?.end === null && !isWithoutRebalance && member.generation > (request?.memberEpoch ?? 0))
-      cluster.groups.participants.learned(origin, member.group, member.generation, member.id, { member, join: origin });
+      cluster.groups.participants.learned(origin, member.groupId, member.generation, member.id, { member, join: origin });
   },
 };
 
@@ -63,7 +63,7 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
   const { groupId, groupInstanceId } = request;
   const generation = response?.errorCode === 0 ? response.generationId : 0;
   const isStable = joinsStableGroup(exchange, groups);
-  const previous = request.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(groupId, groupInstanceId) : undefined;
+  const previous = request.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(origin, groupId, groupInstanceId) : undefined;
   const isReplacement = previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, origin, generation));
   if (isReplacement) groups.replaced(previous, origin, memberId);
   const startsStay = request.memberId === '' && !isReplacement && !isStable;
@@ -74,7 +74,6 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
   member.sessionTimeoutMillis = request.sessionTimeoutMs;
   member.pollIntervalMillis = request.rebalanceTimeoutMs ?? request.sessionTimeoutMs;
   member.assignment = null;
-  if (generation > 0 && !isStable) groups.rebalanced(member);
   readError(groups, member, response);
   const isConsumer = request.protocolType === 'consumer';
   const topicsIn = (metadata?: Buffer) => (isConsumer ? embedded('ConsumerProtocolSubscription', metadata)?.topics : undefined);
@@ -90,16 +89,16 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
     assignors: request.protocols.map(({ name }) => name),
     reason: request.reason || undefined,
   };
-  if (decoded.exchange.reason === 'capture-ended') participants.learned(origin, member.group, PENDING, memberId, own);
+  if (decoded.exchange.reason === 'capture-ended') participants.learned(origin, member.groupId, PENDING, memberId, own);
   if (response?.errorCode !== 0) return;
   const chosen = { leaderId: response.leader, assignor: response.protocolName ?? undefined };
   if (isStable) {
-    if (!participants.of(member)) participants.learned(origin, member.group, generation, memberId, { ...own, isWithoutRebalance: true });
+    if (!participants.of(member)) participants.learned(origin, member.groupId, generation, memberId, { ...own, isWithoutRebalance: true });
     return;
   }
-  participants.learned(origin, member.group, generation, memberId, { ...own, ...chosen });
+  participants.learned(origin, member.groupId, generation, memberId, { ...own, ...chosen });
   for (const each of response.members)
-    participants.learned(origin, member.group, generation, each.memberId, { ...chosen, topics: topicsIn(each.metadata) });
+    participants.learned(origin, member.groupId, generation, each.memberId, { ...chosen, topics: topicsIn(each.metadata) });
 }
 
 /**
@@ -128,7 +127,7 @@ function readSync(exchange: ReadExchange<'SyncGroup'>, cluster: Cluster): void {
   const { groups } = cluster;
   const member = classicMember(exchange, cluster);
   if (member === null || request === null) return;
-  const learned = groups.participants.learned.bind(groups.participants, origin, member.group, request.generationId);
+  const learned = groups.participants.learned.bind(groups.participants, origin, member.groupId, request.generationId);
   learned(member.id, { member, sync: origin });
   // Before version 5 only JoinGroup has the protocol type.
   const joined = groups.participants.of(member);
@@ -165,14 +164,13 @@ function readHeartbeat(
   const nextEpoch = response?.errorCode === 0 ? response.memberEpoch : memberEpoch;
   if (nextEpoch === 0 && memberEpoch === 0) return null;
   const instanceId = 'instanceId' in request ? request.instanceId : null;
-  const previous = memberEpoch === 0 && instanceId ? groups.staticMember(groupId, instanceId) : undefined;
+  const previous = memberEpoch === 0 && instanceId ? groups.staticMember(origin, groupId, instanceId) : undefined;
   // A new member raises the group's epoch, and a static one that returns doesn't.
   const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(origin, groupId, nextEpoch) === true;
   if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, origin, memberId);
   const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
   readInstanceId(groups, member, instanceId, response);
   if (memberEpoch < 0) groups.ended(member, 'left');
-  else if (nextEpoch > memberEpoch && !isWithoutRebalance) groups.rebalanced(member);
   readError(groups, member, response);
   return { member, isWithoutRebalance };
 }
@@ -191,7 +189,7 @@ function consumerHeartbeat(exchange: ReadExchange<'ConsumerGroupHeartbeat' | 'Sh
   const isNextEpoch = member.generation > request.memberEpoch;
   if (given === undefined && !isNextEpoch) return;
   const before = groups.participants.of({ ...member, generation: request.memberEpoch });
-  const learned = groups.participants.learned.bind(groups.participants, origin, member.group, member.generation, member.id);
+  const learned = groups.participants.learned.bind(groups.participants, origin, member.groupId, member.generation, member.id);
   if (isNextEpoch) {
     learned({
       member,

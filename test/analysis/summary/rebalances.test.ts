@@ -92,9 +92,8 @@ test('a shared subscription counts once towards MAX_STORE_TEXT, and beyond it th
     first: at,
     last: at,
   };
-  const { group } = groups.seen(origin, 'billing', 'a', 1);
   const subscribe = (id: string, letter: string) =>
-    groups.participants.learned(origin, group, 1, id, { topics: [letter.repeat(MAX_STORE_TEXT / 2)] });
+    groups.participants.learned(origin, 'billing', 1, id, { topics: [letter.repeat(MAX_STORE_TEXT / 2)] });
   for (const id of ['a', 'b', 'c']) subscribe(id, 'x');
   t.is(limits.dropped.size, 0);
   subscribe('d', 'y');

@@ -1,60 +1,83 @@
-import { grouped, sumOf, unique } from '../../../printed/grouped.ts';
+import { indexed, sumOf, unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { type Membership, memberships } from '../../entities/memberships.ts';
+import { type Topic, topicAt } from '../../entities/topics.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import { type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, isAfter } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { memberName } from '../consumers/shared/consumers.ts';
-import { aboutGroup } from './shared/rejoins.ts';
+import { groupFields } from './shared/group-findings.ts';
 
 /** In an incremental rebalance a new member waits until the others have revoked its partitions: two heartbeat intervals of 5 s (KIP-429, KIP-848). */
 const HANDOVER_MILLIS = 12_000;
 
+interface IdleMembers {
+  readonly idle: readonly [Member, ...Member[]];
+  /** The members that the group had when the last of them got its empty assignment. */
+  readonly memberCount: number;
+  /** Of all subscribed topics; NaN where that isn't known. */
+  readonly partitionCount: number;
+}
+
 export const assignmentEmpty: Rule = {
   code: 'assignment-empty',
   docs: {
-    what: 'A member of a consumer group was assigned no partition, so it receives no records and no error.',
-    routineWhen: 'It is meant as a standby.',
+    title: 'Consumer without partitions',
+    what: 'A member of a consumer group was assigned no partition. It receives no records, and no error either.',
+    routineWhen: 'The member is meant as a standby.',
     action:
-      'A partition goes to one member only: run fewer members. Add partitions only if the order within a key does not matter and no ' +
-      'Kafka Streams application keeps state for the topic; that cannot be undone. If each member should get all records, choose its ' +
-      'auto.offset.reset, then give it its own group.id.',
+      'Run fewer members, since each partition goes to only one of them. Add partitions only if the order within a key does not matter ' +
+      'and no Kafka Streams application keeps state for the topic. Adding partitions cannot be undone. If each member should get all ' +
+      'records, first choose its auto.offset.reset, and then give it its own group.id.',
   },
   *find(cluster) {
-    const { groups, topics } = cluster;
-    for (const subscriptions of grouped(groups.subscriptions(), ({ group }) => group?.id)) {
-      const [{ group }] = subscriptions;
-      if (group === null) continue;
-      const members = groups.membersOf(group.id).filter(({ generation }) => generation > 0);
-      const empty = members.filter(
-        ({ assignment, latest }) => assignment?.partitions === 0 && wouldShow(cluster, latest, assignment.since, latest.last),
-      );
-      const since = empty.at(-1)?.assignment?.since;
-      if (since === undefined) continue;
-      const names = unique(subscriptions, ({ topic }) => topics.name(topic));
-      const partitions = sumOf(names, (name) => topics.partitionCount(name, group.latest.server) ?? Number.NaN);
-      const present = members.filter(({ origin, latest }) => !isAfter(origin.first, since) && isAfter(latest.last, since)).length;
-      const idle = empty.filter((member) => idleMillis(member) > (present > partitions ? 0 : HANDOVER_MILLIS));
-      const [member] = idle;
-      if (member === undefined) continue;
-      const who = say.listed(idle.map((each) => memberName(cluster, each)));
-      const subscribed = message`${say.plural(names.length, 'topic')} ${say.listed(names.map(say.topicName))}`;
-      const why =
-        present > partitions
-          ? message`: the group has ${present} members for ${say.counted(partitions, 'partition')} of ${subscribed}`
-          : message`, which subscribes to ${subscribed}`;
-      yield {
-        message: message`No partition was assigned to ${who} in group ${say.groupName(group.id)}${why}`,
-        count: idle.length,
-        first: member.assignment?.since ?? since,
-        last: member.latest.last,
-        ...sentBy(member.origin),
-        ...aboutGroup(group),
-      };
+    const byGroup = indexed(cluster.groups.subscriptions(), ({ groupId, server }) => (groupId === null ? null : groupAt(cluster, groupId, server)));
+    for (const membership of memberships(cluster).values()) {
+      const topics = unique(byGroup.get(membership.group) ?? [], ({ topic, server }) => topicAt(cluster, topic, server));
+      const found = topics.length === 0 ? null : detect(cluster, membership, topics);
+      if (found !== null) yield describe(cluster, membership, topics, found);
     }
   },
 };
+
+function detect(cluster: Cluster, membership: Membership, topics: readonly Topic[]): IdleMembers | null {
+  const members = membership.members.filter(({ generation }) => generation > 0);
+  const empty = members.filter(
+    ({ assignment, latest }) => assignment?.partitions === 0 && wouldShow(cluster, latest, assignment.since, latest.last),
+  );
+  const since = empty.at(-1)?.assignment?.since;
+  if (since === undefined) return null;
+  const partitionCount = sumOf(topics, (topic) => topic.partitionCount ?? Number.NaN);
+  const memberCount = members.filter(({ origin, latest }) => !isAfter(origin.first, since) && isAfter(latest.last, since)).length;
+  const [first, ...others] = empty.filter((member) => idleMillis(member) > (memberCount > partitionCount ? 0 : HANDOVER_MILLIS));
+  return first === undefined ? null : { idle: [first, ...others], memberCount, partitionCount };
+}
+
+function describe(cluster: Cluster, membership: Membership, topics: readonly Topic[], { idle, memberCount, partitionCount }: IdleMembers): Finding {
+  const { group } = membership;
+  const [member] = idle;
+  const who = idle.length === 1 ? say.client(member.latest.client) : say.counted(idle.length, 'member');
+  return {
+    title: message`${say.group(group)} has no partition for ${who}`,
+    text: [
+      message`no partition was assigned to ${say.listed(idle.map((each) => memberName(cluster, each)))} in ${say.group(group)}`,
+      memberCount > partitionCount
+        ? message`the group has ${memberCount} members for ${say.counted(partitionCount, 'partition')} of ${say.topics(topics)}`
+        : message`the group subscribes to ${say.topics(topics)}`,
+    ],
+    about: { groups: [group], topics, clients: idle.map(({ latest }) => latest.client) },
+    count: idle.length,
+    first: member.assignment?.since ?? null,
+    last: member.latest.last,
+    ...sentBy(member.origin),
+    // The JoinGroup has the subscription that led to the assignment.
+    ...groupFields(membership, cluster.groups.participants.of(member)?.join?.first),
+  };
+}
 
 function idleMillis({ assignment, latest }: Member): number {
   return elapsed(assignment?.since ?? null, latest.last);

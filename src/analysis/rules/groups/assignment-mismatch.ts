@@ -1,78 +1,103 @@
 import { unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
-import { groupAt } from '../../entities/groups.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Group } from '../../entities/groups.ts';
+import { memberships } from '../../entities/memberships.ts';
+import { type Partition, type Topic, topicAt } from '../../entities/topics.ts';
+import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Participant } from '../../model/participants.ts';
-import { lagsByGroup, memberName, partitionsIn } from '../consumers/shared/consumers.ts';
+import { lagsByGroup, memberName } from '../consumers/shared/consumers.ts';
+import { groupFields } from './shared/group-findings.ts';
 import { type Rebalance, rebalancesOf } from './shared/rebalances.ts';
-import { aboutGroup } from './shared/rejoins.ts';
 
 /** A member that rejects its assignment rejoins at once, and the others follow by their next heartbeat. */
 const LASTING_MILLIS = 10_000;
 
+/** Partitions of a topic that a member got without subscribing to it. */
+interface WrongAssignment {
+  readonly participant: Participant;
+  readonly subscribed: readonly Topic[];
+  readonly topic: Topic;
+  readonly partitions: readonly Partition[];
+}
+
 export const assignmentMismatch: Rule = {
   code: 'assignment-mismatch',
   docs: {
-    what: "The members of a group subscribe to different topics, and the leader's assignor ignored that. Some partitions go unread.",
-    routineWhen: 'A deployment that changes the subscription is under way.',
+    title: 'Assignment does not match subscriptions',
+    what: "The members of a group subscribe to different topics, and the leader's assignor ignored that. Nobody reads some of the partitions.",
+    routineWhen: 'A deployment that changes the subscription is in progress.',
     action:
-      "First copy the old group's offsets to a new group: without them, auto.offset.reset decides where it begins. " +
+      "First copy the old group's offsets to a new group. Without them, auto.offset.reset decides where the new group begins. " +
       'Then give each application its own group.id.',
   },
   *find(cluster) {
-    const latest = new Map(rebalancesOf(cluster).map((rebalance) => [rebalance.group, rebalance]));
-    for (const [group, rebalance] of latest) {
-      const millis = elapsed(rebalance.last, group.latest.last);
-      if (!rebalance.isClassic || millis < LASTING_MILLIS) continue;
-      if (cluster.groups.membersOf(group.id).some(({ generation }) => generation > (rebalance.generation ?? 0))) continue;
-      const strays = rebalance.participants.flatMap((each) => strayOf(cluster, each) ?? []);
+    const latestRebalances = new Map(rebalancesOf(cluster).map((rebalance) => [rebalance.group, rebalance]));
+    for (const membership of memberships(cluster).values()) {
+      const { group, members, latest } = membership;
+      const rebalance = latestRebalances.get(group);
+      if (!rebalance?.isClassic || members.some(({ generation }) => generation > (rebalance.generation ?? 0))) continue;
+      const millis = elapsed(rebalance.last, latest.last);
+      if (millis < LASTING_MILLIS) continue;
+      const wrong = rebalance.participants.flatMap((each) => wrongAssignmentOf(cluster, rebalance, each) ?? []);
       const unassigned = unassignedTopics(cluster, rebalance);
-      if (strays.length + unassigned.length === 0) continue;
-      const nobody = message`nobody was assigned ${say.listed(unassigned.map((topic) => say.resource('TOPIC', topic)))}`;
-      const what = say.joined('; ', strays[0]?.clause, unassigned.length > 0 && nobody);
+      if (wrong.length + unassigned.length === 0) continue;
       yield {
-        message: message`group ${say.groupName(group.id)} has an assignment that does not fit its subscriptions: ${what}`,
-        count: strays.length + unassigned.length,
+        title: message`the assignment of ${say.group(group)} does not match its members' subscriptions`,
+        text: [
+          ...describeWrong(cluster, group, wrong),
+          unassigned.length > 0 && message`nobody was assigned ${say.topics(unassigned)}, although members of ${say.group(group)} subscribe to ${unassigned.length === 1 ? 'it' : 'them'}`,
+        ],
+        about: {
+          groups: [group],
+          topics: [...wrong.flatMap(({ subscribed, topic }) => [topic, ...subscribed]), ...unassigned],
+          clients: wrong.flatMap(({ participant }) => participant.member?.latest.client ?? []),
+        },
+        count: wrong.length + unassigned.length,
         first: rebalance.first,
-        last: group.latest.last,
+        last: latest.last,
         proof: rebalance.leader?.sync?.first ?? null,
-        ...aboutGroup(group),
-        harm: { kind: 'blocked', clients: strays.length, millis },
-        subjects: [groupAt(cluster, group.id, group.latest.server)],
+        ...groupFields(membership),
+        harm: { kind: 'blocked', clients: wrong.length, millis },
+        subjects: [group],
       };
     }
   },
 };
 
-/** A topic that a member got without subscribing to it. One that subscribes by a pattern may read it all the same. */
-function strayOf(cluster: Cluster, { group, member, memberId, topics, assignment }: Participant) {
-  const subscribed = new Set(topics);
-  const stray = topics && assignment?.find(({ topic, partitions }) => partitions.length > 0 && !subscribed.has(topic));
-  if (
-    !stray ||
-    lagsByGroup(cluster)
-      .get(groupAt(cluster, group.id, group.latest.server))
-      ?.some((lag) => lag.member === member && lag.topic === stray.topic)
-  )
-    return null;
-  const who = member ? memberName(cluster, member) : message`member ${say.quoted(memberId)}`;
-  const got = partitionsIn(
-    stray.topic,
-    stray.partitions.map((partition) => ({ partition })),
-  );
-  return {
-    clause: message`${who} subscribes to ${topics.length === 0 ? 'nothing' : say.listed(topics.map(say.topicName))} but got ${got}`,
-  };
+function wrongAssignmentOf(cluster: Cluster, { group, server }: Rebalance, participant: Participant): WrongAssignment | null {
+  const { member, topics, assignment } = participant;
+  const names = new Set(topics);
+  const given = assignment?.find(({ topic, partitions }) => partitions.length > 0 && !names.has(topic));
+  if (topics === undefined || given === undefined) return null;
+  // A member that subscribes by a pattern may read the topic all the same.
+  const lags = lagsByGroup(cluster).get(group) ?? [];
+  if (lags.some((lag) => lag.member === member && lag.topic === given.topic)) return null;
+  const topic = topicAt(cluster, given.topic, server);
+  const subscribed = topics.map((name) => topicAt(cluster, name, server));
+  return { participant, subscribed, topic, partitions: given.partitions.map((index) => topic.partition(index)) };
 }
 
 /** Existing topics that only members other than the leader subscribe to. */
-function unassignedTopics(cluster: Cluster, { leader, participants, server }: Rebalance): string[] {
+function unassignedTopics(cluster: Cluster, { leader, participants, server }: Rebalance): Topic[] {
   if (!leader?.topics || participants.some(({ assignment }) => assignment === undefined)) return [];
   const assigned = participants.flatMap(({ assignment = [] }) => assignment.map(({ topic }) => topic));
   const known = new Set([...leader.topics, ...assigned]);
   const subscribed = new Set(unique(participants, ({ topics }) => topics ?? []).flat());
-  return [...subscribed].filter((topic) => !known.has(topic) && cluster.topics.partitionCount(topic, server));
+  return [...subscribed]
+    .filter((name) => !known.has(name))
+    .map((name) => topicAt(cluster, name, server))
+    .filter(({ partitionCount }) => partitionCount);
+}
+
+function describeWrong(cluster: Cluster, group: Group, [first, ...others]: readonly WrongAssignment[]): Sentences {
+  if (first === undefined) return [];
+  const { participant, subscribed, partitions } = first;
+  const who = participant.member ? memberName(cluster, participant.member) : message`member ${say.quoted(participant.memberId)}`;
+  return [
+    message`${who} in ${say.group(group)} subscribes to ${subscribed.length === 0 ? 'nothing' : say.topics(subscribed)}, but got ${say.partitions(partitions)}`,
+    others.length > 0 && message`the same happened to ${say.counted(others.length, 'other member')}`,
+  ];
 }

@@ -1,37 +1,47 @@
 import { grouped, sumOf, unique } from '../../../printed/grouped.ts';
-import { message, messageText } from '../../../printed/message.ts';
+import { message } from '../../../printed/message.ts';
+import { clusterIdOf, mayBeOneCluster } from '../../entities/brokers.ts';
+import { groupAt } from '../../entities/groups.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { lines } from '../../findings/see.ts';
 import { spanOf } from '../../instants.ts';
+
+/** With this error the coordinator refuses the newcomer, and the first client keeps the id (KIP-848). */
+const UNRELEASED_INSTANCE_ID = 111;
 
 export const clientsFenced: Rule = {
   code: 'clients-fenced',
   docs: {
-    what: 'Several clients use one transactional.id or group.instance.id. Only one may, so the broker fences the others.',
+    title: 'Fenced producer or static member',
+    what: 'Several clients use the same transactional.id or group.instance.id. Only one client may use it at a time, so the broker fences the others.',
     routineWhen: 'It happens once, when a new instance replaces one that is still shutting down.',
     action: 'Give each instance an id of its own, or stop the duplicate.',
   },
-  *find({ exclusiveIds }) {
-    for (const fencings of grouped(exclusiveIds.fencings.values(), ({ group, id }) => [group, id])) {
-      const [{ group, id, origin }] = fencings;
+  *find(cluster) {
+    const all = [...cluster.exclusiveIds.fencings.values()].filter(({ origin, rival }) => mayBeOneCluster(cluster, origin.server, rival.server));
+    for (const fencings of grouped(all, ({ group, id, origin }) => [group, id, clusterIdOf(cluster, origin.server)])) {
+      const [{ group: groupId, id, origin, rival, errorCode }] = fencings;
+      const group = groupId === null ? undefined : groupAt(cluster, groupId, origin.server);
+      const sharedId = group ? message`group.instance.id ${say.quoted(id)} in ${say.group(group)}` : message`transactional.id ${say.quoted(id)}`;
+      const fenced = unique(fencings, (each) => each.origin.client);
       const clients = [...new Set(fencings.flatMap((each) => [each.origin.client, each.rival.client]))];
-      const names = say.listed(clients.map((client) => message`${say.clientId(client.id)} (${say.host(client.host)})`));
-      const who = clients.length === 1 ? message`Several instances of ${names}` : names;
-      const shared =
-        group === null
-          ? message`transactional.id ${say.quoted(id)}`
-          : message`group.instance.id ${say.quoted(id)} in group ${say.groupName(group)}`;
+      const users = say.listed(clients.map(say.clientOnHost));
+      const errors = unique(fencings, (each) => each.errorCode);
       const count = sumOf(fencings, (each) => each.count);
-      const fenced = say.listed(fencings.map((each) => say.clientId(each.origin.client.id)));
+      const whom = clients.length === 1 ? message`all but one of them` : say.listed(fenced.map(say.clientOnHost));
       yield {
-        message: message`${who} use the same ${shared}: the broker fenced ${fenced}, and refused ${say.counted(count, 'request')}`,
+        title: message`several clients use the same ${sharedId}`,
+        text: [
+          message`${clients.length === 1 ? message`several instances of ${users}` : users} use the same ${sharedId}`,
+          message`the broker fenced ${whom}, and refused ${say.counted(count, 'request')} with ${say.listed(errors.map(say.error))}`,
+        ],
+        about: { groups: group ? [group] : [], clients, errors },
         count,
         ...spanOf(fencings.flatMap((each) => [each.origin.last, each.last])),
         ...sentBy(origin),
-        see: lines('all', ...unique(fencings, ({ errorCode }) => messageText(say.error(errorCode))).map((name) => ['--error', name])),
+        evidence: { view: 'trace', clients, resource: group, since: errorCode === UNRELEASED_INSTANCE_ID ? null : rival.first },
         harm: { kind: 'failed', count },
-        subjects: fencings.map((each) => each.origin.client),
+        subjects: fenced,
       };
     }
   },

@@ -1,7 +1,9 @@
 import { message } from '../../../printed/message.ts';
+import { isGone } from '../../entities/memberships.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { aboutGroup, isGone, rebalanced, rejoinLoops } from './shared/rejoins.ts';
+import { groupFields, rebalanced } from './shared/group-findings.ts';
+import { rejoinLoops } from './shared/rejoins.ts';
 
 /** A few members that start one by one cause fewer. */
 const MANY_REBALANCES = 6;
@@ -9,23 +11,29 @@ const MANY_REBALANCES = 6;
 export const groupStartedOver: Rule = {
   code: 'group-started-over',
   docs: {
-    what: 'A group rebalanced many times, though no consumer kept leaving and rejoining.',
+    title: 'Many rebalances',
+    what: 'A group rebalanced many times, although no consumer kept leaving and rejoining.',
     routineWhen: 'The application was deployed or scaled at that time.',
     action:
-      'If the application was not deployed or scaled, look for changing subscriptions. Static membership avoids a rebalance at a ' +
-      'restart within the session timeout. Give each consumer its own group.instance.id for that: those that share one are fenced.',
+      'If the application was not deployed or scaled, look for subscriptions that change. With static membership, a restart within the ' +
+      'session timeout causes no rebalance. For that, give each consumer its own group.instance.id. Consumers that share one are fenced.',
   },
   *find(cluster) {
-    for (const [group, loops] of rejoinLoops(cluster)) {
-      const { id, rebalances } = group;
+    for (const [membership, loops] of rejoinLoops(cluster)) {
+      const { group, members, rebalances } = membership;
       if (rebalances === null || rebalances.count < MANY_REBALANCES || loops.length > 0) continue;
-      const members = cluster.groups.membersOf(id);
-      const joined = say.counted(members.filter(({ isNew }) => isNew).length, 'member');
-      const clients = say.listed(members.map(({ origin }) => say.clientId(origin.client.id)));
+      const joined = members.filter(({ isNew }) => isNew).length;
+      const left = members.filter((member) => isGone(cluster, member)).length;
+      const clients = members.map(({ origin }) => origin.client);
       yield {
-        message: message`${rebalanced(id, rebalances)}: ${joined} joined and ${members.filter(isGone).length} left (clients: ${clients})`,
+        title: rebalanced(group, rebalances),
+        text: [
+          message`during ${say.counted(rebalances.count, 'rebalance')} of ${say.group(group)}, ${say.counted(joined, 'member')} joined and ${left} left`,
+          message`its members were ${say.clients(clients)}`,
+        ],
+        about: { groups: [group], clients },
         ...rebalances,
-        ...aboutGroup(group),
+        ...groupFields(membership),
       };
     }
   },

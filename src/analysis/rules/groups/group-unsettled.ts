@@ -1,57 +1,75 @@
 import { type Message, message } from '../../../printed/message.ts';
-import { groupAt } from '../../entities/groups.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { elapsed } from '../../instants.ts';
+import { elapsed, spanOf } from '../../instants.ts';
+import type { Client } from '../../model/clients.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { aboutGroup, mostly, type Rejoin, rebalanced, rejoinLoops } from './shared/rejoins.ts';
+import { groupFields, rebalanced } from './shared/group-findings.ts';
+import { endOf, type Loop, mostly, type Rejoin, rejoinLoops } from './shared/rejoins.ts';
 
 export const groupUnsettled: Rule = {
   code: 'group-unsettled',
   docs: {
-    what: 'A consumer drops out of its group and rejoins again and again. Each time the group rebalances, and uncommitted records are read again.',
-    routineWhen: 'The consumer is meant to start and stop. A job that reads all there is and then stays away is not reported.',
+    title: 'Rebalance loop',
+    what: 'A consumer drops out of its group and rejoins, again and again. Each time the group rebalances, and uncommitted records are read again.',
+    routineWhen: 'The consumer is meant to start and stop. A job that reads all available records and then stays away is not reported.',
     action:
-      'If it exceeds max.poll.interval.ms, raise that or lower max.poll.records. If it restarts or its session expires, read its log.',
+      'If the consumer exceeds max.poll.interval.ms, raise that limit or lower max.poll.records. If it restarts or its session expires, read its log.',
   },
   causedBy: ['clients-fenced', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {
-    for (const [group, all] of rejoinLoops(cluster)) {
+    for (const [membership, all] of rejoinLoops(cluster)) {
+      const { group, rebalances, latest } = membership;
       const loops = all.filter(({ isJob }) => !isJob);
-      const { id, rebalances, latest } = group;
       if (loops[0] === undefined || rebalances === null) continue;
-      const clients = loops.flatMap(({ rejoins }) => rejoins.map(({ after }) => after.origin.client));
-      const who = say.listed(loops.map(({ rejoins }) => nameOf(rejoins)));
-      const [during, since] = [elapsed(rebalances.first, rebalances.last), elapsed(rebalances.last, latest.last)];
-      const settled = since > 2 * during ? message`; it has been stable for ${say.duration(since)} since` : '';
-      const cause = message`${who} left and rejoined ${say.times(clients.length)}, ${why(loops[0].rejoins)}`;
-      const keepsUp = loops.every(({ drains, rejoins }) => drains && !rejoins.some(({ isSameProcess }) => isSameProcess));
+      const rejoins = loops.flatMap((loop) => loop.rejoins);
+      const clients = rejoins.map(({ after }) => after.origin.client);
+      const millis = elapsed(rebalances.first, rebalances.last);
+      const stableMillis = elapsed(rebalances.last, latest.last);
+      const effect = rebalanced(group, rebalances);
+      const since = spanOf([rebalances.first, ...rejoins.map(({ before }) => endOf(before).first)]).first;
       yield {
-        message: message`${rebalanced(id, rebalances)}: ${cause}${settled}`,
+        title: message`${effect} as ${loops.length === 1 ? 'a consumer' : 'consumers'} kept rejoining`,
+        text: [
+          message`${whoRejoins(loops)} left and rejoined ${say.times(rejoins.length)}`,
+          effect,
+          ...causeOf(loops[0].rejoins),
+          stableMillis > 2 * millis && message`the group has been stable for ${say.duration(stableMillis)} since then`,
+        ],
+        about: { groups: [group], clients },
         ...rebalances,
-        ...aboutGroup(group),
-        harm: keepsUp ? null : { kind: 'blocked', clients: loops.length, millis: during, effect: rebalanced(id, rebalances) },
-        subjects: [groupAt(cluster, id, group.latest.server), ...clients],
+        ...groupFields(membership, since === rebalances.first ? null : since),
+        harm: loops.every(keepsUp) ? null : { kind: 'blocked', clients: loops.length, millis, effect },
+        subjects: [group, ...clients],
       };
     }
   },
 };
 
-function nameOf(loop: readonly Rejoin[]): Message {
-  const { id, host } = (loop.at(-1) as Rejoin).after.origin.client;
-  const isRenamed = loop.some(({ before }) => before.origin.client.id !== id);
-  return isRenamed
-    ? message`a consumer at ${say.host(host)} (last as ${say.clientId(id)})`
-    : message`${say.clientId(id)} (${say.host(host)})`;
+/** Each new process commits all that there is to read. */
+function keepsUp({ drains, rejoins }: Loop): boolean {
+  return drains === true && !rejoins.some(({ isSameProcess }) => isSameProcess);
+}
+
+function latestClient({ rejoins }: Loop): Client {
+  return (rejoins.at(-1) as Rejoin).after.origin.client;
+}
+
+function whoRejoins(loops: readonly Loop[]): Message {
+  const [loop, ...others] = loops;
+  if (loop === undefined || others.length > 0) return message`${say.counted(loops.length, 'consumer')} (${say.clients(loops.map(latestClient))})`;
+  const { id, host } = latestClient(loop);
+  const isRenamed = loop.rejoins.some(({ before }) => before.origin.client.id !== id);
+  return isRenamed ? message`a consumer on ${say.host(host)}, last seen as client ${say.clientId(id)},` : say.clientOnHost({ id, host });
 }
 
 /** A running consumer leaves by itself when its application doesn't poll in time (`AbstractCoordinator.handlePollTimeoutExpiry`). */
-function why(loop: readonly Rejoin[]): Message {
-  const reason = loop.map(({ before }) => before.end?.reason).find(Boolean);
-  const isRunning = mostly(loop, ({ isSameProcess }) => isSameProcess);
-  if (reason && isRunning) return message`giving the reason ${say.quoted(reason)}`;
-  if (mostly(loop, ({ before }) => before.end?.how === 'removed'))
-    return message`removed by the coordinator, most likely for missing its session or rebalance timeout`;
-  if (isRunning) return message`most likely because it exceeds max.poll.interval.ms`;
-  return message`most likely because it keeps restarting${reason ? message` (${say.quoted(reason)})` : ''}`;
+function causeOf(rejoins: readonly Rejoin[]): Sentences {
+  const stated = rejoins.map(({ before }) => before.end?.reason).find(Boolean);
+  const isRunning = mostly(rejoins, ({ isSameProcess }) => isSameProcess);
+  if (stated && isRunning) return [message`the consumer gave the reason ${say.quoted(stated)}`];
+  if (mostly(rejoins, ({ before }) => before.end?.how === 'removed'))
+    return [message`the consumer was removed by the coordinator, probably because it missed its session timeout or rebalance timeout`];
+  if (isRunning) return [message`the consumer probably exceeds max.poll.interval.ms`];
+  return [message`the consumer probably keeps restarting`, stated ? message`when leaving, it gave the reason ${say.quoted(stated)}` : null];
 }

@@ -1,78 +1,172 @@
-import { grouped, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message } from '../../../printed/message.ts';
-import { groupAt } from '../../entities/groups.ts';
+import { indexed, sumOf } from '../../../printed/grouped.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
+import { type Membership, memberships } from '../../entities/memberships.ts';
+import { type Partition, topicAt } from '../../entities/topics.ts';
 import { wouldShow } from '../../findings/coverage.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { memberName, RESTART_SECONDS } from '../consumers/shared/consumers.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
-import { type Rebalance, rebalancesOf } from './shared/rebalances.ts';
-import { aboutGroup } from './shared/rejoins.ts';
+import { groupFields } from './shared/group-findings.ts';
+import { FIRST_GENERATION, type Rebalance, rebalancesOf } from './shared/rebalances.ts';
 
 /** Members learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
 const SLOW_MILLIS = 10_000;
+const INITIAL_DELAY = 'group.initial.rebalance.delay.ms';
+
+/** What a rebalance can wait for, in the words of the title. */
+const awaited = {
+  'missing-sync': 'its leader',
+  'slow-assignment': 'its leader',
+  'late-join': 'a slow member',
+  'late-revocation': 'a slow member',
+  'missing-join': 'a missing member',
+  'static-member': 'a static member',
+  'session-timeout': 'a session timeout',
+  'initial-delay': 'the initial delay',
+  'unseen-member': 'its coordinator',
+  'unseen-member-or-delay': 'its coordinator',
+} as const;
+
+interface Wait {
+  readonly rebalance: Rebalance;
+  readonly reason: keyof typeof awaited;
+  /** Those that it waited for. */
+  readonly members: readonly Member[];
+  readonly millis: number;
+}
 
 export const rebalanceSlow: Rule = {
   code: 'rebalance-slow',
   docs: {
-    what: 'A rebalance waited long for a member that was busy or gone. Meanwhile the partitions to be assigned were not read.',
-    routineWhen: 'A consumer was killed once, or takes that long for a poll by design.',
+    title: 'Slow rebalance',
+    what:
+      `A rebalance waited long for a member that was busy or gone, or for ${INITIAL_DELAY} in an empty group. ` +
+      'Meanwhile nobody read the partitions that were to be assigned.',
+    routineWhen: 'A consumer was killed once, or it takes that long between polls by design.',
     action:
       'Close consumers at shutdown, so that they send LeaveGroup. Static members, and Kafka Streams with the classic protocol, by ' +
-      'default stay in the group when closed: there the session timeout decides how long the others wait. For a busy member, lower ' +
-      'max.poll.records. `summary --rows rebalance` has the account of each rebalance.',
+      'default stay in the group when closed. There the session timeout decides how long the others wait. For a busy member, lower ' +
+      'max.poll.records. `summary --rows rebalance` lists the members of each rebalance.',
   },
   causedBy: ['group-unsettled', 'broker-stopped', 'broker-unresponsive', ...networkCauses],
   *find(cluster) {
-    const slow = rebalancesOf(cluster).flatMap((rebalance) => {
-      const wait = waitOf(cluster, rebalance);
-      return wait !== null && wait.millis >= SLOW_MILLIS ? { ...rebalance, ...wait } : [];
-    });
-    for (const same of grouped(slow, ({ group }) => group.id)) {
-      const { group, generation, participants, late, absent, millis, whom, first, last } = same.reduce((one, other) =>
-        other.millis > one.millis ? other : one,
-      );
-      const waited = message`${generation === null ? 'has been waiting' : 'waited'} ${say.duration(millis)}`;
-      const effect = message`group ${say.groupName(group.id)} ${waited} in a rebalance`;
-      const harm = { kind: 'blocked', clients: participants.length, millis: sumOf(same, (each) => each.millis), effect } as const;
+    const slow = rebalancesOf(cluster)
+      .flatMap((rebalance) => detectWait(cluster, rebalance) ?? [])
+      .filter(({ millis }) => millis >= SLOW_MILLIS);
+    for (const [group, waits] of indexed(slow, ({ rebalance }) => rebalance.group)) {
+      const membership = memberships(cluster).get(group) as Membership;
+      const wait = waits.reduce((one, other) => (other.millis > one.millis ? other : one));
+      const { rebalance, reason, members, millis } = wait;
+      const { generation, participants, late, absent, first, last } = rebalance;
+      const effect = message`${say.group(group)} ${generation === null ? 'has been waiting' : 'waited'} ${say.duration(millis)} in a rebalance`;
+      const harm = { kind: 'blocked', clients: participants.length, millis: sumOf(waits, (each) => each.millis), effect } as const;
+      const configKeys = reason === 'initial-delay' || reason === 'unseen-member-or-delay' ? [INITIAL_DELAY] : [];
+      // A member that is gone sent its last request before the rebalance began.
+      const since = spanOf([first, ...absent.map(({ latest }) => latest.first)]).first;
       yield {
-        message: say.joined('; ', message`${effect} for ${whom}`, same.length > 1 && message`${same.length} of its rebalances were slow`),
-        count: same.length,
+        title: message`${effect} for ${plain(awaited[reason])}`,
+        text: [...describe(cluster, wait, effect), waits.length > 1 && message`this was the longest of ${waits.length} slow rebalances`],
+        about: {
+          groups: [group],
+          topics: retainedPartitions(cluster, rebalance).map(({ topic }) => topic),
+          clients: members.map(({ latest }) => latest.client),
+          configKeys,
+        },
+        showValuesOf: configKeys,
+        count: waits.length,
         first,
         last,
-        ...aboutGroup(group),
+        ...groupFields(membership, since),
         harm: millis >= RESTART_SECONDS * 1000 ? harm : null,
-        subjects: [
-          groupAt(cluster, group.id, group.latest.server),
-          group.latest.server,
-          ...[...late, ...absent].map(({ origin }) => origin.client),
-        ],
+        subjects: [group, membership.latest.server, ...[...late, ...absent].map(({ latest }) => latest.client)],
       };
     }
   },
 };
 
-function waitOf(cluster: Cluster, rebalance: Rebalance): { millis: number; whom: Message } | null {
-  const { first, joinedAt, last, late, absent, unsynced, leader, participants, isClassic } = rebalance;
-  const names = (members: readonly Member[]) => say.listed(members.map((member) => memberName(cluster, member)));
-  if (leader?.member && unsynced.includes(leader.member)) {
-    const isStillWaiting =
-      participants.some(({ sync }) => sync && sync.last === sync.first) && rebalance.generation === leader.group.generation;
-    const millis = elapsed(joinedAt, isStillWaiting ? leader.group.latest.last : last);
-    return { millis, whom: message`its leader ${names([leader.member])}, which never sent SyncGroup` };
+function detectWait(cluster: Cluster, rebalance: Rebalance): Wait | null {
+  return waitForLeader(cluster, rebalance) ?? waitForMembers(rebalance) ?? waitForCoordinator(cluster, rebalance);
+}
+
+function waitForLeader(cluster: Cluster, rebalance: Rebalance): Wait | null {
+  const { group, generation, first, joinedAt, last, leader, participants, unsynced } = rebalance;
+  if (!leader?.member) return null;
+  const members = [leader.member];
+  if (unsynced.includes(leader.member)) {
+    const membership = memberships(cluster).get(group) as Membership;
+    const isUnanswered = participants.some(({ sync }) => sync && sync.last === sync.first);
+    const isStillWaiting = isUnanswered && membership.members.every((member) => member.generation <= (generation ?? 0));
+    return { rebalance, reason: 'missing-sync', members, millis: elapsed(joinedAt, isStillWaiting ? membership.latest.last : last) };
   }
-  if (leader?.member && elapsed(joinedAt, leader.sync?.first ?? null) > elapsed(first, joinedAt))
-    return { millis: elapsed(joinedAt, last), whom: message`its leader ${names([leader.member])} to send the assignment` };
+  const isSlow = elapsed(joinedAt, leader.sync?.first ?? null) > elapsed(first, joinedAt);
+  return isSlow ? { rebalance, reason: 'slow-assignment', members, millis: elapsed(joinedAt, last) } : null;
+}
+
+function waitForMembers(rebalance: Rebalance): Wait | null {
+  const { first, joinedAt, isClassic, late, absent, retained } = rebalance;
   const millis = elapsed(first, joinedAt);
-  if (late.length > 0) return { millis, whom: message`${names(late)} to ${isClassic ? 'rejoin' : 'revoke partitions'}` };
-  if (absent.some(({ latest }) => isAfter(latest.first, first))) return { millis, whom: message`${names(absent)}, which did not rejoin` };
-  if (absent.length > 0) return { millis, whom: message`the session timeout of ${names(absent)}, which had gone without LeaveGroup` };
+  if (late.length > 0) return { rebalance, reason: isClassic ? 'late-join' : 'late-revocation', members: late, millis };
+  if (retained.length > 0) return { rebalance, reason: 'static-member', members: retained, millis };
+  if (absent.length === 0) return null;
+  const isAlive = absent.some(({ latest }) => isAfter(latest.first, first));
+  return { rebalance, reason: isAlive ? 'missing-join' : 'session-timeout', members: absent, millis };
+}
+
+/** No member in the capture explains the wait. */
+function waitForCoordinator(cluster: Cluster, rebalance: Rebalance): Wait | null {
+  const { generation, joinedAt, isClassic, participants } = rebalance;
   const joins = participants.flatMap(({ join }) => join ?? []);
   if (!isClassic || joins.length === 0 || !joins.every((join) => wouldShow(cluster, join, join.first, joinedAt))) return null;
-  // Each member that joins an empty group extends `group.initial.rebalance.delay.ms`.
-  const latest = spanOf(joins.map((join) => join.first)).last;
-  return { millis: elapsed(latest, joinedAt), whom: message`its coordinator, which most likely waited for a member outside the capture` };
+  // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
+  const millis = elapsed(spanOf(joins.map((join) => join.first)).last, joinedAt);
+  if (generation === FIRST_GENERATION) return { rebalance, reason: 'initial-delay', members: [], millis };
+  const mayHaveBeenEmpty = participants.every(({ isNew }) => isNew !== false);
+  return { rebalance, reason: mayHaveBeenEmpty ? 'unseen-member-or-delay' : 'unseen-member', members: [], millis };
+}
+
+/** What the leader assigned to static members that had not rejoined. */
+function retainedPartitions(cluster: Cluster, { participants, retained, server }: Rebalance): Partition[] {
+  const ids = new Set(retained.map(({ id }) => id));
+  return participants
+    .flatMap(({ memberId, assignment = [] }) => (ids.has(memberId) ? assignment : []))
+    .flatMap(({ topic, partitions }) => partitions.map((index) => topicAt(cluster, topic, server).partition(index)));
+}
+
+/** `waited` is the beginning of the first sentence: `group "a" waited 20 s in a rebalance`. */
+function describe(cluster: Cluster, { rebalance, reason, members }: Wait, waited: Message): Sentences {
+  const who = say.listed(members.map((member) => memberName(cluster, member)));
+  const they = members.length === 1 ? message`that member` : message`those members`;
+  switch (reason) {
+    case 'missing-sync':
+      return [message`${waited} for its leader, ${who}`, message`the leader never sent SyncGroup`];
+    case 'slow-assignment':
+      return [message`${waited} for its leader, ${who}, to send the assignment`];
+    case 'late-join':
+      return [message`${waited} for ${who} to rejoin`];
+    case 'late-revocation':
+      return [message`${waited} for ${who} to revoke partitions`];
+    case 'missing-join':
+      return [message`${waited} for ${who}`, message`${they} still sent requests, but did not rejoin`];
+    case 'session-timeout':
+      return [message`${waited} for the session timeout of ${who}`, message`${they} had gone without LeaveGroup`];
+    case 'static-member': {
+      const instanceIds = say.listed(members.map(({ instanceId }) => say.quoted(instanceId ?? '')));
+      const partitions = retainedPartitions(cluster, rebalance);
+      return [
+        message`${waited} for ${who}, which did not rejoin`,
+        message`a static member (group.instance.id ${instanceIds}) stays in the group until its session timeout`,
+        partitions.length > 0 && message`${they} got ${say.partitions(partitions)}, which nobody else reads meanwhile`,
+      ];
+    }
+    case 'initial-delay':
+      return [waited, message`the group was new, so its coordinator waited for more members as ${say.configKey(INITIAL_DELAY)} requires`];
+    case 'unseen-member':
+      return [waited, message`its coordinator probably waited for a member outside the capture`];
+    case 'unseen-member-or-delay':
+      return [waited, message`either its coordinator waited for a member outside the capture, or the group was empty and ${say.configKey(INITIAL_DELAY)} applied`];
+  }
 }

@@ -1,11 +1,14 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed, maxOf } from '../../../../printed/grouped.ts';
+import { indexed, maxOf, type NonEmpty } from '../../../../printed/grouped.ts';
 import type { Instant } from '../../../../printed/time.ts';
 import { JOIN_GROUP, SYNC_GROUP } from '../../../../schema/api-keys.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
+import type { Group } from '../../../entities/groups.ts';
+import { memberships } from '../../../entities/memberships.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
-import type { Group, Member } from '../../../model/members.ts';
+import type { Member } from '../../../model/members.ts';
 import { type Participant, PENDING } from '../../../model/participants.ts';
 import type { Server } from '../../../model/server.ts';
 
@@ -45,11 +48,11 @@ export interface Rebalance {
 /** In order of time. */
 export const rebalancesOf = derived((cluster): Rebalance[] => {
   const all: { first: PacketPosition; rebalance: Rebalance }[] = [];
-  const inRebalances = [...cluster.groups.participants.all()].filter(({ isWithoutRebalance }) => !isWithoutRebalance);
-  for (const [group, participants] of indexed(inRebalances, (each) => each.group)) {
-    const byLastGeneration = indexed(cluster.groups.membersOf(group.id), ({ generation }) => generation);
-    for (const same of generationsOf(participants)) {
-      const rebalance = accountOf(cluster, same, byLastGeneration);
+  for (const { group, members, participants } of memberships(cluster).values()) {
+    if (participants.length === 0) continue;
+    const byLastGeneration = indexed(members, ({ generation }) => generation);
+    for (const same of generationsOf(cluster, participants)) {
+      const rebalance = accountOf(cluster, group, same, byLastGeneration);
       const before = all.at(-1);
       // A JoinGroup may be sent before that which formed the previous generation, and be handled after it.
       const follows = before?.rebalance.group === group && (before.rebalance.generation ?? Infinity) < (rebalance.generation ?? Infinity);
@@ -59,18 +62,20 @@ export const rebalancesOf = derived((cluster): Rebalance[] => {
   return inOrder(all).map(({ rebalance }) => rebalance);
 });
 
-type Generation = [Participant, ...Participant[]];
+type Generation = NonEmpty<Participant>;
 
 /** A group that is deleted counts its generations anew, under another leader. */
-function generationsOf(participants: readonly Participant[]): Generation[] {
-  return [...indexed(participants, ({ generation, origin }) => `${generation} ${origin.server}`).values()].flatMap((same) => {
-    const leaderId = same.find((each) => each.leaderId)?.leaderId;
-    return [...indexed(same, (each) => each.leaderId ?? leaderId).values()];
-  });
+function generationsOf(cluster: Cluster, participants: readonly Participant[]): Generation[] {
+  return [...indexed(participants, ({ origin }) => brokerAt(cluster, origin.server)).values()]
+    .flatMap((atCoordinator) => [...indexed(atCoordinator, ({ generation }) => generation).values()])
+    .flatMap((same) => {
+      const leaderId = same.find((each) => each.leaderId)?.leaderId;
+      return [...indexed(same, (each) => each.leaderId ?? leaderId).values()];
+    });
 }
 
-function accountOf(cluster: Cluster, participants: Generation, byLastGeneration: ReadonlyMap<number, readonly Member[]>): Rebalance {
-  const [{ group, generation, origin }] = participants;
+function accountOf(cluster: Cluster, group: Group, participants: Generation, byLastGeneration: ReadonlyMap<number, readonly Member[]>): Rebalance {
+  const [{ generation, origin }] = participants;
   const isPending = generation === PENDING;
   const isClassic = origin.apiKey === JOIN_GROUP || origin.apiKey === SYNC_GROUP;
   // A follower may repeat its JoinGroup after the rebalance.
@@ -80,9 +85,9 @@ function accountOf(cluster: Cluster, participants: Generation, byLastGeneration:
   const leader = participants.find(({ join, memberId, leaderId }) => join && memberId === leaderId);
 
   const isLate = ({ join }: Participant) => {
-    if (join === undefined || isPending || (isClassic && generation === FIRST_GENERATION)) return false;
+    if (join === undefined || isPending) return false;
     if (!isClassic) return elapsed(join.first, join.last) >= TOGETHER_MILLIS;
-    return elapsed(first, join.first) >= TOGETHER_MILLIS && elapsed(join.first, joinedAt) < TOGETHER_MILLIS;
+    return generation > FIRST_GENERATION && elapsed(first, join.first) >= TOGETHER_MILLIS && elapsed(join.first, joinedAt) < TOGETHER_MILLIS;
   };
   const late = inTime.filter(isLate).flatMap(({ member }) => member ?? []);
 
@@ -110,8 +115,8 @@ function accountOf(cluster: Cluster, participants: Generation, byLastGeneration:
  * and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
  */
 function retainedMembers(cluster: Cluster, participants: Generation, from: Instant, to: Instant): Member[] {
-  return participants.flatMap(({ group, generation, memberId, join, sync }) => {
-    const member = join || sync ? undefined : cluster.groups.member(group.id, memberId);
+  return participants.flatMap(({ groupId, generation, memberId, join, sync }) => {
+    const member = join || sync ? undefined : cluster.groups.member(groupId, memberId);
     return member?.instanceId && member.generation < generation && wouldShow(cluster, member.latest, from, to) ? member : [];
   });
 }

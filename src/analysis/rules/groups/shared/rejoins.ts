@@ -1,15 +1,11 @@
 import { grouped, lastWhere } from '../../../../printed/grouped.ts';
-import { type Message, message } from '../../../../printed/message.ts';
-import { groupAt } from '../../../entities/groups.ts';
+import { isGone, type Membership, memberships } from '../../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, logOf } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
-import type { Finding } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
-import { byResource, steps } from '../../../findings/see.ts';
 import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
-import type { Group, Member } from '../../../model/members.ts';
+import type { Member } from '../../../model/members.ts';
 import { secondsOf } from '../../../model/series.ts';
 import { lagsByGroup, MARKERS } from '../../consumers/shared/consumers.ts';
 
@@ -30,11 +26,6 @@ export interface Rejoin {
   readonly isSameProcess: boolean;
 }
 
-/** Whether a member left, was removed, or fell silent for longer than its session while the group went on. */
-export function isGone({ end, latest, group, sessionTimeoutMillis }: Member): boolean {
-  return end !== null || elapsed(latest.last, group.latest.last) > sessionTimeoutMillis;
-}
-
 /** One consumer that came and went again and again. */
 export interface Loop {
   readonly rejoins: readonly Rejoin[];
@@ -44,10 +35,10 @@ export interface Loop {
   readonly isJob: boolean;
 }
 
-/** For each group, the longest first. */
+/** For each group that rebalanced more than once, the longest first. */
 export const rejoinLoops = derived((cluster) => {
-  const { groups } = cluster;
-  return new Map([...groups.all()].map((group) => [group, groups.rebalancesOf(group.id) > 1 ? loopsOf(cluster, group) : []]));
+  const unstable = [...memberships(cluster).values()].filter(({ rebalances }) => (rebalances?.count ?? 0) > 1);
+  return new Map(unstable.map((membership) => [membership, loopsOf(cluster, membership)]));
 });
 
 export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => boolean): boolean {
@@ -63,9 +54,7 @@ function loopOf(rejoins: readonly Rejoin[], drains: boolean | null): Loop {
   return { rejoins, drains, isJob: mostly(rejoins, isRun) };
 }
 
-function loopsOf(cluster: Cluster, { id, latest }: Group): Loop[] {
-  const group = groupAt(cluster, id, latest.server);
-  const members = cluster.groups.membersOf(id);
+function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {
   const runs = grouped(members, ({ origin }) => origin.client.host)
     .flatMap((ofHost) => runsOf(cluster, ofHost))
     .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_STAYS)
@@ -113,14 +102,15 @@ function hasDrained(cluster: Cluster, lags: readonly CommittedOffset[], rejoins:
   return lags.length === 0 ? null : lags.every(isDrained);
 }
 
-function endOf({ end, latest }: Member): Origin {
+/** Its last request as a member. */
+export function endOf({ end, latest }: Member): Origin {
   return end?.origin ?? latest;
 }
 
 /** A join continues the stay that ended last, if it can of its own client id, so that a rolling restart gives runs of one. */
 function runsOf(cluster: Cluster, members: readonly Member[]): Rejoin[][] {
   const isSeenGone = (member: Member) =>
-    member.end !== null || (isGone(member) && wouldShow(cluster, member.latest, member.latest.last, null));
+    member.end !== null || (isGone(cluster, member) && wouldShow(cluster, member.latest, member.latest.last, null));
   const stays = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
   const events = [
     ...stays.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.origin.first })),
@@ -140,14 +130,4 @@ function runsOf(cluster: Cluster, members: readonly Member[]): Rejoin[][] {
     runs.set(member, run);
   }
   return [...runs.values()];
-}
-
-/** The members of a finding about a group's membership. */
-export function aboutGroup({ id, latest }: Group): Pick<Finding, 'server' | 'resourceTypeName' | 'resourceName' | 'see'> {
-  return { server: latest.server, resourceTypeName: 'GROUP', resourceName: id, see: steps(byResource('GROUP', id)) };
-}
-
-/** `group "billing" rebalanced 3 times in 2 minutes` */
-export function rebalanced(id: string, { count, first, last }: NonNullable<Group['rebalances']>): Message {
-  return message`group ${say.groupName(id)} rebalanced ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
 }

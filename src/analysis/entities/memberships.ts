@@ -1,0 +1,56 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { indexed, type NonEmpty } from '../../printed/grouped.ts';
+import { elapsed, isAfter, spanOf } from '../instants.ts';
+import type { Origin } from '../model/clients.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { Member } from '../model/members.ts';
+import { type Participant, PENDING } from '../model/participants.ts';
+import { type Group, groupAt } from './groups.ts';
+
+/** What the capture shows of the members of one group, at all its coordinators. */
+export interface Membership {
+  readonly group: Group;
+  /** Past and present ones, in the order in which they appeared. */
+  readonly members: NonEmpty<Member>;
+  /** The last request of a member. */
+  readonly latest: Origin;
+  /** Each member in each rebalance. */
+  readonly participants: readonly Participant[];
+  /** Those that were completed during the capture. */
+  readonly rebalances: { readonly count: number; readonly first: PacketPosition; readonly last: PacketPosition } | null;
+}
+
+/** Of each group of which the capture shows a member. */
+export const memberships = derived((cluster): ReadonlyMap<Group, Membership> => {
+  const inRebalances = [...cluster.groups.participants.all()].filter(({ isWithoutRebalance }) => !isWithoutRebalance);
+  const byGroup = indexed(inRebalances, ({ groupId, origin }) => groupAt(cluster, groupId, origin.server));
+  const all = new Map<Group, Membership>();
+  for (const [group, members] of indexed(cluster.groups.members(), (member) => groupOfMember(cluster, member))) {
+    const { latest } = members.reduce((one, other) => (isAfter(other.latest.last, one.latest.last) ? other : one));
+    const participants = byGroup.get(group) ?? [];
+    all.set(group, { group, members, latest, participants, rebalances: completedRebalances(participants) });
+  }
+  return all;
+});
+
+export function groupOfMember(cluster: Cluster, { groupId, latest }: Member): Group {
+  return groupAt(cluster, groupId, latest.server);
+}
+
+/** Past and present ones, in the order in which they appeared. */
+export function membersOf(cluster: Cluster, group: Group): readonly Member[] {
+  return memberships(cluster).get(group)?.members ?? [];
+}
+
+/** Whether a member left, was removed, or was silent for longer than its session timeout while the group went on. */
+export function isGone(cluster: Cluster, member: Member): boolean {
+  const { latest = member.latest } = memberships(cluster).get(groupOfMember(cluster, member)) ?? {};
+  return member.end !== null || elapsed(member.latest.last, latest.last) > member.sessionTimeoutMillis;
+}
+
+/** A rebalance is complete with the first response that has its generation. */
+function completedRebalances(participants: readonly Participant[]): Membership['rebalances'] {
+  const joined = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
+  const ends = Array.from(indexed(joined, ({ generation }) => generation).values(), ([{ origin }]) => origin.last);
+  return ends.length === 0 ? null : { count: ends.length, ...spanOf(ends) };
+}

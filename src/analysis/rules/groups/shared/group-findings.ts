@@ -1,0 +1,20 @@
+import { type Message, message } from '../../../../printed/message.ts';
+import type { Group } from '../../../entities/groups.ts';
+import type { Membership } from '../../../entities/memberships.ts';
+import type { Evidence } from '../../../findings/evidence.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { elapsed } from '../../../instants.ts';
+
+/** The fields of a finding that name a group and its coordinator. Its evidence is the group's trace, from `since` if the cause began earlier. */
+export function groupFields(
+  { group, latest }: Membership,
+  since?: Evidence['since'],
+): Pick<Finding, 'server' | 'resourceTypeName' | 'resourceName'> & { readonly evidence: Evidence } {
+  return { server: latest.server, resourceTypeName: 'GROUP', resourceName: group.id, evidence: { view: 'trace', resource: group, since } };
+}
+
+/** `group "billing" rebalanced 3 times in 2 min` */
+export function rebalanced(group: Group, { count, first, last }: NonNullable<Membership['rebalances']>): Message {
+  return message`${say.group(group)} rebalanced ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
+}
