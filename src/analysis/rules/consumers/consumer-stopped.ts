@@ -1,3 +1,4 @@
+import { groupOfMember, membersOf } from '../../entities/memberships.ts';
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { type Message, message } from '../../../printed/message.ts';
 import type { Instant } from '../../../printed/time.ts';
@@ -89,7 +90,8 @@ function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | 
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
   const since = Math.max(knownSince(cluster, lag) ?? 0, secondsAt(owner?.origin.first));
   const drainedAt = Math.max(since, lag.committed.passed((logOf(cluster, lag)?.highWatermark.at(since) ?? 0) - 1) ?? 0);
-  const isService = owner?.group.isNew !== true && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
+  const hasJustStarted = owner !== null && membersOf(cluster, groupOfMember(cluster, owner))[0]?.isNew === true;
+  const isService = !hasJustStarted && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
   return !isService && goneAt - from < RESTART_SECONDS;
 }
 
@@ -158,7 +160,7 @@ function membersConcerned(cluster: Cluster, stalls: NonEmpty<CommitStall>): Memb
   if (lag.committer !== null || state === 'overtaken') return [];
   const committers = new Set((lagsByGroup(cluster).get(group) ?? []).map(({ member }) => member));
   const neverCommits = (member: Member) => !committers.has(member) && wouldShow(cluster, member.latest, member.origin.last, null);
-  return cluster.groups.membersOf(group.id).filter((member) => member.assignment === null && neverCommits(member));
+  return membersOf(cluster, group).filter((member) => member.assignment === null && neverCommits(member));
 }
 
 function whatConsumerDid(cluster: Cluster, { state, owner, lag, isFetching }: CommitStall, members: readonly Member[]): Message | null {

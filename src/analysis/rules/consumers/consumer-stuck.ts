@@ -1,8 +1,9 @@
+import { memberships } from '../../entities/memberships.ts';
 import type { PacketPosition } from '../../../capture/packet.ts';
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { FETCH } from '../../../schema/api-keys.ts';
-import { groupAt } from '../../entities/groups.ts';
+import { type Group, groupAt } from '../../entities/groups.ts';
 import { type CommittedOffset, logOf, partitionOf } from '../../entities/traffic.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
@@ -92,8 +93,8 @@ function committedAt(lags: readonly CommittedOffset[], offset: number, time: Pac
 }
 
 /** Each rebalance sends a consumer back to its committed offset. */
-function isRebalancing({ groups }: Cluster, group: string | null, reads: number): boolean {
-  return group !== null && groups.rebalancesOf(group) >= reads / 2;
+function isRebalancing(cluster: Cluster, group: Group | null, reads: number): boolean {
+  return group !== null && (memberships(cluster).get(group)?.rebalances?.count ?? 0) >= reads / 2;
 }
 
 /** A consumer that crashes on a record begins at its group's committed offset on each new connection, whatever its client id. */

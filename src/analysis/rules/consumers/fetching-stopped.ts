@@ -1,3 +1,4 @@
+import { memberships } from '../../entities/memberships.ts';
 import { grouped, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { FETCH } from '../../../schema/api-keys.ts';
@@ -64,7 +65,7 @@ function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
 /** After a time, another connection began to read the partition, or the consumer's group rebalanced. */
 function mayBeReassigned(cluster: Cluster, position: FetchPosition, since: number): boolean {
   const { group } = consumerOf(cluster, position);
-  const rebalancedAt = secondsAt(group && cluster.groups.membersOf(group.id)[0]?.group.rebalances?.last);
+  const rebalancedAt = secondsAt(group && memberships(cluster).get(group)?.rebalances?.last);
   return startsIn(cluster, position).latest > since || rebalancedAt > since;
 }
 

@@ -1,3 +1,4 @@
+import { groupAt } from '../../../entities/groups.ts';
 import { indexed, lastWhere, type NonEmpty } from '../../../../printed/grouped.ts';
 import { connectionOf, tcpConnections } from '../../../entities/connections.ts';
 import { topicAt } from '../../../entities/topics.ts';
@@ -38,7 +39,7 @@ export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner:
 /** Whether the capture has all members of the group with these offsets, and would show a new one. */
 export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
   const [{ server, group }] = lags;
-  return capturedServers(cluster).has(server) && !partlySeenGroups(cluster).has(group) && !lacksCommits(cluster, lags);
+  return capturedServers(cluster).has(server) && !partlySeenGroups(cluster).has(groupAt(cluster, group, server)) && !lacksCommits(cluster, lags);
 }
 
 /** The servers at which the capture was taken, rather than at one of their clients. */
@@ -53,7 +54,7 @@ const partlySeenGroups = derived((cluster) => {
   const partial = rebalancesOf(cluster).filter(
     ({ isClassic, leader, participants }) => isClassic && !(leader && participants.every(({ member }) => member)),
   );
-  return new Set(partial.map(({ group }) => group.id));
+  return new Set(partial.map(({ group }) => group));
 });
 
 /** The group commits some partitions of a topic in the capture, but not all. */

@@ -1,3 +1,4 @@
+import { isGone, memberships } from '../../../entities/memberships.ts';
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
 import { type CommittedOffset, firstWaiting, knownSince, logOf } from '../../../entities/traffic.ts';
@@ -6,7 +7,6 @@ import type { Cluster } from '../../../model/cluster.ts';
 import type { Member } from '../../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../../model/offsets.ts';
 import { instantAt, secondsAt, secondsOf } from '../../../model/series.ts';
-import { isGone } from '../../groups/shared/rejoins.ts';
 import { confirmedUntil, wouldShowAllMembers, wouldShowRequests } from './commit-coverage.ts';
 import {
   lengthOf,
@@ -122,9 +122,9 @@ function whileWaiting(cluster: Cluster, lag: CommittedOffset, offset: number, si
 }
 
 function stateOfGroup(cluster: Cluster, lags: NonEmpty<CommittedOffset>): GroupState {
-  const members = cluster.groups.membersOf(lags[0].group);
+  const { members = [], rebalances } = memberships(cluster).get(groupAt(cluster, lags[0].group, lags[0].server)) ?? {};
   const topics = new Set(lags.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
-  const isEmpty = members.every(isGone);
+  const isEmpty = members.every((member) => isGone(cluster, member));
   const hasUnknownAssignment = members.some(
     ({ isNew, assignment, origin, latest }) =>
       !isNew && assignment === null && secondsOf(latest.last) - secondsOf(origin.first) >= MIN_STALL_SECONDS,
@@ -132,7 +132,7 @@ function stateOfGroup(cluster: Cluster, lags: NonEmpty<CommittedOffset>): GroupS
   return {
     isEmpty,
     isCertainlyEmpty: isEmpty && wouldShowAllMembers(cluster, lags),
-    rebalancedAt: secondsAt(members[0]?.group.rebalances?.last),
+    rebalancedAt: secondsAt(rebalances?.last),
     mayRead: (topic) => hasUnknownAssignment && (topics.size === 0 || topics.has(topic)),
   };
 }

@@ -1,6 +1,7 @@
+import { memberships, membersOf } from '../../../entities/memberships.ts';
 import { indexed } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
-import { groupAt } from '../../../entities/groups.ts';
+import { type Group, groupAt } from '../../../entities/groups.ts';
 import { interned } from '../../../entities/interned.ts';
 import { likelyTopicAt, logsByServer, type Partition, topicAt } from '../../../entities/topics.ts';
 import { type CommittedOffset, lagsOf } from '../../../entities/traffic.ts';
@@ -41,20 +42,21 @@ export function readerKey(cluster: Cluster, { origin, topic, partition }: Partit
 
 export const lagsByGroup = derived((cluster) => indexed(lagsOf(cluster), ({ group, server }) => groupAt(cluster, group, server)));
 
-const assigneesByGroup = derived(() => new Map<string, Map<Partition, Member>>());
+const assigneesByGroup = derived(() => new Map<Group, Map<Partition, Member>>());
 
 /** The member that has a partition, or had it last; null where the capture doesn't show one. */
 export function ownerOf(cluster: Cluster, lag: CommittedOffset): Member | null {
-  const { group, member, committer } = lag;
+  const { member, committer } = lag;
+  const group = groupAt(cluster, lag.group, lag.server);
   const assignees = interned(assigneesByGroup(cluster), group, () => assigneesOf(cluster, group));
   const assignee = assignees.size === 0 ? undefined : assignees.get(committedPartition(cluster, lag));
   if (assignee !== undefined && assignee.generation >= (member?.generation ?? 0)) return assignee;
   return member !== null && secondsOf(member.steadySince) <= secondsAt(committer?.last) ? member : null;
 }
 
-function assigneesOf(cluster: Cluster, group: string): Map<Partition, Member> {
+function assigneesOf(cluster: Cluster, group: Group): Map<Partition, Member> {
   const assignees = new Map<Partition, Member>();
-  for (const member of [...cluster.groups.membersOf(group)].sort((one, other) => one.generation - other.generation))
+  for (const member of [...membersOf(cluster, group)].sort((one, other) => one.generation - other.generation))
     for (const { topic, partitions } of cluster.groups.participants.of(member)?.assignment ?? [])
       for (const partition of partitions) assignees.set(partitionAt(cluster, { origin: member.latest, topic, partition }), member);
   return assignees;
@@ -69,8 +71,8 @@ export function grewAt(cluster: Cluster, { origin, topic, partition }: FetchPosi
   );
 }
 
-const withSharedId = derived(({ groups }) => {
-  const namesakes = [...groups.all()].flatMap(({ id }) => [...indexed(groups.membersOf(id), ({ origin }) => origin.client.id).values()]);
+const withSharedId = derived((cluster) => {
+  const namesakes = [...memberships(cluster).values()].flatMap(({ members }) => [...indexed(members, ({ origin }) => origin.client.id).values()]);
   return new Set(namesakes.filter(({ length }) => length > 1).flat());
 });
 

@@ -55,7 +55,8 @@ function mayFetchFor({ groups }: Cluster, client: Client, { group, committer }: 
 const groupClients = derived((cluster) => {
   const pairs = new Map<string, { readonly group: string; readonly client: Client }>();
   const add = (group: string, client: Client) => pairs.set(`${client.serial} ${group}`, { group, client });
-  for (const { id } of cluster.groups.all()) for (const { origin } of cluster.groups.membersOf(id)) add(id, origin.client);
+  // A static member may have moved to another host.
+  for (const { groupId, origin, latest } of cluster.groups.members()) for (const { client } of [origin, latest]) add(groupId, client);
   for (const { group, committer } of lagsOf(cluster)) if (committer !== null) add(group, committer.client);
   return { byGroup: indexed(pairs.values(), ({ group }) => group), byClient: indexed(pairs.values(), ({ client }) => client) };
 });
