@@ -14,15 +14,25 @@ export interface ExclusiveId {
 export interface Fencing extends ExclusiveId {
   readonly origin: Origin;
   readonly rival: Origin;
+  /** When the rival first used the id. */
+  readonly takenAt: PacketPosition;
   readonly errorCode: number;
   count: number;
   last: PacketPosition;
 }
 
+interface Holding {
+  /** The first request with the id on the latest connection that used it, and on the connection before. */
+  readonly holder: Origin;
+  readonly previous: Origin | undefined;
+  /** When the holder's client first used it, on any connection. */
+  readonly since: PacketPosition;
+}
+
 /** Who holds which exclusive id, and whom that fenced. */
 export class ExclusiveIds {
   readonly fencings: BoundedMap<string, Fencing>;
-  readonly #holders: BoundedMap<string, { readonly holder: Origin; readonly previous: Origin | undefined }>;
+  readonly #holders: BoundedMap<string, Holding>;
 
   readonly #brokers: Brokers;
 
@@ -35,18 +45,22 @@ export class ExclusiveIds {
   /** The coordinator accepted a request with this id. */
   held(holder: Origin, used: ExclusiveId): void {
     const key = this.#keyOf(holder, used);
-    const previous = this.#holders.get(key)?.holder;
-    if (previous?.endpoint !== holder.endpoint) this.#holders.set(key, { holder, previous });
+    const known = this.#holders.get(key);
+    if (known?.holder.endpoint === holder.endpoint) return;
+    this.#holders.set(key, { holder, previous: known?.holder, since: known?.holder.client === holder.client ? known.since : holder.first });
   }
 
   /** Counts only where a rival was seen: a producer is also fenced when its transaction times out. */
   fenced(origin: Origin, { group, id }: ExclusiveId, errorCode: number): void {
     const key = this.#keyOf(origin, { group, id });
-    const { holder: rival, previous } = this.#holders.get(key) ?? {};
-    // Two processes with one client id on one host differ by their connections to the coordinator.
-    if (rival === undefined || (rival.client === origin.client && previous?.endpoint !== origin.endpoint)) return;
+    const holding = this.#holders.get(key);
+    if (holding === undefined) return;
+    const { holder: rival, previous, since } = holding;
     const { client, last } = origin;
-    const fencing = this.fencings.ensure(`${client.serial} ${key}`, () => ({ group, id, origin, rival, errorCode, count: 0, last }));
+    // Two processes with one client id on one host differ by their connections to the coordinator.
+    if (rival.client === client && previous?.endpoint !== origin.endpoint) return;
+    const takenAt = rival.client === client ? rival.first : since;
+    const fencing = this.fencings.ensure(`${client.serial} ${key}`, () => ({ group, id, origin, rival, takenAt, errorCode, count: 0, last }));
     fencing.count++;
     fencing.last = last;
   }

@@ -63,8 +63,10 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
   const { groupId, groupInstanceId } = request;
   const generation = response?.errorCode === 0 ? response.generationId : 0;
   const isStable = joinsStableGroup(exchange, groups);
-  const previous = request.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(origin, groupId, groupInstanceId) : undefined;
-  const isReplacement = previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, origin, generation));
+  const previous =
+    request.memberId === '' && groupInstanceId && generation > 0 ? groups.staticMember(origin, groupId, groupInstanceId) : undefined;
+  const isReplacement =
+    previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, origin, generation));
   if (isReplacement) groups.replaced(previous, origin, memberId);
   const startsStay = request.memberId === '' && !isReplacement && !isStable;
   const known = groups.member(groupId, memberId);
@@ -118,7 +120,12 @@ function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member
   return end === null && generation === nextGeneration - 1 && elapsed(latest.last, join.first) <= sessionTimeoutMillis;
 }
 
-function readInstanceId(groups: Groups, member: Member, instanceId: string | null | undefined, response: { errorCode: number } | null): void {
+function readInstanceId(
+  groups: Groups,
+  member: Member,
+  instanceId: string | null | undefined,
+  response: { errorCode: number } | null,
+): void {
   if (instanceId && response !== null && response.errorCode !== FENCED_INSTANCE_ID) groups.identified(member, instanceId);
 }
 

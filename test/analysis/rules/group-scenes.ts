@@ -33,6 +33,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'restarts under new client ids get nowhere; not a job that drains its topic',
     trigger: visits(300, () => 5),
     says: /^problem: .* \| A consumer on 10.0.0.9, last seen as client "consumer-2", left and rejoined twice\. .* The consumer probably keeps restarting\.$/,
+    also: ['consumer-stopped'],
     nearMiss: visits(300, (n) => 10 * n + 10),
   },
   {
@@ -103,9 +104,9 @@ export const groupScenes: readonly Scene[] = [
   {
     code: 'rebalance-slow',
     about: 'a group with earlier members has no initial delay',
-    trigger: [by('stays', 0, { ...rejoin(1, 'a', { a: 'orders' }), takes: 10 })],
+    trigger: [by('stays', 0, heartbeat(0, 'a'), { ...rejoin(1, 'a', { a: 'orders' }), takes: 10 })],
     says: /Its coordinator probably waited for a member outside the capture\.$/,
-    nearMiss: [by('stays', 0, { ...rejoin(1, 'a', { a: 'orders' }), takes: 9.9 })],
+    nearMiss: [by('stays', 0, heartbeat(0, 'a'), { ...rejoin(1, 'a', { a: 'orders' }), takes: 9.9 })],
   },
   {
     code: 'rebalance-slow',
@@ -187,7 +188,7 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-started-over',
     about: 'a deployment of many members',
     trigger: deployment(6),
-    says: 'notice: Group "billing" rebalanced 6 times in 5 s | During 6 rebalances of group "billing", 6 members joined and 0 left. Its members were clients "worker-0", "worker-1", "worker-2" and 3 more.',
+    says: 'notice: Group "billing" rebalanced 6 times in 5 s | Group "billing" rebalanced 6 times in 5 s, while 6 members joined and 0 left. Its members were clients "worker-0", "worker-1", "worker-2" and 3 more.',
     nearMiss: deployment(5),
   },
   {
@@ -209,6 +210,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'two producers with one transactional.id',
     trigger: [by('a', 0, endTxn(3, 'pay', 90)), by('b', 1, initProducerId(2, 'pay'))],
     says: 'problem: Several clients use the same transactional.id "pay" | Client "a" on 10.0.0.9 and client "b" on 10.0.0.9 use the same transactional.id "pay". The broker fenced client "a" on 10.0.0.9, and refused 1 request with PRODUCER_FENCED.',
+    also: ['request-refused'],
     nearMiss: [by('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', 90)), by('b', 1, initProducerId(2, 'ship'))],
   },
   {
@@ -216,6 +218,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'two processes with one client id, not a restart and then a timeout',
     trigger: [by('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', 90)), by('a', 1, initProducerId(2, 'pay'))],
     says: /^problem: .* \| Several instances of client "a" on 10.0.0.9 use .* The broker fenced all but one of them/,
+    also: ['request-refused'],
     nearMiss: [by('a', 0, initProducerId(1, 'pay')), by('a', 1, initProducerId(2, 'pay'), endTxn(70, 'pay', 90))],
   },
   {
@@ -223,6 +226,7 @@ export const groupScenes: readonly Scene[] = [
     about: 'two static members with one id in one group',
     trigger: [by('a', 0, asStatic(heartbeat(3, 'old', 82))), by('b', 1, asStatic(join(2, 1)))],
     says: /the same group.instance.id "pod-0" in group "billing"/,
+    also: ['request-refused'],
     nearMiss: [by('a', 0, asStatic(heartbeat(3, 'old', 82))), by('b', 1, asStatic(join(2, 1), 'shipping'))],
   },
 ];

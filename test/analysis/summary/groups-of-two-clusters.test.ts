@@ -22,7 +22,10 @@ const mixed = {
   'clients-fenced': [by('a', 0, endTxn(3, 'pay', 90)), atSecondServer(by('b', 1, initProducerId(2, 'pay')))],
 };
 
-for (const [when, at] of [['before', 0], ['after', 30]] as const) {
+for (const [when, at] of [
+  ['before', 0],
+  ['after', 30],
+] as const) {
   const texts = async (code: keyof typeof mixed, secondId: string) =>
     (await findingsIn([...mixed[code], ...clusters(secondId, at)])).flatMap((row) => (row.code === code ? row.text : []));
 

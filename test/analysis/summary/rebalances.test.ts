@@ -6,8 +6,9 @@ import { MAX_STORE_TEXT } from '../../../src/limits.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
 import { by, epoch, heartbeat, join, leaders, leave } from '../group-lab.ts';
-import { captureOf, type Talk } from '../lab.ts';
-import { rejoin, synced } from '../rebalance-lab.ts';
+import { captureOf, type Talk, timeAt } from '../lab.ts';
+import { asStatic, rejoin, synced } from '../rebalance-lab.ts';
+import { findingsIn } from '../rules/scene.ts';
 
 async function rebalancesIn(talks: readonly Talk[], settings: Parameters<typeof summary>[1] = {}) {
   return (await summary(captureOf(...talks), settings)).filter((row) => row.type === 'rebalance');
@@ -98,4 +99,17 @@ test('a shared subscription counts once towards MAX_STORE_TEXT, and beyond it th
   t.is(limits.dropped.size, 0);
   subscribe('d', 'y');
   t.is(limits.dropped.get('members in rebalances'), 1);
+});
+
+test('the trace suggested for a finding about a group begins at its cause', async (t) => {
+  const sinceOf = async (code: string, ...talks: Talk[]) => {
+    const { see = [] } = (await findingsIn([by('early', 9, leaders(0, 1)), ...talks])).find((row) => row.code === code) ?? {};
+    return Date.parse(`${timeAt(0).slice(0, 11)}${see[see.indexOf('--since') + 1]}Z`) - Date.parse(timeAt(0));
+  };
+  const gone = await sinceOf('rebalance-slow', by('old', 0, heartbeat(2, 'a')), by('new', 1, { ...join(9, 2, 'b'), takes: 20 }));
+  t.true(gone > 1000 && gone <= 2000);
+  // The rival joins on one connection, and sends heartbeats on another.
+  const rival = [by('b', 1, asStatic(join(2, 1, 'b'), 'pod')), by('b', 2, asStatic(heartbeat(5, 'b'), 'pod'))];
+  const fenced = await sinceOf('clients-fenced', ...rival, by('a', 0, asStatic(heartbeat(6, 'a', 82), 'pod')));
+  t.true(fenced > 1000 && fenced <= 2000);
 });

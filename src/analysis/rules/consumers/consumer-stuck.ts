@@ -1,9 +1,9 @@
-import { memberships } from '../../entities/memberships.ts';
 import type { PacketPosition } from '../../../capture/packet.ts';
 import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { FETCH } from '../../../schema/api-keys.ts';
-import { type Group, groupAt } from '../../entities/groups.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, logOf, partitionOf } from '../../entities/traffic.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
@@ -73,7 +73,7 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
     const lag = lags.length === 1 ? lags[0] : committedAt(lags, offset, last);
     const group = lag?.group ?? cluster.groups.groupOf(position.origin.client, position.topic);
     const isReload = cluster.fetchers.timesListed(position.origin.client, position.partition, offset) >= count / 3;
-    if (isReload && !isRebalancing(cluster, group, count)) continue;
+    if (isReload && !isRebalancing(cluster, group, position, count)) continue;
     const commit = lag?.committed.last;
     const hasCommitted = commit && commit.value > offset && commit.time > secondsOf(last);
     const isOver = hasCommitted || hasReadOn || offset !== position.reread?.offset;
@@ -93,8 +93,8 @@ function committedAt(lags: readonly CommittedOffset[], offset: number, time: Pac
 }
 
 /** Each rebalance sends a consumer back to its committed offset. */
-function isRebalancing(cluster: Cluster, group: Group | null, reads: number): boolean {
-  return group !== null && (memberships(cluster).get(group)?.rebalances?.count ?? 0) >= reads / 2;
+function isRebalancing(cluster: Cluster, group: string | null, { origin }: FetchPosition, reads: number): boolean {
+  return group !== null && (memberships(cluster).get(groupAt(cluster, group, origin.server))?.rebalances?.count ?? 0) >= reads / 2;
 }
 
 /** A consumer that crashes on a record begins at its group's committed offset on each new connection, whatever its client id. */
@@ -132,7 +132,7 @@ function describe(cluster: Cluster, same: NonEmpty<Stuck>): Finding {
   const about = { ...aboutConsumers([consumer]), topics: [topic] };
   const waiting = (partitionOf(cluster, position.topic, position.partition, origin.server)?.highWatermark.value ?? offset) - offset;
   const others = new Set(same.map((each) => each.position.partition)).size - 1;
-  const mayFail = isRestart || !isRebalancing(cluster, stuck.group, count);
+  const mayFail = isRestart || !isRebalancing(cluster, stuck.group, position, count);
 
   const isStuckAt = message`${isOver ? 'was' : 'is'} stuck at offset ${offset}`;
   const reads = message`${isRestart ? 'the group started over at' : 'the client fetched'} that offset ${say.times(count)} in ${say.duration(elapsed(first, last))}`;

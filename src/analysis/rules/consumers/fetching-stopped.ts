@@ -1,8 +1,8 @@
-import { memberships } from '../../entities/memberships.ts';
 import { grouped, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { FETCH } from '../../../schema/api-keys.ts';
 import { connectionOf } from '../../entities/connections.ts';
+import { memberships } from '../../entities/memberships.ts';
 import { partitionOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';

@@ -35,7 +35,9 @@ export const assignmentEmpty: Rule = {
       'records, first choose its auto.offset.reset, and then give it its own group.id.',
   },
   *find(cluster) {
-    const byGroup = indexed(cluster.groups.subscriptions(), ({ groupId, server }) => (groupId === null ? null : groupAt(cluster, groupId, server)));
+    const byGroup = indexed(cluster.groups.subscriptions(), ({ groupId, server }) =>
+      groupId === null ? null : groupAt(cluster, groupId, server),
+    );
     for (const membership of memberships(cluster).values()) {
       const topics = unique(byGroup.get(membership.group) ?? [], ({ topic, server }) => topicAt(cluster, topic, server));
       const found = topics.length === 0 ? null : detect(cluster, membership, topics);
@@ -57,7 +59,12 @@ function detect(cluster: Cluster, membership: Membership, topics: readonly Topic
   return first === undefined ? null : { idle: [first, ...others], memberCount, partitionCount };
 }
 
-function describe(cluster: Cluster, membership: Membership, topics: readonly Topic[], { idle, memberCount, partitionCount }: IdleMembers): Finding {
+function describe(
+  cluster: Cluster,
+  membership: Membership,
+  topics: readonly Topic[],
+  { idle, memberCount, partitionCount }: IdleMembers,
+): Finding {
   const { group } = membership;
   const [member] = idle;
   const who = idle.length === 1 ? say.client(member.latest.client) : say.counted(idle.length, 'member');

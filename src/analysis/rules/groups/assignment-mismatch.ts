@@ -48,7 +48,8 @@ export const assignmentMismatch: Rule = {
         title: message`the assignment of ${say.group(group)} does not match its members' subscriptions`,
         text: [
           ...describeWrong(cluster, group, wrong),
-          unassigned.length > 0 && message`nobody was assigned ${say.topics(unassigned)}, although members of ${say.group(group)} subscribe to ${unassigned.length === 1 ? 'it' : 'them'}`,
+          unassigned.length > 0 &&
+            message`nobody was assigned ${say.topics(unassigned)}, although members of ${say.group(group)} subscribe to ${unassigned.length === 1 ? 'it' : 'them'}`,
         ],
         about: {
           groups: [group],

@@ -18,11 +18,15 @@ export const clientsFenced: Rule = {
     action: 'Give each instance an id of its own, or stop the duplicate.',
   },
   *find(cluster) {
-    const all = [...cluster.exclusiveIds.fencings.values()].filter(({ origin, rival }) => mayBeOneCluster(cluster, origin.server, rival.server));
+    const all = [...cluster.exclusiveIds.fencings.values()].filter(({ origin, rival }) =>
+      mayBeOneCluster(cluster, origin.server, rival.server),
+    );
     for (const fencings of grouped(all, ({ group, id, origin }) => [group, id, clusterIdOf(cluster, origin.server)])) {
-      const [{ group: groupId, id, origin, rival, errorCode }] = fencings;
+      const [{ group: groupId, id, origin, takenAt, errorCode }] = fencings;
       const group = groupId === null ? undefined : groupAt(cluster, groupId, origin.server);
-      const sharedId = group ? message`group.instance.id ${say.quoted(id)} in ${say.group(group)}` : message`transactional.id ${say.quoted(id)}`;
+      const sharedId = group
+        ? message`group.instance.id ${say.quoted(id)} in ${say.group(group)}`
+        : message`transactional.id ${say.quoted(id)}`;
       const fenced = unique(fencings, (each) => each.origin.client);
       const clients = [...new Set(fencings.flatMap((each) => [each.origin.client, each.rival.client]))];
       const users = say.listed(clients.map(say.clientOnHost));
@@ -39,7 +43,7 @@ export const clientsFenced: Rule = {
         count,
         ...spanOf(fencings.flatMap((each) => [each.origin.last, each.last])),
         ...sentBy(origin),
-        evidence: { view: 'trace', clients, resource: group, since: errorCode === UNRELEASED_INSTANCE_ID ? null : rival.first },
+        evidence: { view: 'trace', clients, resource: group, since: errorCode === UNRELEASED_INSTANCE_ID ? null : takenAt },
         harm: { kind: 'failed', count },
         subjects: fenced,
       };

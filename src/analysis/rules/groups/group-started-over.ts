@@ -28,7 +28,7 @@ export const groupStartedOver: Rule = {
       yield {
         title: rebalanced(group, rebalances),
         text: [
-          message`during ${say.counted(rebalances.count, 'rebalance')} of ${say.group(group)}, ${say.counted(joined, 'member')} joined and ${left} left`,
+          message`${rebalanced(group, rebalances)}, while ${say.counted(joined, 'member')} joined and ${left} left`,
           message`its members were ${say.clients(clients)}`,
         ],
         about: { groups: [group], clients },

@@ -57,7 +57,8 @@ function latestClient({ rejoins }: Loop): Client {
 
 function whoRejoins(loops: readonly Loop[]): Message {
   const [loop, ...others] = loops;
-  if (loop === undefined || others.length > 0) return message`${say.counted(loops.length, 'consumer')} (${say.clients(loops.map(latestClient))})`;
+  if (loop === undefined || others.length > 0)
+    return message`${say.counted(loops.length, 'consumer')} (${say.clients(loops.map(latestClient))})`;
   const { id, host } = latestClient(loop);
   const isRenamed = loop.rejoins.some(({ before }) => before.origin.client.id !== id);
   return isRenamed ? message`a consumer on ${say.host(host)}, last seen as client ${say.clientId(id)},` : say.clientOnHost({ id, host });

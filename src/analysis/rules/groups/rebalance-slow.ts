@@ -88,8 +88,11 @@ export const rebalanceSlow: Rule = {
   },
 };
 
+/** The longer of the waits for the joins and for the leader's assignment. */
 function detectWait(cluster: Cluster, rebalance: Rebalance): Wait | null {
-  return waitForLeader(cluster, rebalance) ?? waitForMembers(rebalance) ?? waitForCoordinator(cluster, rebalance);
+  const forJoins = waitForMembers(rebalance) ?? waitForCoordinator(cluster, rebalance);
+  const forLeader = waitForLeader(cluster, rebalance);
+  return forLeader === null || (forJoins !== null && forJoins.millis > forLeader.millis) ? forJoins : forLeader;
 }
 
 function waitForLeader(cluster: Cluster, rebalance: Rebalance): Wait | null {
@@ -167,6 +170,9 @@ function describe(cluster: Cluster, { rebalance, reason, members }: Wait, waited
     case 'unseen-member':
       return [waited, message`its coordinator probably waited for a member outside the capture`];
     case 'unseen-member-or-delay':
-      return [waited, message`either its coordinator waited for a member outside the capture, or the group was empty and ${say.configKey(INITIAL_DELAY)} applied`];
+      return [
+        waited,
+        message`either its coordinator waited for a member outside the capture, or the group was empty and ${say.configKey(INITIAL_DELAY)} applied`,
+      ];
   }
 }

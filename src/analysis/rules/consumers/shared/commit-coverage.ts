@@ -1,6 +1,6 @@
-import { groupAt } from '../../../entities/groups.ts';
 import { indexed, lastWhere, type NonEmpty } from '../../../../printed/grouped.ts';
 import { connectionOf, tcpConnections } from '../../../entities/connections.ts';
+import { groupAt } from '../../../entities/groups.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import type { CommittedOffset } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
@@ -39,7 +39,9 @@ export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner:
 /** Whether the capture has all members of the group with these offsets, and would show a new one. */
 export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
   const [{ server, group }] = lags;
-  return capturedServers(cluster).has(server) && !partlySeenGroups(cluster).has(groupAt(cluster, group, server)) && !lacksCommits(cluster, lags);
+  return (
+    capturedServers(cluster).has(server) && !partlySeenGroups(cluster).has(groupAt(cluster, group, server)) && !lacksCommits(cluster, lags)
+  );
 }
 
 /** The servers at which the capture was taken, rather than at one of their clients. */

@@ -1,6 +1,6 @@
-import { isGone, memberships } from '../../../entities/memberships.ts';
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
+import { isGone, memberships } from '../../../entities/memberships.ts';
 import { type CommittedOffset, firstWaiting, knownSince, logOf } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
 import type { Cluster } from '../../../model/cluster.ts';

@@ -1,8 +1,8 @@
-import { memberships, membersOf } from '../../../entities/memberships.ts';
 import { indexed } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
 import { interned } from '../../../entities/interned.ts';
+import { memberships, membersOf } from '../../../entities/memberships.ts';
 import { likelyTopicAt, logsByServer, type Partition, topicAt } from '../../../entities/topics.ts';
 import { type CommittedOffset, lagsOf } from '../../../entities/traffic.ts';
 import * as say from '../../../findings/say.ts';
@@ -72,7 +72,9 @@ export function grewAt(cluster: Cluster, { origin, topic, partition }: FetchPosi
 }
 
 const withSharedId = derived((cluster) => {
-  const namesakes = [...memberships(cluster).values()].flatMap(({ members }) => [...indexed(members, ({ origin }) => origin.client.id).values()]);
+  const namesakes = [...memberships(cluster).values()].flatMap(({ members }) => [
+    ...indexed(members, ({ origin }) => origin.client.id).values(),
+  ]);
   return new Set(namesakes.filter(({ length }) => length > 1).flat());
 });
 

@@ -74,7 +74,12 @@ function generationsOf(cluster: Cluster, participants: readonly Participant[]): 
     });
 }
 
-function accountOf(cluster: Cluster, group: Group, participants: Generation, byLastGeneration: ReadonlyMap<number, readonly Member[]>): Rebalance {
+function accountOf(
+  cluster: Cluster,
+  group: Group,
+  participants: Generation,
+  byLastGeneration: ReadonlyMap<number, readonly Member[]>,
+): Rebalance {
   const [{ generation, origin }] = participants;
   const isPending = generation === PENDING;
   const isClassic = origin.apiKey === JOIN_GROUP || origin.apiKey === SYNC_GROUP;
@@ -87,7 +92,9 @@ function accountOf(cluster: Cluster, group: Group, participants: Generation, byL
   const isLate = ({ join }: Participant) => {
     if (join === undefined || isPending) return false;
     if (!isClassic) return elapsed(join.first, join.last) >= TOGETHER_MILLIS;
-    return generation > FIRST_GENERATION && elapsed(first, join.first) >= TOGETHER_MILLIS && elapsed(join.first, joinedAt) < TOGETHER_MILLIS;
+    return (
+      generation > FIRST_GENERATION && elapsed(first, join.first) >= TOGETHER_MILLIS && elapsed(join.first, joinedAt) < TOGETHER_MILLIS
+    );
   };
   const late = inTime.filter(isLate).flatMap(({ member }) => member ?? []);
 

@@ -1,5 +1,7 @@
 import { grouped, indexed } from '../../../../printed/grouped.ts';
-import { clusterIdOf, mayBeOneCluster } from '../../../entities/brokers.ts';
+import { clusterIdOf } from '../../../entities/brokers.ts';
+import { groupAt } from '../../../entities/groups.ts';
+import { membersOf } from '../../../entities/memberships.ts';
 import { type Topic, topicAt } from '../../../entities/topics.ts';
 import { flowsOf } from '../../../entities/traffic.ts';
 import { isAfter } from '../../../instants.ts';
@@ -29,7 +31,7 @@ export const adminOperations = derived((cluster) => {
 function isReset(cluster: Cluster, { client, endpoint, server }: Origin, group: string): boolean {
   const nonMember = cluster.offsets.nonMember(client, group);
   if (nonMember === undefined) return true;
-  const members = cluster.groups.membersOf(group).filter(({ origin }) => mayBeOneCluster(cluster, origin.server, server));
+  const members = membersOf(cluster, groupAt(cluster, group, server));
   if (nonMember.isRegular) return members.length > 0 && members.every(({ origin }) => origin.client !== client);
   if (nonMember.hasDescribed || nonMember.moved?.back) return true;
   return members.length > 0 && members.every(({ latest }) => latest.endpoint !== endpoint);
