@@ -60,7 +60,16 @@ export class ExclusiveIds {
     // Two processes with one client id on one host differ by their connections to the coordinator.
     if (rival.client === client && previous?.endpoint !== origin.endpoint) return;
     const takenAt = rival.client === client ? rival.first : since;
-    const fencing = this.fencings.ensure(`${client.serial} ${key}`, () => ({ group, id, origin, rival, takenAt, errorCode, count: 0, last }));
+    const fencing = this.fencings.ensure(`${client.serial} ${key}`, () => ({
+      group,
+      id,
+      origin,
+      rival,
+      takenAt,
+      errorCode,
+      count: 0,
+      last,
+    }));
     fencing.count++;
     fencing.last = last;
   }

@@ -86,9 +86,3 @@ export function memberName(cluster: Cluster, member: Member): Message {
     : say.client(client);
 }
 
-/** `topic "orders" partitions 0 and 2` */
-export function partitionsIn(topic: string, items: readonly { readonly partition: number }[]): Message {
-  const numbers = [...new Set(items.map(({ partition }) => partition))].sort((one, other) => one - other);
-  const listed = say.listed(numbers.map((each) => message`${each}`));
-  return message`topic ${say.topicName(topic)} ${say.plural(numbers.length, 'partition')} ${listed}`;
-}
