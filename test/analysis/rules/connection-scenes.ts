@@ -142,6 +142,7 @@ export const connectionScenes: readonly Scene[] = [
     about: 'a request on a connection that was idle',
     trigger: [{ says: [read(1), unanswered(read(301))], closedBy: null, retransmissions: 7 }],
     says: /^problem: .* Data from client "tool" .* despite 7 retransmissions. .* idle for 5 min. Either a firewall or NAT/,
+    also: ['answer-overdue'],
     nearMiss: [{ says: [read(1), unanswered(read(301))], closedBy: null }],
   },
   {
