@@ -1,0 +1,81 @@
+import test from 'ava';
+import { summary, traffic } from '../../../src/index.ts';
+import { alter, captureOf, type Raw, type Said, type Talk } from '../lab.ts';
+import { batch, produce } from '../traffic-lab.ts';
+
+const [CLIENT, PROXY, BROKER] = ['203.0.113.7', '10.0.0.5', '10.0.0.1:9092'];
+const REQUESTS = 20;
+
+const header = (at: number): Raw => ({ from: 'client', at, bytes: Buffer.from(`PROXY TCP4 ${CLIENT} ${PROXY} 40000 9092\r\n`) });
+
+/** A Produce each second, `delay` later than the client sent it. */
+function produces(delay: number, change: (index: number) => Partial<Said> = () => ({})): Said[] {
+  return Array.from({ length: REQUESTS }, (_, index) => ({
+    ...produce(index + delay, { 'orders-0': { records: [batch(5, { valueBytes: 10 + index })], baseOffset: 5 * index } }),
+    clientId: 'shop',
+    correlationId: index,
+    takes: 0.01 - 2 * delay,
+    ...change(index),
+  }));
+}
+
+const clientLeg: Talk = { client: `${CLIENT}:40000`, server: `${PROXY}:9092`, says: produces(0) };
+const brokerLeg: Talk = { client: `${PROXY}:50000`, server: BROKER, says: produces(0.001) };
+const withHeader: Talk = { client: '10.1.0.5:50000', server: BROKER, says: [header(0.001), ...brokerLeg.says] };
+
+const cases: readonly (readonly [title: string, talks: readonly Talk[], requests: Readonly<Record<string, number>>])[] = [
+  ['both legs count once', [clientLeg, brokerLeg], { [CLIENT]: REQUESTS }],
+  ['both legs count once by a PROXY header, whatever address the proxy sends from', [clientLeg, withHeader], { [CLIENT]: REQUESTS }],
+  [
+    // Without a SYN a request is known only with its response, which the broker's leg has first.
+    'both legs count once after the first exchange in a capture that began late',
+    [clientLeg, brokerLeg].map((leg) => ({ ...leg, handshake: false })),
+    { [CLIENT]: REQUESTS, [PROXY]: 1 },
+  ],
+  [
+    'a client on another host that sends the same requests is no proxy',
+    [clientLeg, { ...brokerLeg, client: '10.0.0.6:50000' }],
+    { [CLIENT]: REQUESTS, '10.0.0.6': REQUESTS },
+  ],
+  [
+    "a client on the server's host is no proxy if its requests come after the responses",
+    [clientLeg, { ...brokerLeg, says: produces(0.5, () => ({ takes: 0.001 })) }],
+    { [CLIENT]: REQUESTS, [PROXY]: REQUESTS },
+  ],
+  [
+    "a client on the server's host counts from the first request that differs",
+    [clientLeg, { ...brokerLeg, says: produces(0.001, (index) => ({ correlationId: 100 * index })) }],
+    { [CLIENT]: REQUESTS, [PROXY]: REQUESTS - 1 },
+  ],
+];
+
+for (const [title, talks, requests] of cases) {
+  test(title, async (t) => {
+    const flows = (await traffic(captureOf(...talks))).filter((row) => row.type === 'flow');
+    t.deepEqual(Object.fromEntries(flows.map((flow) => [flow.client.split(':')[0], flow.requests])), requests);
+  });
+}
+
+test('the real client keeps its records, and they are no duplicates', async (t) => {
+  const rows = await summary(captureOf(clientLeg, brokerLeg));
+  t.like(
+    rows.find((row) => row.type === 'topic'),
+    { topic: 'orders', records: 5 * REQUESTS },
+  );
+  t.deepEqual(
+    rows.filter((row) => row.type === 'finding'),
+    [],
+  );
+});
+
+test("--server chooses the broker's leg", async (t) => {
+  const flows = (await traffic(captureOf(clientLeg, brokerLeg), { filter: { server: BROKER } })).filter((row) => row.type === 'flow');
+  t.like(flows, [{ requests: REQUESTS, records: 5 * REQUESTS }]);
+});
+
+test('a finding names the source in the PROXY header, and its client member stays the TCP peer', async (t) => {
+  const change = { ...alter(1, 'topic:orders', [['segment.ms', 0, '60000']]), clientId: 'adminclient-1' };
+  const finding = (await summary(captureOf({ ...withHeader, says: [header(0), change] }))).find((row) => row.type === 'finding');
+  t.is(finding?.client, withHeader.client);
+  t.regex(finding?.text ?? '', /203\.0\.113\.7/);
+});
