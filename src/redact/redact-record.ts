@@ -1,6 +1,6 @@
 import { messageOf, messageText, type TypedValue, type ValueKind } from '../printed/message.ts';
 import { resourceTypes } from '../schema/enums.ts';
-import { withoutNames } from '../text/filter-words.ts';
+import { argumentsOf, commandOf, redactedCommand } from '../text/filter-words.ts';
 import { keptMembers, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
@@ -12,7 +12,7 @@ const PRINCIPAL_MEMBERS: ReadonlySet<string> = new Set(['principal', 'principals
 const COUNTS_BY_CLIENT = 'clients';
 const CONFIGS_BY_KEY = 'configs';
 const SOFTWARE = 'software';
-/** The arguments of a command. Pseudonyms in them would match nothing. */
+/** The arguments of a command. */
 const ARGUMENTS = 'see';
 /** A length in the place of a secret. */
 const LENGTH_ALONE = /^<redacted, \d+ bytes>$/;
@@ -37,7 +37,10 @@ function redactStruct(struct: JsonObject, pseudonyms: Pseudonyms): JsonObject {
 function redactMember(member: string, value: Json, holder: JsonObject, pseudonyms: Pseudonyms): Json {
   if (typeof value === 'string') return redactText(member, value, holder, pseudonyms);
   if (typeof value !== 'object' || value === null || member === SOFTWARE) return value;
-  if (member === ARGUMENTS && isList(value) && value.length > 0) return [...withoutNames(value as readonly string[]), '--redact'];
+  if (member === ARGUMENTS) {
+    const command = commandOf(holder);
+    return command === null ? [] : argumentsOf(redactedCommand(command));
+  }
   if (isList(value)) return value.map((element) => redactMember(member, element, holder, pseudonyms));
   if (member === COUNTS_BY_CLIENT) {
     return Object.fromEntries(Object.entries(value).map(([id, count]) => [id === '(null)' ? id : pseudonyms.of('client', id), count]));

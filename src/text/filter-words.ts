@@ -11,6 +11,12 @@ const NODE = /^broker:\d*$/;
 /** An option with its value, if it has one. */
 export type OptionWords = readonly [option: string, value?: string];
 
+/** The words that choose a view, and the options that filter it. */
+export interface Command {
+  readonly words: readonly string[];
+  readonly options: readonly OptionWords[];
+}
+
 /** The library's filter as options of a command. */
 export function filterWords(filter: object): OptionWords[] {
   const given = new Map<string, unknown>(Object.entries(filter));
@@ -44,7 +50,7 @@ export function withoutOptions(options: readonly OptionWords[], present: readonl
 }
 
 /** As arguments. A value that begins with a dash would be taken for an option. */
-export function spelt(options: readonly OptionWords[]): string[] {
+function spelt(options: readonly OptionWords[]): string[] {
   return options.flatMap(([option, value]) =>
     value === undefined ? [option] : value[0] === '-' ? [`${option}=${value}`] : [option, value],
   );
@@ -55,11 +61,27 @@ export function withPlaceholders(options: readonly OptionWords[]): OptionWords[]
   return options.map((words) => (isNaming(...words) ? [words[0], words[0].slice(2).toUpperCase()] : words));
 }
 
-/** A command without the options that name somebody. */
-export function withoutNames(words: readonly string[]): string[] {
-  return words.filter((word, at) => !isNaming(word, words[at + 1]) && !(NAMING.includes(words[at - 1] ?? '') && !NODE.test(word)));
+/** The arguments of a command. */
+export function argumentsOf({ words, options }: Command): string[] {
+  return [...words, ...spelt(options)];
+}
+
+/** A command for redacted output. Pseudonyms would match nothing, so the options that name somebody are left out. */
+export function redactedCommand({ words, options }: Command): Command {
+  return { words, options: [...options.filter((option) => !isNaming(...option)), ['--redact']] };
 }
 
 function isNaming(option: string, value = ''): boolean {
-  return NAMING.includes(option.replace(/=.*/s, '')) && !NODE.test(value);
+  return NAMING.includes(option) && !NODE.test(value);
+}
+
+const COMMAND = Symbol('command');
+
+/** Attaches the command from which a row's `see` was made. It is not enumerable: the row stays plain data. */
+export function withCommand<Row extends object>(row: Row, command: Command | null): Row {
+  return Object.defineProperty(row, COMMAND, { value: command });
+}
+
+export function commandOf(row: object): Command | null {
+  return (row as { [COMMAND]?: Command | null })[COMMAND] ?? null;
 }

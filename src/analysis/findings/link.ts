@@ -63,5 +63,5 @@ function ordered(siblings: readonly Linked[]): Linked[] {
 
 function withHarm(cause: Finding, harm: Harm | null | undefined): Finding {
   if (!harm || compareHarm(cause.harm, harm) <= 0) return cause;
-  return { ...cause, harm, text: [...(cause.text ?? [cause.message]), !cause.harm && harm.effect] };
+  return { ...cause, harm, text: [...cause.text, !cause.harm && harm.effect] };
 }

@@ -10,7 +10,7 @@ export interface Wording {
 
 /** The only place where a finding becomes text: the terminal, NDJSON, the page and `--redact` all show this. */
 export function render({ finding, cause }: Linked): Wording {
-  const { title = finding.message ?? [], text = [finding.message], doubt, harm } = finding;
+  const { title, text, doubt, harm } = finding;
   const sentences = [...text, !harm && cause === null && doubt].map((sentence) => sentence && [...capitalized(sentence), '.']);
   return { title: capitalized(title), text: joined(' ', ...sentences) };
 }

@@ -18,7 +18,7 @@ import type { Harm } from './harm.ts';
 export interface Rule {
   readonly code: FindingCode;
   /** For `explain CODE` and the manual: a name in Kafka's words, and whole sentences. */
-  readonly docs: { readonly title?: string; readonly what: string; readonly routineWhen: string; readonly action: string };
+  readonly docs: { readonly title: string; readonly what: string; readonly routineWhen: string; readonly action: string };
   /** Codes of the findings that can explain this one, the best explanation first. */
   readonly causedBy?: readonly FindingCode[];
   find(cluster: Cluster): Iterable<Finding>;
@@ -52,14 +52,12 @@ export type Sentences = readonly (Message | false | null | undefined)[];
 export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'principal' | 'resourceTypeName' | 'resourceName'> {
   readonly server?: Server;
   /** What was observed, in about a dozen words. */
-  readonly title?: Message;
+  readonly title: Message;
   /** The facts, and then the cause, with the strength that the evidence has. */
-  readonly text?: Sentences;
-  /** LEGACY */
-  readonly message?: Message;
+  readonly text: Sentences;
   /** A sentence on why the capture can't tell whether it is a problem. It is said unless the finding has harm or a cause. */
   readonly doubt?: Message | null;
-  readonly about?: About;
+  readonly about: About;
   /** Broker and topic configs that bear on it. Their values are added to the text where the capture has them. */
   readonly showValuesOf?: readonly string[];
   readonly count: number;
@@ -69,9 +67,7 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
   /** A packet of the exchange that proves it, where `first` is none: the last commit of a group that stopped, for example. */
   readonly proof?: PacketPosition | null;
   /** What the suggested command shows; null for none. */
-  readonly evidence?: Evidence | null;
-  /** LEGACY */
-  readonly see?: readonly string[];
+  readonly evidence: Evidence | null;
   /** With harm it is a problem, else a notice. */
   readonly harm?: Harm | null;
   /** What it may share with its causes and symptoms. */

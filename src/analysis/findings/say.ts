@@ -12,16 +12,12 @@ import type { Client, Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';
 
-// The parts of findings' sentences.
+// The phrases that findings' titles and sentences are made of.
 
 const LISTED = 3;
 /** Default ids of client libraries. They decide how a client is described, never a verdict. */
 const DEFAULT_ID = /^(adminclient|consumer|producer|rdkafka|sarama|kgo|kafkajs|kafka-python|aiokafka|segmentio|kafka-node-client)\b/;
 
-/** LEGACY */
-export const topicName = (name: string) => typed('topic', name);
-/** LEGACY */
-export const groupName = (name: string) => typed('group', name);
 export const principal = (name: string) => typed('principal', name);
 /** Any other text from the capture: an error message, a transactional id. */
 export const quoted = (text: string) => typed('text', text);
@@ -46,45 +42,6 @@ export const node = (nodeId: number | string) => term('broker', String(nodeId));
 
 export function clientId(id: string | null): Message {
   return id === null ? plain('a client without an id') : typed('client', id);
-}
-
-/** LEGACY `"terraform"`; with principal and host where the id names nobody: `"adminclient-1" ("User:alice", 10.0.0.8)`. */
-export function sender({
-  client,
-  principal: user,
-}: {
-  readonly client: Pick<Client, 'id' | 'host'>;
-  readonly principal: string | null;
-}): Message {
-  if (client.id && !DEFAULT_ID.test(client.id)) return clientId(client.id);
-  const login = user === null || user === 'User:ANONYMOUS' ? '' : message`${principal(user)}, `;
-  return message`${clientId(client.id)} (${login}${host(client.host)})`;
-}
-
-/** LEGACY Like {@link sender}, but always with the principal, where it is known. */
-export function user(origin: Origin): Message {
-  const { client, principal: name } = origin;
-  return name === null || !client.id || DEFAULT_ID.test(client.id) ? sender(origin) : message`${clientId(client.id)} (${principal(name)})`;
-}
-
-/** LEGACY The ids of the clients that sent some requests. */
-export function clientIds(origins: readonly Origin[]): Message {
-  return listed([...new Set(origins.map(({ client }) => client.id))].map(clientId));
-}
-
-/** LEGACY `broker 3 (10.0.0.3:9092)`, or as much of it as is known. */
-export function brokerNode(nodeId: number | null, at?: Server): Message {
-  if (at === undefined) return message`broker ${nodeId === null ? '?' : node(nodeId)}`;
-  return nodeId === null ? server(at) : message`broker ${node(nodeId)} (${server(at)})`;
-}
-
-/** LEGACY `partition 2 of topic "a"`, `6 partitions of topic "a"`, `9 partitions of 3 topics` */
-export function partitionsByName(all: readonly { readonly topic: string; readonly partition: number }[]): Message {
-  const [first = '', ...others] = new Set(all.map((each) => each.topic));
-  const { size } = new Set(all.map((each) => `${each.partition} ${each.topic}`));
-  const which = size === 1 ? message`partition ${all[0]?.partition ?? 0}` : counted(size, 'partition');
-  const topics = message`${counted(others.length + 1, 'topic')}${omitted([first, ...others].map(topicName))}`;
-  return message`${which} of ${others.length === 0 ? resource('TOPIC', first) : topics}`;
 }
 
 /** `topic "orders"`, `broker 1`, `all brokers`. */

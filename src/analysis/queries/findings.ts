@@ -1,3 +1,4 @@
+import { argumentsOf, withCommand } from '../../text/filter-words.ts';
 import { messageText, withMessages } from '../../printed/message.ts';
 import type { FindingRow } from '../../printed/rows.ts';
 import { isoTime } from '../../printed/time.ts';
@@ -32,6 +33,7 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
       const { rule, finding, cause } = linked;
       const { count, first, last, harm } = finding;
       const wording = render(linked);
+      const command = suggestion(finding, scope);
       const row: FindingRow = {
         type: 'finding',
         code: rule.code,
@@ -43,11 +45,11 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
         lastTime: last && isoTime(last),
         ...(first !== null && 'number' in first ? packets.ref(first) : { packet: null }),
         ...optionalMembers(finding),
-        see: suggestion(finding, scope),
+        see: command === null ? [] : argumentsOf(command),
         id: ids.get(linked) as string,
         causedBy: cause && (ids.get(cause) as string),
       };
-      return { linked, wording, row: withMessages(row, { ...wording }) };
+      return { linked, wording, row: withCommand(withMessages(row, { ...wording }), command) };
     });
 }
 

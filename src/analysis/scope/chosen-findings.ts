@@ -27,8 +27,8 @@ export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySe
     const { finding, cause } = linked;
     if (!scope.overlaps(finding.first, endOf(finding))) continue;
     const [stated, related] = [
-      statedNames(scope.cluster, finding),
-      withAliases(relatedNames(scope.cluster, finding), finding.about?.brokers ?? [], scope),
+      statedNames(finding),
+      withAliases(relatedNames(finding), finding.about.brokers ?? [], scope),
     ];
     const verdicts = verdictsOn(finding, stated, related, scope, filter);
     if (verdicts.includes('no')) continue;

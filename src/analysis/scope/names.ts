@@ -49,7 +49,7 @@ export function resourceOf(resource: NonNullable<Owned['resource']>): Resource {
 }
 
 /** What a finding is about. A filter for another one of these kinds excludes it. */
-export function statedNames(cluster: Cluster, { about = {}, message, clientId, resourceTypeName, resourceName }: Finding): Names {
+export function statedNames({ about, clientId, resourceTypeName, resourceName }: Finding): Names {
   const {
     brokers = [],
     servers = [],
@@ -62,7 +62,6 @@ export function statedNames(cluster: Cluster, { about = {}, message, clientId, r
     configKeys = [],
   } = about;
   const names = new Names();
-  if (message) addParts(cluster, names, message);
   for (const { nodeId, servers } of brokers) {
     if (nodeId !== null) names.of(BROKER).add(String(nodeId));
     else for (const server of servers) names.servers.add(server);
@@ -82,29 +81,13 @@ export function statedNames(cluster: Cluster, { about = {}, message, clientId, r
 }
 
 /** Those, and what else it touches. Its `client` and `server` are only the first of perhaps many, so these exclude nothing. */
-export function relatedNames(cluster: Cluster, finding: Finding): Names {
-  const names = statedNames(cluster, finding);
+export function relatedNames(finding: Finding): Names {
+  const names = statedNames(finding);
   if (finding.client) names.clients.add(finding.client);
   if (finding.server) names.servers.add(finding.server);
-  for (const { host } of finding.about?.clients ?? []) names.clients.add(host);
+  for (const { host } of finding.about.clients ?? []) names.clients.add(host);
   for (const subject of finding.subjects ?? []) addSubject(names, subject);
   return names;
-}
-
-/** LEGACY */
-function addParts(cluster: Cluster, names: Names, message: Message): void {
-  for (const part of message) {
-    if (typeof part === 'string') continue;
-    if (part.kind === 'omitted') addParts(cluster, names, part.parts);
-    else if (part.kind === 'client') names.clientIds.add(part.value);
-    else if (part.kind === 'host') names.clients.add(part.value);
-    else if (part.kind === 'endpoint') names.servers.add(serverAt(cluster, part.value));
-    else if (part.kind === 'topic') names.of(TOPIC).add(part.value);
-    else if (part.kind === 'group') names.of(GROUP).add(part.value);
-    else if (part.kind === 'broker') names.of(BROKER).add(part.name);
-    else if (part.kind === 'config') names.keys.add(part.name);
-    else if (part.kind === 'error') names.errors.add(codeNamed(errorNames, part.name));
-  }
 }
 
 function addSubject(names: Names, subject: Subject): void {

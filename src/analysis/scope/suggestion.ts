@@ -4,7 +4,7 @@ import { isoTime } from '../../printed/time.ts';
 import { apiKeysOf, apiNames, PRODUCE } from '../../schema/api-keys.ts';
 import { TOPIC } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
-import { filterWords, type OptionWords, spelt, withoutOptions } from '../../text/filter-words.ts';
+import { type Command, filterWords, type OptionWords, spelt, withoutOptions } from '../../text/filter-words.ts';
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Evidence } from '../findings/evidence.ts';
@@ -12,7 +12,6 @@ import type { Finding } from '../findings/rule.ts';
 import { elapsed } from '../instants.ts';
 import { derived } from '../model/cluster.ts';
 import { RECOVERY_MILLIS } from '../timings.ts';
-import { suggestion as legacySuggestion } from './legacy-suggestion.ts';
 import { resourceOf, statedNames } from './names.ts';
 import { QUICK_MILLIS, type Scope } from './scope.ts';
 
@@ -31,11 +30,10 @@ const topicApis = apiKeysOf(
   'DeleteTopics',
 );
 
-/** The arguments of the command that shows a finding's evidence. It begins at the cause, and keeps the user's filters that let the evidence through. */
-export function suggestion(finding: Finding, scope: Scope): string[] {
-  if (finding.evidence === undefined) return legacySuggestion(finding, scope);
+/** The command that shows a finding's evidence. It begins at the cause, and keeps the user's filters that let the evidence through. */
+export function suggestion(finding: Finding, scope: Scope): Command | null {
   const { evidence, first, last, proof } = finding;
-  if (evidence === null) return [];
+  if (evidence === null) return null;
   const at = proof ?? first;
   const { since, until, localTime, resource, topic, group, key, nonDefault, ...ofExchanges } = scope.filter?.options ?? {};
   const filters = filterWords({ ...(at !== null && scope.hasPacket(at) ? ofExchanges : addressesOf(finding, scope)), localTime });
@@ -64,8 +62,8 @@ export function suggestion(finding: Finding, scope: Scope): string[] {
 }
 
 /** The evidence's own options win over the added ones. */
-function commandOf(command: readonly string[], own: readonly OptionWords[], added: readonly OptionWords[]): string[] {
-  return [...command, ...spelt([...own, ...withoutOptions(added, own)])];
+function commandOf(command: readonly string[], own: readonly OptionWords[], added: readonly OptionWords[]): Command {
+  return { words: command, options: [...own, ...withoutOptions(added, own)] };
 }
 
 function selectionWords({
@@ -117,7 +115,7 @@ function addressesOf({ client, server, clientId }: Finding, { filter }: Scope): 
 /** The only topic of the finding, or of those that were asked for. */
 function topicOf(finding: Finding, apis: readonly number[], scope: Scope): OptionWords[] {
   if (apis.length === 0 || !apis.every((apiKey) => topicApis.has(apiKey))) return [];
-  const [name, ...others] = statedNames(scope.cluster, finding).of(TOPIC);
+  const [name, ...others] = statedNames(finding).of(TOPIC);
   if (name === undefined) return [];
   const asked = scope.filter?.topics ? [name, ...others].filter((each) => scope.hasResource({ type: TOPIC, name: each })) : [];
   const { resource, topic } = scope.filter?.options ?? {};

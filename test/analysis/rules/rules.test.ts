@@ -11,19 +11,17 @@ import { unstatedNames, wordingFaults, wordsOf } from './wording.ts';
 for (const { code, about, trigger, says, also = [], nearMiss } of scenes) {
   test(`${code}: ${about}`, async (t) => {
     const analysis = await analysed(trigger);
-    const all = analysis.found.map(({ row }) => row);
+    const all = analysis.map(({ row }) => row);
     const found = all.find((row) => row.code === code);
     if (found === undefined) return t.fail(`found only: ${all.map(({ text }) => text).join('\n')}`);
-    const isLegacy = rules.find((rule) => rule.code === code)?.docs.title === undefined;
     const said = `${found.severity}: ${found.title} | ${found.text}`;
-    if (isLegacy) t.pass();
-    else if (typeof says === 'string') t.is(said, says);
+    if (typeof says === 'string') t.is(said, says);
     else t.regex(said, says);
-    if (!isLegacy) t.deepEqual([...new Set(all.map((row) => row.code))].sort(), [code, ...also].sort(), 'the trigger has other findings');
-    for (const each of analysis.found.filter(({ row }) => row.code === code && !isLegacy)) {
+    t.deepEqual([...new Set(all.map((row) => row.code))].sort(), [code, ...also].sort(), 'the trigger has other findings');
+    for (const each of analysis.filter(({ row }) => row.code === code)) {
       t.deepEqual(wordingFaults(each.row), []);
       // A cause also tells the harm of its symptoms.
-      if (each.linked.symptoms.length === 0) t.deepEqual(unstatedNames(analysis.cluster, each), [], '`about` lacks what the text names');
+      if (each.linked.symptoms.length === 0) t.deepEqual(unstatedNames(each), [], '`about` lacks what the text names');
     }
     const redacted = wordsOf(redactRow(found, new Pseudonyms('key')));
     const names = wordsOf(found).match(/"(?:[^"\\]|\\.)*"|\d+\.\d+\.\d+\.\d+/g) ?? [];

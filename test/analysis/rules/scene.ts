@@ -38,5 +38,5 @@ export async function findingsIn(capture: Captures): Promise<FindingRow[]> {
 export async function analysed(capture: Captures) {
   const answer = summaryAnswer(['-'], {});
   await answerRows(captureInputs(inputOf(capture)), {}, answer);
-  return { cluster: answer.scope.cluster, found: foundIn(answer.scope, new PacketNames(['-'])) };
+  return foundIn(answer.scope, new PacketNames(['-']));
 }

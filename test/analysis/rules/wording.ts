@@ -28,8 +28,8 @@ export function wordingFaults({ title = '', text }: FindingRow): string[] {
 }
 
 /** The topics, groups, clients, errors and config keys that a finding's words name, and that a filter would not find it by. */
-export function unstatedNames(cluster: Cluster, { linked, wording }: Found) {
-  const names = statedNames(cluster, linked.finding);
+export function unstatedNames({ linked, wording }: Found) {
+  const names = statedNames(linked.finding);
   return [...wording.title, ...wording.text].filter((part) => {
     if (typeof part === 'string') return false;
     if (part.kind === 'topic') return !names.of(TOPIC).has(part.value);

@@ -32,7 +32,7 @@ function findingOf(canvas: Canvas, { linked: { rule, finding }, wording, row }: 
     text: canvas.text(wording.text),
     at: at && { capture: at.capture, number: at.number },
     span: start === null ? null : { start, end: Math.max(start, end ?? start) },
-    subjects: [...new Set(subjectsOf(canvas, finding.about ?? {}))],
+    subjects: [...new Set(subjectsOf(canvas, finding.about))],
     action: rule.docs.action,
   };
 }

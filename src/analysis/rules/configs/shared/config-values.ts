@@ -19,7 +19,6 @@ import { resourcesMessage, valueMessage } from './config-changes.ts';
 
 /** The values of so many of a finding's topics are looked up. */
 const LOOKED_UP_TOPICS = 3;
-const DOTTED_NAME = /[a-z]+(\.[a-z\d]+)+/g;
 
 /** `1 MiB (Kafka's default)` */
 export function sourcedMessage(
@@ -36,10 +35,9 @@ export function sourcedMessage(
 
 /** A finding, with a sentence on the value and source of each config in its `showValuesOf` that the capture has. */
 export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
-  if (finding.message) return legacyValues(cluster, { ...finding, message: finding.message });
-  const { first, proof, server, about, text = [], showValuesOf = [] } = finding;
+  const { first, proof, server, about, text, showValuesOf = [] } = finding;
   if (showValuesOf.length === 0 || cluster.configs.resources().next().done) return finding;
-  const topics = [...new Set(about?.topics)].slice(0, LOOKED_UP_TOPICS).map(({ name }) => name);
+  const topics = [...new Set(about.topics)].slice(0, LOOKED_UP_TOPICS).map(({ name }) => name);
   const place = { cluster, at: first !== null && 'number' in first ? first : (proof ?? undefined), server };
   const known = [...new Set(showValuesOf)]
     .map((key) => ({ key, sentences: valueSentences(key, topics, place) }))
@@ -47,27 +45,8 @@ export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
   return {
     ...finding,
     text: [...text, ...known.flatMap(({ sentences }) => sentences)],
-    about: { ...about, configKeys: [...(about?.configKeys ?? []), ...known.map(({ key }) => key)] },
+    about: { ...about, configKeys: [...(about.configKeys ?? []), ...known.map(({ key }) => key)] },
   };
-}
-
-/** LEGACY */
-function legacyValues(cluster: Cluster, finding: Finding & { message: Message }): Finding {
-  const { first, proof, server } = finding;
-  // A finding about a config's history, or with a value in it, says enough.
-  if (finding.see?.[0] === 'timeline' || cluster.configs.resources().next().done) return finding;
-  const [words, topics] = [[] as string[], new Set<string>()];
-  for (const part of finding.message) {
-    if (typeof part === 'string') words.push(part);
-    else if (part.kind === 'value') return finding;
-    else if (part.kind === 'config') words.push(` ${part.name} `);
-    else if (part.kind === 'error') words.push(` ${errorTable[part.name]?.meaning} `);
-    else if (part.kind === 'topic' && topics.size < LOOKED_UP_TOPICS) topics.add(part.value);
-    else words.push(' ');
-  }
-  const place = { cluster, at: first !== null && 'number' in first ? first : (proof ?? undefined), server: server ?? undefined };
-  const clauses = Array.from(new Set(words.join('').match(DOTTED_NAME)), (key) => valueSentences(key, [...topics], place)).flat();
-  return clauses.some(Boolean) ? { ...finding, message: say.joined('; ', finding.message, ...clauses) } : finding;
 }
 
 interface Place {

@@ -1,3 +1,4 @@
+import { NO_TCP_EVIDENCE } from '../../../findings/coverage.ts';
 import { indexed, lastWhere, type NonEmpty, unique } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
 import { API_VERSIONS } from '../../../../schema/api-keys.ts';
@@ -148,7 +149,7 @@ function describe(cluster: Cluster, group: NonEmpty<Closing>, count: number, exp
         message`${clients} got no response to ${apis}`,
         message`a reset ended ${connections} to ${server}`,
         delay,
-        message`the capture lacks the TCP evidence to tell the broker from the network`,
+        NO_TCP_EVIDENCE,
       ],
     };
   const { occasion, cause, ...rest } = explanation;
