@@ -16,6 +16,8 @@ export interface StepRow extends PacketRef {
   readonly clientId: string | null;
   /** Address and port, of the first of them. */
   readonly client: string;
+  /** The source in its PROXY header, where `client` is a load balancer. */
+  readonly clientHost?: string;
   /** Address and port, of the first of them. */
   readonly server: string;
   /** Of all of them: the node id where the capture shows it, else the address. */

@@ -12,17 +12,22 @@ const MANY_CONNECTIONS = 10;
 /** In the text of each step that states how long a connection stalled. */
 export const STALL_LABEL = 'stall:';
 
-export function clientKey({ clientId, client }: Pick<StepRow, 'clientId' | 'client'>): string {
-  return `${hostOf(client)} ${clientId ?? ''}`;
+export function clientHost(step: Pick<StepRow, 'client' | 'clientHost'>): string {
+  return step.clientHost ?? hostOf(step.client);
+}
+
+export function clientKey(step: Pick<StepRow, 'clientId' | 'client' | 'clientHost'>): string {
+  return `${clientHost(step)} ${step.clientId ?? ''}`;
 }
 
 /** By {@link clientKey}: the client id, with the host where the id doesn't tell clients apart. */
 export function clientNames(steps: readonly StepRow[]): Map<string, string> {
   const clients = [...indexed(steps, clientKey).values()].map(([first]) => first);
   const byId = indexed(clients, ({ clientId }) => clientId);
-  const nameOf = ({ clientId, client }: StepRow) => {
-    if (!clientId) return hostOf(client);
-    return byId.get(clientId)?.length === 1 ? clientId : `${clientId}@${hostOf(client)}`;
+  const nameOf = (step: StepRow) => {
+    const { clientId } = step;
+    if (!clientId) return clientHost(step);
+    return byId.get(clientId)?.length === 1 ? clientId : `${clientId}@${clientHost(step)}`;
   };
   return new Map(clients.map((step) => [clientKey(step), nameOf(step)]));
 }

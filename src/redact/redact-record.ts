@@ -6,7 +6,7 @@ import type { Pseudonyms } from './pseudonyms.ts';
 
 /** Members that are addresses with ports, and without. */
 const ENDPOINT_MEMBERS: ReadonlySet<string> = new Set(['client', 'server', 'proxiedFor', 'connection']);
-const HOST_MEMBERS: ReadonlySet<string> = new Set(['address', 'addresses']);
+const HOST_MEMBERS: ReadonlySet<string> = new Set(['address', 'addresses', 'clientHost']);
 const PRINCIPAL_MEMBERS: ReadonlySet<string> = new Set(['principal', 'principals']);
 /** Members whose names are what is to be hidden: counts by client id, configs by key. */
 const COUNTS_BY_CLIENT = 'clients';

@@ -42,7 +42,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     const isLong = isPending && waited > (transfer?.waitMillis ?? 0) + SLOW_MILLIS;
     // The response may be what the capture lacks, and a rebalance takes its time.
     const isOverdue = isLong && !lacksPackets(cluster) && apiKey !== JOIN_GROUP && apiKey !== SYNC_GROUP;
-    const text = joined('; ', stepText(step, foreign.has(host)), isLong && `sent ${durationText(waited)} before the end`);
+    const text = joined('; ', stepText(step, foreign.has(hostOf(client))), isLong && `sent ${durationText(waited)} before the end`);
     const row: StepRow = {
       type: 'step',
       kind: isOverdue ? 'error' : kindOf(step, isLong, shown),
@@ -52,6 +52,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
       count,
       clientId,
       client,
+      ...(host !== hostOf(client) && { clientHost: host }),
       server,
       brokers: unique([...servers], (each) => String((isOneCluster ? brokerAt(cluster, serverAt(cluster, each)).nodeId : null) ?? each)),
       apiName: apiKey === null ? null : codeName(apiNames, apiKey),

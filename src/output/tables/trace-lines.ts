@@ -1,7 +1,7 @@
 import { hostOf } from '../../printed/address.ts';
 import { maxOf, sumOf } from '../../printed/grouped.ts';
 import type { StepRow } from '../../printed/step-row.ts';
-import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../printed/step-words.ts';
+import { brokersText, clientHost, clientKey, clientNames, spanText, withoutSetup } from '../../printed/step-words.ts';
 import { many } from '../../text/quantities.ts';
 import { safeText } from '../safe-text.ts';
 import { ShortNames } from '../short-names.ts';
@@ -43,7 +43,7 @@ export function* traceLines(
   const names = clientNames(steps);
   const brokers = brokersText(steps);
   const hasOneBroker = steps.every((step) => step.brokers.length === 1 && step.brokers[0] === first.brokers[0]);
-  const who = names.size > 1 ? many(names.size, 'client') : `${first.clientId || 'client'} at ${hostOf(first.client)}`;
+  const who = names.size > 1 ? many(names.size, 'client') : `${first.clientId || 'client'} at ${clientHost(first)}`;
   const title = `${who} → ${brokers}, ${times.day()}`;
   const textOf = (step: StepRow) => (hasOneBroker ? step.text : `${step.text} [${brokersText([step])}]`);
   if (isMarkdown) {

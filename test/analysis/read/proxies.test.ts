@@ -1,5 +1,5 @@
 import test from 'ava';
-import { summary, traffic } from '../../../src/index.ts';
+import { summary, trace, traffic } from '../../../src/index.ts';
 import { alter, captureOf, type Raw, type Said, type Talk } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
 
@@ -78,4 +78,5 @@ test('a finding names the source in the PROXY header, and its client member stay
   const finding = (await summary(captureOf({ ...withHeader, says: [header(0), change] }))).find((row) => row.type === 'finding');
   t.is(finding?.client, withHeader.client);
   t.regex(finding?.text ?? '', /203\.0\.113\.7/);
+  t.like(await trace(captureOf({ ...withHeader, says: [header(0), change] })), [{ client: withHeader.client, clientHost: CLIENT }]);
 });
