@@ -1,0 +1,68 @@
+import { maxOf, type NonEmpty, unique } from '../../../../printed/grouped.ts';
+import { message } from '../../../../printed/message.ts';
+import { brokerAt } from '../../../entities/brokers.ts';
+import type { Evidence } from '../../../findings/evidence.ts';
+import { sentBy } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { spanOf } from '../../../instants.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import { TIMEOUT_MILLIS } from '../../../timings.ts';
+import { waitsByCause } from './outages.ts';
+import { type Wait, waitsByFault } from './waits.ts';
+
+/** A title lists so many brokers, and counts them if there are more. */
+const TITLE_BROKERS = 2;
+/** With more client ids, their hosts would make a sentence too long. */
+const CLIENTS_WITH_HOSTS = 2;
+
+/** The phrases for some waits, and the fields of their finding. */
+export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
+  const origins = group.map(({ origin }) => origin);
+  const servers = unique(origins, ({ server }) => server);
+  const brokers = unique(servers, (server) => brokerAt(cluster, server));
+  const clients = unique(origins, ({ client }) => client);
+  const millis = maxOf(group, (wait) => wait.millis);
+  const apis = say.listed(unique(origins, ({ apiKey }) => apiKey).map(say.api));
+  const isOne = group.length === 1;
+  const ids = unique(clients, ({ id }) => id);
+  const senders = ids.length > CLIENTS_WITH_HOSTS ? message`clients ${say.listed(ids.map(say.clientId))}` : say.clients(clients);
+  const words = {
+    /** `3 Produce requests of client "shop"` */
+    requests: message`${isOne ? 'one' : say.number(group.length)} ${apis} ${say.plural(group.length, 'request')} of ${senders}`,
+    /** `3 responses to Produce` */
+    responses: message`${say.counted(group.length, 'response')} to ${apis}`,
+    apis,
+    clients: senders,
+    /** With their addresses. */
+    listeners: say.listed(servers.map((server) => say.listener(cluster, server))),
+    /** `10 s`; `up to 10 s` for several waits. */
+    duration: message`${isOne ? '' : 'up to '}${say.duration(millis)}`,
+    titleBrokers: brokers.length > TITLE_BROKERS ? say.counted(brokers.length, 'broker') : say.brokers(brokers),
+    titleClients: clients.length > 1 ? say.counted(clients.length, 'client') : say.client(group[0].origin.client),
+  };
+  const effect = message`${isOne ? 'one ' : ''}${apis} ${say.plural(group.length, 'request')} of ${words.clients} waited ${words.duration}`;
+  const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: clients.length, millis, effect } as const) : null;
+  return {
+    words,
+    /** Undefined where there are several. */
+    server: servers.length === 1 ? servers[0] : undefined,
+    fields: {
+      count: group.length,
+      ...spanOf(origins.map(({ first }) => first)),
+      ...sentBy(group[0].origin),
+      about: { brokers, servers, clients },
+      harm,
+    },
+  };
+}
+
+/** The waits that ended without a response after a common request timeout, described for each outage, network fault or server. */
+export function* unansweredWaits(cluster: Cluster, test: (wait: Wait) => boolean) {
+  for (const [cause, all] of [...waitsByCause(cluster), ...waitsByFault(cluster)]) {
+    const [wait, ...others] = all.filter((each) => each.millis >= TIMEOUT_MILLIS && test(each));
+    if (wait === undefined) continue;
+    const { words, server, fields } = describeWaits(cluster, [wait, ...others]);
+    const evidence: Evidence = { view: 'lines', isUnanswered: true, server };
+    yield { cause, server: wait.origin.server, words, fields: { ...fields, evidence, explainedBy: [cause] } };
+  }
+}
