@@ -56,7 +56,7 @@ function plainToken(token: Buffer): SaslToken {
   if (first < 0 || second < 0) return SAYS_NOTHING;
   // A redacted capture has zeros in place of the token.
   const user = token.every((byte) => byte === 0) ? null : token.toString('utf8', first + 1, second);
-  return { ...SAYS_NOTHING, user, exposesSecret: true };
+  return { ...SAYS_NOTHING, user, exposesSecret: second + 1 < token.length };
 }
 
 /**

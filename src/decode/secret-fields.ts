@@ -1,6 +1,6 @@
 import { isPlainOtherConfig } from '../schema/broker-configs.ts';
 import { Kind } from '../schema/plan.ts';
-import { textAt } from './content.ts';
+import { contentBytes, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS } from './decoded.ts';
 import { secretEntries } from './secrets.ts';
 import { bodyEntry, memberEntry, nextAt, nodeAt } from './walk.ts';
@@ -13,7 +13,7 @@ export interface SecretField {
   readonly key: string | null;
 }
 
-/** The fields of a message that hold secrets, in wire order, and at most so many of them. */
+/** The fields of a message that hold secrets, in wire order, and at most so many of them. An empty field holds none. */
 export function secretFields(decoded: Decoded, limit = Number.POSITIVE_INFINITY): SecretField[] {
   const secrets = secretEntries(decoded, false);
   const found: SecretField[] = [];
@@ -21,6 +21,7 @@ export function secretFields(decoded: Decoded, limit = Number.POSITIVE_INFINITY)
 
   const visit = (index: number, path: string, parent: number): void => {
     if (secrets.has(index)) {
+      if (contentBytes(decoded, index) === 0) return;
       // The `name` beside another secret, such as a SCRAM credential, is a user's.
       const isConfig = nodeAt(decoded, index).jsonName === 'value';
       const key = isConfig ? textAt(decoded, memberEntry(decoded, parent, 'name')) : null;

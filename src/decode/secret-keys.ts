@@ -1,5 +1,5 @@
 import { isPlainBrokerConfig } from '../schema/broker-configs.ts';
-import { BROKER } from '../schema/enums.ts';
+import { BROKER, codeName, configTypes } from '../schema/enums.ts';
 
 /**
  * Config keys whose values are secret: Kafka's own configs of type PASSWORD, with or without a listener's prefix, and what other software
@@ -31,7 +31,12 @@ export function mayBeSecretKey(bytes: Uint8Array, end: number): boolean {
   return ENDINGS.has(endingAt(bytes, end)) || endingAt(bytes, end - 1) === CERTIFICATES;
 }
 
-/** Whether a config's name says that its value is a secret, whatever the broker says. */
+/** Whether a value of this code of `configTypes` can be a secret. A number or a boolean is none, whatever its name. */
+export function mayHoldSecret(configType: number): boolean {
+  return !/^(BOOLEAN|INT|SHORT|LONG|DOUBLE)$/.test(codeName(configTypes, configType));
+}
+
+/** Whether a config's name says that its value is a secret. */
 export function isSecretKey(key: string): boolean {
   return SECRET_KEYS.some((pattern) => pattern.test(key));
 }

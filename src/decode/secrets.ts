@@ -1,11 +1,11 @@
 import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../schema/api-keys.ts';
-import { TOPIC } from '../schema/enums.ts';
+import { TOPIC, UNKNOWN_TYPE } from '../schema/enums.ts';
 import { Kind, type PlanNode } from '../schema/plan.ts';
 import { findToken } from '../schema/sasl-tokens.ts';
 import { contentBytes, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
-import { isSecretConfig, isSecretKey, mayBeSecretKey } from './secret-keys.ts';
-import { auxAt, NO_ENTRY, nodeAt } from './walk.ts';
+import { isSecretConfig, isSecretKey, mayBeSecretKey, mayHoldSecret } from './secret-keys.ts';
+import { auxAt, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
 /** Fields that hold secrets whatever their value, by API. An envelope holds a whole message, with all that may be in it. */
 const secretFields: ReadonlyMap<number, readonly string[]> = new Map([
@@ -123,10 +123,18 @@ function sensitiveValues(decoded: Decoded, config: PlanNode): ReadonlySet<number
   return orNull(found);
 }
 
-/** Whether the entries `key` and `value` of a described config are a secret by name. An empty value is none. */
+/** Whether the entries `key` and `value` of a described config are a secret by name. An empty value is none, nor is a number or a boolean. */
 export function isUnmarkedSecret(decoded: Decoded, key: number, value: number): boolean {
   if (value === NO_ENTRY || !mayBeSecretKey(decoded.bytes, decoded.origin + (decoded.tape[key + Word.end] as number))) return false;
-  return contentBytes(decoded, value) > 0 && isSecretKey(textAt(decoded, key) ?? '');
+  return contentBytes(decoded, value) > 0 && isSecretKey(textAt(decoded, key) ?? '') && mayHoldSecret(typeAfter(decoded, value));
+}
+
+/** The type that follows the value of a described config, from DescribeConfigs v3 on. */
+function typeAfter(decoded: Decoded, value: number): number {
+  if (decoded.plan.apiKey !== DESCRIBE_CONFIGS || decoded.plan.version < 3) return UNKNOWN_TYPE;
+  for (let index = value; index < decoded.tapeLength; index = nextAt(decoded, index))
+    if (nodeAt(decoded, index).jsonName === 'configType') return auxAt(decoded, index);
+  return UNKNOWN_TYPE;
 }
 
 /** Values of the structs `config` whose name is that of a secret. What CreateTopics sets is of topics; the others name the type before. */

@@ -1,5 +1,5 @@
 import { Word } from '../decode/decoded.ts';
-import { type Bodies, entryOf } from '../decode/views.ts';
+import { type Bodies, entryOf, viewOf } from '../decode/views.ts';
 import { grouped } from '../printed/grouped.ts';
 import { many, plural } from '../text/quantities.ts';
 import { crc32c } from '../wire/crc32c.ts';
@@ -21,7 +21,7 @@ export const metadataPhrases: Phrases = {
     subjectText(context) || (topics === null || context.message.plan.version === 0 ? 'all topics' : NO_TOPICS),
   MetadataResponse({ brokers, topics, clusterId }, context) {
     const addresses = brokersText(brokers, context.say);
-    if (topics.length === 0) return addresses;
+    if (topics.length === 0) return wantsAllTopics(context) ? { text: many(0, 'topic'), detail: addresses } : addresses;
     // A lone broker that advertises the address at which it was reached is no news.
     const isObvious = brokers.length === 1 && `${brokers[0]?.host}:${brokers[0]?.port}` === context.decoded.exchange.connection.server;
     return { ...topicsPhrase(topics, clusterId, context), detail: isObvious ? '' : addresses };
@@ -89,6 +89,12 @@ function brokersText(brokers: readonly { nodeId: number; host: string; port: num
       ? ids(brokers)
       : listed(byAddress, (same) => `${ids(same)} at ${say.value('host', same[0].host)}:${same[0].port}`);
   return where === '' ? 'no brokers' : `${plural(new Set(brokers.map(({ nodeId }) => nodeId)).size, 'broker')} ${where}`;
+}
+
+/** A broker leaves out the topics that the client may not describe, so an empty answer to such a request is worth saying. */
+function wantsAllTopics({ decoded, message }: Context): boolean {
+  const request = viewOf<'MetadataRequest'>(decoded.request);
+  return request !== null && (request.topics === null || (message.plan.version === 0 && request.topics.length === 0));
 }
 
 /** What changed since the client's last response, or else the state. */

@@ -1,4 +1,4 @@
-import { keyTable } from './configs/key-table.ts';
+import { keyTable, NEWEST_RELEASE, OLDEST_RELEASE } from './configs/key-table.ts';
 import { BROKER, CLIENT_METRICS, DEFAULT_CONFIG, GROUP, TOPIC } from './enums.ts';
 
 /** A resource type, or one of Kafka's Java clients. */
@@ -47,6 +47,20 @@ export function configKeys(): ReadonlyMap<string, readonly ConfigKey[]> {
 export function configKey(resourceType: number, name: string): ConfigKey | undefined {
   const keys = configKeys().get(name);
   return keys?.find(({ owner }) => owner === ownerOfType.get(resourceType));
+}
+
+const lastingKeys = new Map<number, readonly string[]>();
+
+/** The keys that every release in the catalogue describes for a resource type, whether they are set or not. */
+export function keysOfEveryRelease(resourceType: number): readonly string[] {
+  const keys = lastingKeys.get(resourceType) ?? [...configKeys().keys()].filter((name) => isAlwaysDescribed(configKey(resourceType, name)));
+  lastingKeys.set(resourceType, keys);
+  return keys;
+}
+
+function isAlwaysDescribed(key: ConfigKey | undefined): boolean {
+  if (key === undefined || key.until !== NEWEST_RELEASE || (key.earlier.at(-1) ?? key).since !== OLDEST_RELEASE) return false;
+  return [key, ...key.earlier].every(({ isInternal, update }) => !isInternal && update !== 'dynamic-only');
 }
 
 /** The keys of topics and groups that fall back on a broker's key. */

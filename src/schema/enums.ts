@@ -54,6 +54,8 @@ export const configTypes: ReadonlyMap<number, string> = new Map([
   [8, 'CLASS'],
   [9, 'PASSWORD'],
 ]);
+export const UNKNOWN_TYPE = 0;
+export const PASSWORD_TYPE = 9;
 
 /** What IncrementalAlterConfigs does to a config (`AlterConfigOp.OpType`). */
 export const configOperations: ReadonlyMap<number, string> = new Map([

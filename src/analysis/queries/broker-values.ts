@@ -1,13 +1,12 @@
 import type { PacketPosition } from '../../capture/packet.ts';
-import { isSecretConfig } from '../../decode/secret-keys.ts';
 import { grouped } from '../../printed/grouped.ts';
 import { type ChangeRow, METADATA_LOG, type SourcedValue, type ValueRow } from '../../printed/rows.ts';
 import { isoTime } from '../../printed/time.ts';
-import { DEFAULT_CONFIG } from '../../schema/enums.ts';
+import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../schema/enums.ts';
 import { compareTimes, isAfter } from '../instants.ts';
 import type { BrokerIdentity } from '../model/brokers.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { isAccepted } from '../model/configs/causes.ts';
+import { allDescriptions, isAccepted } from '../model/configs/causes.ts';
 import type { ConfigResource, Description, LogRecord } from '../model/configs/facts.ts';
 import type { ConfigHistory } from '../model/configs/history.ts';
 import { changingKeys, inLogOrder } from '../model/configs/replay.ts';
@@ -45,7 +44,8 @@ export function* brokerRows(
   for (const resource of configs.resources()) {
     if (!options.scope.hasResource(resource)) continue;
     if (options.onlyChanges && changingKeys(resource).size === 0) continue;
-    const byBroker = grouped(resource.descriptions, ({ server }) => history.servers.of(server).id);
+    const descriptions = options.scope.filter?.options.key === undefined ? resource.descriptions : allDescriptions(resource);
+    const byBroker = grouped(descriptions, ({ server }) => history.servers.of(server).id);
     for (const facts of [...byBroker, ...grouped(inLogOrder(resource.records), ({ log }) => log.clusterId)]) {
       const view: View = { resource, facts, starts: null };
       const starts = startsOf(view, history, options);
@@ -70,7 +70,7 @@ function startsOf({ resource, facts }: View, history: ConfigHistory, options: Ti
     history.causes
       .of(resource, key, { server, to: reported(resource, value, source), notBefore: last, notAfter: at })
       .by.some(({ write }) => isAfter(write.last, last));
-  const all = isOfLog(facts) ? loggedRuns(resource, facts) : runsOf(facts, isWanted, isRewritten);
+  const all = isOfLog(facts) ? loggedRuns(resource, facts, history) : runsOf(facts, isWanted, isRewritten);
   const starts = new Map<PacketPosition, Start[]>();
   for (const [key, seen] of all) {
     const runs = isClusterDefault(resource) && !isOfLog(facts) ? withUnset(resource, key, seen) : seen;
@@ -99,7 +99,7 @@ function isOfLog(facts: View['facts']): facts is readonly [LogRecord, ...LogReco
 }
 
 function runAt(at: PacketPosition, key: string, value: string | null, source: number, isSensitive = false): Run {
-  return { entry: { key, value, source, isSensitive, fallbacks: [] }, first: at, last: at, sights: [] };
+  return { entry: { key, value, source, isSensitive, type: UNKNOWN_TYPE, fallbacks: [] }, first: at, last: at, sights: [] };
 }
 
 /** Brokers list only the cluster-wide defaults that are set: the requests show when one began and ended. */
@@ -112,7 +112,7 @@ function withUnset({ writes }: ConfigResource, key: string, runs: readonly Run[]
   return [...unset(set?.first), ...runs, ...unset(deleted?.last)];
 }
 
-function loggedRuns(resource: ConfigResource, records: readonly LogRecord[]): Map<string, Run[]> {
+function loggedRuns(resource: ConfigResource, records: readonly LogRecord[], { secrecy }: ConfigHistory): Map<string, Run[]> {
   const all = new Map<string, Run[]>();
   const overridden = new Set<string>();
   for (const { key: named, value, offset, at } of records) {
@@ -121,7 +121,7 @@ function loggedRuns(resource: ConfigResource, records: readonly LogRecord[]): Ma
       const before = runs.at(-1);
       if (before !== undefined) before.last = at;
       runs.push(
-        runAt(at, key, value, stored(resource, value).source ?? UNKNOWN_SOURCE, value !== null && isSecretConfig(resource.type, key)),
+        runAt(at, key, value, stored(resource, value).source ?? UNKNOWN_SOURCE, value !== null && secrecy.isSecret(resource.type, key)),
       );
       all.set(key, runs);
       if (value === null) overridden.delete(key);

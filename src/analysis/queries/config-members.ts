@@ -1,6 +1,6 @@
 import { redactedText } from '../../decode/content.ts';
 import type { Resource } from '../../decode/resources.ts';
-import { isSecretConfig, isSecretKey } from '../../decode/secret-keys.ts';
+import { isSecretKey, mayHoldSecret } from '../../decode/secret-keys.ts';
 import type { CauseMembers, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../printed/rows.ts';
 import { apiNames } from '../../schema/api-keys.ts';
 import { codeName, configSources, resourceTypes } from '../../schema/enums.ts';
@@ -32,16 +32,17 @@ export function sourced({ value, source }: Pick<ConfigEntry, 'value' | 'source'>
 }
 
 /** Whether a described value is a secret, by the broker's word or by its key. */
-export function isSecretEntry({ key, value, isSensitive }: ConfigEntry): boolean {
-  return isSensitive || (Boolean(value) && isSecretKey(key));
+export function isSecretEntry({ key, value, isSensitive, type }: ConfigEntry): boolean {
+  return isSensitive || (Boolean(value) && isSecretKey(key) && mayHoldSecret(type));
 }
 
 /** The requests behind a change. `isSecret`: a broker called the config sensitive. */
 export function causeMembers(
   { by, inherited }: { readonly by: readonly Cause[]; readonly inherited: readonly Cause[] },
   isSecret: boolean,
-  { packets, showSecrets }: ConfigOptions,
+  { packets, showSecrets, scope }: ConfigOptions,
 ): Pick<ChangeRow, 'by' | 'inherited'> {
+  const { secrecy } = scope.cluster.configs.history;
   // Not by spreading, which makes objects that are slow to build and large.
   const membersOf = ({ write, edit }: Cause): CauseMembers =>
     Object.assign(
@@ -53,7 +54,7 @@ export function causeMembers(
         principal: write.principal,
         op: edit.op,
       },
-      redactable(edit.value, !showSecrets && (isSecret || isSecretConfig(write.resource.type, edit.key))),
+      redactable(edit.value, !showSecrets && (isSecret || secrecy.isSecret(write.resource.type, edit.key))),
     );
   return {
     by: by.map(membersOf),

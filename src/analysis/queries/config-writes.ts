@@ -1,4 +1,3 @@
-import { isSecretConfig } from '../../decode/secret-keys.ts';
 import { indexed } from '../../printed/grouped.ts';
 import type { AlterationRow, CreatedRow } from '../../printed/rows.ts';
 import { isoTime } from '../../printed/time.ts';
@@ -73,8 +72,9 @@ function chosenWrites({ configs }: Cluster, { scope }: ConfigOptions): ConfigWri
   return configs.writes().filter((write) => scope.hasRequest(write) && scope.hasResource(write.resource) && hasKey(write));
 }
 
-function changesOf({ resource, edits }: ConfigWrite, { showSecrets }: ConfigOptions): AlterationRow['changes'] {
-  return edits.map(({ key, op, value }) => ({ key, op, ...redactable(value, !showSecrets && isSecretConfig(resource.type, key)) }));
+function changesOf({ resource, edits }: ConfigWrite, { showSecrets, scope }: ConfigOptions): AlterationRow['changes'] {
+  const { secrecy } = scope.cluster.configs.history;
+  return edits.map(({ key, op, value }) => ({ key, op, ...redactable(value, !showSecrets && secrecy.isSecret(resource.type, key)) }));
 }
 
 function senderMembers({ apiVersion, client, endpoint, server, principal }: ConfigWrite) {

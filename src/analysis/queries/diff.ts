@@ -30,7 +30,7 @@ export interface Comparison {
   readonly rows: readonly DifferenceRow[];
   /** Configs that both sides described. */
   readonly compared: number;
-  /** Resources that only one side described, and configs that the other side was never asked for. */
+  /** Resources that only one side described, and configs of which the other side says nothing. */
   readonly onlyLeft: number;
   readonly onlyRight: number;
   readonly neverAsked: number;

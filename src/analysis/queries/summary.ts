@@ -9,11 +9,12 @@ import { codeName, resourceTypes } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
 import { requiredAcl } from '../../schema/required-acls.ts';
 import { oriented } from '../entities/connections.ts';
-import { elapsed, inOrder, type PacketNames, spanOf } from '../instants.ts';
+import { elapsed, type PacketNames, spanOf } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';
 import { tlsKey } from '../model/connections.ts';
 import type { NamedResource } from '../model/errors.ts';
+import { exposuresOf } from '../rules/connections/shared/exposures.ts';
 import { hintOf } from '../rules/requests/shared/hints.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ConfigOptions } from './config-members.ts';
@@ -140,7 +141,7 @@ function* versionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow>
 }
 
 function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
-  const { foreign, tls, exposures } = scope.cluster.connections;
+  const { foreign, tls } = scope.cluster.connections;
   for (const { at, ...members } of foreign.all().map((each) => (each.protocol === 'TLS' ? oriented(scope.cluster, each) : each)))
     if (scope.hasOccurrence({ ...members, first: at })) yield { type: 'notKafka', ...members, ...packets.ref(at) };
   const listeners = grouped(tls.values(), ({ facts }) => tlsKey(oriented(scope.cluster, facts))).map((alike) => ({
@@ -156,7 +157,7 @@ function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryR
     const alert = facts.alert && withMessages({ from: facts.alert.from, name: facts.alert.name, text }, { text: plain(text) });
     yield { type: 'tls', server, serverName, version, cipher, certificate, reason, alert, ...counts, ...packets.ref(first) };
   }
-  for (const { first, apiName, path, client, sender, key } of inOrder(exposures.all().filter((each) => isExposureChosen(each, scope))))
+  for (const { first, apiName, path, client, sender, key } of exposuresOf(scope.cluster).filter((each) => isExposureChosen(each, scope)))
     yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal, key };
 }
 

@@ -1,5 +1,4 @@
 import type { PacketPosition } from '../../capture/packet.ts';
-import { isSecretConfig } from '../../decode/secret-keys.ts';
 import { grouped } from '../../printed/grouped.ts';
 import type { SynonymRow } from '../../printed/synonym-row.ts';
 import { BROKER, DEFAULT_CONFIG, TOPIC } from '../../schema/enums.ts';
@@ -24,11 +23,11 @@ interface Fact extends Synonym {
 /** The chains of the keys that `--key` names in full, at the end of the chosen time. */
 export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<SynonymRow> {
   const { configs } = scope.cluster;
-  const { servers } = configs.history;
+  const { servers, secrecy } = configs.history;
   for (const key of new Set(scope.filter?.options.key?.split(','))) {
     for (const whole of [...configs.resources(TOPIC), ...configs.resources(BROKER)]) {
       const { type } = whole;
-      if (!scope.hasResource(whole) || isClusterDefault(whole) || isSecretConfig(type, key) || fallbackKeys(type, key).length === 0)
+      if (!scope.hasResource(whole) || isClusterDefault(whole) || secrecy.isSecret(type, key) || fallbackKeys(type, key).length === 0)
         continue;
       const parts = servers.split(whole);
       for (const resource of parts.values()) {

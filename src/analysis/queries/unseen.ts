@@ -1,5 +1,6 @@
 import type { UnseenRow } from '../../printed/rows.ts';
 import { countedWere } from '../../text/quantities.ts';
+import { allDescriptions } from '../model/configs/causes.ts';
 import type { Scope } from '../scope/scope.ts';
 
 export function unseen(reason: UnseenRow['reason'], count: number, explanation: string): UnseenRow {
@@ -33,7 +34,9 @@ export function unseenRows(scope: Scope): UnseenRow[] {
 export function noConfigRows(scope: Scope): UnseenRow[] {
   const { capture, configs } = scope.cluster;
   const isChosen = ({ key }: { readonly key: string | null }) => key !== null && scope.hasKey(key);
-  for (const { type, name, descriptions, writes, records } of configs.resources()) {
+  for (const resource of configs.resources()) {
+    const { type, name, writes, records } = resource;
+    const descriptions = scope.filter?.options.key === undefined ? resource.descriptions : allDescriptions(resource);
     if (!scope.hasResource({ type, name })) continue;
     const isWritten = records.some(isChosen) || writes.some((write) => scope.hasRequest(write) && write.edits.some(isChosen));
     if (isWritten || descriptions.some(({ last, configs: { entries } }) => scope.hasPacket(last) && entries.some(isChosen))) return [];

@@ -9,7 +9,8 @@ import { WireMemo } from '../../decode/wire-memo.ts';
 import { MAX_MEMO_BYTES } from '../../limits.ts';
 import { grouped } from '../../printed/grouped.ts';
 import { FETCH_SNAPSHOT } from '../../schema/api-keys.ts';
-import { codeName, configOperations, TOPIC } from '../../schema/enums.ts';
+import { codeName, configOperations, TOPIC, UNKNOWN_TYPE } from '../../schema/enums.ts';
+import { listsAllKeys } from '../model/configs/completeness.ts';
 import type { ConfigEntry, ConfigSet, ConfigSets, Synonym } from '../model/configs/config-set.ts';
 import type { TopicLayout } from '../model/configs/facts.ts';
 import { type ConfigEdit, isClusterDefault, ownSource } from '../model/configs/values.ts';
@@ -38,8 +39,8 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
         // Brokers up to 2.3 return no configs for an empty list of keys; only the cluster-wide defaults can really be none.
         const isNone = () =>
           isClusterDefault(resource) && request.resources.every(({ configurationKeys }) => configurationKeys?.length !== 0);
-        const isComplete = (byKeys.size === 0 || !byKeys.has(idOf(result))) && (configs.entries.length > 0 || isNone());
-        cluster.configs.described(resource, configs, isComplete, origin, mayExtend);
+        const isForAllKeys = (byKeys.size === 0 || !byKeys.has(idOf(result))) && (configs.entries.length > 0 || isNone());
+        cluster.configs.described(resource, configs, isForAllKeys && listsAllKeys(resource, configs), origin, mayExtend);
       }
     },
   };
@@ -152,9 +153,10 @@ function configSetOf(result: Result, resource: Resource, response: Decoded, sets
 }
 
 /** Synonyms come in order of precedence (KIP-226). */
-function entryFrom({ name: key, value, configSource, isSensitive, synonyms }: Result['configs'][number], own: number): ConfigEntry {
+function entryFrom(config: Result['configs'][number], own: number): ConfigEntry {
+  const { name: key, value, configSource, isSensitive, configType, synonyms } = config;
   const fallbacks: Synonym[] = [];
   for (const synonym of synonyms ?? [])
     if (synonym.source !== own) fallbacks.push({ key: synonym.name, value: synonym.value, source: synonym.source });
-  return { key, value, source: configSource ?? null, isSensitive, fallbacks };
+  return { key, value, source: configSource ?? null, isSensitive, type: configType ?? UNKNOWN_TYPE, fallbacks };
 }

@@ -37,9 +37,6 @@ export const errors: Reader = {
     const { origin, decoded } = exchange;
     const { response } = decoded;
     if (response === null) return;
-    // After missing bytes, what doesn't fit its schema may be another response, or the middle of one.
-    const isMisfit = (response.error !== null || response.trailingBytes > 0) && !decoded.exchange.response?.damage;
-    if (isMisfit && exchange.session.hasGap) return;
     // The field has one name in all APIs.
     const throttleMillis = exchange.responseOutline?.throttleTimeMs ?? partialViewOf<'MetadataResponse'>(response).throttleTimeMs ?? 0;
     if (throttleMillis > 0) readThrottle(exchange, throttleMillis, cluster);

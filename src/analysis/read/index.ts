@@ -17,8 +17,8 @@ import { replication } from './replication.ts';
 import { requests } from './requests.ts';
 import { exposedFields, exposedLogins } from './secrets.ts';
 
-/** All that findings need. A query that needs less takes fewer readers, and fewer APIs are decoded. */
-export const allReaders: readonly Reader[] = [
+/** All that findings need, with this reader of described configs. */
+export const readersWith = (described: Reader): readonly Reader[] => [
   // In the order in which they see an exchange.
   partitionStates,
   replication,
@@ -33,7 +33,7 @@ export const allReaders: readonly Reader[] = [
   admin,
   exposedLogins,
   exposedFields,
-  describedConfigs(),
+  described,
   writtenConfigs(),
   produces,
   fetches,
@@ -41,3 +41,6 @@ export const allReaders: readonly Reader[] = [
   groupMembers,
   exclusiveIds,
 ];
+
+/** A query that needs less takes fewer readers, and fewer APIs are decoded. */
+export const allReaders = readersWith(describedConfigs());

@@ -3,6 +3,7 @@ import type { Reader } from './reader.ts';
 
 /** Who is on a connection: its software and its principal. */
 export const logins: Reader = {
+  readsMisfits: true,
   ApiVersions({ request, session }) {
     const { clientSoftwareName: name, clientSoftwareVersion: version } = request ?? {};
     if (name !== undefined && version !== undefined) session.software = { name, version };

@@ -1,8 +1,9 @@
 import type { PacketPosition } from '../../capture/packet.ts';
+import type { Decoded } from '../../decode/decoded.ts';
 import { type Outline, outlineOf } from '../../decode/outline.ts';
 import { type Bodies, viewOf } from '../../decode/views.ts';
 import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import type { Call, Closing, KafkaConnection } from '../../kafka/exchange.ts';
+import type { Call, Closing, Frame, KafkaConnection } from '../../kafka/exchange.ts';
 import { addressOf } from '../../printed/address.ts';
 import type { NotKafkaRow } from '../../printed/rows.ts';
 import { apiNames, FETCH, PRODUCE, SHARE_FETCH } from '../../schema/api-keys.ts';
@@ -50,6 +51,11 @@ export class ReadExchange<Name extends Api = Api> {
   }
 }
 
+/** Whether a message has bytes that could not be decoded, though none is missing. Any of its fields may have been read at a wrong place. */
+export function isMisfit(message: Decoded | null, frame: Frame | null): boolean {
+  return message !== null && (message.error !== null || message.trailingBytes > 0) && !frame?.damage;
+}
+
 type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
 export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster) => void;
@@ -57,6 +63,8 @@ export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluste
 /** Turns the exchanges of some APIs, in any version, into events of the model. `every` takes those of all APIs. */
 export type Reader = { readonly [Name in Api]?: Read<Name> } & {
   readonly every?: Read;
+  /** It also gets the messages that don't fit their schema, since no finding rests on what it reads of them. */
+  readonly readsMisfits?: true;
   /** A request begins. `first` is borrowed. */
   readonly request?: (apiKey: number, clientId: Uint8Array | null, first: PacketPosition, session: Session, cluster: Cluster) => void;
   /** A request was answered or given up, also one that can't be decoded. Comes before its exchange. */

@@ -11,6 +11,7 @@ import type { Session } from './session.ts';
 
 /** Counts requests, their bytes and their times. */
 export const requests: Reader = {
+  readsMisfits: true,
   request(apiKey, clientId, first, session, cluster) {
     if (apiKey !== DESCRIBE_CONFIGS) return;
     const client = cluster.requests.ofConfigClient(clientId && utf8Text(clientId));

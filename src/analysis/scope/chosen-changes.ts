@@ -21,7 +21,9 @@ function isOfChosen({ by, inherited, at, server, evidence }: ConfigChange, scope
 function isShown({ resource, key, shownAt, next }: ConfigChange, scope: Scope): boolean {
   if (shownAt === null) return false;
   const { descriptions = [] } = scope.cluster.configs.get(resource.type, resource.name) ?? {};
-  const chosen = descriptions.filter(({ last, configs }) => scope.hasPacket(last) && configs.get(key) !== undefined);
+  const chosen = descriptions.filter(
+    ({ last, configs, isComplete }) => scope.hasPacket(last) && (isComplete || configs.get(key) !== undefined),
+  );
   const isBefore = chosen.some(({ first }) => isAfter(shownAt, first));
   return isBefore && chosen.some(({ first, last }) => !isAfter(shownAt, last) && (next === null || isAfter(next.notAfter, first)));
 }

@@ -63,13 +63,18 @@ function contentOf(side: SideValue | null): readonly unknown[] | null {
 }
 
 function differenceCells({ key, left, right }: DifferenceRow, cells: Cells): Cell[] {
+  // Some keys are described only while they are set.
+  const absent = cells.notable(/^DYNAMIC_.*BROKER_CONFIG$/.test((left ?? right)?.sourceName ?? '') ? 'not set' : 'not there');
   const showSource = left?.source !== right?.source;
   const seen = [left, right].map((side) => (side === null ? 'never' : cells.times.clock(side.time)));
-  return [cells.plain(key), ...[left, right].map((side) => sideCell(key, side, showSource, cells)), cells.muted(seen.join(', '))];
+  return [
+    cells.plain(key),
+    ...[left, right].map((side) => (side ? sideCell(key, side, showSource, cells) : absent)),
+    cells.muted(seen.join(', ')),
+  ];
 }
 
-function sideCell(key: string, side: SideValue | null, showSource: boolean, cells: Cells): Cell {
-  if (side === null) return cells.notable('not there');
+function sideCell(key: string, side: SideValue, showSource: boolean, cells: Cells): Cell {
   const notes = [meaningOf(key, side.value), showSource ? sourceText(side.sourceName) : ''].filter((note) => note !== '');
   const text = side.value === '' ? '""' : (side.value ?? 'null');
   return cells.good(notes.length === 0 ? text : `${text} (${notes.join(', ')})`);

@@ -1,3 +1,5 @@
+import { resourceText } from '../../printed/resource-text.ts';
+
 /** Who sent something, as far as it is known. */
 export interface Sender {
   readonly principal: string | null;
@@ -17,9 +19,18 @@ export function actorText(sender: Sender): string {
   return `client ${senderText(sender)}`;
 }
 
-/** `topic orders, topic audit-log and 37 more` */
-export function listText(texts: readonly string[]): string {
-  const most = 3;
-  if (texts.length <= most) return texts.join(', ');
-  return `${texts.slice(0, most - 1).join(', ')} and ${texts.length - most + 1} more`;
+/** `topic orders, topic audit-log and 37 more`. The texts that `isKept` accepts are never among those that are only counted. */
+export function listText(texts: readonly string[], isKept: (text: string) => boolean = () => false): string {
+  const named = texts.filter((text, index) => index < 2 || isKept(text));
+  const more = texts.length - named.length;
+  return more < 2 ? texts.join(', ') : `${named.join(', ')} and ${more} more`;
+}
+
+/** Lists names of resources, which may go on with a broker or a cluster. */
+export type ResourceLister = (names: readonly string[]) => string;
+
+/** A lister that always names these topics. */
+export function listerKeeping(topics: readonly string[]): ResourceLister {
+  const kept = new Set(topics.map((topic) => resourceText('TOPIC', topic)));
+  return (names) => listText(names, (name) => kept.has(name.replace(/ (on broker|of cluster) .*/s, '')));
 }

@@ -3,7 +3,7 @@ import type { SynonymRow } from '../../printed/synonym-row.ts';
 import { configKey, isForeignDefault } from '../../schema/config-keys.ts';
 import { meaningOf, sourceText } from '../../text/config-values.ts';
 import type { Cells } from './cells.ts';
-import { listText } from './row-words.ts';
+import type { ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';
 
 /** Different chains that are shown. */
@@ -22,14 +22,14 @@ export class SynonymChains {
     if (!this.#chains.get(id)?.names.push(resourceText(row.resourceTypeName, row.resourceName) + where)) this.#leftOut++;
   }
 
-  tables(cells: Cells): Table[] {
+  tables(list: ResourceLister, cells: Cells): Table[] {
     return Array.from(this.#chains.values(), ({ row, names }, index) => {
       const { key, synonyms, resourceType } = row;
       const fallback = synonyms.at(-1)?.sourceName === 'DYNAMIC_TOPIC_CONFIG' ? configKey(resourceType, key)?.fallbacks[0] : undefined;
       const isCut = this.#leftOut > 0 && index === MOST_CHAINS - 1;
       return {
         title: `Where the value of ${key} comes from`,
-        note: listText(names),
+        note: list(names),
         columns: ['', '', '', ''].map((heading) => ({ heading })),
         prose: true,
         rows: [

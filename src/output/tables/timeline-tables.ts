@@ -1,4 +1,5 @@
 import { grouped, type NonEmpty, unique } from '../../printed/grouped.ts';
+import type { NotableTopicsRow } from '../../printed/notable-topics-row.ts';
 import { resourceText } from '../../printed/resource-text.ts';
 import type { CauseMembers, HistoryRow, HistoryValue, TimelineRow, UnseenRow } from '../../printed/rows.ts';
 import type { SynonymRow } from '../../printed/synonym-row.ts';
@@ -7,7 +8,7 @@ import { configText, meaningOf, sourceText } from '../../text/config-values.ts';
 import { together } from '../../text/no-break.ts';
 import type { Cells } from './cells.ts';
 import { type ConfigHistory, configHistories, foldedRows, isInitial } from './config-history.ts';
-import { actorText, listText } from './row-words.ts';
+import { actorText, listerKeeping, listText } from './row-words.ts';
 import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
@@ -17,40 +18,46 @@ import { deletionText } from './write-tables.ts';
 /** A table is laid out in memory, so a longer one is printed in parts. */
 const PART_ROWS = 2000;
 
+/** The resources of some rows, as a list. */
+type NamesOf = (rows: readonly HistoryRow[]) => string;
+
 /** Each change once, then the configs that didn't change. Without a terminal, each change is one line. */
 export function* showTimeline(
-  rows: Iterable<TimelineRow | SynonymRow | UnseenRow>,
+  rows: Iterable<TimelineRow | SynonymRow | NotableTopicsRow | UnseenRow>,
   printer: TablePrinter,
   cells: Cells,
 ): Generator<string> {
   const [changes, unseen, values] = [[] as HistoryRow[], [] as UnseenRow[], new UnchangedConfigs()];
   const chains = new SynonymChains();
+  let list = listerKeeping([]);
   for (const row of rows) {
     if (row.type === 'history') changes.push(row);
     else if (row.type === 'unseen') unseen.push(row);
     else if (row.type === 'value') values.add(row);
     else if (row.type === 'synonyms') chains.add(row);
+    else if (row.type === 'notable-topics') list = listerKeeping(row.topics);
   }
   const lines = foldedRows(changes);
   const mayHaveChanged = lines.filter((line) => line.length === 1 || line[0].effect !== 'none').flat();
-  const unchanged = [...values.tables(mayHaveChanged, printer.width === null, cells), ...chains.tables(cells)];
+  const unchanged = [...values.tables(mayHaveChanged, printer.width === null, list, cells), ...chains.tables(list, cells)];
   const isEmpty = changes.length + unchanged.length === 0;
   if (isEmpty && unseen.length === 0) yield printer.text(cells.plain('No change found in the configs that were read or written.'));
   const title = `Config changes, ${cells.times.day()}`;
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
   const nameOf = ({ resourceTypeName, resourceName, clusterId }: HistoryRow) =>
     resourceText(resourceTypeName, resourceName) + (hasClusters && clusterId ? ` of cluster ${clusterId}` : '');
+  const namesOf: NamesOf = (some) => list(unique(some, nameOf));
   if (printer.width === null) {
     for (let at = 0; at < lines.length; at += PART_ROWS)
-      yield printer.print(lineTable(title, lines.slice(at, at + PART_ROWS), nameOf, cells));
+      yield printer.print(lineTable(title, lines.slice(at, at + PART_ROWS), namesOf, cells));
   } else if (changes.length > 0) {
     const histories = configHistories(lines.filter(({ length }) => length === 1).flat());
     yield printer.text(cells.heading(title));
     const isNew = ({ steps }: ConfigHistory) => steps.length === 1 && isInitial(steps[0]);
-    for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, nameOf, cells))}`;
-    if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), nameOf, cells))}`;
+    for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, namesOf, cells))}`;
+    if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), namesOf, cells))}`;
     const folded = lines.filter(({ length }) => length > 1);
-    if (folded.length > 0) yield `\n${printer.print(foldedTable(folded, nameOf, cells))}`;
+    if (folded.length > 0) yield `\n${printer.print(foldedTable(folded, namesOf, cells))}`;
     const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
     for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
   }
@@ -58,7 +65,7 @@ export function* showTimeline(
   if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
 }
 
-function historyTable({ key, resources, steps }: ConfigHistory, nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+function historyTable({ key, resources, steps }: ConfigHistory, namesOf: NamesOf, cells: Cells): Table {
   const valueCells = (state: HistoryValue) => [
     cells[state.value === null ? 'muted' : 'good'](valueText(steps[0], state)),
     cells.muted(meaningOf(key, state.value)),
@@ -71,7 +78,7 @@ function historyTable({ key, resources, steps }: ConfigHistory, nameOf: (row: Hi
   const isNumber = [from, ...steps.map(({ to }) => to)].every(({ value }) => value === null || /^-?\d+$/.test(value));
   return {
     title: key,
-    note: listText(resources.map(nameOf)),
+    note: namesOf(resources),
     columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
     prose: true,
     rows: [...before, ...steps.map((step) => [cells.clock(timeOf(step)), ...valueCells(step.to), reasonCell(step, cells)])],
@@ -79,19 +86,21 @@ function historyTable({ key, resources, steps }: ConfigHistory, nameOf: (row: Hi
 }
 
 /** The configs that topics were created with, and kept. */
-function newTopicTable(histories: readonly ConfigHistory[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+function newTopicTable(histories: readonly ConfigHistory[], namesOf: NamesOf, cells: Cells): Table {
   return {
     title: 'New topics',
     columns: [{ heading: '' }, { heading: '' }],
     prose: true,
-    rows: grouped(histories, ({ resources, steps }) => [steps[0].notBefore, resources.map(nameOf)]).map((group) => {
-      const [{ resources, steps }] = group;
-      const configs = group.map(({ key, steps: [{ to }] }) => configText(key, to.value)).join(', ');
-      const did = `created ${listText(resources.map(nameOf))} with ${configs}`;
-      const [{ by, deleted }] = steps;
-      const texts = [...by.map((cause) => requestText(cause, did, cells)), ...(deleted ? [deletionText(deleted, cells)] : [])];
-      return [cells.clock(timeOf(steps[0])), cells.plain(texts.join('; '))];
-    }),
+    rows: grouped(histories, ({ resources, steps }) => [steps[0].notBefore, resources.map((row) => [row.resourceName, row.clusterId])]).map(
+      (group) => {
+        const [{ resources, steps }] = group;
+        const configs = group.map(({ key, steps: [{ to }] }) => configText(key, to.value)).join(', ');
+        const did = `created ${namesOf(resources)} with ${configs}`;
+        const [{ by, deleted }] = steps;
+        const texts = [...by.map((cause) => requestText(cause, did, cells)), ...(deleted ? [deletionText(deleted, cells)] : [])];
+        return [cells.clock(timeOf(steps[0])), cells.plain(texts.join('; '))];
+      },
+    ),
   };
 }
 
@@ -99,7 +108,7 @@ function requestText(cause: CauseMembers, did: string, cells: Cells): string {
   return `${actorText(cause)} ${did} ${together(`(packet ${cells.packetText(cause)})`)}`;
 }
 
-function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], namesOf: NamesOf, cells: Cells): Table {
   const valueCell = (row: HistoryRow, state: HistoryValue) => {
     const meaning = meaningOf(row.key, state.value);
     return cells.good(valueText(row, state) + (meaning && ` (${meaning})`));
@@ -112,7 +121,7 @@ function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], nameOf
       const isOneValue = line.every(({ key, to }) => key === row.key && to.value === row.to.value);
       return [
         cells.clock(timeOf(row)),
-        cells.subject(listText(unique(line, nameOf))),
+        cells.subject(namesOf(line)),
         cells.plain(keysText(line)),
         isInitial(row) || !isOneValue ? cells.muted('-') : valueCell(row, row.from),
         isOneValue ? valueCell(row, row.to) : cells.muted('-'),
@@ -122,15 +131,12 @@ function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], nameOf
   };
 }
 
-function foldedTable(lines: readonly NonEmpty<HistoryRow>[], nameOf: (row: HistoryRow) => string, cells: Cells): Table {
+function foldedTable(lines: readonly NonEmpty<HistoryRow>[], namesOf: NamesOf, cells: Cells): Table {
   return {
     title: 'Writes that show no change',
     columns: [{ heading: '' }, { heading: '' }],
     prose: true,
-    rows: lines.map((line) => [
-      cells.clock(timeOf(line[0])),
-      foldedCell(line, `${keysText(line)} of ${listText(unique(line, nameOf))}`, cells),
-    ]),
+    rows: lines.map((line) => [cells.clock(timeOf(line[0])), foldedCell(line, `${keysText(line)} of ${namesOf(line)}`, cells)]),
   };
 }
 
@@ -145,7 +151,17 @@ function foldedCell(line: NonEmpty<HistoryRow>, what: string, cells: Cells): Cel
   const count = unique(causes, ({ capture, packet }) => `${packet} ${capture}`).length;
   const repeats = count === 1 ? '' : `, ${count} times until ${cells.times.clock(timeOf(line.at(-1) as HistoryRow))}`;
   const outcome = line[0].effect === 'none' ? 'nothing changed' : 'the capture does not show whether any was set';
-  return cells.muted(`${requestText(causes[0] as CauseMembers, `${verbs} ${what}`, cells)}${repeats}; ${outcome}`);
+  const spelling = line.map(spellingText).find(Boolean);
+  return cells.muted(
+    `${requestText(causes[0] as CauseMembers, `${verbs} ${what}`, cells)}${repeats}; ${outcome}${spelling ? `; ${spelling}` : ''}`,
+  );
+}
+
+/** Where a broker described the written value in another spelling. */
+function spellingText({ by: [cause], to, evidence, isSensitive }: HistoryRow): string | null {
+  const isWhole = cause?.op === 'SET' || cause?.op === 'REPLACE_ALL';
+  if (!isWhole || isSensitive || !evidence.includes('described') || !cause.value || !to.value || cause.value === to.value) return null;
+  return `written as "${cause.value}", described as "${to.value}"`;
 }
 
 /** That of the request, else of the first response or record with the new value. */
@@ -176,6 +192,7 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     causes.length > 0 ? listText(causes) : `nobody in this capture, ${when}`,
     by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
     effect === 'none' && 'nothing changed',
+    spellingText(row),
     effect === 'not-applied' && `no effect, ${misplacedText(row.resourceType, row.key) ?? 'the old value was still reported'}`,
     row.deleted && deletionText(row.deleted, cells),
     isSourceNews && `now ${sourceText(to.sourceName)}`,

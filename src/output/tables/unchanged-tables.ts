@@ -3,7 +3,7 @@ import { resourceText } from '../../printed/resource-text.ts';
 import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../printed/rows.ts';
 import { meaningOf, sourceText } from '../../text/config-values.ts';
 import type { Cells } from './cells.ts';
-import { listText } from './row-words.ts';
+import { listText, type ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';
 
 /** Beyond so many lines, a pipe too gets one line for all resources that share a value. */
@@ -30,7 +30,7 @@ export class UnchangedConfigs {
   }
 
   /** One table for each source, Kafka's defaults last. */
-  tables(changes: readonly HistoryRow[], isPipe: boolean, cells: Cells): Table[] {
+  tables(changes: readonly HistoryRow[], isPipe: boolean, list: ResourceLister, cells: Cells): Table[] {
     const lines = this.#lines(changes).flatMap((line) =>
       isPipe && this.#count <= MAX_SINGLE_LINES ? line.names.map((name) => ({ row: line.row, names: [name] })) : [line],
     );
@@ -54,7 +54,7 @@ export class UnchangedConfigs {
           cells.plain(key),
           cells.good(value === '' ? '""' : (value ?? (isSensitive ? 'hidden' : 'null'))),
           cells.muted(meaningOf(key, value)),
-          cells.subject(isOfOne ? '' : listText(names)),
+          cells.subject(isOfOne ? '' : list(names)),
         ]),
       };
     });

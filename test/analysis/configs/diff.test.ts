@@ -5,7 +5,9 @@ import type { FilterOptions } from '../../../src/filters/filter-options.ts';
 import { Difference, type DiffSettings } from '../../../src/library/diff.ts';
 import { observe } from '../../../src/library/reading.ts';
 import { captureInputs } from '../../../src/platform/given-capture.ts';
-import { type Config, captureOf, describe, metadata, type Talk, timeAt } from '../lab.ts';
+import { keysOfEveryRelease } from '../../../src/schema/config-keys.ts';
+import { BROKER } from '../../../src/schema/enums.ts';
+import { type Config, captureOf, describe, describeAll, metadata, type Talk, timeAt } from '../lab.ts';
 
 interface Options {
   readonly filter?: FilterOptions;
@@ -36,22 +38,23 @@ function config(key: string, value: string | null, source = 5, isSensitive = fal
   return { key, value, source, isSensitive };
 }
 
+const COMMON_KEYS = keysOfEveryRelease(BROKER).length;
 const brokerPair: readonly Talk[] = [
   {
     server: '10.0.0.1:9092',
-    says: [describe(0, 'broker:1', [config('threads', '1'), config('rack', 'a', 4), config('same', 'x'), config('only.here', 'y', 4)])],
+    says: [describeAll(0, 'broker:1', [config('threads', '1'), config('rack', 'a', 4), config('same', 'x'), config('only.here', 'y', 4)])],
   },
   {
     server: '10.0.0.2:9092',
     client: '10.0.0.9:40001',
-    says: [describe(1, 'broker:2', [config('threads', '1', 2), config('rack', 'b', 4), config('same', 'x')])],
+    says: [describeAll(1, 'broker:2', [config('threads', '1', 2), config('rack', 'b', 4), config('same', 'x')])],
   },
 ];
 
 test('two brokers differ in value, in source, and in what one has alone', async (t) => {
   const comparison = await diffOf('broker:1', 'broker:2', brokerPair);
   t.deepEqual(textsOf(comparison), ['1 only.here: y/4 none', '1 rack: a/4 b/4', '1 threads: 1/5 1/2']);
-  t.like(comparison, { compared: 4, neverAsked: 0 });
+  t.like(comparison, { compared: 4 + COMMON_KEYS, neverAsked: 0 });
   t.is(comparison.rows[1]?.left?.time, timeAt(0.001));
   t.is(comparison.rows[1]?.left?.sourceName, 'STATIC_BROKER_CONFIG');
 });
@@ -60,7 +63,7 @@ test('what one side was never asked for is no difference', async (t) => {
   const asked = { ...(brokerPair[0] as Talk), says: [describe(0, 'broker:1', [config('rack', 'a', 4)], { keys: ['rack'] })] };
   const comparison = await diffOf('broker:1', 'broker:2', [asked, brokerPair[1] as Talk]);
   t.deepEqual(textsOf(comparison), ['1 rack: a/4 b/4']);
-  t.is(comparison.neverAsked, 2);
+  t.is(comparison.neverAsked, 2 + COMMON_KEYS);
 });
 
 test('servers are compared in the resources that both describe', async (t) => {
@@ -76,9 +79,9 @@ test('servers are compared in the resources that both describe', async (t) => {
 const history: readonly Talk[] = [
   {
     says: [
-      describe(0, 'topic:a', [config('x', '1', 1), config('gone', '1', 1)]),
-      describe(10, 'topic:a', [config('x', '2', 1)]),
-      describe(20, 'topic:a', [config('x', '3', 1)]),
+      describeAll(0, 'topic:a', [config('x', '1', 1), config('gone', '1', 1)]),
+      describeAll(10, 'topic:a', [config('x', '2', 1)]),
+      describeAll(20, 'topic:a', [config('x', '3', 1)]),
     ],
   },
 ];

@@ -2,7 +2,7 @@ import test from 'ava';
 import { from } from '../cluster-lab.ts';
 import { outOfRange, reads } from '../consumer-lab.ts';
 import { range } from '../group-lab.ts';
-import { alter, describe, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
+import { alter, describe, describeAll, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { batch, produce } from '../traffic-lab.ts';
 import { create } from './topic-lab.ts';
@@ -84,9 +84,9 @@ test("an AlterConfigs without configs that only takes back another client's over
 });
 
 test('an internal key is not expected in a later DescribeConfigs response', async (t) => {
-  const setAndRead = (key: string) => [ops(set(1, { [key]: '1048576' }), describe(2, 'topic:orders', [{ key: 'flush.ms', value: '1' }]))];
+  const setAndRead = (key: string) => [ops(set(1, { [key]: '1048576' }), describeAll(2, 'topic:orders'))];
   t.deepEqual(await verdictsOf(setAndRead('internal.segment.bytes')), ['notice config-changed']);
-  t.deepEqual(await verdictsOf(setAndRead('segment.bytes')), ['notice change-without-effect', 'notice config-changed']);
+  t.deepEqual(await verdictsOf(setAndRead('compression.zstd.level')), ['notice change-without-effect', 'notice config-changed']);
 });
 
 const pods = (hosts: number, requests: number) =>

@@ -11,7 +11,7 @@ const LONG = 30_000;
 
 test('equal configs are stored once, and others up to MAX_CONFIG_TEXT', (t) => {
   const { configs, limits } = new Cluster();
-  const setOf = (value: string) => configs.sets.of([{ key: 'k', value, source: 5, isSensitive: false, fallbacks: [] }]);
+  const setOf = (value: string) => configs.sets.of([{ key: 'k', value, source: 5, isSensitive: false, type: 0, fallbacks: [] }]);
   t.is(setOf('a'), setOf('a'));
   const count = Math.floor(MAX_CONFIG_TEXT / (2 * LONG));
   const kept = Array.from({ length: count }, (_, at) => setOf(String(at).padEnd(LONG))).filter(Boolean).length;
@@ -22,7 +22,7 @@ test('equal configs are stored once, and others up to MAX_CONFIG_TEXT', (t) => {
 test('distinct keys are stored up to MAX_CONFIG_BYTES', (t) => {
   const setOf = (length: number) =>
     new Cluster().configs.sets.of(
-      Array.from({ length }, (_, at) => ({ key: `${at}`, value: '', source: 5, isSensitive: false, fallbacks: [] })),
+      Array.from({ length }, (_, at) => ({ key: `${at}`, value: '', source: 5, isSensitive: false, type: 0, fallbacks: [] })),
     );
   t.not(setOf(MAX_CONFIG_BYTES / 1250), null);
   t.true(setOf(MAX_CONFIG_BYTES / 1200) === null);

@@ -1,5 +1,5 @@
 import { create } from '../configs/topic-lab.ts';
-import { alter, describe, envelope, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
+import { alter, describe, describeAll, envelope, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
 import type { Scene } from './scene.ts';
 
 const [SET, DELETE, APPEND] = [0, 1, 2];
@@ -17,6 +17,7 @@ const nodes = metadata(0, [
   [2, '10.0.0.2', 9092],
 ]);
 
+const allKeys = (at: number, value: string, source: number) => describeAll(at, 'topic:orders', [{ key: 'retention.ms', value, source }]);
 const read = (at: number, configs: Readonly<Record<string, string | null>>, source = DEFAULT, resource = 'topic:orders') =>
   describe(
     at,
@@ -168,13 +169,13 @@ export const configScenes: readonly Scene[] = [
   {
     code: 'change-without-effect',
     about: 'a key is missing from a description of all keys, not of some',
-    trigger: [ops(set(1, 'segment.ms', hour), retention(2, week))],
+    trigger: [ops(set(1, 'vendor.key', hour), describeAll(2, 'topic:orders'))],
     says:
-      'notice: DescribeConfigs did not list segment.ms of topic "orders" after a change | ' +
-      'Client "ops" set segment.ms of topic "orders", probably with no effect. ' +
+      'notice: DescribeConfigs did not list vendor.key of topic "orders" after a change | ' +
+      'Client "ops" set vendor.key of topic "orders", probably with no effect. ' +
       'The change was accepted, but the key is missing from a later description of all configs.',
     also: ['config-changed'],
-    nearMiss: [ops(set(1, 'segment.ms', hour), describe(2, 'topic:orders', [{ key: 'flush.ms', value: '1' }], { keys: ['flush.ms'] }))],
+    nearMiss: [ops(set(1, 'vendor.key', hour), describe(2, 'topic:orders', [{ key: 'flush.ms', value: '1' }], { keys: ['flush.ms'] }))],
   },
   {
     code: 'secrets-readable',
@@ -442,7 +443,7 @@ export const configScenes: readonly Scene[] = [
       'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
       'That API replaces all configs, so any other override is back to the default. The capture does not show which overrides existed.',
     also: ['config-changed'],
-    nearMiss: [ops(retention(1, week), replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
+    nearMiss: [ops(allKeys(1, week, DEFAULT), replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },
   {
     code: 'change-undone',
@@ -539,11 +540,11 @@ export const configScenes: readonly Scene[] = [
   {
     code: 'brokers-disagree',
     about: 'in their files, if they are of one cluster',
-    trigger: [ops(nodes, retention(1, week)), atOtherBroker(retention(2, hour, STATIC))],
+    trigger: [ops(nodes, allKeys(1, week, DEFAULT)), atOtherBroker(allKeys(2, hour, STATIC))],
     says:
       'notice: Brokers report different values for retention.ms of topic "orders" | ' +
       'Brokers disagree on retention.ms of topic "orders". ' +
       "Broker 1 reports 7 days (Kafka's default), and broker 2 reports 1 hour (static broker config).",
-    nearMiss: [ops(retention(1, week)), atOtherBroker(retention(2, hour, STATIC))],
+    nearMiss: [ops(allKeys(1, week, DEFAULT)), atOtherBroker(allKeys(2, hour, STATIC))],
   },
 ];

@@ -36,7 +36,10 @@ test('the configs of the chosen topic are kept after others have filled the stor
   const { configs } = scope.cluster;
   const isKept = (name: string) => {
     configs.turnTo({ type: TOPIC, name }, originIn(scope));
-    return configs.sets.of([{ key: 'k', value: name.padEnd(MAX_CONFIG_TEXT / 3), source: 5, isSensitive: false, fallbacks: [] }]) !== null;
+    return (
+      configs.sets.of([{ key: 'k', value: name.padEnd(MAX_CONFIG_TEXT / 3), source: 5, isSensitive: false, type: 0, fallbacks: [] }]) !==
+      null
+    );
   };
   t.deepEqual(['a', 'b', 'orders'].map(isKept), [true, false, true]);
 });

@@ -5,9 +5,20 @@ import { BROKER, BROKER_LOGGER, TOPIC } from '../../../schema/enums.ts';
 import { compareTimes, elapsed, inOrder, isAfter } from '../../instants.ts';
 import type { Brokers } from '../brokers.ts';
 import type { Server } from '../server.ts';
+import { listsAllKeys } from './completeness.ts';
 import { type Cause, type ConfigResource, type ConfigWrite, type Description, LOOK_BACK, MAX_LAG_MILLIS } from './facts.ts';
 import { fallbackKeys } from './synonyms.ts';
-import { afterEdit, agree, type ConfigEdit, type ConfigValue, mayResultFrom, reported, UNKNOWN } from './values.ts';
+import {
+  afterEdit,
+  agree,
+  type ConfigEdit,
+  type ConfigValue,
+  isClusterDefault,
+  isSameValue,
+  mayResultFrom,
+  reported,
+  UNKNOWN,
+} from './values.ts';
 
 /** A new value that a server showed at `notAfter`, and not yet at `notBefore`. */
 export interface ValueTransition {
@@ -33,17 +44,23 @@ export function replacesAll({ apiKey }: ConfigWrite): boolean {
 }
 
 /** The DescribeConfigs results of a resource, after the CreateTopics responses, which list all configs too (KIP-525). */
-export function allDescriptions({ descriptions, writes }: ConfigResource): Description[] {
-  const created = writes.flatMap((write) => {
+export function allDescriptions(resource: ConfigResource): Description[] {
+  const created = resource.writes.flatMap((write) => {
     const { server, created: configs, last, client } = write;
     if (configs === null || !isAccepted(write)) return [];
-    return { server, configs, isComplete: true, first: last, last, clientId: client.id, count: 1, otherClients: null };
+    const isComplete = listsAllKeys(resource, configs);
+    return { server, configs, isComplete, first: last, last, clientId: client.id, count: 1, otherClients: null };
   });
-  return [...created, ...descriptions];
+  return [...created, ...resource.descriptions];
 }
 
 export function leftOut(key: string): ConfigEdit {
   return { key, op: 'REPLACE_ALL', value: null };
+}
+
+/** Whether an edit names a broker key with underscores, as Redpanda does: `log_retention_ms` is described as `log.retention.ms`. */
+export function isAliasOf({ key }: ConfigEdit, brokerKey: string): boolean {
+  return key !== brokerKey && key.replaceAll('_', '.') === brokerKey;
 }
 
 /** How many items of a list in order of time are not after `at`. */
@@ -77,6 +94,7 @@ export class Causes {
     const parents = turn.to.isSet || keys.length === 0 ? [] : this.#parents(resource, turn.server);
     const by = this.#fitting(resource, [key], turn);
     const inherited = parents.flatMap((parent) => this.#fitting(parent, keys, turn));
+    if (!turn.to.isSet) inherited.push(...this.#byAlias(keys, turn));
     inherited.sort((one, other) => compareTimes(one.write.first, other.write.first));
     const isDuring = ({ write }: Cause) => !isAfter(turn.notBefore, write.last);
     if (by.some(isDuring) || inherited.some(isDuring)) return { by: by.filter(isDuring), inherited: inherited.filter(isDuring) };
@@ -94,12 +112,26 @@ export class Causes {
     );
   }
 
-  #fitting(resource: ConfigResource, keys: readonly string[], { server, to, notBefore, notAfter }: ValueTransition): Cause[] {
-    const [start = 0, end] = [notBefore, notAfter].map((at) => countUntil(resource.writes, at, ({ first }) => first));
-    return resource.writes.slice(Math.max(0, start - LOOK_BACK), end).flatMap((write) => {
-      if (!isAccepted(write) || !this.#brokers.mayBeOneCluster(server, write.server)) return [];
+  /** The accepted writes during a transition, and the last ones before it. */
+  #candidates({ writes }: ConfigResource, { server, notBefore, notAfter }: ValueTransition): ConfigWrite[] {
+    const [start = 0, end] = [notBefore, notAfter].map((at) => countUntil(writes, at, ({ first }) => first));
+    const recent = writes.slice(Math.max(0, start - LOOK_BACK), end);
+    return recent.filter((write) => isAccepted(write) && this.#brokers.mayBeOneCluster(server, write.server));
+  }
+
+  /** The source that is reported for such a default is the server's own choice, so only the values are compared. */
+  #byAlias(keys: readonly string[], turn: ValueTransition): Cause[] {
+    const writes = this.#ofBrokers.filter(isClusterDefault).flatMap((resource) => this.#candidates(resource, turn));
+    return writes.flatMap((write) => {
+      const edit = write.edits.find((each) => keys.some((key) => isAliasOf(each, key)) && isSameValue(each.value, turn.to.value));
+      return edit === undefined || edit.op === 'DELETE' ? [] : [{ write, edit }];
+    });
+  }
+
+  #fitting(resource: ConfigResource, keys: readonly string[], turn: ValueTransition): Cause[] {
+    return this.#candidates(resource, turn).flatMap((write) => {
       const edit = write.edits.find(({ key }) => keys.includes(key)) ?? (replacesAll(write) ? leftOut(keys[0] as string) : null);
-      return edit !== null && gives(resource, edit, to) ? [{ write, edit }] : [];
+      return edit !== null && gives(resource, edit, turn.to) ? [{ write, edit }] : [];
     });
   }
 }

@@ -14,6 +14,8 @@ export interface Synonym {
 /** One config in a response. */
 export interface ConfigEntry extends Synonym {
   readonly isSensitive: boolean;
+  /** A code of `configTypes`; unknown before DescribeConfigs v3. */
+  readonly type: number;
   /** What applies without the resource's override, in order of precedence; empty unless the response has synonyms. */
   readonly fallbacks: readonly Synonym[];
 }
@@ -59,7 +61,8 @@ export function inMillis({ key, value }: Synonym): string | null {
 
 function isIdentical(one: ConfigEntry, other: ConfigEntry): boolean {
   const isSame = (a: Synonym, b: Synonym | undefined) => a.key === b?.key && isSameEntry(a, b);
-  if (one.isSensitive !== other.isSensitive || !isSame(one, other) || one.fallbacks.length !== other.fallbacks.length) return false;
+  if (one.isSensitive !== other.isSensitive || one.type !== other.type) return false;
+  if (!isSame(one, other) || one.fallbacks.length !== other.fallbacks.length) return false;
   return one.fallbacks.every((synonym, index) => isSame(synonym, other.fallbacks[index]));
 }
 
@@ -97,17 +100,18 @@ export class ConfigSets {
     return this.#intern(this.#sets, entries.map(({ id }) => id).join(), [12 * entries.length, 0], () => new ConfigSet(entries, positions));
   }
 
-  #entryOf({ key, value, source, isSensitive, fallbacks }: ConfigEntry): StoredEntry | null {
+  #entryOf({ key, value, source, isSensitive, type, fallbacks }: ConfigEntry): StoredEntry | null {
     const chainText = JSON.stringify(fallbacks);
     const size = [64 * fallbacks.length, 2 * chainText.length] as const;
     const chain = this.#intern(this.#chains, chainText, size, () => ({ id: this.#chains.size, fallbacks }));
     if (chain === null) return null;
-    const text = JSON.stringify([key, value, source, isSensitive, chain.id]);
+    const text = JSON.stringify([key, value, source, isSensitive, type, chain.id]);
     return this.#intern(this.#entries, text, [64, 2 * text.length], () => ({
       key,
       value,
       source,
       isSensitive,
+      type,
       fallbacks: chain.fallbacks,
       id: this.#entries.size,
     }));

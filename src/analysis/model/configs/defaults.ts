@@ -2,7 +2,7 @@ import type { PacketPosition } from '../../../capture/packet.ts';
 import type { Resource } from '../../../decode/resources.ts';
 import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../schema/enums.ts';
 import { isAfter } from '../../instants.ts';
-import { countUntil, isAccepted, leftOut, replacesAll } from './causes.ts';
+import { countUntil, isAccepted, isAliasOf, leftOut, replacesAll } from './causes.ts';
 import { type Cause, type ConfigResource, type Description, LOOK_BACK } from './facts.ts';
 import { fallbackKeys } from './synonyms.ts';
 import { afterEdit, type ConfigValue, isClusterDefault, isSameValue, reported, UNKNOWN } from './values.ts';
@@ -34,12 +34,16 @@ export class Defaults {
     const count = at === null ? writes.length : countUntil(writes, at, ({ last }) => last);
     const edits = (start: number, end: number) =>
       writes.slice(Math.max(0, start), end).flatMap((write): Cause[] => {
-        const edit = write.edits.find((each) => each.key === brokerKey) ?? (replacesAll(write) ? leftOut(brokerKey) : null);
+        const edit =
+          write.edits.find((each) => each.key === brokerKey || isAliasOf(each, brokerKey)) ??
+          (replacesAll(write) ? leftOut(brokerKey) : null);
         return edit !== null && isAccepted(write) ? [{ write, edit }] : [];
       });
     const [previous, next] = [edits(count - LOOK_BACK, count).at(-1), edits(count, count + LOOK_BACK)[0]];
     if (previous === undefined)
       return this.#common(resource, brokerKey, ({ first }) => next === undefined || isAfter(next.write.first, first));
+    // The value under an alias is hidden like that of any unknown key.
+    if (previous.edit.key !== brokerKey) return UNKNOWN;
     const { value, source, isSet } = afterEdit(previous.write.resource, previous.edit, UNKNOWN);
     return isSet ? reported(resource, value, source) : this.static(resource, key);
   }

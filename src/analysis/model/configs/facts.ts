@@ -24,7 +24,7 @@ export interface ConfigResource extends Resource {
 export interface Description {
   readonly server: Server;
   readonly configs: ConfigSet;
-  /** All keys were requested, so a key that is missing doesn't exist. */
+  /** All keys were requested and the server evidently lists them all, so a key that is missing is not set. */
   readonly isComplete: boolean;
   first: PacketPosition;
   last: PacketPosition;

@@ -1,6 +1,5 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
 import type { Resource } from '../../../decode/resources.ts';
-import { isSecretConfig } from '../../../decode/secret-keys.ts';
 import { grouped } from '../../../printed/grouped.ts';
 import type { ConfigEffect } from '../../../printed/rows.ts';
 import { isMisplaced } from '../../../schema/config-keys.ts';
@@ -12,6 +11,7 @@ import { Causes, countUntil, isAccepted, isCreation } from './causes.ts';
 import { Defaults } from './defaults.ts';
 import type { ConfigChange, ConfigResource } from './facts.ts';
 import { replay } from './replay.ts';
+import { Secrecy } from './secrecy.ts';
 import { Servers } from './servers.ts';
 import { agree, type ConfigValue, completed, isClusterDefault, isSameValue, UNSET } from './values.ts';
 
@@ -29,6 +29,7 @@ type Place = Pick<ConfigChange, 'resource' | 'key' | 'server' | 'by'> & { readon
 export class ConfigHistory {
   readonly servers: Servers;
   readonly causes: Causes;
+  readonly secrecy: Secrecy;
   /** The name of the broker resource that each server described. */
   readonly describedBrokers = new Map<Server, string>();
   readonly #resources: readonly ConfigResource[];
@@ -45,6 +46,7 @@ export class ConfigHistory {
       if (type === BROKER && name !== '') for (const { server } of descriptions) this.describedBrokers.set(server, name);
     this.servers = new Servers(resources, brokers);
     this.causes = new Causes(resources, brokers);
+    this.secrecy = new Secrecy(resources);
   }
 
   /** In order of time. */
@@ -93,7 +95,7 @@ export class ConfigHistory {
     for (const change of changes) {
       change.from = this.#withDefault(change, change.from, change.by !== null);
       change.to = this.#withDefault(change, change.to, change.shownAt === null);
-      change.isSecret ||= isSecretConfig(change.resource.type, change.key);
+      change.isSecret ||= this.secrecy.isSecret(change.resource.type, change.key);
       change.effect = isIgnored && change.to.isSet ? 'not-applied' : effectOf(change);
       change.previous = previous;
       if (change.effect === 'none' || change.effect === 'not-applied') continue;

@@ -1,9 +1,10 @@
 import type { PacketPosition } from '../../../capture/packet.ts';
+import { BROKER, DEFAULT_CONFIG, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../../schema/enums.ts';
 import { compareTimes } from '../../instants.ts';
 import type { Server } from '../server.ts';
 import { type Causes, isAccepted, isCreation, leftOut, replacesAll } from './causes.ts';
 import { type ConfigEntry, type ConfigSet, inMillis } from './config-set.ts';
-import type { ConfigChange, ConfigResource, ConfigWrite, LogRecord } from './facts.ts';
+import type { ConfigChange, ConfigResource, ConfigWrite, Description, LogRecord } from './facts.ts';
 import { KeyHistory } from './key-history.ts';
 import { type Observation, observationsOf, varyingKeys } from './series.ts';
 import type { Servers } from './servers.ts';
@@ -40,7 +41,22 @@ export function changingKeys(resource: ConfigResource): Set<string> {
   for (const { key } of records) if (key !== null) keys.add(key);
   if (isClusterDefault(resource) || writes.some(replacesAll))
     for (const { entries } of new Set(sets)) for (const { key, source } of entries) if (source === ownSource(resource)) keys.add(key);
+  if (resource.type === BROKER) for (const key of sometimesListed(descriptions)) keys.add(key);
   return keys;
+}
+
+/** The keys with a dynamic value that only some of a broker's complete descriptions list. */
+function sometimesListed(descriptions: readonly Description[]): string[] {
+  const sets = new Set(descriptions.flatMap(({ configs, isComplete }) => (isComplete ? configs : [])));
+  const counts = new Map<string, number>();
+  const dynamic = new Set<string>();
+  for (const { entries } of sets) {
+    for (const { key, source } of entries) {
+      counts.set(key, (counts.get(key) ?? 0) + 1);
+      if (source === DYNAMIC_BROKER_CONFIG || source === DYNAMIC_DEFAULT_BROKER_CONFIG) dynamic.add(key);
+    }
+  }
+  return [...dynamic].filter((key) => counts.get(key) !== sets.size);
 }
 
 /** When a record was written, by the capture's clock. Its timestamp is rounded down to a millisecond. */
@@ -57,7 +73,9 @@ class Player {
   readonly #histories = new Map<string, KeyHistory>();
   /** Keys that may have an override now. */
   readonly #overridden = new Set<string>();
-  /** The cluster-wide defaults that each server listed last. */
+  /** Keys that were written since the last complete description. */
+  readonly #written = new Set<string>();
+  /** The last complete description from each server. */
   readonly #listed = new Map<Server, ConfigSet>();
   /** The last entry of each key that has synonyms or is sensitive. */
   readonly #entries = new Map<string, ConfigEntry>();
@@ -88,6 +106,7 @@ class Player {
     const others = replacesAll(write) ? [...this.#overridden].filter((key) => !named.has(key)) : [];
     for (const edit of [...edits, ...others.map(leftOut)]) {
       const cause = { write, edit };
+      this.#written.add(edit.key);
       this.#update(edit.key, (history) =>
         isAccepted(write) ? history.accepted(cause, defaultOf(edit.key)) : history.mayHaveChanged(cause),
       );
@@ -110,11 +129,21 @@ class Player {
       const sighting = { state: configs.effective(this.#resource, entry), server, at, brokerKey: entry.fallbacks[0]?.key };
       this.#update(entry.key, (history) => history.described(sighting));
     }
-    // Of the cluster-wide defaults, brokers list only those that are set.
-    if (!isComplete || !isClusterDefault(this.#resource)) return;
-    const absent = (history: KeyHistory) => history.described({ state: UNSET, server, at });
-    const listed = this.#listed.get(server)?.entries.map(({ key }) => key) ?? [];
-    for (const key of new Set([...this.#overridden, ...listed])) if (!configs.get(key)) this.#update(key, absent);
+    if (isComplete && this.#resource.type === BROKER) this.#unsetMissing(configs, server, at);
+  }
+
+  /** Brokers list cluster-wide defaults, replication throttles and the keys of listeners and plugins only while they are set. */
+  #unsetMissing(configs: ConfigSet, server: Server, at: PacketPosition): void {
+    const isOfCluster = isClusterDefault(this.#resource);
+    const state = isOfCluster ? UNSET : reported(this.#resource, null, DEFAULT_CONFIG);
+    const absent = (history: KeyHistory) => {
+      // An accepted value that the broker has never listed may be one that it hides, and not one that somebody deleted.
+      const latest = history.changes.at(-1);
+      if (isOfCluster || !latest?.to.isSet || latest.shownAt !== null) history.described({ state, server, at });
+    };
+    const listed = this.#listed.get(server)?.entries.flatMap(({ key }) => (this.#keys.has(key) ? key : [])) ?? [];
+    for (const key of new Set([...this.#overridden, ...this.#written, ...listed])) if (!configs.get(key)) this.#update(key, absent);
+    this.#written.clear();
     this.#listed.set(server, configs);
     this.#begin = absent;
   }

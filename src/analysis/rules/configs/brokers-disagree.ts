@@ -7,8 +7,8 @@ import { topicAt } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { aboutResource } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { elapsed, spanOf } from '../../instants.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { elapsed, isAfter, spanOf } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
 import { type ConfigResource, LOOK_BACK } from '../../model/configs/facts.ts';
 import { type Run, runsOf, varyingKeys } from '../../model/configs/series.ts';
 import { isSameValue } from '../../model/configs/values.ts';
@@ -76,13 +76,15 @@ function* disagreements(cluster: Cluster, resource: ConfigResource): Generator<D
     ),
   );
   const lasting = all.filter((run) => run.entry.value !== null && !run.entry.isSensitive && (isStatic(run) || overlap(run, run)));
+  const isOfKafka = ({ server }: BrokerRun) => kafkaServers(cluster).has(server);
   for (const [key, ofKey] of indexed(lasting, ({ entry }) => entry.key)) {
     const runs = ofKey.slice(0, 4 * LOOK_BACK);
     const opponentOf = (one: BrokerRun) =>
       runs.find(
         (other) =>
           !isSameValue(one.entry.value, other.entry.value) &&
-          (overlap(one, other) || (isStatic(one) && isStatic(other))) &&
+          (overlap(one, other) ||
+            (isStatic(one) && isStatic(other) && (isAround(one, other) || isAround(other, one) || [one, other].every(isOfKafka)))) &&
           isOneCluster(cluster, one.server, other.server),
       );
     const one = runs.find(opponentOf);
@@ -96,7 +98,20 @@ function overlap(one: Run, other: Run): boolean {
   return [one, other].every(({ first }) => [one, other].every(({ last }) => elapsed(first, last) >= PROPAGATION_MILLIS));
 }
 
-/** Only a restart changes it. */
+/** Whether a value was reported both before and after the other one. */
+function isAround(one: Run, other: Run): boolean {
+  return isAfter(other.first, one.first) && isAfter(one.last, other.first);
+}
+
+/** The servers that describe all configs, as Apache Kafka does. */
+const kafkaServers = derived(({ configs }) => {
+  const servers = new Set<Server>();
+  for (const { descriptions } of configs.resources())
+    for (const { server, isComplete } of descriptions) if (isComplete) servers.add(server);
+  return servers;
+});
+
+/** On Apache Kafka only a restart changes it. Redpanda reports the same sources for defaults that change while it runs. */
 function isStatic({ entry, isOnly }: BrokerRun): boolean {
   return isOnly && (entry.source === STATIC_BROKER_CONFIG || entry.source === DEFAULT_CONFIG);
 }

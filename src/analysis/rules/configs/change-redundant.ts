@@ -3,6 +3,7 @@ import type { Rule } from '../../findings/rule.ts';
 import type { Changes } from './shared/batches.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import { authorMessage, keysInShort, repeatsAction, resourcesInShort } from './shared/config-changes.ts';
+import { isRespelled, spellingSentence } from './shared/read-back.ts';
 import { repeatsAmong } from './shared/redundant-writes.ts';
 
 export const changeRedundant: Rule = {
@@ -12,15 +13,22 @@ export const changeRedundant: Rule = {
     what: 'A client set configs to the values that they already had, or deleted overrides that did not exist.',
     routineWhen: "A reconciler writes its desired state in every round, or a keystore's path is set again to make a broker reload it.",
     action:
-      'If it fills the audit log, make the client compare before it writes. If a change was intended, check the resource and the ' + 'key.',
+      'If it fills the audit log, make the client compare before it writes, and spell each value as the broker describes it. If a ' +
+      'change was intended, check the resource and the key.',
   },
   *find(cluster) {
     for (const changes of repeatsAmong(cluster.configs.changes(), cluster)) {
       const finding = changeFinding(cluster, changes);
+      const respelled = changes.find(isRespelled);
       yield {
         ...finding,
         title: message`writing ${keysInShort(changes)} of ${resourcesInShort(changes)} changed nothing`,
-        text: [message`${authorMessage(changes[0])} ${repeatsAction(changes)}`, reasonOf(changes)],
+        text: [
+          message`${authorMessage(changes[0])} ${repeatsAction(changes)}`,
+          reasonOf(changes),
+          respelled && spellingSentence(respelled),
+          respelled && plain('a tool that compares them as text always sees a difference'),
+        ],
         evidence: { ...finding.evidence, clients: finding.about.clients },
       };
     }

@@ -21,6 +21,7 @@ import {
   valueMessage,
 } from './shared/config-changes.ts';
 import { sourcedMessage } from './shared/config-values.ts';
+import { replicasAfter } from './shared/read-back.ts';
 
 export const changeWithoutEffect: Rule = {
   code: 'change-without-effect',
@@ -28,7 +29,7 @@ export const changeWithoutEffect: Rule = {
     title: 'Config change without effect',
     what:
       'A config change was accepted, but does not apply. The key belongs to topics or clients and was set on brokers, or a later ' +
-      'description of all configs lacks it. Or a broker still reported the old value more than 10 seconds later.',
+      'complete description lacks it. Or a broker still reported the old value more than 10 seconds later.',
     routineWhen: 'A plugin reads the key, a managed service hides it, or a request outside the capture restored the value.',
     action:
       'Run explain with the key. Before setting the right key on brokers, check that the value suits every topic without an ' +
@@ -57,14 +58,14 @@ export const changeWithoutEffect: Rule = {
       };
     }
     const missing = grouped(
-      all.filter((change) => isMissing(change, cluster)),
+      all.filter((change) => isMissing(change, cluster) && replicasAfter(change, cluster) === null),
       ({ by, resource, key }) => [by?.client.serial, resource.type, misplacedText(resource.type, key)],
     );
     for (const changes of missing) yield { ...changeFinding(cluster, changes), ...describeMissing(changes) };
   },
 };
 
-/** A topic's description has every key that the broker knows, set or not. Other resources list some keys only once they are set. */
+/** A topic's complete description has every key that the broker knows, set or not. Other resources list some keys only once they are set. */
 function isMissing({ resource, key, to, effect, evidence, next, notAfter, server }: ConfigChange, cluster: Cluster): boolean {
   if (!to.isSet || next !== null || effect === 'none' || effect === 'not-applied' || resource.type === BROKER_LOGGER) return false;
   if (!evidence.includes('accepted') || evidence.includes('described')) return false;

@@ -1,11 +1,13 @@
 import { type Message, message, plain } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { isSameValue } from '../../model/configs/values.ts';
 import { type Batch, batches, type Changes } from './shared/batches.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import { batchSentences, isShortValue, keysInShort, resourcesInShort, valueMessage, verbOf } from './shared/config-changes.ts';
 import { alterations, conflictingWrites, isHarmful } from './shared/config-harm.ts';
+import { isRespelled, replicasAfter, spellingSentence } from './shared/read-back.ts';
 
 export const configChanged: Rule = {
   code: 'config-changed',
@@ -25,7 +27,11 @@ export const configChanged: Rule = {
     return batches(harmless).map((batch) => ({
       ...changeFinding(cluster, batch.changes),
       title: titleOf(batch),
-      text: [...batchSentences(batch), remarkOn(batch.changes)],
+      text: [
+        ...batchSentences(batch),
+        remarkOn(batch.changes, cluster),
+        ...batch.changes.filter(isRespelled).slice(0, 1).map(spellingSentence),
+      ],
     }));
   },
 };
@@ -41,7 +47,12 @@ function titleOf({ changes, parts }: Batch): Message {
   return message`${config} was ${verbOf(changes)}${value && !isSameValue(from.value, to.value) ? message` to ${value}` : ''}`;
 }
 
-function remarkOn(changes: Changes): Message | null {
+function remarkOn(changes: Changes, cluster: Cluster): Message | null {
+  const replicas = changes.every((change) => replicasAfter(change, cluster)) && replicasAfter(changes[0], cluster);
+  if (replicas) {
+    const before = replicas.before !== null && changes.length === 1 ? message` instead of ${say.number(replicas.before)}` : '';
+    return message`a later Metadata response listed ${say.counted(replicas.after, 'replica')}${before}`;
+  }
   if (changes.every(({ isUndo }) => isUndo)) return plain('this undid the previous change');
   return changes.every(({ effect }) => effect === 'unknown') ? plain('the capture does not show what was set before') : null;
 }

@@ -3,8 +3,9 @@ import { unique } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { inOrder, spanOf } from '../../instants.ts';
+import { spanOf } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
+import { exposuresOf } from './shared/exposures.ts';
 import { clientsInBrief, type Description } from './shared/per-server.ts';
 
 const isSuspect = (key: string) => isSecretKey(key) || /pwd|pass|secret|credential/i.test(key);
@@ -20,8 +21,8 @@ export const secretsReadable: Rule = {
       'Share the capture only through --redact. Add a TLS listener, and move the clients to it with new credentials. Only then revoke' +
       ' the old credentials and close the old listener, or clients will be locked out.',
   },
-  *find({ connections }) {
-    const all = inOrder(connections.exposures.all());
+  *find(cluster) {
+    const all = exposuresOf(cluster);
     // A broker forwards to the controller the same secret that its client sent.
     const sent = new Set(all.filter(({ apiName }) => apiName !== 'Envelope').map(({ key }) => key));
     const exposures = all.filter(({ apiName, key }) => apiName !== 'Envelope' || !sent.has(key));

@@ -23,11 +23,15 @@ export function isShortValue(value: string): boolean {
   return WORD.test(canonical(value));
 }
 
+/** A value as it was spelled. */
+export function quotedValue(value: string): Message {
+  return typed('value', value, JSON.stringify(value.length > MAX_SHOWN_LENGTH ? `${value.slice(0, MAX_SHOWN_LENGTH)}…` : value));
+}
+
 /** A value in the unit that its key names: `7 days`, `1 MiB`, `unlimited`; exact where it would look the same as the `rival` beside it. */
 export function valueMessage(key: string, value: string, rival: string | null = null): Message {
   const text = canonical(value);
-  if (!isShortValue(value))
-    return typed('value', value, JSON.stringify(value.length > MAX_SHOWN_LENGTH ? `${value.slice(0, MAX_SHOWN_LENGTH)}…` : value));
+  if (!isShortValue(value)) return quotedValue(value);
   const quantity = configQuantity(key, text, 'words');
   const isAmbiguous = rival !== null && !isSameValue(value, rival) && quantity === configQuantity(key, canonical(rival), 'words');
   return typed('value', value, isAmbiguous ? text : (quantity ?? text));

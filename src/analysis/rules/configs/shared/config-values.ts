@@ -1,6 +1,5 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
 import type { Resource } from '../../../../decode/resources.ts';
-import { isSecretConfig } from '../../../../decode/secret-keys.ts';
 import { grouped } from '../../../../printed/grouped.ts';
 import { type Message, message, messageText, plain } from '../../../../printed/message.ts';
 import { configKey, configKeys, isClientKey, isForeignDefault } from '../../../../schema/config-keys.ts';
@@ -87,7 +86,7 @@ function brokerSentences(key: string, place: Place): Message[] {
 
 function valueAt(resource: Resource, key: string, place: Place): Message | null {
   const { cluster, at, server } = place;
-  if (isSecretConfig(resource.type, key)) return null;
+  if (cluster.configs.history.secrecy.isSecret(resource.type, key)) return null;
   // A change without a request happened at some time between two responses.
   const next = at && cluster.configs.history.changesOf(resource, key, server).find(({ notAfter }) => isAfter(notAfter, at));
   const state = cluster.configs.valueAt(resource, key, next?.by === null && at && isAfter(at, next.notBefore) ? next.notAfter : at, server);

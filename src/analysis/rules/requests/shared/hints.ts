@@ -7,6 +7,7 @@ import { TOPIC } from '../../../../schema/enums.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../../schema/error-codes.ts';
 import { nearest } from '../../../../text/nearest.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
+import { type Group, groupAt } from '../../../entities/groups.ts';
 import { type Topic, topicAt } from '../../../entities/topics.ts';
 import * as say from '../../../findings/say.ts';
 import { elapsed, isAfter } from '../../../instants.ts';
@@ -14,9 +15,11 @@ import type { Cluster } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
 import type { Server } from '../../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
+import { assignorOf } from '../../groups/shared/assignors.ts';
 import { creations, neighbours } from './operations.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
+const [INCONSISTENT_GROUP_PROTOCOL] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL');
 
 /** An explanation of an error that is more specific than the meaning of its code. */
 export interface Hint {
@@ -30,6 +33,8 @@ export interface Hint {
 /** What the rest of the capture says about an error that last occurred at `last`. */
 export function hintOf(cluster: Cluster, { code, origin, resource, details }: Failure, last: PacketPosition): Hint | null {
   if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(details.transactionalId !== null);
+  if (code === INCONSISTENT_GROUP_PROTOCOL && details.group !== null)
+    return assignorHint(cluster, groupAt(cluster, details.group, origin.server), last);
   if (resource === null) return null;
   if (code === UNKNOWN_TOPIC) return unknownTopicHint(cluster, topicAt(cluster, resource.name, origin.server), last);
   if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return keyHint(details.message);
@@ -42,6 +47,13 @@ export function hintOf(cluster: Cluster, { code, origin, resource, details }: Fa
 
 function inBothPlaces(sentence: Message): Hint {
   return { sentence, ofRefusalRow: sentence };
+}
+
+function assignorHint(cluster: Cluster, group: Group, at: PacketPosition): Hint | null {
+  const assignor = assignorOf(cluster, group, at);
+  if (assignor === null) return null;
+  const uses = message`${assignor.isLater ? 'later used' : 'uses'} the assignor ${say.quoted(assignor.name)}`;
+  return { sentence: message`the member has no assignor or protocol type in common with the group, which ${uses}` };
 }
 
 function coordinatorHint(isForTransactions: boolean): Hint {

@@ -1,0 +1,29 @@
+import type { Resource } from '../../../decode/resources.ts';
+import { keysOfEveryRelease } from '../../../schema/config-keys.ts';
+import { BROKER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../schema/enums.ts';
+import type { ConfigSet } from './config-set.ts';
+import { isClusterDefault } from './values.ts';
+
+/** A release that is older or newer than the catalogue lacks a few keys. */
+const MIN_SHARE_OF_KEYS = 0.9;
+
+/** Thousands of topics share one set. */
+const verdicts: Readonly<Record<number, WeakMap<ConfigSet, boolean>>> = { [TOPIC]: new WeakMap(), [BROKER]: new WeakMap() };
+
+/**
+ * Whether the answer to a request for all keys evidently lists them all, as Apache Kafka's does. Other servers and managed services
+ * describe only some of the keys that they accept.
+ */
+export function listsAllKeys(resource: Resource, configs: ConfigSet): boolean {
+  // Of the cluster-wide defaults, Apache Kafka lists exactly those that are set (`ConfigHelper.describeConfigs`).
+  if (isClusterDefault(resource)) return configs.entries.every(({ source }) => source === null || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
+  const known = verdicts[resource.type];
+  if (known === undefined) return true;
+  let verdict = known.get(configs);
+  if (verdict === undefined) {
+    const expected = keysOfEveryRelease(resource.type);
+    verdict = expected.filter((key) => configs.get(key)).length >= MIN_SHARE_OF_KEYS * expected.length;
+    known.set(configs, verdict);
+  }
+  return verdict;
+}

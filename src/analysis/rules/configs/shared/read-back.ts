@@ -1,0 +1,46 @@
+import { indexed } from '../../../../printed/grouped.ts';
+import { type Message, message } from '../../../../printed/message.ts';
+import { TOPIC } from '../../../../schema/enums.ts';
+import { topicAt } from '../../../entities/topics.ts';
+import * as say from '../../../findings/say.ts';
+import { isAfter } from '../../../instants.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { ConfigChange } from '../../../model/configs/facts.ts';
+import { isSameValue } from '../../../model/configs/values.ts';
+import type { PartitionState } from '../../../model/topics.ts';
+import { quotedValue } from './config-changes.ts';
+
+// What responses showed of a change afterwards.
+
+/** Whether a broker described the written value in another spelling. */
+export function isRespelled({ edit, to, shownAt, isSecret }: ConfigChange): boolean {
+  if (isSecret || shownAt === null || (edit?.op !== 'SET' && edit?.op !== 'REPLACE_ALL')) return false;
+  return edit.value !== to.value && isSameValue(edit.value, to.value);
+}
+
+export function spellingSentence({ key, edit, to }: ConfigChange): Message {
+  const [written, described] = [quotedValue(edit?.value ?? ''), quotedValue(to.value ?? '')];
+  return message`the client wrote ${say.configKey(key)} as ${written}, and the broker describes it as ${described}`;
+}
+
+/** The changes of each topic's partitions that added or removed replicas. */
+const resizes = derived((cluster) =>
+  indexed(
+    [...cluster.topics.changes.values()].filter(({ from, to }) => from.replicas.length !== to.replicas.length && from.replicas.length > 0),
+    ({ topic, to }) => topicAt(cluster, topic, to.server),
+  ),
+);
+
+/** Redpanda changes a topic's replicas by the config `replication.factor`, and only Metadata shows the result. */
+export function replicasAfter(change: ConfigChange, cluster: Cluster): { readonly before: number | null; readonly after: number } | null {
+  const { resource, key, to, at, server } = change;
+  if (resource.type !== TOPIC || key !== 'replication.factor' || !to.isSet) return null;
+  const [topic, after] = [topicAt(cluster, resource.name, server), Number(to.value)];
+  const isWanted = ({ since, replicas }: PartitionState) => isAfter(since, at) && replicas.length === after;
+  const resize = resizes(cluster)
+    .get(topic)
+    ?.find((each) => isWanted(each.to));
+  if (resize !== undefined) return { before: resize.from.replicas.length, after };
+  const state = topic.stateOf(0);
+  return state !== undefined && isWanted(state) ? { before: null, after } : null;
+}

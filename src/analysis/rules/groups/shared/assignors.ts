@@ -1,0 +1,23 @@
+import type { PacketPosition } from '../../../../capture/packet.ts';
+import { indexed } from '../../../../printed/grouped.ts';
+import { type Group, groupAt } from '../../../entities/groups.ts';
+import { compareTimes, isAfter } from '../../../instants.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+
+const choices = derived((cluster) => {
+  const all = [...cluster.groups.participants.all()].filter(({ assignor }) => assignor);
+  all.sort((one, other) => compareTimes(one.origin.last, other.origin.last));
+  return indexed(all, ({ groupId, origin }) => groupAt(cluster, groupId, origin.server));
+});
+
+/** The assignor that the coordinator last chose for a group before a time, or else the first that it chose afterwards. */
+export function assignorOf(
+  cluster: Cluster,
+  group: Group,
+  at: PacketPosition,
+): { readonly name: string; readonly isLater: boolean } | null {
+  const all = choices(cluster).get(group) ?? [];
+  const earlier = all.findLast(({ origin }) => !isAfter(origin.last, at));
+  const name = (earlier ?? all[0])?.assignor;
+  return name === undefined ? null : { name, isLater: earlier === undefined };
+}
