@@ -11,9 +11,8 @@ readonly exempt_traffic=()  # as in steady.pcap.gz
 readonly exempt_worse=()    # as in steady.some-connections
 readonly exempt_use=()      # the check's whole title, in quotes
 
-# The cases of $shared/open and of check-ease.mjs that pass. The others belong to work that is still open.
-readonly passing_open='2-gib|sidecar|windows-shell'
-readonly passing_ease='^(configs|guard|noise|decode|pipe|evidence: (a number|show|the main)|words: (one stall|data stuck|the report))'
+# The cases of $shared/open that belong to work that is still open.
+readonly open_not_passing='codec-missing|healthy-franz-transactions|marks-but-never-commits|one-record-a-second|scram-nonce-twice|transaction-outlives-its-timeout|two-pods-seen-at-the-fenced|quota-wins|first-acl'
 
 # Its parts run side by side like steps, the longest first.
 shared_parts=$(echo shared-{promises,use,next,worse,ease,open,terminal,released,wanted,cases,captures,messages,foreign,traffic,answers,library})
@@ -29,9 +28,9 @@ step_shared-promises() { exempt "${exempt_promises[@]}" && shared_check promises
 step_shared-traffic() { exempt "${exempt_traffic[@]}" && warm shared_check traffic --only "$only"; }
 step_shared-worse() { exempt "${exempt_worse[@]}" && warm shared_check worse --only "$only"; }
 step_shared-use() { exempt "${exempt_use[@]}" && warm shared_check use --only "$only"; }
-step_shared-ease() { shared_check ease --only "$passing_ease"; }
+step_shared-ease() { shared_check ease; }
 step_shared-open() {
-  warm shared_check captures --dir "$shared/open" --only "$passing_open"
+  warm shared_check captures --dir "$shared/open" --only "^(?!.*($open_not_passing))"
   offline counted node "$shared/open/safe/check.mjs"
   offline counted node "$shared/open/core/check-memory.mjs"
 }

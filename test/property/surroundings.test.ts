@@ -2,7 +2,7 @@ import test from 'ava';
 import { hostOf, portOf } from '../../src/printed/address.ts';
 import { METADATA } from '../../src/schema/api-keys.ts';
 import { metadata, type Raw, type Said, type Talk } from '../analysis/lab.ts';
-import { type Capture, findingsIn } from '../analysis/rules/scene.ts';
+import { type Captures, findingsIn } from '../analysis/rules/scene.ts';
 import { scenes } from '../analysis/rules/scenes.ts';
 
 // How a cluster is reached, and what else is in the capture, must not change what is found in it.
@@ -11,7 +11,7 @@ const LOAD_BALANCER = '192.0.2.200';
 const SECOND_CLUSTER = '198.51.100.1';
 
 const isExchange = (said: Said | Raw): said is Said => 'api' in said;
-const isTalks = (capture: Capture): capture is readonly Talk[] => Array.isArray(capture);
+const isTalks = (capture: Captures): capture is readonly Talk[] => Array.isArray(capture);
 const listOf = (value: unknown) => (value ?? []) as readonly Record<string, never>[];
 const metadataOf = (talks: readonly Talk[]) =>
   talks.flatMap(({ says }) => says.filter(isExchange)).filter(({ api, response }) => api === METADATA && response !== null);

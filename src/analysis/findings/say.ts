@@ -8,7 +8,7 @@ import * as quantities from '../../text/quantities.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Partition, Topic } from '../entities/topics.ts';
-import type { Client, Origin } from '../model/clients.ts';
+import type { Client } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';
 

@@ -26,10 +26,7 @@ export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySe
   for (const linked of all) {
     const { finding, cause } = linked;
     if (!scope.overlaps(finding.first, endOf(finding))) continue;
-    const [stated, related] = [
-      statedNames(finding),
-      withAliases(relatedNames(finding), finding.about.brokers ?? [], scope),
-    ];
+    const [stated, related] = [statedNames(finding), withAliases(relatedNames(finding), finding.about.brokers ?? [], scope)];
     const verdicts = verdictsOn(finding, stated, related, scope, filter);
     if (verdicts.includes('no')) continue;
     if (!verdicts.includes('open') || asked.has(cause)) asked.add(linked);

@@ -1,15 +1,10 @@
 import type { Resource } from '../../decode/resources.ts';
-import type { Message } from '../../printed/message.ts';
-import { codeNamed } from '../../schema/codes.ts';
 import { BROKER, GROUP, resourceTypes, TOPIC } from '../../schema/enums.ts';
-import { errorNames } from '../../schema/error-codes.ts';
 import { Group } from '../entities/groups.ts';
-import { serverAt } from '../entities/servers.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Finding, Subject } from '../findings/rule.ts';
 import type { Owned } from '../model/bounded.ts';
 import type { Origin } from '../model/clients.ts';
-import type { Cluster } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';
 
 /** Who and what something concerns, in the kinds that filters ask for. */

@@ -4,7 +4,7 @@ import { isoTime } from '../../printed/time.ts';
 import { apiKeysOf, apiNames, PRODUCE } from '../../schema/api-keys.ts';
 import { TOPIC } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
-import { type Command, filterWords, type OptionWords, spelt, withoutOptions } from '../../text/filter-words.ts';
+import { type Command, filterWords, type OptionWords, withoutOptions } from '../../text/filter-words.ts';
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Evidence } from '../findings/evidence.ts';

@@ -1,4 +1,3 @@
-import { hostOf } from '../../printed/address.ts';
 import { maxOf, sumOf } from '../../printed/grouped.ts';
 import type { StepRow } from '../../printed/step-row.ts';
 import { brokersText, clientHost, clientKey, clientNames, spanText, withoutSetup } from '../../printed/step-words.ts';

@@ -24,8 +24,8 @@ for (const [title, asked, count, names] of cases) {
       names,
     );
     t.deepEqual(
-      asked.map((_, stream) => servers.indexOf(directory.find(ADDRESS, stream))),
-      servers.map((server) => servers.indexOf(server)),
+      asked.map((_, stream) => String(directory.find(ADDRESS, stream))),
+      servers.map(String),
     );
   });
 }

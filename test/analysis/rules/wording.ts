@@ -1,4 +1,3 @@
-import type { Cluster } from '../../../src/analysis/model/cluster.ts';
 import type { Found } from '../../../src/analysis/queries/findings.ts';
 import { statedNames } from '../../../src/analysis/scope/names.ts';
 import type { FindingRow } from '../../../src/printed/rows.ts';

@@ -4,7 +4,6 @@ import { grouped } from '../../../../printed/grouped.ts';
 import { type Message, message, messageText, plain } from '../../../../printed/message.ts';
 import { configKey, configKeys, isClientKey, isForeignDefault } from '../../../../schema/config-keys.ts';
 import { BROKER, codeName, configSources, TOPIC } from '../../../../schema/enums.ts';
-import { errorTable } from '../../../../schema/error-table.ts';
 import { sourceText } from '../../../../text/config-values.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';

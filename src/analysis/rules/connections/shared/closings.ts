@@ -1,11 +1,10 @@
-import { NO_TCP_EVIDENCE } from '../../../findings/coverage.ts';
 import { indexed, lastWhere, type NonEmpty, unique } from '../../../../printed/grouped.ts';
 import { type Message, message } from '../../../../printed/message.ts';
 import { API_VERSIONS } from '../../../../schema/api-keys.ts';
 import { STALL_MILLIS } from '../../../../tcp/connection-facts.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import { type Connection, closedAt, connectionOf, isProxyHeader, isTls, peerHost } from '../../../entities/connections.ts';
-import { lacksTcpEvidence, wouldShowResponse } from '../../../findings/coverage.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE, wouldShowResponse } from '../../../findings/coverage.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
 import { type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -145,12 +144,7 @@ function describe(cluster: Cluster, group: NonEmpty<Closing>, count: number, exp
   if (explanation === null)
     return {
       title: message`requests to ${briefServer} ended in a reset on ${connections}`,
-      text: [
-        message`${clients} got no response to ${apis}`,
-        message`a reset ended ${connections} to ${server}`,
-        delay,
-        NO_TCP_EVIDENCE,
-      ],
+      text: [message`${clients} got no response to ${apis}`, message`a reset ended ${connections} to ${server}`, delay, NO_TCP_EVIDENCE],
     };
   const { occasion, cause, ...rest } = explanation;
   return {

@@ -85,4 +85,3 @@ export function memberName(cluster: Cluster, member: Member): Message {
     ? message`${client.id === null ? '' : 'client '}${say.clientId(client.id)} (${say.endpoint(endpoint)})`
     : say.client(client);
 }
-
