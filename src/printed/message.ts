@@ -27,7 +27,7 @@ export interface Term {
 }
 
 /** What a sentence counts instead of naming it. It has no text, but a filter for one of its parts finds the sentence. */
-interface Omitted {
+export interface Omitted {
   readonly kind: 'omitted';
   readonly name: '';
   readonly parts: Message;

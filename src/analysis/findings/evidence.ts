@@ -17,7 +17,7 @@ type View =
   /** Tables show offsets as they were at the end of the capture, or `asOf` an earlier time. */
   | { readonly view: 'traffic' | 'summary'; readonly rows: string; readonly asOf?: Instant | null };
 
-interface Selection {
+export interface Selection {
   /** Chosen by their client id, if they all have the same one. */
   readonly clients?: readonly Pick<Client, 'id'>[];
   /** A client's address, with or without its port. */
