@@ -1,4 +1,5 @@
 import { type Bodies, viewOf } from '../decode/views.ts';
+import { ANY_PRINCIPAL, WILDCARD } from '../schema/acls.ts';
 import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, patternTypes, TOPIC } from '../schema/enums.ts';
 import { many } from '../text/quantities.ts';
 import { writtenText } from './configs.ts';
@@ -63,7 +64,7 @@ export const adminPhrases: Phrases = {
   DescribeClientQuotasRequest: ({ components }, { say }) =>
     listed(components, ({ entityType, matchType, match }) =>
       matchType === MATCH_ANY ? `any ${term(entityType)}` : entityText(entityType, match, say),
-    ) || 'all',
+    ) || 'all quotas',
   DescribeClientQuotasResponse: ({ entries }, { say }) =>
     listed(entries ?? [], ({ entity, values }) => quotaText(entity, values, say), '; ') || 'no quotas',
 };
@@ -90,6 +91,7 @@ function aclFilterText(filter: Bodies['DescribeAclsRequest'], { say }: Context):
     filter.resourceNameFilter,
     filter.patternTypeFilter,
     say,
+    true,
   );
 }
 
@@ -100,21 +102,24 @@ function aclText(
   name: string | null,
   pattern: number | undefined,
   say: Say,
+  isFilter = false,
 ): string {
   const specific = (names: ReadonlyMap<number, string>, code: number) => names.get(code) !== 'ANY' && codeName(names, code);
   const typeName = specific(aclResourceTypes, type) || 'RESOURCE';
-  const grant = joined(
-    ' ',
-    specific(aclPermissionTypes, permissionType),
-    principal && say.value('principal', principal),
-    specific(aclOperations, operation),
-  );
+  const patternName = patternTypes.get(pattern ?? 0);
+  const anyResource = `any ${typeName.toLowerCase().replace('_', ' ')}`;
+  // In a filter, a wildcard matches only the ACLs that have that wildcard, so it is shown as it is.
+  const isAnyName = name === null || (!isFilter && name === WILDCARD && patternName !== 'PREFIXED');
+  const isAnyPrincipal = principal === null || (!isFilter && principal === ANY_PRINCIPAL);
   return joined(
     ' ',
-    `${grant || 'all'} on`,
-    patternTypes.get(pattern ?? 0) === 'PREFIXED' && 'prefixed',
-    name === null ? `any ${typeName.toLowerCase()}` : say.entity({ typeName, name }),
-    host && host !== '*' && `from ${say.value('host', host)}`,
+    specific(aclPermissionTypes, permissionType),
+    isAnyPrincipal ? 'any principal' : say.value('principal', principal),
+    specific(aclOperations, operation),
+    'on',
+    patternName === 'PREFIXED' && 'prefixed',
+    isAnyName ? anyResource : say.entity({ typeName, name }),
+    host && host !== WILDCARD && `from ${say.value('host', host)}`,
   );
 }
 

@@ -23,6 +23,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
     'sourceName',
   ],
   ...['version', 'cipher', 'notAfter', 'reason', 'from', 'id', 'causedBy'],
+  ...['patternTypeName', 'operationName', 'permissionTypeName'],
   ...['faults', 'evidence', 'effect', 'explanation'],
   ...['role', 'compression', 'committedTime', 'highWatermarkTime'],
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],

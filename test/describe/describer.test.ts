@@ -58,7 +58,7 @@ const lines: readonly (readonly [expected: string, ...Said[]])[] = [
   ['4 configs (DYNAMIC_TOPIC_CONFIG a=7; DEFAULT_CONFIG retention.ms=7)',
     alter(2, 'a', { name: 'retention.ms', value: '1' }), describe(0, 'topic:a', defaults)],
   ['ALLOW User:bob READ on prefixed topic orders → created', said('CreateAcls', 3, { creations: [{ ...acl, resourcePatternType: 4 }] })],
-  ['DeleteAcls all on any resource → deleted 1 ACL (ALLOW User:bob READ on topic orders)',
+  ['DeleteAcls any principal on any resource → deleted 1 ACL (ALLOW User:bob READ on topic orders)',
     said('DeleteAcls', 3, { filters: [anyAcl] }, { filterResults: [{ matchingAcls: [acl] }] })],
   ['AlterClientQuotas default user: producer_byte_rate=1024 → done',
     said('AlterClientQuotas', 1, { entries: [{ entity: [{ entityType: 'user' }], ops: [{ key: 'producer_byte_rate', value: 1024 }] }] })],

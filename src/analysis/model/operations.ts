@@ -1,23 +1,12 @@
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
+import type { Acl, AclFilter } from '../../schema/acls.ts';
+import type { Quota, QuotaEntity, QuotaFilter } from '../../schema/quotas.ts';
 import { compareTimes, elapsed } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import type { Origin } from './clients.ts';
-import type { NamedResource } from './errors.ts';
+import { Listings } from './listings.ts';
 import type { Move } from './offsets.ts';
-import type { Server } from './server.ts';
-
-/** Codes have the names that kafka-acls prints. */
-export interface Acl extends NamedResource {
-  readonly isPrefixed: boolean;
-  readonly principal: string;
-  readonly host: string;
-  readonly operation: string;
-  readonly permission: string;
-}
-
-/** A null name is the default for all of its type. */
-export type QuotaEntity = readonly { readonly type: string; readonly name: string | null }[];
 
 /** What a broker accepted to do. */
 export type Action =
@@ -40,18 +29,20 @@ export type Operation = Action & { readonly origin: Origin };
 
 /** Admin operations other than changes of configs. */
 export class Operations {
-  /** As DescribeAcls listed them. */
-  readonly describedAcls: BoundedMap<string, { readonly acl: Acl; readonly server: Server }>;
+  readonly aclListings: Listings<AclFilter, Acl>;
+  readonly quotaListings: Listings<QuotaFilter, Quota>;
   readonly #operations: BoundedList<{ readonly action: Action; origin: Origin }>;
   /** By client id and action. */
   readonly #latest: BoundedMap<string, { origin: Origin }>;
   /** The periodic actions that have been recorded, by client, cluster and action. */
   readonly #periodic: BoundedMap<string, true>;
   readonly #brokers: Brokers;
+  #recorded = 0;
 
   constructor(limits: Limits, brokers: Brokers) {
     this.#brokers = brokers;
-    this.describedAcls = new BoundedMap(limits, 'ACLs', MAX_SUMMARY_ROWS);
+    this.aclListings = new Listings(limits, 'lists of ACLs');
+    this.quotaListings = new Listings(limits, 'lists of quotas');
     this.#operations = new BoundedList(
       limits,
       'admin operations',
@@ -62,8 +53,9 @@ export class Operations {
     this.#periodic = new BoundedMap(limits, 'admin operations', MAX_SUMMARY_ROWS);
   }
 
-  described(acl: Acl, server: Server): void {
-    this.describedAcls.set(JSON.stringify([acl, this.#brokers.clusterOf(server)]), { acl, server });
+  /** False once the oldest operations have been dropped. */
+  get hasAllChanges(): boolean {
+    return this.#recorded === this.#operations.size;
   }
 
   done(origin: Origin, action: Action): void {
@@ -80,6 +72,9 @@ export class Operations {
       return;
     }
     const operation = { action, origin };
+    if ('acl' in action) this.aclListings.changed();
+    if (action.kind === 'quota') this.quotaListings.changed();
+    this.#recorded++;
     this.#operations.push(operation);
     this.#latest.set(key, operation);
   }

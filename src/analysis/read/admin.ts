@@ -1,6 +1,7 @@
 import type { Bodies } from '../../decode/views.ts';
+import type { Acl } from '../../schema/acls.ts';
 import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, electionTypes, patternTypes } from '../../schema/enums.ts';
-import type { Acl, Action } from '../model/operations.ts';
+import type { Action } from '../model/operations.ts';
 import { type Api, forwardedTo, type Read, type Reader } from './reader.ts';
 
 /** How Kafka Streams names them; those of a foreign-key join in `KTableImpl.doJoinOnForeignKey`. */
@@ -11,6 +12,9 @@ const scramMechanisms: ReadonlyMap<number, string> = new Map([
   [1, 'SCRAM-SHA-256'],
   [2, 'SCRAM-SHA-512'],
 ]);
+
+/** `DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED`: any name, or the default. */
+const MATCH_ANY = 2;
 
 const isDone = (result: { readonly errorCode: number } | undefined) => result?.errorCode === 0;
 const isAnyDone = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) => partitions.some(isDone);
@@ -30,6 +34,56 @@ const deletions: Reader = {
 };
 
 export const topicDeletions: Reader = { ...deletions, Envelope: forwardedTo(deletions) };
+
+const access: Reader = {
+  CreateAcls: actions(({ creations }, { results }) =>
+    creations
+      .filter((_, index) => isDone(results[index]))
+      .map((acl) => ({ kind: 'acl-created', acl: aclOf(acl, acl.resourcePatternType, acl) })),
+  ),
+  DeleteAcls: actions((_, { filterResults }) =>
+    filterResults
+      .flatMap(({ matchingAcls }) => matchingAcls.filter(isDone))
+      .map((acl) => ({ kind: 'acl-deleted', acl: aclOf(acl, acl.patternType, acl) })),
+  ),
+  // The response has its entries in the order of a hash map (`ClientQuotaControlManager`).
+  AlterClientQuotas: actions((request, response) => {
+    const done = new Set(response.entries.filter(isDone).map((entry) => JSON.stringify(entityOf(entry))));
+    return request.entries
+      .filter((entry) => done.has(JSON.stringify(entityOf(entry))))
+      .flatMap((entry) =>
+        entry.ops.map(({ key, value, remove }) => ({ kind: 'quota', entity: entityOf(entry), key, value: remove ? null : value })),
+      );
+  }),
+  DescribeAcls({ origin, request, response }, { operations }) {
+    if (request === null || response?.errorCode !== 0) return;
+    const filter = {
+      typeName: codeName(aclResourceTypes, request.resourceTypeFilter),
+      name: request.resourceNameFilter,
+      pattern: request.patternTypeFilter === undefined ? 'LITERAL' : codeName(patternTypes, request.patternTypeFilter),
+      principal: request.principalFilter,
+      host: request.hostFilter,
+      operation: codeName(aclOperations, request.operation),
+      permission: codeName(aclPermissionTypes, request.permissionType),
+    };
+    const acls = response.resources.flatMap((resource) => resource.acls.map((entry) => aclOf(resource, resource.patternType, entry)));
+    operations.aclListings.listed(origin, filter, acls);
+  },
+  DescribeClientQuotas({ origin, request, response }, { operations }) {
+    if (request === null || response?.errorCode !== 0) return;
+    const components = request.components.map(({ entityType: type, matchType, match }) =>
+      matchType === MATCH_ANY ? { type } : { type, name: match },
+    );
+    const quotas = (response.entries ?? []).flatMap((entry) => {
+      const entity = entityOf(entry);
+      return entry.values.map(({ key, value }) => ({ entity, key, value }));
+    });
+    operations.quotaListings.listed(origin, { components, isStrict: request.strict }, quotas);
+  },
+};
+
+/** Changes and listings of ACLs and quotas. */
+export const aclsAndQuotas: Reader = { ...access, Envelope: forwardedTo(access) };
 
 const direct: Reader = {
   CreateTopics: actions((_, { topics }) => topics.filter(isDone).map(({ name }) => ({ kind: 'topic-created', topic: name }))),
@@ -66,25 +120,7 @@ const direct: Reader = {
   OffsetDelete: actions(({ groupId }, { topics }) => offsets('offsets-deleted', groupId, topics.filter(isAnyDone))),
   AlterShareGroupOffsets: actions(({ groupId }, { responses }) => offsets('offsets-set', groupId, responses.filter(isAnyDone))),
   DeleteShareGroupOffsets: actions(({ groupId }, { responses }) => offsets('offsets-deleted', groupId, responses.filter(isDone))),
-  CreateAcls: actions(({ creations }, { results }) =>
-    creations
-      .filter((_, index) => isDone(results[index]))
-      .map((acl) => ({ kind: 'acl-created', acl: aclOf(acl, acl.resourcePatternType, acl) })),
-  ),
-  DeleteAcls: actions((_, { filterResults }) =>
-    filterResults
-      .flatMap(({ matchingAcls }) => matchingAcls.filter(isDone))
-      .map((acl) => ({ kind: 'acl-deleted', acl: aclOf(acl, acl.patternType, acl) })),
-  ),
-  // The response has its entries in the order of a hash map (`ClientQuotaControlManager`).
-  AlterClientQuotas: actions((request, response) => {
-    const done = new Set(response.entries.filter(isDone).map((entry) => JSON.stringify(entityOf(entry))));
-    return request.entries
-      .filter((entry) => done.has(JSON.stringify(entityOf(entry))))
-      .flatMap((entry) =>
-        entry.ops.map(({ key, value, remove }) => ({ kind: 'quota', entity: entityOf(entry), key, value: remove ? null : value })),
-      );
-  }),
+  ...access,
   AlterUserScramCredentials: actions(({ deletions, upsertions }, { results }) => {
     const done = new Set(results.filter(isDone).map(({ user }) => user));
     const of = (kind: 'credential-set' | 'credential-deleted', credentials: typeof deletions) =>
@@ -93,11 +129,6 @@ const direct: Reader = {
         .map(({ name, mechanism }) => ({ kind, user: name, mechanism: codeName(scramMechanisms, mechanism) }));
     return [...of('credential-deleted', deletions), ...of('credential-set', upsertions)];
   }),
-  DescribeAcls({ origin, response }, { operations }) {
-    for (const resource of response?.resources ?? [])
-      for (const acl of resource.acls.map((entry) => aclOf(resource, resource.patternType, entry)))
-        operations.described(acl, origin.server);
-  },
 };
 
 /** Admin operations other than changes of configs. */

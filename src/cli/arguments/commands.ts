@@ -82,7 +82,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
     describe: 'Show who changed which config, and when',
     about:
       'Follows the values of configs through captures, and says which requests changed them. Without --resource, --key and ' +
-      '--non-default it shows the configs that changed.',
+      '--non-default it shows the configs that changed. Changes of ACLs and quotas follow.',
     examples: [
       ['$0 timeline capture.pcap', 'every change that was seen'],
       ['$0 timeline --topic orders --key retention.ms capture.pcap', 'who changed it, and when'],

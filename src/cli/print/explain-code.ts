@@ -3,14 +3,15 @@ import { type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import { type CodeDocs, codePage, errorDocs, errorTitle } from '../../output/explain/code-docs.ts';
 import { configPage } from '../../output/explain/config-docs.ts';
 import { diagnosticDocs } from '../../output/explain/diagnostic-docs.ts';
+import { quotaPage } from '../../output/explain/quota-docs.ts';
 import type { Theme } from '../../output/theme.ts';
 import { errorNames } from '../../schema/error-codes.ts';
 import { errorCodeNamed } from '../../schema/error-names.ts';
 
-/** The page about a finding, diagnostic, Kafka error or config key; null for other names. A code may be both finding and diagnostic. */
+/** The page about a finding, diagnostic, Kafka error, quota or config key; null for other names. A code may be both finding and diagnostic. */
 export function explainCode(name: string, width: number | null, theme: Theme): string | null {
   const pages = [...explanations(name.toLowerCase())].map(([title, docs]) => codePage(title, docs, width, theme));
-  return pages.length === 0 ? configPage(name, width, theme) : pages.join('\n');
+  return pages.length === 0 ? (quotaPage(name, width, theme) ?? configPage(name, width, theme)) : pages.join('\n');
 }
 
 function* explanations(name: string): Generator<[title: string, docs: CodeDocs]> {

@@ -22,13 +22,18 @@ export interface CodeDocs {
 
 /** The page of `explain CODE`. */
 export function codePage(title: string, docs: CodeDocs, width: number | null, theme: Theme): string {
-  const columns = width === null ? Number.POSITIVE_INFINITY : Math.min(width, MAX_COLUMNS) - 4;
   const sections = {
     'What it means': [docs.what],
     'When it is routine': [docs.routineWhen ?? 'Never.'],
     'What to do': [docs.action],
     ...docs.more,
   };
+  return sectionsPage(title, sections, width, theme);
+}
+
+/** A title, and paragraphs by heading. A heading without any is left out. */
+export function sectionsPage(title: string, sections: NonNullable<CodeDocs['more']>, width: number | null, theme: Theme): string {
+  const columns = width === null ? Number.POSITIVE_INFINITY : Math.min(width, MAX_COLUMNS) - 4;
   const texts = Object.entries(sections)
     .filter(([, paragraphs]) => paragraphs.length > 0)
     .map(([heading, paragraphs]) =>

@@ -1,3 +1,4 @@
+import type { AccessChangeRow } from '../../printed/access-rows.ts';
 import { grouped, type NonEmpty, unique } from '../../printed/grouped.ts';
 import type { NotableTopicsRow } from '../../printed/notable-topics-row.ts';
 import { resourceText } from '../../printed/resource-text.ts';
@@ -6,6 +7,7 @@ import type { SynonymRow } from '../../printed/synonym-row.ts';
 import { misplacedText } from '../../schema/config-keys.ts';
 import { configText, meaningOf, sourceText } from '../../text/config-values.ts';
 import { together } from '../../text/no-break.ts';
+import { accessTable } from './access-tables.ts';
 import type { Cells } from './cells.ts';
 import { type ConfigHistory, configHistories, foldedRows, isInitial } from './config-history.ts';
 import { actorText, listerKeeping, listText } from './row-words.ts';
@@ -23,24 +25,26 @@ type NamesOf = (rows: readonly HistoryRow[]) => string;
 
 /** Each change once, then the configs that didn't change. Without a terminal, each change is one line. */
 export function* showTimeline(
-  rows: Iterable<TimelineRow | SynonymRow | NotableTopicsRow | UnseenRow>,
+  rows: Iterable<TimelineRow | AccessChangeRow | SynonymRow | NotableTopicsRow | UnseenRow>,
   printer: TablePrinter,
   cells: Cells,
 ): Generator<string> {
   const [changes, unseen, values] = [[] as HistoryRow[], [] as UnseenRow[], new UnchangedConfigs()];
   const chains = new SynonymChains();
+  const access: AccessChangeRow[] = [];
   let list = listerKeeping([]);
   for (const row of rows) {
     if (row.type === 'history') changes.push(row);
     else if (row.type === 'unseen') unseen.push(row);
     else if (row.type === 'value') values.add(row);
     else if (row.type === 'synonyms') chains.add(row);
+    else if (row.type === 'aclChange' || row.type === 'quotaChange') access.push(row);
     else if (row.type === 'notable-topics') list = listerKeeping(row.topics);
   }
   const lines = foldedRows(changes);
   const mayHaveChanged = lines.filter((line) => line.length === 1 || line[0].effect !== 'none').flat();
   const unchanged = [...values.tables(mayHaveChanged, printer.width === null, list, cells), ...chains.tables(list, cells)];
-  const isEmpty = changes.length + unchanged.length === 0;
+  const isEmpty = changes.length + access.length + unchanged.length === 0;
   if (isEmpty && unseen.length === 0) yield printer.text(cells.plain('No change found in the configs that were read or written.'));
   const title = `Config changes, ${cells.times.day()}`;
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
@@ -61,7 +65,9 @@ export function* showTimeline(
     const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
     for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
   }
-  for (const [index, table] of unchanged.entries()) yield (index + changes.length > 0 ? '\n' : '') + printer.print(table);
+  for (let at = 0; at < access.length; at += PART_ROWS)
+    yield (at + changes.length > 0 ? '\n' : '') + printer.print(accessTable(access.slice(at, at + PART_ROWS), cells));
+  for (const [index, table] of unchanged.entries()) yield (index + changes.length + access.length > 0 ? '\n' : '') + printer.print(table);
   if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
 }
 

@@ -1,3 +1,4 @@
+import type { AccessChangeRow } from '../access-rows.ts';
 import type { ExchangeDetailRecord } from '../exchange-detail.ts';
 import type { FrameLine } from '../frame-line.ts';
 import type { DiagnosticRecord, ExchangeRecord, SummaryRecord } from '../records.ts';
@@ -12,6 +13,7 @@ export type PrintedRecord =
   | SummaryRecord
   | SummaryRow
   | TimelineRow
+  | AccessChangeRow
   | DifferenceRow
   | UnseenRow
   | TrafficRow

@@ -2,16 +2,21 @@ import { indexed } from '../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../printed/message.ts';
 import { codeName, resourceTypes } from '../../../schema/enums.ts';
 import { requestsLike } from '../../findings/evidence.ts';
-import { type About, aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type About, aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
+import type { Failure } from '../../model/errors.ts';
 import type { Operation } from '../../model/operations.ts';
 import { changeMessage } from '../configs/shared/config-changes.ts';
+import { aclEffect, refusedAccess, showsAllAclsOn } from './shared/acl-decisions.ts';
+import { aclResourceMessage } from './shared/acls.ts';
 import { type CausingChange, causingChanges, doubtAbout, fixOf } from './shared/blame.ts';
 import { type ErrorSummary, effectSentence, errorFinding, recoverySentence, summarize } from './shared/error-findings.ts';
 import { resourcesAt } from './shared/names.ts';
 import { aboutOperations, operationMessage, operationTitle, resourceOfOperation } from './shared/operation-findings.ts';
+import { loweredQuota } from './shared/quota-decisions.ts';
+import { namesInQuotas, quotaMessage, quotaValueMessage } from './shared/quota-sentences.ts';
 import { reportableErrors } from './shared/triage.ts';
 
 export const changeBrokeRequests: Rule = {
@@ -32,7 +37,8 @@ export const changeBrokeRequests: Rule = {
 function describe(cluster: Cluster, causingChange: CausingChange, summary: ErrorSummary): Finding {
   const { change, origin, at } = causingChange;
   const failures = summary.errors.map(({ failure }) => failure);
-  const { clause, sentence, about, ...fields } = 'resource' in change ? ofConfigChange(cluster, change) : ofOperation(cluster, change);
+  const { clause, sentences, about, ...fields } =
+    'resource' in change ? ofConfigChange(cluster, change) : ofOperation(cluster, change, summary.failure);
   const symptoms = errorFinding(summary);
   const fix = fixOf(causingChange, failures);
   const doubts = failures.map((failure) => doubtAbout(cluster, causingChange, failure));
@@ -41,10 +47,10 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
   return {
     title: message`${symptomMessage(summary)} after ${clause}`,
     text: [
-      sentence,
+      ...sentences,
       message`then ${effectSentence(summary)}`,
       fix
-        ? message`this lasted until ${fix.origin ? say.actor(fix.origin) : 'somebody'} ${plain(fixText(fix))}`
+        ? message`this lasted until ${fix.origin ? say.actor(fix.origin) : 'somebody'} ${plain(fixText(fix, causingChange))}`
         : recoverySentence(summary),
       doubt && message`the link is likely but not proven, because ${doubt}`,
     ],
@@ -68,7 +74,7 @@ function describe(cluster: Cluster, causingChange: CausingChange, summary: Error
 interface DescribedChange extends Pick<Finding, 'evidence' | 'resourceTypeName' | 'resourceName'> {
   /** The end of the title. */
   readonly clause: Message;
-  readonly sentence: Message;
+  readonly sentences: Sentences;
   readonly about: About;
 }
 
@@ -77,21 +83,47 @@ function ofConfigChange(cluster: Cluster, change: ConfigChange): DescribedChange
   const { brief, about } = resourcesAt(cluster, [resource], change.server);
   return {
     clause: message`${say.configKey(change.key)} of ${brief} was ${change.effect === 'changed' ? 'changed' : 'set'}`,
-    sentence: changeMessage(change),
+    sentences: [changeMessage(change)],
     about: { ...about, configKeys: [change.key] },
     ...aboutResource(resource),
     evidence: { view: 'timeline', resource, configKey: change.key },
   };
 }
 
-function ofOperation(cluster: Cluster, operation: Operation): DescribedChange {
+function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): DescribedChange {
+  const isQuota = operation.kind === 'quota';
+  const exposed = isQuota && operation.value === null ? loweredQuota(cluster, operation, failure) : null;
+  const about = aboutOperations(cluster, [operation]);
+  const lockout = lockoutOf(cluster, operation, failure);
   return {
-    clause: operation.kind === 'quota' ? message`quota ${plain(operation.key)} was set` : operationTitle(cluster, [operation]),
-    sentence: message`${say.actor(operation.origin)} ${operationMessage(cluster, operation)}`,
-    about: aboutOperations(cluster, [operation]),
+    clause: isQuota ? message`quota ${plain(operation.key)} was ${exposed ? 'removed' : 'set'}` : operationTitle(cluster, [operation]),
+    sentences: [
+      message`${say.actor(operation.origin)} ${operationMessage(cluster, operation)}`,
+      exposed && message`that left the client with ${quotaMessage(exposed)}, which is ${quotaValueMessage(exposed)}`,
+      ...(lockout?.sentences ?? []),
+    ],
+    about: {
+      ...about,
+      clientIds: [...(about.clientIds ?? []), ...namesInQuotas(exposed ? [exposed] : [], 'client-id')],
+      resources: [...(about.resources ?? []), ...(lockout ? [lockout.access] : [])],
+    },
     ...aboutResource(resourceOfOperation(operation)),
     evidence: requestsLike(operation.origin),
   };
+}
+
+/** Why an ACL that doesn't name a client took its access away; null for other changes. */
+function lockoutOf(cluster: Cluster, operation: Operation, failure: Failure) {
+  const access = refusedAccess(cluster, failure);
+  if (access === null || !('acl' in operation) || aclEffect(cluster, operation, failure) !== 'first-acl') return null;
+  const resource = aclResourceMessage(access);
+  const sentences = [
+    showsAllAclsOn(cluster, operation.origin.server, access)
+      ? message`it was the first ACL on ${resource}`
+      : message`it was probably the first ACL on ${resource}, but the capture shows only some of the ACLs`,
+    message`with allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out`,
+  ];
+  return { access, sentences };
 }
 
 /** The beginning of the title. */
@@ -102,10 +134,11 @@ function symptomMessage({ codes, records, count, apis, errors }: ErrorSummary): 
   return message`${apis.length === 1 ? say.api(errors[0].failure.origin.apiKey) : 'requests'} failed ${say.times(count)}`;
 }
 
-function fixText({ change }: CausingChange): string {
+function fixText({ change }: CausingChange, { change: cause }: CausingChange): string {
+  const wasRemoved = 'entity' in cause && cause.value === null;
   if ('resource' in change)
     return change.op === 'DELETE' ? 'removed the override' : change.isUndo ? 'undid the change' : 'changed the value again';
-  if (change.kind === 'quota') return change.value === null ? 'removed the quota' : 'raised the quota';
+  if (change.kind === 'quota') return change.value === null ? 'removed the quota' : wasRemoved ? 'set the quota again' : 'raised the quota';
   if ('acl' in change) return change.kind === 'acl-deleted' ? 'deleted the ACL' : 'created the ACL again';
   return 'created the topic again';
 }

@@ -1,8 +1,9 @@
 import { grouped, type NonEmpty, unique } from '../../../printed/grouped.ts';
 import { type Message, message } from '../../../printed/message.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { explainRefusal, type Refusal, refusalOf } from './shared/acl-sentences.ts';
 import { aclMessage, type MissingAcl, missingAcl } from './shared/acls.ts';
 import { errorFinding, frequencyMessage, recoverySentence, summarize } from './shared/error-findings.ts';
 import { briefClients } from './shared/names.ts';
@@ -15,7 +16,9 @@ export const rightMissing: Rule = {
   code: 'right-missing',
   docs: {
     title: 'Missing ACL',
-    what: 'Brokers refused requests because the principal lacks an ACL. The finding names the operation and the resource.',
+    what:
+      'Brokers refused requests because the principal lacks an ACL. The finding names the operation and the resource. ' +
+      'Where the capture shows ACLs, it also names the one that decided, or else the nearest one and why it does not match.',
     routineWhen: 'The client is not meant to have access.',
     action:
       'Add an ACL for exactly this resource with kafka-acls, or remove the DENY that overrides it. ' +
@@ -44,19 +47,27 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
   const needed = errors.flatMap((each) => missingAcl(cluster, each.failure) ?? []);
   const acls = grouped(needed, (acl) => acl).map(([acl]) => acl);
   const principals = unique(errors, (each) => each.failure.origin.principal).filter((name) => name !== null);
-  const lacking =
+  const refusals = errors.map((each) => refusalOf(cluster, each.failure));
+  // "Lacks an ACL" is not true of a client that a DENY stops, or for which an ALLOW exists.
+  const hasAcl = refusals.every((each) => each?.acl !== undefined);
+  const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
+  // A change that caused the errors has a finding of its own, which names the ACL.
+  const { sentences = [], acl: named } = refusal && errors[0].cause === undefined ? explainRefusal(cluster, refusal) : {};
+  const isPlural = principals.length > 0 ? principals.length > 1 : clients.length > 1;
+  const who =
     principals.length > 0
-      ? message`${say.plural(principals.length, 'principal')} ${say.listed(principals.map(say.principal))} ${principals.length > 1 ? 'lack' : 'lacks'}`
-      : message`${clients.length > 1 ? 'the clients lack' : 'the client lacks'}`;
+      ? message`${say.plural(principals.length, 'principal')} ${say.listed(principals.map(say.principal))}`
+      : message`the ${say.plural(clients.length, 'client')}`;
   const mayNeedCreate = errors.every((each) => each.failure.details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
   const finding = errorFinding(summary);
-  const resources = acls.flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
+  const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
   return {
     ...finding,
-    title: message`${briefClients(clients)} ${unique(clients, ({ id }) => id).length > 1 ? 'lack' : 'lacks'} ${briefAcls(acls)}`,
+    title: message`${briefClients(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1)}`,
     text: [
       message`${say.listed(apis.map(say.api))} from ${say.clients(clients)} failed ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
-      message`${lacking} an ACL for ${acls.length > 0 ? say.listed(acls.map(aclMessage)) : 'these requests'}`,
+      message`${who} ${verbOf(hasAcl, isPlural)} ${hasAcl ? '' : 'an ACL for '}${acls.length > 0 ? say.listed(acls.map(aclMessage)) : 'these requests'}`,
+      ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
       mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
       recoverySentence(summary),
     ],
@@ -65,10 +76,22 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
   };
 }
 
-/** For the title. */
-function briefAcls(acls: readonly MissingAcl[]): Message {
+/** Says in the first sentence which of a finding's refusals is explained. */
+function aboutOneOfSeveral({ access }: Refusal, sentences: Sentences): Sentences {
+  const [first, ...others] = sentences.filter(Boolean);
+  return first ? [message`for ${aclMessage(access)}, ${first}`, ...others] : [];
+}
+
+function verbOf(hasAcl: boolean, isPlural: boolean) {
+  if (hasAcl) return isPlural ? 'were denied' : 'was denied';
+  return isPlural ? 'lack' : 'lacks';
+}
+
+/** The title after its clients. */
+function briefAcls(acls: readonly MissingAcl[], hasAcl: boolean, isPlural: boolean): Message {
   const [first] = acls;
-  if (first === undefined) return message`an ACL`;
-  if (acls.length === 1) return message`an ACL for ${aclMessage(first)}`;
-  return message`${say.counted(acls.length, 'ACL')}, including ${aclMessage(first)}`;
+  const verb = verbOf(hasAcl, isPlural);
+  if (first === undefined) return message`${verb} an ACL`;
+  if (acls.length === 1) return message`${verb} ${hasAcl ? '' : 'an ACL for '}${aclMessage(first)}`;
+  return message`${verb} ${say.counted(acls.length, hasAcl ? 'operation' : 'ACL')}, including ${aclMessage(first)}`;
 }

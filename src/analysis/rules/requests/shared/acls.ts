@@ -5,13 +5,6 @@ import { topicOfFailure } from '../../../entities/topics.ts';
 import * as say from '../../../findings/say.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
-import type { Acl } from '../../../model/operations.ts';
-
-/** An ALLOW of these operations also allows the key (`StandardAuthorizerData`). */
-const impliedBy: Readonly<Record<string, readonly string[]>> = {
-  DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
-  DESCRIBE_CONFIGS: ['ALTER_CONFIGS'],
-};
 
 export interface MissingAcl {
   readonly operation: string;
@@ -48,18 +41,6 @@ export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | nul
   const ofRequest = { CLUSTER: 'kafka-cluster', GROUP: details.group, TRANSACTIONAL_ID: details.transactionalId, TOPIC: null, USER: null };
   if (resource?.typeName !== typeName) return { operation, typeName, name: ofRequest[typeName] };
   return { operation, typeName, name: topicOfFailure(cluster, failure)?.name ?? resource.name };
-}
-
-export function coversResource(acl: Acl, { typeName, name }: MissingAcl): boolean {
-  return acl.typeName === typeName && name !== null && (acl.isPrefixed ? name.startsWith(acl.name) : acl.name === '*' || acl.name === name);
-}
-
-export function coversOperation({ operation, permission }: Acl, needed: MissingAcl): boolean {
-  return (
-    operation === 'ALL' ||
-    operation === needed.operation ||
-    (permission === 'ALLOW' && impliedBy[needed.operation]?.includes(operation) === true)
-  );
 }
 
 /** `topic "orders"`, `the cluster` */

@@ -1,23 +1,22 @@
 import type { PacketPosition } from '../../../../capture/packet.ts';
 import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
-import { apiKeysOf } from '../../../../schema/api-keys.ts';
 import { topicKeyOf } from '../../../../schema/config-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../../schema/enums.ts';
 import { errorCodesOf, isAuthorizationError } from '../../../../schema/error-codes.ts';
 import { brokerAt, clusterIdOf, mayBeOneCluster } from '../../../entities/brokers.ts';
 import { isForUnnamedTopic, sameErrorsByName, topicAt, topicOfFailure } from '../../../entities/topics.ts';
-import { flowsOf, groupOfFlow, lagsOf } from '../../../entities/traffic.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { ConfigChange } from '../../../model/configs/facts.ts';
 import { type Failure, THROTTLED } from '../../../model/errors.ts';
-import type { Acl, Operation } from '../../../model/operations.ts';
-import { secondsOf } from '../../../model/series.ts';
+import type { Operation } from '../../../model/operations.ts';
 import type { Server } from '../../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
-import { coversOperation, coversResource, type MissingAcl, missingAcl } from './acls.ts';
-import { adminOperations, neighbours } from './operations.ts';
+import { aclEffect } from './acl-decisions.ts';
+import { flowsBefore } from './earlier-use.ts';
+import { neighbours } from './operations.ts';
+import { loweredQuota, sentFarLessThan } from './quota-decisions.ts';
 
 /** A quota is measured over 11 s (`quota.window.num`). */
 const ONSET_MILLIS = 15_000;
@@ -64,13 +63,6 @@ const mechanisms = new Map<string | null, Mechanism>([
   ...['before', 'after', 'difference'].map((word) => [`message.timestamp.${word}.max.ms`, timestampLimit] as const),
 ]);
 
-/** The APIs that each quota throttles; `request_percentage` throttles all (`KafkaApis`, KIP-599). */
-const throttledApis = new Map([
-  ['producer_byte_rate', apiKeysOf('Produce')],
-  ['consumer_byte_rate', apiKeysOf('Fetch', 'ShareFetch')],
-  ['controller_mutation_rate', apiKeysOf('CreateTopics', 'CreatePartitions', 'DeleteTopics')],
-]);
-const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
 const loginErrors = errorCodesOf('SASL_AUTHENTICATION_FAILED');
 export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'INCONSISTENT_TOPIC_ID');
 
@@ -122,11 +114,14 @@ function candidatesFor(cluster: Cluster, [onset]: NonEmpty<Failure>): CausingCha
   return [...(likely.length === 1 ? likely : []), ...suspects.filter(isCertain)];
 }
 
-/** What a capture that begins mid-connection lacks to prove that a change applies to a failure. */
+/** What the capture lacks to prove that a change applies to a failure. */
 export function doubtAbout(cluster: Cluster, { change }: CausingChange, failure: Failure) {
   if (topicOfChange(change) !== null && isForUnnamedTopic(cluster, failure)) return 'the requests have only a topic id';
-  const isOfUser = 'entity' in change && change.entity.some(({ type, name }) => type === 'user' && name !== null);
-  return isOfUser && failure.origin.principal === null ? 'the login is not in the capture' : null;
+  if (!('entity' in change)) return null;
+  const isOfUser = change.entity.some(({ type, name }) => type === 'user' && name !== null);
+  if (isOfUser && failure.origin.principal === null) return 'the login is not in the capture';
+  const quota = loweredQuota(cluster, change, failure);
+  return quota !== null && sentFarLessThan(cluster, quota, failure) ? 'the captured producers sent far less than this quota' : null;
 }
 
 /** A client that had been working began to fail right after a change, in the way that this change gives. */
@@ -223,80 +218,11 @@ function configCauses(cluster: Cluster, change: ConfigChange, key: string, failu
 
 function operationCauses(cluster: Cluster, operation: Operation, failure: Failure): boolean {
   const { code, origin, details } = failure;
-  if ('acl' in operation) return aclCauses(cluster, operation, failure);
+  if ('acl' in operation) return aclEffect(cluster, operation, failure) !== null;
   if ('user' in operation)
     return loginErrors.has(code) && details.login?.user === operation.user && details.login.mechanism === operation.mechanism;
-  if (operation.kind === 'quota') {
-    const { key, value, entity } = operation;
-    if (!quotaErrors.has(code) || value === null || !(key === 'request_percentage' || throttledApis.get(key)?.has(origin.apiKey)))
-      return false;
-    const previous = neighbours(cluster).get(operation)?.previous;
-    const principal = origin.principal ?? (cluster.servers.of(origin.server).servesWithoutLogin ? 'User:ANONYMOUS' : null);
-    const isRaised = previous?.kind === 'quota' && previous.value !== null && previous.value <= value;
-    return (
-      !isRaised &&
-      entity.every(
-        ({ type, name }) =>
-          name === null || (type === 'user' ? principal === null || principal === `User:${name}` : origin.client.id === name),
-      )
-    );
-  }
+  if (operation.kind === 'quota') return loweredQuota(cluster, operation, failure) !== null;
   // Whoever deletes a topic checks that it is gone, and followers fetch until they learn of it.
   const isBystander = origin.client !== operation.origin.client && origin.client.nodeId === null;
   return operation.kind === 'topic-deleted' && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS && isBystander;
-}
-
-function aclCauses(cluster: Cluster, operation: Extract<Operation, { acl: Acl }>, failure: Failure): boolean {
-  const { acl, kind } = operation;
-  const { principal, client, server } = failure.origin;
-  const needed = missingAcl(cluster, failure);
-  if (needed === null || !coversResource(acl, needed)) return false;
-  const workedBefore = () => hadAccess(cluster, failure.origin, needed, operation.origin.last);
-  if ((kind === 'acl-created') === (acl.permission === 'DENY')) {
-    const isItsPrincipal = acl.principal === 'User:*' || (principal === null ? workedBefore() : acl.principal === principal);
-    if (isItsPrincipal && (acl.host === '*' || acl.host === client.host) && coversOperation(acl, needed)) return true;
-  }
-  // The first ACL of a resource shuts out everybody else if `allow.everyone.if.no.acl.found` is on. That the client had access without any shows that it is.
-  const isOfOthers = (other: { acl: Acl; server: Server }) =>
-    coversResource(other.acl, needed) && other.acl.principal !== acl.principal && mayBeOneCluster(cluster, other.server, server);
-  const isSeenBefore = (other: Operation) =>
-    'acl' in other &&
-    coversResource(other.acl, needed) &&
-    mayBeOneCluster(cluster, other.origin.server, server) &&
-    (other.kind === 'acl-deleted' || isAfter(operation.origin.first, other.origin.first));
-  return (
-    kind === 'acl-created' &&
-    workedBefore() &&
-    !adminOperations(cluster).some(isSeenBefore) &&
-    ![...cluster.operations.describedAcls.values()].some(isOfOthers)
-  );
-}
-
-const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
-const writersById = derived(({ producers }) => indexed(producers.writers.values(), ({ transactionalId }) => transactionalId));
-const commitsByClient = derived((cluster) => indexed(lagsOf(cluster), ({ committer }) => committer?.client));
-
-/** The flows that the sender of a request had begun in that cluster by some time. */
-function flowsBefore(cluster: Cluster, { client, server }: Origin, before: PacketPosition) {
-  const flows = flowsByClient(cluster).get(client) ?? [];
-  return flows.filter(({ first, origin }) => isAfter(before, first) && mayBeOneCluster(cluster, origin.server, server));
-}
-
-/** Whether the sender of a request had used a resource of that cluster in this way before. */
-function hadAccess(cluster: Cluster, asker: Origin, { typeName, name, operation }: MissingAcl, before: PacketPosition): boolean {
-  const { client, server } = asker;
-  const flows = flowsBefore(cluster, asker, before);
-  if (typeName === 'TRANSACTIONAL_ID')
-    return (
-      flows.length > 0 &&
-      writersById(cluster)
-        .get(name ?? '')
-        ?.some(({ origin }) => origin.client === client && mayBeOneCluster(cluster, origin.server, server)) === true
-    );
-  const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
-  const committed = (commitsByClient(cluster).get(client) ?? []).filter(
-    (lag) => operation !== 'WRITE' && mayBeOneCluster(cluster, lag.server, server) && lag.committed.at(secondsOf(before)) !== null,
-  );
-  const used = flows.filter(({ role }) => role !== otherRole).map((flow) => ({ topic: flow.topic, group: groupOfFlow(cluster, flow) }));
-  return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name);
 }

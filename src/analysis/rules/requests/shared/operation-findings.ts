@@ -1,5 +1,5 @@
 import { grouped, type NonEmpty } from '../../../../printed/grouped.ts';
-import { type Message, message, plain, typed } from '../../../../printed/message.ts';
+import { type Message, message, plain } from '../../../../printed/message.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import { requestsLike } from '../../../findings/evidence.ts';
@@ -9,10 +9,11 @@ import { spanOf } from '../../../instants.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { NamedResource } from '../../../model/errors.ts';
 import type { Move } from '../../../model/offsets.ts';
-import type { Acl, Operation, QuotaEntity } from '../../../model/operations.ts';
-import { aclMessage, aclResourceMessage } from './acls.ts';
+import type { Operation } from '../../../model/operations.ts';
+import { grantMessage, patternMessage } from './acl-sentences.ts';
 import { resourcesAt } from './names.ts';
 import { topicOfOperation } from './operations.ts';
+import { namesInQuotas, quotaEntityMessage, quotaMessage, quotaValueMessage } from './quota-sentences.ts';
 
 /** Of the different things that one client did by one API, so many get a sentence. */
 const MAX_DESCRIBED = 4;
@@ -58,13 +59,12 @@ export function resourceOfOperation(operation: Operation): NamedResource {
 export function aboutOperations(cluster: Cluster, operations: NonEmpty<Operation>): About {
   const [{ origin }] = operations;
   const topics = operations.flatMap((each) => ('topics' in each ? each.topics : [])).map((name) => ({ typeName: 'TOPIC', name }));
-  const entities = operations.flatMap((each) => (each.kind === 'quota' ? each.entity : []));
-  const namesOf = (wanted: string) => entities.flatMap(({ type, name }) => (type === wanted && name !== null ? name : []));
+  const quotas = operations.filter((each) => each.kind === 'quota');
   return {
     ...resourcesAt(cluster, [...operations.map(resourceOfOperation), ...topics], origin.server).about,
     clients: [origin.client],
-    clientIds: namesOf('client-id'),
-    hosts: namesOf('ip'),
+    clientIds: namesInQuotas(quotas, 'client-id'),
+    hosts: namesInQuotas(quotas, 'ip'),
   };
 }
 
@@ -96,7 +96,7 @@ export function operationTitle(cluster: Cluster, operations: NonEmpty<Operation>
       return message`the offsets of ${target} were ${first.kind === 'offsets-set' ? 'reset' : 'deleted'}`;
     case 'acl-created':
     case 'acl-deleted': {
-      const where = count === 1 ? message`${aclResourceMessage(first.acl)}${prefixNote(first.acl)}` : target;
+      const where = count === 1 ? patternMessage(first.acl) : target;
       const what = alike.length === 1 ? message`an ACL on ${where} was` : message`ACLs on ${where} were`;
       return message`${what} ${first.kind === 'acl-created' ? 'created' : 'deleted'}`;
     }
@@ -172,31 +172,12 @@ function actionMessage(cluster: Cluster, alike: NonEmpty<Operation>): Message {
     case 'acl-deleted':
       return message`${action.kind === 'acl-created' ? 'created an' : 'deleted the'} ACL that ${grantMessage(action.acl)}`;
     case 'quota': {
-      const quota = message`the quota ${plain(action.key)} of ${quotaEntityMessage(action.entity)}`;
-      if (action.value === null) return message`removed ${quota}`;
-      const unit = action.key.endsWith('_byte_rate') ? ' bytes per second' : '';
-      return message`set ${quota} to ${typed('value', `${action.value}`, `${action.value}`)}${unit}`;
+      const { key, value } = action;
+      return value === null
+        ? message`removed ${quotaMessage(action)}`
+        : message`set ${quotaMessage(action)} to ${quotaValueMessage({ key, value })}`;
     }
     default:
       return message`${action.kind === 'credential-set' ? 'set' : 'deleted'} the ${plain(action.mechanism)} password of ${targets}`;
   }
-}
-
-/** `allows "User:ann" WRITE on topic "orders"` */
-function grantMessage(acl: Acl): Message {
-  return message`${acl.permission === 'DENY' ? 'denies' : 'allows'} ${say.principal(acl.principal)} ${aclMessage(acl)}${prefixNote(acl)}`;
-}
-
-function prefixNote({ isPrefixed }: Acl) {
-  return isPrefixed ? ' (a prefix)' : '';
-}
-
-function quotaEntityMessage(entity: QuotaEntity): Message {
-  return say.listed(
-    entity.map(({ type, name }) =>
-      name === null
-        ? message`the default ${plain(type)}`
-        : message`${plain(type)} ${typed(type === 'user' ? 'user' : type === 'ip' ? 'host' : 'client', name)}`,
-    ),
-  );
 }

@@ -1,0 +1,74 @@
+import { indexed } from '../../printed/grouped.ts';
+import { type Access, type Acl, type AclFilter, coversResource, filterSelectsAcl, WILDCARD } from '../../schema/acls.ts';
+import { filterSelectsEntity, type Quota, type QuotaFilter, type QuotaTarget, quotaId } from '../../schema/quotas.ts';
+import type { Origin } from '../model/clients.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { Server } from '../model/server.ts';
+import { clusterIdOf } from './brokers.ts';
+import { EntryHistory, type EntryKind, type Moment } from './entry-history.ts';
+import { interned } from './interned.ts';
+
+/** The ACLs and quotas of one cluster, as far as the capture shows them. */
+export interface AccessControl {
+  readonly acls: EntryHistory<Acl, Acl, AclFilter>;
+  readonly quotas: EntryHistory<QuotaTarget, Quota, QuotaFilter>;
+  /** The ACLs that covered a resource at a moment. */
+  aclsOn(resource: Pick<Access, 'typeName' | 'name'>, moment: Moment): Acl[];
+}
+
+const aclKind: EntryKind<Acl, Acl, AclFilter> = {
+  idOf: (acl) => JSON.stringify([acl.typeName, acl.name, acl.isPrefixed, acl.principal, acl.host, acl.operation, acl.permission]),
+  selects: filterSelectsAcl,
+  isSame: (one, other) => (one === null) === (other === null),
+  // DeleteAcls lists only what existed. CreateAcls also succeeds for an ACL that exists.
+  before: ({ target, entry }) => (entry === null ? target : undefined),
+};
+
+const quotaKind: EntryKind<QuotaTarget, Quota, QuotaFilter> = {
+  idOf: quotaId,
+  selects: (filter, { entity }) => filterSelectsEntity(filter, entity),
+  isSame: (one, other) => one?.value === other?.value,
+  before: () => undefined,
+};
+
+const byClusterId = derived(() => new Map<string | null, AccessControl>());
+const allOperations = derived(({ operations }) => operations.all());
+
+/** Those of a server's cluster. What a server of an unknown cluster showed may belong to any. */
+export function accessControlAt(cluster: Cluster, server: Server): AccessControl {
+  const clusterId = clusterIdOf(cluster, server);
+  return interned(byClusterId(cluster), clusterId, () =>
+    accessControlOf(cluster, ({ origin }) => [clusterId, null].includes(clusterIdOf(cluster, origin.server))),
+  );
+}
+
+function accessControlOf(cluster: Cluster, isOwn: (fact: { readonly origin: Origin }) => boolean): AccessControl {
+  const operations = allOperations(cluster).filter(isOwn);
+  const aclChanges = operations.flatMap((each) =>
+    'acl' in each ? { target: each.acl, entry: each.kind === 'acl-created' ? each.acl : null, origin: each.origin } : [],
+  );
+  const quotaChanges = operations.flatMap((each) => {
+    if (each.kind !== 'quota') return [];
+    const { entity, key, value, origin } = each;
+    return { target: { entity, key }, entry: value === null ? null : { entity, key, value }, origin };
+  });
+  const acls = new EntryHistory(aclKind, aclChanges, cluster.operations.aclListings.all().filter(isOwn));
+  const quotas = new EntryHistory(quotaKind, quotaChanges, cluster.operations.quotaListings.all().filter(isOwn));
+  const byName = indexed(acls.targets, ({ name, isPrefixed }) => (isPrefixed ? WILDCARD : name));
+  return {
+    acls,
+    quotas,
+    aclsOn(resource, moment) {
+      const candidates = [...new Set([resource.name, WILDCARD])].flatMap((name) => byName.get(name) ?? []);
+      return acls.entriesAt(
+        moment,
+        candidates.filter((acl) => coversResource(acl, resource)),
+      );
+    },
+  };
+}
+
+/** The principal of a request. On a listener that serves without a login it is known without the beginning of the connection. */
+export function principalOf({ servers }: Cluster, { principal, server }: Origin): string | null {
+  return principal ?? (servers.of(server).servesWithoutLogin ? 'User:ANONYMOUS' : null);
+}

@@ -1,0 +1,114 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { indexed } from '../../printed/grouped.ts';
+import { compareTimes, elapsed, isAfter } from '../instants.ts';
+import type { Origin } from '../model/clients.ts';
+import type { Listing } from '../model/listings.ts';
+import { PROPAGATION_MILLIS } from '../timings.ts';
+
+/** What ACLs and quotas differ in. A target is what a change or a listing can be about, and an entry is a target that exists. */
+export interface EntryKind<Target, Entry, Filter> {
+  idOf(target: Target): string;
+  selects(filter: Filter, target: Target): boolean;
+  isSame(one: Entry | null, other: Entry | null): boolean;
+  /** What a change shows about the time before it; undefined if nothing. */
+  before(change: EntryChange<Target, Entry>): Entry | null | undefined;
+}
+
+/** An accepted request. A null entry removes the target. */
+export interface EntryChange<Target, Entry> {
+  readonly target: Target;
+  readonly entry: Entry | null;
+  readonly origin: Origin;
+}
+
+/** A time in which a target was seen in one state. */
+export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
+  /** It began with the request of `origin`. Otherwise `origin` is the first listing that shows it. */
+  readonly isChange: boolean;
+  readonly first: PacketPosition;
+  last: PacketPosition;
+}
+
+/** A point in time. Changes at that very time count as made unless `isBefore`. */
+export interface Moment {
+  readonly at: PacketPosition;
+  readonly isBefore?: boolean;
+}
+
+/** What the changes and the listings of one cluster show of its ACLs, or of its quotas, over time. */
+export class EntryHistory<Target, Entry extends Target, Filter> {
+  /** All that a change or a listing names. */
+  readonly targets: readonly Target[];
+  readonly listings: readonly (Listing<Filter, Entry> & { readonly byId: ReadonlyMap<string, Entry> })[];
+  readonly #kind: EntryKind<Target, Entry, Filter>;
+  readonly #changes: ReadonlyMap<string, readonly EntryChange<Target, Entry>[]>;
+  readonly #periods = new Map<string, Period<Target, Entry>[]>();
+
+  constructor(
+    kind: EntryKind<Target, Entry, Filter>,
+    changes: readonly EntryChange<Target, Entry>[],
+    listings: readonly Listing<Filter, Entry>[],
+  ) {
+    this.#kind = kind;
+    this.#changes = indexed(changes, ({ target }) => kind.idOf(target));
+    this.listings = listings.map((each) => ({ ...each, byId: new Map(each.entries.map((entry) => [kind.idOf(entry), entry])) }));
+    const changed = changes.map(({ target }) => [kind.idOf(target), target] as const);
+    this.targets = [...new Map<string, Target>([...this.listings.flatMap(({ byId }) => [...byId]), ...changed]).values()];
+  }
+
+  /** In order of time. */
+  periodsOf(target: Target): readonly Period<Target, Entry>[] {
+    const id = this.#kind.idOf(target);
+    const periods = this.#periods.get(id) ?? this.#joined(this.#sightings(target, id));
+    this.#periods.set(id, periods);
+    return periods;
+  }
+
+  /** The entry at a moment: null if there was none, undefined if the capture doesn't show it. A later listing counts unless a change came first. */
+  entryAt(target: Target, { at, isBefore = false }: Moment): Entry | null | undefined {
+    const periods = this.periodsOf(target);
+    const index = periods.findLastIndex(({ first }) => (isBefore ? isAfter(at, first) : !isAfter(first, at)));
+    const [earlier, later] = [periods[index], periods[index + 1]];
+    if (later === undefined) return earlier?.entry;
+    if (earlier === undefined) return later.isChange ? this.#kind.before(later) : later.entry;
+    // Between two listings that differ, somebody made a change that the capture lacks. The nearer listing is more likely right.
+    const isLaterNearer = !earlier.isChange && !later.isChange && elapsed(at, later.first) < elapsed(earlier.last, at);
+    return (isLaterNearer ? later : earlier).entry;
+  }
+
+  entriesAt(moment: Moment, targets: readonly Target[] = this.targets): Entry[] {
+    return targets.flatMap((target) => this.entryAt(target, moment) ?? []);
+  }
+
+  #sightings(target: Target, id: string): Period<Target, Entry>[] {
+    const changes = (this.#changes.get(id) ?? []).map((change) => {
+      const { first } = change.origin;
+      return { ...change, isChange: true, first, last: first };
+    });
+    const listed = this.listings
+      .filter(({ filter, byId }) => byId.has(id) || this.#kind.selects(filter, target))
+      .flatMap(({ origin, latest, byId }) =>
+        [origin, latest].map((each) => ({
+          target,
+          entry: byId.get(id) ?? null,
+          origin: each,
+          isChange: false,
+          first: each.last,
+          last: each.last,
+        })),
+      );
+    return [...changes, ...listed].sort((one, other) => compareTimes(one.first, other.first));
+  }
+
+  /** A broker may list the old state shortly after a change. Such a listing is left out. */
+  #joined(sightings: readonly Period<Target, Entry>[]): Period<Target, Entry>[] {
+    const periods: Period<Target, Entry>[] = [];
+    for (const sighting of sightings) {
+      const current = periods.at(-1);
+      if (current === undefined || sighting.isChange) periods.push(sighting);
+      else if (this.#kind.isSame(current.entry, sighting.entry)) current.last = sighting.last;
+      else if (!(current.isChange && elapsed(current.first, sighting.first) < PROPAGATION_MILLIS)) periods.push(sighting);
+    }
+    return periods;
+  }
+}

@@ -1,0 +1,122 @@
+import type { AccessChangeMembers, AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../printed/access-rows.ts';
+import { indexed } from '../../printed/grouped.ts';
+import { isoTime } from '../../printed/time.ts';
+import { type Acl, ANY_PRINCIPAL, isForAnyResource, WILDCARD } from '../../schema/acls.ts';
+import { apiNames } from '../../schema/api-keys.ts';
+import { codeName } from '../../schema/enums.ts';
+import type { Quota, QuotaTarget } from '../../schema/quotas.ts';
+import { accessControlAt } from '../entities/access.ts';
+import { clusterIdOf } from '../entities/brokers.ts';
+import type { EntryHistory, Period } from '../entities/entry-history.ts';
+import { inOrder } from '../instants.ts';
+import { resourceOf } from '../scope/names.ts';
+import type { Scope } from '../scope/scope.ts';
+import type { ConfigOptions } from './config-members.ts';
+
+const entityMembers = new Map([
+  ['user', 'user'],
+  ['client-id', 'clientId'],
+  ['ip', 'address'],
+]);
+
+/** A period that began with a change, made by a request or between two listings. */
+interface Step<Target, Entry> extends Period<Target, Entry> {
+  readonly previous: Period<Target, Entry> | undefined;
+  /** Undefined where the capture doesn't show it. */
+  readonly before: Entry | null | undefined;
+}
+
+/** The changes of the chosen ACLs and quotas, in order of time. */
+export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
+  const { scope } = options;
+  const { cluster } = scope;
+  const { operations } = cluster;
+  const facts = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
+  const byCluster = indexed(facts, ({ origin }) => clusterIdOf(cluster, origin.server));
+  const rows = [...byCluster].flatMap(([clusterId, [{ origin }]]) => {
+    const { acls, quotas } = accessControlAt(cluster, origin.server);
+    const isChosen = (step: Period<unknown, unknown>) =>
+      clusterIdOf(cluster, step.origin.server) === clusterId && scope.hasRequest(step.origin);
+    const aclSteps = stepsOf(acls, (acl) => hasAcl(scope, acl)).filter(isChosen);
+    const quotaSteps = stepsOf(quotas, ({ key }) => !scope.filter?.topics && scope.hasKey(key)).filter(isChosen);
+    return [
+      ...aclSteps.map((step) => ({ first: step.first, row: aclRow(step, options) })),
+      ...quotaSteps.map((step) => ({ first: step.first, row: quotaRow(step, options) })),
+    ];
+  });
+  return inOrder(rows).map(({ row }) => row);
+}
+
+function stepsOf<Target, Entry extends Target, Filter>(
+  history: EntryHistory<Target, Entry, Filter>,
+  isChosen: (target: Target) => boolean,
+): Step<Target, Entry>[] {
+  return history.targets.filter(isChosen).flatMap((target) =>
+    history.periodsOf(target).flatMap((period, index, periods) => {
+      const previous = periods[index - 1];
+      if (previous !== undefined) return { ...period, previous, before: previous.entry };
+      return period.isChange ? { ...period, previous, before: history.entryAt(target, { at: period.first, isBefore: true }) } : [];
+    }),
+  );
+}
+
+/** A filter for a topic or a group also chooses the wildcard and prefixed ACLs that cover it. ACLs have no keys. */
+function hasAcl(scope: Scope, acl: Acl): boolean {
+  const { filter } = scope;
+  if (filter === null) return true;
+  const { key, topic, group, resource } = filter.options;
+  if (key !== undefined) return false;
+  const asked = [topic, group, resource?.replace(/^\w+:/, '')].flatMap((names) => names?.split(',') ?? []);
+  const covered = asked.filter((name) => isForAnyResource(acl) || (acl.isPrefixed && name.startsWith(acl.name)));
+  return [acl.name, ...covered].some((name) => scope.hasResource(resourceOf({ typeName: acl.typeName, name })));
+}
+
+function aclRow(step: Step<Acl, Acl>, options: ConfigOptions): AclChangeRow {
+  const { target: acl, entry, before } = step;
+  return {
+    type: 'aclChange',
+    op: entry === null ? 'DELETE' : 'CREATE',
+    acl: {
+      resourceTypeName: acl.typeName,
+      resourceName: isForAnyResource(acl) ? null : acl.name,
+      patternTypeName: acl.isPrefixed ? 'PREFIXED' : 'LITERAL',
+      principal: acl.principal === ANY_PRINCIPAL ? null : acl.principal,
+      address: acl.host === WILDCARD ? null : acl.host,
+      operationName: acl.operation,
+      permissionTypeName: acl.permission,
+    },
+    ...changeMembers(step, entry !== null && before !== null, options),
+  };
+}
+
+function quotaRow(step: Step<QuotaTarget, Quota>, options: ConfigOptions): QuotaChangeRow {
+  const { target, entry, before } = step;
+  const parts = [...entityMembers].flatMap(([type, member]) =>
+    target.entity.filter((part) => part.type === type).map(({ name }) => [member, name]),
+  );
+  return {
+    type: 'quotaChange',
+    entity: Object.fromEntries(parts),
+    key: target.key,
+    from: quotaValue(before),
+    to: quotaValue(entry),
+    ...changeMembers(step, before?.value === entry?.value, options),
+  };
+}
+
+function quotaValue(quota: Quota | null | undefined): QuotaValue {
+  return { value: quota ? `${quota.value}` : null, isSet: quota === undefined ? null : quota !== null };
+}
+
+function changeMembers(step: Step<unknown, unknown>, isSame: boolean, { packets, scope }: ConfigOptions): AccessChangeMembers {
+  const { origin, isChange, previous, before } = step;
+  const { client, endpoint, principal, apiKey, server, first, last } = origin;
+  const clusterId = clusterIdOf(scope.cluster, server);
+  return {
+    ...(clusterId === null ? {} : { clusterId }),
+    notBefore: isoTime(!isChange && previous ? previous.last : first),
+    notAfter: isoTime(last),
+    by: isChange ? { ...packets.ref(first), apiName: codeName(apiNames, apiKey), clientId: client.id, client: endpoint, principal } : null,
+    effect: before === undefined ? 'unknown' : isSame ? 'none' : 'changed',
+  };
+}

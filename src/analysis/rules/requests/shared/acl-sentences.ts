@@ -1,0 +1,117 @@
+import { type Message, message, plain } from '../../../../printed/message.ts';
+import {
+  type Access,
+  type Acl,
+  type AclDecision,
+  type AclPart,
+  ANY_PRINCIPAL,
+  authorize,
+  isForAnyResource,
+  mismatchesOf,
+  WILDCARD,
+} from '../../../../schema/acls.ts';
+import { accessControlAt } from '../../../entities/access.ts';
+import { isForUnnamedTopic } from '../../../entities/topics.ts';
+import type { Sentences } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { elapsed } from '../../../instants.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import type { Failure } from '../../../model/errors.ts';
+import { PROPAGATION_MILLIS } from '../../../timings.ts';
+import { refusedAccess, showsAllAclsOn } from './acl-decisions.ts';
+import { aclResourceMessage } from './acls.ts';
+import { nearestBy } from './nearest-entry.ts';
+
+/** A refused request, and what the ACLs that the capture shows say about it. */
+export type Refusal = AclDecision & { readonly failure: Failure; readonly access: Access };
+
+export interface AclExplanation {
+  readonly sentences: Sentences;
+  /** The one that the sentences name. */
+  readonly acl?: Acl | undefined;
+}
+
+/** Null where the resource's name isn't known. */
+export function refusalOf(cluster: Cluster, failure: Failure): Refusal | null {
+  const access = refusedAccess(cluster, failure);
+  if (access === null || (access.typeName === 'TOPIC' && isForUnnamedTopic(cluster, failure))) return null;
+  const { server, first } = failure.origin;
+  return { ...authorize(accessControlAt(cluster, server).aclsOn(access, { at: first }), access), failure, access };
+}
+
+/** The ACL that decided, or else the nearest one and why it did not match. Nothing if the capture shows nothing of ACLs. */
+export function explainRefusal(cluster: Cluster, refusal: Refusal): AclExplanation {
+  const { outcome, acl } = refusal;
+  if (acl === undefined) return explainNoMatch(cluster, refusal);
+  if (outcome === 'denied') return { acl, sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`] };
+  return { acl, sentences: [message`an ACL ${grantMessage(acl)}`, whyAllowFailed(cluster, refusal, acl)] };
+}
+
+function whyAllowFailed(cluster: Cluster, { failure: { origin, latest }, access }: Refusal, acl: Acl): Message {
+  const periods = accessControlAt(cluster, origin.server).acls.periodsOf(acl);
+  const isJustCreated = periods.some(
+    ({ isChange, entry, first }) =>
+      isChange && entry !== null && elapsed(first, origin.first) >= 0 && elapsed(first, latest.first) < PROPAGATION_MILLIS,
+  );
+  if (isJustCreated) return message`it had just been created, so the broker had probably not applied it yet`;
+  if (!periods.some(({ first }) => elapsed(first, origin.first) >= 0))
+    return message`the capture shows that ACL only after the refusal, so it was probably created in between`;
+  return showsAllAclsOn(cluster, origin.server, access)
+    ? message`no listed ACL denies that, so the broker may see another principal or address, or use another authorizer`
+    : message`the capture shows only some of the ACLs, so a DENY may override it`;
+}
+
+function explainNoMatch(cluster: Cluster, { outcome, failure: { origin }, access }: Refusal): AclExplanation {
+  const { acls } = accessControlAt(cluster, origin.server);
+  if (acls.targets.length + acls.listings.length === 0) return { sentences: [] };
+  const allows = acls.entriesAt({ at: origin.first }).filter(({ permission }) => permission === 'ALLOW');
+  const acl = nearestBy(allows, (each) => ({
+    mismatches: mismatchesOf(each, access).length,
+    names: [
+      [isForAnyResource(each) ? null : each.name, access.name],
+      [each.principal === ANY_PRINCIPAL ? null : each.principal, access.principal],
+    ],
+  }));
+  const isComplete = showsAllAclsOn(cluster, origin.server, access);
+  return {
+    acl,
+    sentences: [
+      isComplete && outcome === 'no-acls' && message`${aclResourceMessage(access)} has no ACL at all`,
+      acl && message`the nearest ACL ${grantMessage(acl)}`,
+      acl && message`it does not match, because ${say.listed(mismatchesOf(acl, access).map((part) => mismatchMessage(part, acl, access)))}`,
+      !isComplete && message`the capture shows only some of the ACLs`,
+    ],
+  };
+}
+
+function mismatchMessage(part: AclPart, acl: Acl, { typeName, name, principal, operation, host }: Access): Message {
+  switch (part) {
+    case 'principal':
+      return principal === null
+        ? message`it is for one principal, which the capture does not show to be the client's`
+        : message`the client's principal is ${say.principal(principal)}`;
+    case 'operation':
+      return message`${plain(acl.operation)} does not include ${plain(operation)}`;
+    case 'host':
+      return message`the client connects from ${say.host(host)}`;
+    case 'resource':
+      if (acl.typeName !== typeName) return message`it is for another type of resource`;
+      if (acl.name.includes(WILDCARD)) return message`an asterisk is a wildcard only as the whole name of a literal ACL`;
+      if (acl.isPrefixed) return message`the name does not begin with that prefix`;
+      return name.startsWith(acl.name) ? message`its pattern type is LITERAL, not PREFIXED` : message`it is for another name`;
+  }
+}
+
+/** `allows "User:ann" WRITE on topic "orders"`, `denies any principal all operations on any topic from host 10.0.0.9` */
+export function grantMessage(acl: Acl): Message {
+  const who = acl.principal === ANY_PRINCIPAL ? message`any principal` : say.principal(acl.principal);
+  const operation = plain(acl.operation === 'ALL' ? 'all operations' : acl.operation);
+  const from = acl.host === WILDCARD ? '' : message` from host ${say.host(acl.host)}`;
+  return message`${acl.permission === 'DENY' ? 'denies' : 'allows'} ${who} ${operation} on ${patternMessage(acl)}${from}`;
+}
+
+/** `topic "orders"`, `topic "ord" (a prefix)`, `any topic` */
+export function patternMessage(acl: Acl): Message {
+  if (isForAnyResource(acl) && acl.typeName !== 'CLUSTER') return plain(`any ${acl.typeName.toLowerCase().replace('_', ' ')}`);
+  return message`${aclResourceMessage(acl)}${acl.isPrefixed ? ' (a prefix)' : ''}`;
+}

@@ -1,0 +1,29 @@
+/** An entry that differs in more parts was not meant for the client. */
+const MAX_MISMATCHES = 2;
+
+interface Comparison {
+  readonly mismatches: number;
+  /** The entry's names, each with the client's. */
+  readonly names: readonly (readonly [string | null, string | null])[];
+}
+
+/** The ACL or quota that comes nearest to applying: the one with the fewest mismatches, then the one with the most similar names. */
+export function nearestBy<Entry>(entries: readonly Entry[], compare: (entry: Entry) => Comparison): Entry | undefined {
+  const scored = entries.flatMap((entry) => {
+    const { mismatches, names } = compare(entry);
+    if (mismatches > MAX_MISMATCHES) return [];
+    return { entry, mismatches, difference: names.reduce((sum, [one, other]) => sum + differenceOf(one, other), 0) };
+  });
+  return scored.sort((one, other) => one.mismatches - other.mismatches || one.difference - other.difference)[0]?.entry;
+}
+
+/** From 0 to 1: the share of the longer name that is neither a common beginning nor a common end, whatever its case. */
+function differenceOf(one: string | null, other: string | null): number {
+  if (one === null || other === null || one === other) return 0;
+  const [left, right] = [one.toLowerCase(), other.toLowerCase()];
+  const shorter = Math.min(left.length, right.length);
+  let [start, end] = [0, 0];
+  while (start < shorter && left[start] === right[start]) start++;
+  while (start + end < shorter && left.at(-1 - end) === right.at(-1 - end)) end++;
+  return 1 - (start + end) / Math.max(left.length, right.length);
+}

@@ -1,0 +1,98 @@
+import { type Message, message, plain, typed } from '../../../../printed/message.ts';
+import { type Quota, type QuotaClient, type QuotaEntity, quotaKeys, quotaKeysOf } from '../../../../schema/quotas.ts';
+import { accessControlAt } from '../../../entities/access.ts';
+import type { Sentences } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import type { Failure } from '../../../model/errors.ts';
+import { nearestBy } from './nearest-entry.ts';
+import { quotaClientOf, quotasFor, sentFarLessThan, showsAllQuotasBefore } from './quota-decisions.ts';
+
+export interface QuotaExplanation {
+  readonly sentences: Sentences;
+  /** Those that the sentences name. */
+  readonly quotas: readonly Quota[];
+}
+
+/** The quota that applied to a throttled client, or else the nearest one and why it did not. Nothing if the capture shows nothing of quotas. */
+export function explainThrottle(cluster: Cluster, failure: Failure): QuotaExplanation {
+  const { origin } = failure;
+  const keys = quotaKeysOf(origin.apiKey);
+  const [[quota, overridden] = [], [alternative] = []] = keys
+    .map((key) => quotasFor(cluster, origin, key))
+    .filter(({ length }) => length > 0);
+  if (quota === undefined) return explainNoQuota(cluster, failure, keys);
+  const isCertain = showsAllQuotasBefore(cluster, origin, quota.key, quota);
+  return {
+    sentences: [
+      message`${quotaMessage(quota)} applies to the client, and is ${quotaValueMessage(quota)}`,
+      overridden &&
+        message`it takes precedence over the quota of ${quotaEntityMessage(overridden.entity)} (${quotaValueMessage(overridden)}), which has no effect on this client`,
+      alternative && message`the throttling may also come from ${quotaMessage(alternative)}, which is ${quotaValueMessage(alternative)}`,
+      sentFarLessThan(cluster, quota, failure) &&
+        message`the client sent far less than its ${plain(quota.key)}, so either other clients share that quota or another one throttled it`,
+      !isCertain && message`the capture shows only some of the quotas, and another one may take precedence`,
+    ],
+    quotas: [quota, overridden, alternative].filter((each) => each !== undefined),
+  };
+}
+
+function explainNoQuota(cluster: Cluster, { origin }: Failure, keys: readonly string[]): QuotaExplanation {
+  const { quotas } = accessControlAt(cluster, origin.server);
+  if (quotas.targets.length + quotas.listings.length === 0) return { sentences: [], quotas: [] };
+  const client = quotaClientOf(cluster, origin);
+  const reasonsOf = ({ entity, key }: Quota) => [
+    ...(keys.includes(key) ? [] : [message`it does not limit ${say.api(origin.apiKey)}`]),
+    ...entity.flatMap((part) => entityMismatch(part, client)),
+  ];
+  const nearest = nearestBy(quotas.entriesAt({ at: origin.last }), (quota) => ({
+    mismatches: reasonsOf(quota).length,
+    names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
+  }));
+  const isCertain = keys.every((key) => showsAllQuotasBefore(cluster, origin, key, undefined));
+  return {
+    sentences: [
+      isCertain
+        ? message`none of the cluster's quotas applies to the client, so the limit probably comes from a plugin or from the provider`
+        : message`the capture shows only some of the quotas, and none that is known to apply to the client`,
+      nearest && message`the nearest is ${quotaMessage(nearest)}, but ${say.listed(reasonsOf(nearest))}`,
+    ],
+    quotas: nearest ? [nearest] : [],
+  };
+}
+
+function entityMismatch({ type, name }: QuotaEntity[number], { user, clientId }: QuotaClient): Message[] {
+  if (type === 'user') {
+    if (name === null || name === user) return [];
+    return [user === null ? message`the client's login is not in the capture` : message`the client's user is ${typed('user', user)}`];
+  }
+  if (type !== 'client-id') return [message`it is for neither a user nor a client id`];
+  if (!clientId) return [message`the client has no client id`];
+  return name === null || name === clientId ? [] : [message`the client's id is ${say.clientId(clientId)}`];
+}
+
+/** `the quota producer_byte_rate of user "ann"` */
+export function quotaMessage({ entity, key }: Pick<Quota, 'entity' | 'key'>): Message {
+  return message`the quota ${plain(key)} of ${quotaEntityMessage(entity)}`;
+}
+
+/** `1024 bytes per second` */
+export function quotaValueMessage({ key, value }: Pick<Quota, 'key' | 'value'>): Message {
+  const unit = quotaKeys.get(key)?.unit;
+  return say.joined(' ', typed('value', `${value}`, `${value}`), unit !== undefined && plain(unit));
+}
+
+/** `user "ann" with the default client-id` */
+export function quotaEntityMessage(entity: QuotaEntity): Message {
+  const parts = entity.map(({ type, name }) =>
+    name === null
+      ? message`the default ${plain(type)}`
+      : message`${plain(type)} ${typed(type === 'user' ? 'user' : type === 'ip' ? 'host' : 'client', name)}`,
+  );
+  return say.joined(' with ', ...parts);
+}
+
+/** The names of one type that quotas are for. */
+export function namesInQuotas(quotas: readonly Pick<Quota, 'entity'>[], wanted: 'client-id' | 'ip'): string[] {
+  return quotas.flatMap(({ entity }) => entity).flatMap(({ type, name }) => (type === wanted && name !== null ? name : []));
+}

@@ -1,0 +1,49 @@
+import type { AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../printed/access-rows.ts';
+import { quotaKeys } from '../../schema/quotas.ts';
+import { together } from '../../text/no-break.ts';
+import type { Cells } from './cells.ts';
+import { actorText } from './row-words.ts';
+import type { Table } from './table.ts';
+
+/** The changes of ACLs and quotas, one line for each. */
+export function accessTable(rows: readonly AccessChangeRow[], cells: Cells): Table {
+  const hasClusters = rows.some(({ clusterId }) => clusterId !== rows[0]?.clusterId);
+  return {
+    title: `ACL and quota changes, ${cells.times.day()}`,
+    columns: [{ heading: '' }, { heading: '' }],
+    prose: true,
+    rows: rows.map((row) => {
+      const { by, effect, clusterId, notBefore, notAfter } = row;
+      const did = (row.type === 'aclChange' ? aclText(row) : quotaText(row)) + (hasClusters && clusterId ? ` in cluster ${clusterId}` : '');
+      if (by === null) {
+        const when = `between ${cells.times.clock(notBefore)} and ${cells.times.clock(notAfter)}`;
+        return [cells.clock(notAfter), cells.notable(`somebody ${did} ${when}; the request is not in the capture`)];
+      }
+      const text = `${actorText(by)} ${did} ${together(`(packet ${cells.packetText(by)})`)}`;
+      return [cells.clock(notBefore), effect === 'none' ? cells.muted(`${text}; nothing changed`) : cells.plain(text)];
+    }),
+  };
+}
+
+function aclText({ op, acl }: AclChangeRow): string {
+  const { permissionTypeName, principal, operationName, address } = acl;
+  const grant = `${permissionTypeName} ${principal ?? 'any principal'} ${operationName} on ${patternText(acl)}`;
+  return `${op === 'CREATE' ? 'created' : 'deleted'} the ACL ${grant}${address === null ? '' : ` from ${address}`}`;
+}
+
+function patternText({ resourceTypeName, resourceName, patternTypeName }: AclChangeRow['acl']): string {
+  const type = resourceTypeName.toLowerCase().replace('_', ' ');
+  if (type === 'cluster') return 'the cluster';
+  if (resourceName === null) return `any ${type}`;
+  return `${patternTypeName === 'PREFIXED' ? 'prefixed ' : ''}${type} ${resourceName}`;
+}
+
+function quotaText({ entity, key, from, to }: QuotaChangeRow): string {
+  const names = Object.entries({ user: entity.user, 'client-id': entity.clientId, ip: entity.address });
+  const who = names.flatMap(([type, name]) => (name === undefined ? [] : name === null ? `the default ${type}` : `${type} ${name}`));
+  const quota = `${key} of ${who.join(' with ')}`;
+  const amount = ({ value }: QuotaValue) => `${value} ${quotaKeys.get(key)?.unit ?? ''}`.trimEnd();
+  if (!to.isSet) return `removed ${quota}${from.isSet ? `, which was ${amount(from)}` : ''}`;
+  if (from.isSet && from.value !== to.value) return `changed ${quota} from ${from.value} to ${amount(to)}`;
+  return `set ${quota} to ${amount(to)}${from.isSet === false ? '; it was not set before' : ''}`;
+}

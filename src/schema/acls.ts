@@ -1,0 +1,114 @@
+// How Kafka's authorizer decides (`StandardAuthorizerData`). Codes have the names that kafka-acls prints.
+
+/** As a resource name or a host, it matches every one. */
+export const WILDCARD = '*';
+export const ANY_PRINCIPAL = 'User:*';
+
+export interface Acl {
+  readonly typeName: string;
+  readonly name: string;
+  readonly isPrefixed: boolean;
+  readonly principal: string;
+  readonly host: string;
+  readonly operation: string;
+  readonly permission: string;
+}
+
+/** What a request needs, and who sent it. */
+export interface Access {
+  readonly typeName: string;
+  readonly name: string;
+  readonly operation: string;
+  /** Null where it isn't known. Only ACLs for any principal match it then. */
+  readonly principal: string | null;
+  readonly host: string;
+}
+
+/** `unmatched`: the resource has ACLs, but none for this access, which is refused. With `no-acls`, `allow.everyone.if.no.acl.found` decides. */
+export type AclDecision =
+  | { readonly outcome: 'denied' | 'allowed'; readonly acl: Acl }
+  | { readonly outcome: 'unmatched' | 'no-acls'; readonly acl?: undefined };
+
+export type AclPart = 'resource' | 'principal' | 'operation' | 'host';
+
+/** The filter of a DescribeAcls request. Null and `ANY` match everything. */
+export interface AclFilter {
+  readonly typeName: string;
+  readonly name: string | null;
+  readonly pattern: string;
+  readonly principal: string | null;
+  readonly host: string | null;
+  readonly operation: string;
+  readonly permission: string;
+}
+
+type Resource = Pick<Access, 'typeName' | 'name'>;
+
+/** An ALLOW of these operations also allows the key. A DENY implies nothing. */
+const impliedBy = new Map([
+  ['DESCRIBE', ['READ', 'WRITE', 'DELETE', 'ALTER']],
+  ['DESCRIBE_CONFIGS', ['ALTER_CONFIGS']],
+]);
+
+/** A DENY wins over every ALLOW, however specific. Super users, whom no capture shows, are exempt from all this. */
+export function authorize(acls: readonly Acl[], access: Access): AclDecision {
+  const ofResource = acls.filter((acl) => coversResource(acl, access));
+  const matching = ofResource.filter((acl) => mismatchesOf(acl, access).length === 0);
+  const acl = matching.find(({ permission }) => permission === 'DENY') ?? matching[0];
+  if (acl !== undefined) return { outcome: acl.permission === 'DENY' ? 'denied' : 'allowed', acl };
+  return { outcome: ofResource.length > 0 ? 'unmatched' : 'no-acls' };
+}
+
+/** The parts of an ACL that keep it from applying to an access. */
+export function mismatchesOf(acl: Acl, access: Access): AclPart[] {
+  const parts: AclPart[] = [];
+  if (!coversResource(acl, access)) parts.push('resource');
+  if (acl.principal !== ANY_PRINCIPAL && acl.principal !== access.principal) parts.push('principal');
+  if (!coversOperation(acl, access.operation)) parts.push('operation');
+  if (acl.host !== WILDCARD && acl.host !== javaAddress(access.host)) parts.push('host');
+  return parts;
+}
+
+export function coversResource(acl: Acl, { typeName, name }: Resource): boolean {
+  return acl.typeName === typeName && (acl.isPrefixed ? name.startsWith(acl.name) : acl.name === WILDCARD || acl.name === name);
+}
+
+export function isForAnyResource({ name, isPrefixed }: Acl): boolean {
+  return name === WILDCARD && !isPrefixed;
+}
+
+function coversOperation({ operation, permission }: Acl, needed: string): boolean {
+  return operation === 'ALL' || operation === needed || (permission === 'ALLOW' && impliedBy.get(needed)?.includes(operation) === true);
+}
+
+/** Hosts are compared as text with `InetAddress.getHostAddress`, which writes all eight groups of an IPv6 address. */
+function javaAddress(host: string): string {
+  if (!host.includes('::')) return host;
+  const [before = [], after = []] = host.split('::').map((half) => half.split(':').filter(Boolean));
+  return [...before, ...Array.from({ length: 8 - before.length - after.length }, () => '0'), ...after].join(':');
+}
+
+/** Whether a DescribeAcls with this filter lists an ACL if it exists (`AclBindingFilter`). Wildcards in the filter match only themselves. */
+export function filterSelectsAcl(filter: AclFilter, acl: Acl): boolean {
+  return (
+    selectsResource(filter, acl) &&
+    (filter.principal === null || filter.principal === acl.principal) &&
+    (filter.host === null || filter.host === acl.host) &&
+    (filter.operation === 'ANY' || filter.operation === acl.operation) &&
+    (filter.permission === 'ANY' || filter.permission === acl.permission)
+  );
+}
+
+function selectsResource({ typeName, name, pattern }: AclFilter, acl: Acl): boolean {
+  if (typeName !== 'ANY' && typeName !== acl.typeName) return false;
+  if (pattern === 'MATCH') return name === null || coversResource(acl, { typeName: acl.typeName, name });
+  return (pattern === 'ANY' || pattern === (acl.isPrefixed ? 'PREFIXED' : 'LITERAL')) && (name === null || name === acl.name);
+}
+
+/** Whether a DescribeAcls with this filter lists every ACL that covers a resource. */
+export function filterSelectsAllOn(filter: AclFilter, resource: Resource): boolean {
+  const { typeName, name, pattern, principal, host, operation, permission } = filter;
+  const hasAllPatterns = name === null ? pattern === 'ANY' || pattern === 'MATCH' : pattern === 'MATCH' && name === resource.name;
+  const hasAllEntries = principal === null && host === null && operation === 'ANY' && permission === 'ANY';
+  return (typeName === 'ANY' || typeName === resource.typeName) && hasAllPatterns && hasAllEntries;
+}

@@ -1,0 +1,175 @@
+import test from 'ava';
+import type { EncodableStruct } from '../../../src/encode/encode.ts';
+import { MAX_LISTINGS } from '../../../src/limits.ts';
+import { quotaKeys } from '../../../src/schema/quotas.ts';
+import { runCli } from '../../helpers/run-cli.ts';
+import { aclChange, exchange, from, OK, quota } from '../cluster-lab.ts';
+import { captureOf, describe, type Said, type Talk } from '../lab.ts';
+import { batch, produce } from '../traffic-lab.ts';
+import { analysed, findingsIn } from './scene.ts';
+import { wordingFaults } from './wording.ts';
+
+const [DENIED, KEY] = [29, 'producer_byte_rate'];
+const DENY = { permissionType: 2 };
+const ops = (...says: Said[]) => from('ops', says);
+const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(2, { valueBytes: 1500 })], errorCode } });
+const throttled = from('shop', [{ ...write(3), response: { ...write(3).response, throttleTimeMs: 4000 } }]);
+const refused = from('shop', [write(3, DENIED)]);
+const stopped = from('shop', [write(1), write(3, DENIED)]);
+const listed = (fields: EncodableStruct, at = 0) => aclChange(at, 'DescribeAcls', fields);
+
+/** A DescribeClientQuotas with one quota. It asks for all of them, or only for those of this type. */
+function listedQuota(at: number, entityType: string, entityName: string | null, value: number, isAll = true): Said {
+  const components = isAll ? [] : [{ entityType, matchType: 2, match: null }];
+  const entries = [{ entity: [{ entityType, entityName }], values: [{ key: KEY, value }] }];
+  return exchange(at, 'DescribeClientQuotas', 1, { components, strict: !isAll }, { entries, ...OK });
+}
+
+/** The pattern is matched against `code: text` of the findings, one a line. */
+const cases: readonly (readonly [about: string, talks: Talk[], said: RegExp, isBlamed: boolean])[] = [
+  [
+    'a default user precedes a new quota of a client id',
+    [ops(quota(2, KEY, 100), listedQuota(60, 'user', null, 2048, false)), throttled],
+    /of the default user applies to the client, and is 2048 .* precedence over the quota of client-id "shop".* only some of the quotas/,
+    false,
+  ],
+  [
+    'a complete list of quotas needs no caveat',
+    [ops(listedQuota(0, 'client-id', 'shop', 1024)), throttled],
+    /is 1024 bytes per second\.$/,
+    false,
+  ],
+  [
+    'a new quota above the default is a raise',
+    [ops(listedQuota(0, 'client-id', null, 512), quota(2, KEY, 1024)), throttled],
+    /"shop" applies/,
+    false,
+  ],
+  [
+    'a new quota below the default is a cut',
+    [ops(listedQuota(0, 'client-id', null, 4096), quota(2, KEY, 1024)), throttled],
+    /to 1024/,
+    true,
+  ],
+  [
+    'a removed quota exposes a lower default',
+    [ops(quota(0, KEY, 9000), quota(2, KEY, null), listedQuota(60, 'client-id', null, 512)), throttled],
+    /left the client with the quota producer_byte_rate of the default client-id/,
+    true,
+  ],
+  ['a quota far above what was sent is not the cause', [ops(quota(2, KEY, 10_000_000)), throttled], /sent far less/, false],
+  [
+    'the nearest quota is for another client id',
+    [ops(listedQuota(0, 'client-id', 'Shop', 1024)), throttled],
+    /None of the cluster's quotas applies.* nearest is .*"Shop", but the client's id is "shop"/,
+    false,
+  ],
+  ['the nearest quota has another key', [ops(quota(2, 'consumer_byte_rate', 1024)), throttled], /does not limit Produce/, false],
+  [
+    'a DENY decides',
+    [ops(listed({ ...DENY, principal: 'User:*', resourceName: '*' })), refused],
+    /was denied WRITE .* An ACL denies any principal WRITE on any topic/,
+    false,
+  ],
+  ['the nearest ACL is for another operation', [ops(listed({ operation: 3 })), refused], /because READ does not include WRITE\.$/, false],
+  ['the nearest ACL is for another host', [ops(listed({ host: '10.0.0.8' })), refused], /connects from 10\.0\.0\.9/, false],
+  ['the nearest ACL is no prefix', [ops(listed({ resourceName: 'ord' })), refused], /has no ACL at all.* LITERAL, not PREFIXED/, false],
+  [
+    'the nearest ACL is for another principal',
+    [ops(aclChange(2, 'CreateAcls', { principal: 'User:bob' })), refused],
+    /principal is "User:ANONYMOUS"\. The capture shows only some of the ACLs/,
+    false,
+  ],
+  ['an ALLOW is too new', [ops(aclChange(2.9, 'CreateAcls')), refused], /had just been created/, false],
+  [
+    'a deleted ALLOW changes nothing while a DENY exists',
+    [ops(aclChange(0, 'CreateAcls', DENY), aclChange(2, 'DeleteAcls')), refused],
+    /^change-broke-requests: Client "ops" created an ACL that denies/m,
+    true,
+  ],
+  [
+    'a deleted ALLOW changes nothing while another remains',
+    [ops(aclChange(0, 'CreateAcls', { operation: 2 }), aclChange(2, 'DeleteAcls')), stopped],
+    /An ACL allows "User:ANONYMOUS" all operations/,
+    false,
+  ],
+  [
+    'a DENY changes nothing for a client without an ALLOW',
+    [ops(listed({ principal: 'User:bob' }), aclChange(2, 'CreateAcls', DENY)), refused],
+    /An ACL denies/,
+    false,
+  ],
+  [
+    'the first ACL locks out a reader of configs',
+    [
+      ops(
+        describe(1, 'topic:orders', []),
+        aclChange(2, 'CreateAcls', { principal: 'User:bob', resourceName: '*' }),
+        describe(3, 'topic:orders', [], { errorCode: DENIED }),
+      ),
+    ],
+    /probably the first ACL on topic "orders".* allow\.everyone\.if\.no\.acl\.found/,
+    true,
+  ],
+];
+
+for (const [about, talks, said, isBlamed] of cases) {
+  test(`ACLs and quotas: ${about}`, async (t) => {
+    const findings = await findingsIn(talks);
+    t.regex(
+      findings
+        .map(({ code, text }) => `${code}: ${text}`)
+        .sort()
+        .join('\n'),
+      new RegExp(said, 'm'),
+    );
+    t.is(
+      findings.some(({ code }) => code === 'change-broke-requests'),
+      isBlamed,
+    );
+    t.deepEqual(findings.flatMap(wordingFaults), []);
+  });
+}
+
+const changes = captureOf(
+  ops(
+    listedQuota(0, 'client-id', 'shop', 4096),
+    quota(2, KEY, 1024),
+    aclChange(3, 'CreateAcls', { principal: 'User:*', resourceName: 'ord', patternType: 4 }),
+    listedQuota(60, 'client-id', 'shop', 2048),
+  ),
+);
+const timeline = async (...options: string[]) => String((await runCli(['timeline', '-q', ...options, '-'], { input: changes })).stdout);
+
+test('timeline shows the changes of ACLs and quotas, also between two listings', async (t) => {
+  t.regex(
+    await timeline('-f', 'table'),
+    /ops changed producer_byte_rate of client-id shop from 4096 to 1024.*\n.*created the ACL ALLOW any principal WRITE on prefixed topic ord.*\n.*somebody changed .* to 2048/,
+  );
+});
+
+test('timeline chooses ACLs by the topics that they cover, and quotas by key', async (t) => {
+  const types = async (...options: string[]) => (await timeline(...options)).match(/aclChange|quotaChange/g);
+  t.deepEqual(await types('--topic', 'orders'), ['aclChange']);
+  t.deepEqual(await types('--key', KEY), ['quotaChange', 'quotaChange']);
+  t.is(await types('--topic', 'payments'), null);
+});
+
+test('timeline redacts the names in ACLs and quotas', async (t) => {
+  const rows = await timeline('--redact');
+  t.regex(rows, /"operationName":"WRITE"/);
+  t.notRegex(rows, /shop|"ord"|"ops"|10\.0\.0\.9|"4096"/);
+});
+
+test('explain knows each key of a quota', async (t) => {
+  for (const key of quotaKeys.keys()) t.regex(String((await runCli(['explain', key])).stdout), /a quota\n[\s\S]*1\. the (user|IP)/);
+});
+
+test('listings beyond MAX_LISTINGS are dropped and reported, and repetitions take no room', async (t) => {
+  const dropped = async (rateOf: (index: number) => number) => {
+    const says = Array.from({ length: MAX_LISTINGS + 2 }, (_, index) => listedQuota(index, 'user', 'ann', rateOf(index)));
+    return (await analysed([from('ui', says)])).cluster.limits.dropped.get('lists of quotas');
+  };
+  t.is(await dropped((index) => index + 1), 2);
+  t.is(await dropped(() => 1), undefined);
+});
