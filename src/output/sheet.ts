@@ -10,7 +10,7 @@ const NUMBER = /^-?\d+(?:\.\d+)?$/;
 const FORMULA = /^[=+\-@\t\r]/;
 
 /** The tables of these types come last, so that a program which reads the first table always gets the same one. */
-const LAST_TYPES: readonly unknown[] = ['history', 'unseen'];
+const LAST_TYPES: readonly unknown[] = ['history', 'unseen', 'aclChange', 'quotaChange'];
 
 /** The rows as CSV (RFC 4180): a table for each type, an empty line between them. No row is kept: `rows` is called once, and again for each type. */
 export function* csvLines(rows: () => Iterable<object>): Generator<string> {

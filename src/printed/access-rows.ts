@@ -1,10 +1,11 @@
-import type { CauseMembers, ConfigEffect, HistoryRow } from './rows.ts';
+import type { CauseMembers, HistoryRow } from './rows.ts';
 
 /** With a request in `by`, `notBefore` is the time of that request. Otherwise the change came about between two listings, at these two times. */
 export interface AccessChangeMembers extends Pick<HistoryRow, 'clusterId' | 'notBefore' | 'notAfter'> {
   /** The accepted request; null where the capture lacks it. */
   readonly by: Omit<CauseMembers, 'op' | 'value' | 'valueRedacted'> | null;
-  readonly effect: Exclude<ConfigEffect, 'not-applied'>;
+  /** `none`: it was already so. `unknown`: the capture doesn't show how it was before. */
+  readonly effect: 'changed' | 'none' | 'unknown';
 }
 
 /** An ACL was created or deleted. */

@@ -173,3 +173,7 @@ test('listings beyond MAX_LISTINGS are dropped and reported, and repetitions tak
   t.is(await dropped((index) => index + 1), 2);
   t.is(await dropped(() => 1), undefined);
 });
+
+test('the CSV of timeline has ACLs and quotas after the tables that it had without them', async (t) => {
+  t.deepEqual([...new Set((await timeline('-f', 'csv')).match(/^(?!type)\w+/gm))], ['unseen', 'aclChange', 'quotaChange']);
+});
