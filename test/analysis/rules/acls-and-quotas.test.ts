@@ -6,7 +6,7 @@ import { runCli } from '../../helpers/run-cli.ts';
 import { aclChange, exchange, from, OK, quota } from '../cluster-lab.ts';
 import { captureOf, describe, type Said, type Talk } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
-import { analysed, findingsIn } from './scene.ts';
+import { findingsIn } from './scene.ts';
 import { wordingFaults } from './wording.ts';
 
 const [DENIED, KEY] = [29, 'producer_byte_rate'];
@@ -168,9 +168,10 @@ test('explain knows each key of a quota', async (t) => {
 test('listings beyond MAX_LISTINGS are dropped and reported, and repetitions take no room', async (t) => {
   const dropped = async (rateOf: (index: number) => number) => {
     const says = Array.from({ length: MAX_LISTINGS + 2 }, (_, index) => listedQuota(index, 'user', 'ann', rateOf(index)));
-    return (await analysed([from('ui', says)])).cluster.limits.dropped.get('lists of quotas');
+    const { stdout } = await runCli(['timeline', '-q', '--key', 'retention.ms', '-'], { input: captureOf(from('ui', says)) });
+    return /(\d+) lists of quotas were dropped/.exec(String(stdout))?.[1];
   };
-  t.is(await dropped((index) => index + 1), 2);
+  t.is(await dropped((index) => index + 1), '2');
   t.is(await dropped(() => 1), undefined);
 });
 
