@@ -12,7 +12,7 @@ readonly exempt_worse=()    # as in steady.some-connections
 readonly exempt_use=()      # the check's whole title, in quotes
 
 # The cases of $shared/open that belong to work that is still open.
-readonly open_not_passing='codec-missing|healthy-franz-transactions|marks-but-never-commits|one-record-a-second|scram-nonce-twice|transaction-outlives-its-timeout|two-pods-seen-at-the-fenced|quota-wins|first-acl'
+readonly open_not_passing='codec-missing|healthy-franz-transactions|marks-but-never-commits|one-record-a-second|scram-nonce-twice|transaction-outlives-its-timeout|two-pods-seen-at-the-fenced'
 
 # Its parts run side by side like steps, the longest first.
 shared_parts=$(echo shared-{promises,use,next,worse,ease,open,terminal,released,wanted,cases,captures,messages,foreign,traffic,answers,library})
