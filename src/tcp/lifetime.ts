@@ -86,8 +86,9 @@ export class Lifetime implements LifetimeFacts {
 
   /** Judges a reset, before its numbers are recorded in the halves. */
   reset(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): ResetVerdict {
-    this.#expireCandidate(segment.packet);
     const verdict = judgeReset(segment, sender, receiver, this.#hasFin[direction]);
+    // A stray reset is no sign that the connection went on.
+    if (verdict !== 'ignored') this.#expireCandidate(segment.packet);
     if (verdict === 'accepted') {
       this.#end = this.end ?? endOf(segment, direction, receiver);
       this.#hasAcceptedReset = true;

@@ -3,7 +3,7 @@ const alerts = new Map<number, { name: string; words: string }>([
   [10, { name: 'unexpected_message', words: 'stopped at an unexpected message' }],
   [20, { name: 'bad_record_mac', words: 'stopped at a record that was altered, or encrypted with other keys' }],
   [22, { name: 'record_overflow', words: 'stopped at a record that is too long' }],
-  [40, { name: 'handshake_failure', words: 'found no cipher suite, curve or signature that both have' }],
+  [40, { name: 'handshake_failure', words: 'found no cipher suite, curve or signature that both sides support' }],
   [42, { name: 'bad_certificate', words: 'refused the certificate: damaged, or not given' }],
   [43, { name: 'unsupported_certificate', words: 'refused the certificate: unsupported type' }],
   [44, { name: 'certificate_revoked', words: 'refused the certificate: revoked' }],
@@ -14,7 +14,7 @@ const alerts = new Map<number, { name: string; words: string }>([
   [49, { name: 'access_denied', words: 'refused the certificate: access denied' }],
   [50, { name: 'decode_error', words: 'stopped at a message that it cannot decode' }],
   [51, { name: 'decrypt_error', words: 'stopped at a wrong signature or Finished message' }],
-  [70, { name: 'protocol_version', words: 'found no version of TLS that both have' }],
+  [70, { name: 'protocol_version', words: 'found no version of TLS that both sides support' }],
   [71, { name: 'insufficient_security', words: 'found no cipher suite that is safe enough' }],
   [80, { name: 'internal_error', words: 'stopped with an internal error' }],
   [86, { name: 'inappropriate_fallback', words: 'refused a fallback to a lower TLS version' }],
@@ -24,7 +24,7 @@ const alerts = new Map<number, { name: string; words: string }>([
   [113, { name: 'bad_certificate_status_response', words: 'refused the certificate: its OCSP response is not valid' }],
   [115, { name: 'unknown_psk_identity', words: 'does not know the identity of the pre-shared key' }],
   [116, { name: 'certificate_required', words: 'refused the connection: a certificate is required, and none was given' }],
-  [120, { name: 'no_application_protocol', words: 'found no application protocol that both have' }],
+  [120, { name: 'no_application_protocol', words: 'found no application protocol that both sides support' }],
 ]);
 
 /** close_notify, user_canceled and no_renegotiation end or go on with what is well. */

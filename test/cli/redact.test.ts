@@ -43,7 +43,8 @@ test('--redact: no client id, address, user, name or value is left in any mode',
     t.true(stdout.length > 1000);
     const said = `${stdout}${stderr}`.replaceAll(CAPTURE, '');
     const left = tried.filter((name) =>
-      /^[\d.]+$/.test(name) ? said.includes(`"${name}"`) : new RegExp(`[" /:]${escaped(name)}[",: ]`).test(said),
+      // Sentences have numbers of their own, and the verb that cleanup.policy has as a value.
+      /^([\d.]+|delete)$/.test(name) ? said.includes(`"${name}"`) : new RegExp(`[" /:]${escaped(name)}[",: ]`).test(said),
     );
     t.deepEqual(left, [], words.join(' '));
   }

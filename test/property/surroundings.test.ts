@@ -7,6 +7,7 @@ import { scenes } from '../analysis/rules/scenes.ts';
 
 // How a cluster is reached, and what else is in the capture, must not change what is found in it.
 
+const CLIENT = '10.0.0.9:40000';
 const LOAD_BALANCER = '192.0.2.200';
 const SECOND_CLUSTER = '198.51.100.1';
 
@@ -29,11 +30,16 @@ function withHostNames(talks: readonly Talk[]): Talk[] {
   return talks.map((talk) => ({ ...talk, says: talk.says.map(named) }));
 }
 
-/** Connections that were served from their start come through one load balancer, which names the client in a PROXY header. */
+/**
+ * Clients come through one load balancer, which names them in a PROXY header. Hosts with a connection that was never served stay as they are:
+ * a close after that header is a finding of its own.
+ */
 function withProxyHeaders(talks: readonly Talk[]): Talk[] {
+  const isServed = ({ says }: Talk) => says.some((said) => isExchange(said) && said.response !== null);
+  const unserved = new Set(talks.filter((talk) => !isServed(talk)).map(({ client = CLIENT }) => hostOf(client)));
   return talks.map((talk, index) => {
-    const { client = '10.0.0.9:40000', server = '10.0.0.1:9092', says, handshake } = talk;
-    if (handshake === false || !says.some((said) => isExchange(said) && said.response !== null)) return talk;
+    const { client = CLIENT, server = '10.0.0.1:9092', says, handshake } = talk;
+    if (handshake === false || unserved.has(hostOf(client))) return talk;
     const bytes = Buffer.from(`PROXY TCP4 ${hostOf(client)} ${hostOf(server)} ${portOf(client)} ${portOf(server)}\r\n`);
     const header = { from: 'client', bytes, at: says[0]?.at ?? 0 } as const;
     return { ...talk, client: `${LOAD_BALANCER}:${20_000 + index}`, says: [header, ...says] };
@@ -67,10 +73,24 @@ async function verdictsOf(talks: readonly Talk[]): Promise<string[]> {
 
 const changes = { 'host names': withHostNames, 'PROXY headers': withProxyHeaders, 'an idle second cluster': withSecondCluster };
 
+/** Scenes in which a change removes evidence that the finding needs. That finding is then missing, and nothing else differs. */
+const needsEvidence: readonly (readonly [about: string, change: keyof typeof changes, missing: string])[] = [
+  // Only its advertised address shows that the second server belongs to the cluster: it sends no Metadata.
+  ['for long, not while a change spreads', 'host names', 'brokers-disagree'],
+  ['in their files, if they are of one cluster', 'host names', 'brokers-disagree'],
+  ['on one broker that had the longer retention', 'host names', 'brokers-disagree'],
+  // The leaders are known only after the last Produce, so nothing shows which broker the server is.
+  ['the others get nothing', 'host names', 'partition-hot'],
+];
+
 for (const { code, about, trigger } of scenes) {
   if (!isTalks(trigger)) continue;
   test.serial(`host names, a proxy and a second cluster change no finding: ${code}: ${about}`, async (t) => {
     const original = await verdictsOf(trigger);
-    for (const [name, change] of Object.entries(changes)) t.deepEqual(await verdictsOf(change(trigger)), original, name);
+    for (const [name, change] of Object.entries(changes)) {
+      const [, , missing] = needsEvidence.find(([scene, of]) => about.startsWith(scene) && of === name) ?? [];
+      const expected = original.filter((verdict) => verdict.split(' ')[1] !== missing);
+      t.deepEqual(await verdictsOf(change(trigger)), expected, name);
+    }
   });
 }

@@ -25,6 +25,7 @@ const cases: readonly (readonly [title: string, rows: readonly string[], end: st
   ['a reset 1.9 GB ahead', [...begun, '< 1900000000 RST noack'], null],
   ['a reset 100 MB ahead', [...begun, '< 100000000 RST noack'], null],
   ['a reset after bytes that the capture lacks', [...begun, '< 111 RST'], 'server reset 7', ['<gap 100']],
+  ['a reset ahead, then a stray one', [...begun, '< 111 RST', '< 3 RST t=10'], 'server reset 7', ['<gap 100']],
   ['a reset that gets a challenge ACK', [...begun, '< 111 RST', '> 4 ack=11'], null],
   ['a reset that is repeated after a challenge ACK', [...begun, '< 111 RST', '> 4 ack=11', '< 11 RST'], 'server reset 9'],
   ['a reset ahead that crosses an ACK', [...begun, '< 11 yz', '< 113 RST', '> 4 ack=13'], 'server reset 8', ['<gap 100']],

@@ -116,7 +116,7 @@ export function guessByTopic<Item>(topic: Topic, candidates: readonly Item[], to
 /** A partition as each server showed it, under the topic's id and under its {@link likelyName}. */
 export function logsByServer(cluster: Cluster, nameOrId: string, partition: number, seenAt: Server): PartitionLog[] {
   const name = likelyName(cluster, nameOrId);
-  return [nameOrId, name, cluster.topics.id(name, seenAt) ?? name].flatMap((key) => cluster.traffic.logsOf(key, partition));
+  return [...new Set([nameOrId, name, cluster.topics.id(name, seenAt) ?? name].flatMap((key) => cluster.traffic.logsOf(key, partition)))];
 }
 
 /** The topic that an error was for; null if it was for something else. */

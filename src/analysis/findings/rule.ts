@@ -48,7 +48,7 @@ export interface About {
 /** Each without its full stop; those that are false or null are left out. */
 export type Sentences = readonly (Message | false | null | undefined)[];
 
-/** What a rule found, as data: render.ts makes its words. The members that a row has too name the first client and server that it concerns. */
+/** What a rule found, as data: render.ts makes its words. `client`, `server` and the like go into its row, and name only the first of each. */
 export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'principal' | 'resourceTypeName' | 'resourceName'> {
   readonly server?: Server;
   /** What was observed, in about a dozen words. */
@@ -72,7 +72,10 @@ export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'princ
   readonly harm?: Harm | null;
   /** What it may share with its causes and symptoms. */
   readonly subjects?: readonly Subject[];
-  /** Where the rule knows the mechanism: subjects that only the cause has. Otherwise a cause must share a subject and span the beginning. */
+  /**
+   * Set by a rule that knows the cause, such as an outage: the finding with one of these among its `subjects` is the cause. Without it, a cause
+   * must share a subject with this finding and be going on when it begins.
+   */
   readonly explainedBy?: readonly Subject[];
   /** The latest time at which it may have begun, if `first` is only the earliest. */
   readonly beganBy?: Instant;

@@ -116,7 +116,9 @@ export class Brokers {
   leadsAt(server: Server, nodeId: number): void {
     const known = this.#leaders.get(server);
     const node = this.#named.get(`${nodeId}:${server.port}`) ?? this.#hosts.get(`${nodeId} ${server.host}`) ?? null;
-    this.#leaders.set(server, known === undefined || known?.nodeId === nodeId ? node : null);
+    // Several clusters may advertise the same node id and port.
+    const own = node && nodeOf(this.#members.get(server) ?? node.clusterId, nodeId);
+    this.#leaders.set(server, known === undefined || known?.nodeId === nodeId ? own : null);
   }
 
   /** The broker at an address, also where only its work shows it. */

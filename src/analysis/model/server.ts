@@ -24,6 +24,10 @@ export class Server {
     this.#key = key;
   }
 
+  get isIpv6(): boolean {
+    return this.host.includes(':');
+  }
+
   get isLoopback(): boolean {
     return isLoopback(this.host);
   }
@@ -56,14 +60,14 @@ export class ServerDirectory {
     this.#servers = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
   }
 
-  /** For readers: the server of a connection that has Kafka requests. */
+  /** Records a connection that has Kafka requests, and returns its server. */
   connected(address: string, stream: number, name: string | null): Server {
     const server = this.seen(address, stream, name);
     if (name === null) this.#usedWithoutName.add(server);
     return server;
   }
 
-  /** For readers: the server of any connection. */
+  /** Records any connection, and returns its server. */
   seen(address: string, stream: number, name: string | null): Server {
     const first = this.#servers.ensure(address, () => new Server(address));
     if (name === null) return this.#withoutName(first);
@@ -95,12 +99,13 @@ export class ServerDirectory {
       first.isShared = true;
       // Those requests may have gone to any of the names.
       if (this.#usedWithoutName.has(first)) first.name = null;
-      else this.#further(first, null);
+      else this.#sharing(first, null);
     }
-    return this.#further(first, name);
+    return this.#sharing(first, name);
   }
 
-  #further({ address }: Server, name: string | null): Server {
+  /** Another server at the address of the first. */
+  #sharing({ address }: Server, name: string | null): Server {
     return this.#servers.ensure(`${address} ${name ?? ''}`, (key) => Object.assign(new Server(address, key), { name, isShared: true }));
   }
 }

@@ -45,7 +45,8 @@ function checkLeader({ server }: Origin, response: Outline | null, { brokers, to
   const checked = servers.ensure(server);
   if (response === null || checked.leaderChecks >= LEADER_CHECKS) return;
   if (!brokers.recordServers.has(server)) brokers.recordServers.set(server, true);
-  if (topics.changes.size + servers.redirects.size > 0 || brokers.clusterIds.size !== 1) return;
+  const isClusterKnown = brokers.clusterIds.size === 1 || brokers.clusterOf(server) !== null;
+  if (topics.changes.size + servers.redirects.size > 0 || !isClusterKnown) return;
   if (brokers.of(server).nodeId !== null) checked.leaderChecks = LEADER_CHECKS;
   for (const { topic, partitions } of response.topics) {
     for (const { partition, errorCode } of partitions) {

@@ -124,7 +124,7 @@ function topicOf(finding: Finding, apis: readonly number[], scope: Scope): Optio
   return filterWords(asked.length > 0 ? { resource, topic } : { topic: others.length === 0 && exactPattern(name) });
 }
 
-/** The model may have inferred an id's name, which a filter of exchanges can't. */
+/** A pipe can't be read ahead for the name of a topic id, so the command gives both. */
 const hasBareIds = derived(({ traffic }) => [...traffic.topics()].some(({ isId }) => isId));
 
 function byNameAndId(name: string, { cluster: { topics, traffic } }: Scope): OptionWords[] {

@@ -72,7 +72,7 @@ function episodeText({ kind, sender, events, amount, chances, longestMillis }: E
 
 function eventText(kind: Episode['kind'], { sender, first, last }: EpisodeEvent): string {
   const time = durationText(elapsed(first, last));
-  if (kind === 'loss') return `data of the ${sender} was lost, and its retransmission was acknowledged after ${time}`;
+  if (kind === 'loss') return `a TCP segment of the ${sender} was lost, and its retransmission was acknowledged after ${time}`;
   return kind === 'nagle' ? `the ${sender} held a small write back for ${time}` : `the ${sender} sent one flight in ${time}`;
 }
 
@@ -126,7 +126,7 @@ function stallText(stall: Stall, time: string): string {
   if (kind === 'unanswered') return `the server acknowledged data, and sent none for ${time}`;
   return clauses(
     isUnconfirmed(stall)
-      ? `network ${STALL_LABEL} data of the ${sender} was lost, and the capture has no retransmission`
+      ? `network ${STALL_LABEL} a TCP segment of the ${sender} was lost, and the capture has no retransmission`
       : `network ${STALL_LABEL} the ${sender}'s data was not acknowledged for ${time}`,
     retransmissions > 0 && many(retransmissions, 'retransmission'),
     ...(evidence === null ? [] : evidenceTexts(evidence)),

@@ -18,7 +18,10 @@ function* explanations(name: string): Generator<[title: string, docs: CodeDocs]>
   const rule = rules.find(({ code }) => code === name);
   if (rule !== undefined) {
     const causes = rule.causedBy?.join(', ');
-    yield [`${name}: ${rule.docs.title} (a finding of summary)`, { ...rule.docs, more: { 'Possible causes': causes ? [causes] : [] } }];
+    yield [
+      `${name}: ${rule.docs.title} (a finding of summary)`,
+      { ...rule.docs, more: { 'Findings that can explain it': causes ? [causes] : [] } },
+    ];
   }
   if (isDiagnostic(name)) yield [`${name}: a diagnostic (${diagnosticCodes[name].severity})`, diagnosticDocs[name]];
   const code = /^error:-?\d+$/.test(name) ? Number(name.slice('error:'.length)) : errorCodeNamed(name);

@@ -29,7 +29,7 @@ async function printed(t: ExecutionContext, words: readonly string[], says: read
 const refused = produce(100, { 'orders-0': { records: [batch(1)], errorCode: 10 } });
 for (const [title, says, ending] of [
   ['a description', [read(99, LIMIT, '20', TOPIC), refused], `topic "orders", ${LIMIT} was 20 bytes (set on the topic).`],
-  ['a later one', [refused, read(105, LIMIT, '20', ALL_BROKERS)], '20 bytes (set for all brokers, seen only 5 s later).'],
+  ['a later one', [refused, read(105, LIMIT, '20', ALL_BROKERS)], '20 bytes (set for all brokers, first observed 5 s later).'],
   ['a CreateTopics response', [created, refused], '20 bytes (static broker config, last seen 100 s earlier).'],
   ['the broker', [read(99, BROKER_LIMIT, '20', BROKER, 'broker:1'), refused], '(set on the broker), which a topic may override.'],
   [
@@ -40,7 +40,7 @@ for (const [title, says, ending] of [
   [
     'after an unseen change',
     [read(99, LIMIT, '900', TOPIC), refused, read(102, LIMIT, '20', TOPIC)],
-    '20 bytes (set on the topic, seen only 2 s later).',
+    '20 bytes (set on the topic, first observed 2 s later).',
   ],
 ] as const)
   test(`a finding that names a key has its value from ${title}`, async (t) => {

@@ -120,7 +120,7 @@ export const brokerScenes: readonly Scene[] = [
     code: 'isr-shrunk',
     about: 'a replica leaves, unlike one that is reassigned',
     trigger: [monitor, from('ui', [orders(10, { isrNodes: [1, 2] })])],
-    says: 'notice: 1 partition was under-replicated without broker 3 | Broker 3 left the ISR of partition 0 of topic "orders". It rejoined the ISR later.',
+    says: 'notice: 1 partition was under-replicated while broker 3 was out of sync | Broker 3 left the ISR of partition 0 of topic "orders". It rejoined the ISR later.',
     nearMiss: [from('ui', [orders(0), orders(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
   },
   {

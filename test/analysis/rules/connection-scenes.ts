@@ -309,7 +309,7 @@ export const connectionScenes: readonly Scene[] = [
     code: 'secrets-readable',
     about: 'PLAIN, unlike SCRAM',
     trigger: [{ says: loginFor60s }],
-    says: /^problem: Passwords or tokens .* \| The connections of client "tool" carried 1 login in plaintext/,
+    says: /^problem: Passwords or tokens .* \| The connections of client "tool" carried 1 SASL login in plaintext/,
     nearMiss: [{ says: [saslHandshake(1, 'SCRAM-SHA-256'), saslAuthenticate(2, 'n,,n=ann,r=x')] }],
   },
   {

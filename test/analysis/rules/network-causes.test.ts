@@ -110,7 +110,7 @@ const cases: Record<SignName, readonly [withSign: Rows, causes: string, without:
     [timeouts(1000, 4, 1448), retransmitted(536, 1448, 7200, 13_600), ['13602 < 0 lacks=912']],
     'cut host-down',
   ],
-  icmpTooBig: [[on('icmp=1400', timeouts(1000, 5, 1448))], 'mtu', [on('icmp=1400', timeouts(1000, 5, 1000))], 'cut host-down'],
+  icmpTooBig: [[on('icmp=1400', timeouts(1000, 5, 1448))], 'mtu', [on('icmp=1400', timeouts(1000, 5, 1348))], 'cut host-down'],
   equalArrived: [[timeouts(1000, 5, 1448), otherConnection, fullSizeUploads], '', [timeouts(1000, 5, 1448), otherConnection], 'mtu'],
   longIdle: [[idleForMinutes], 'idle-timeout cut host-down', [timeouts(50_000, 5)], 'cut host-down'],
   onlyIdleFailed: [

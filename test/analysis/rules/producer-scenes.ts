@@ -96,7 +96,7 @@ export const producerScenes: readonly Scene[] = [
     code: 'records-duplicated',
     about: 'the retry is acknowledged before the original; not with idempotence',
     trigger: retried({ takes: 3.5 }),
-    says: 'problem: Topic "orders" received 2 duplicate records | Client "writer" wrote 2 records twice to topic "orders". The producer is not idempotent, and sent 1 batch again after 3 s. Partition 0 has the batch at offsets 5 and 7.',
+    says: 'problem: Topic "orders" received 2 duplicate records | Client "writer" wrote 2 records twice to topic "orders". The producer is not idempotent, and sent 1 batch again after 3 s. In partition 0, the batch and its duplicate begin at offsets 5 and 7.',
     nearMiss: retried({ takes: 3.5 }, { producerId: 7, sequence: 0 }),
   },
   {

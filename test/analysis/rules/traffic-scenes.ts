@@ -452,7 +452,7 @@ export const trafficScenes: readonly Scene[] = [
     code: 'producer-backlog',
     about: 'it clears; an idle producer that copies event times has none',
     trigger: delayed((n) => (n < 15 ? n / 2 : 0), 0.9),
-    says: /^notice: .*The backlog cleared 1 s later\.$/,
+    says: /^notice: .*The backlog cleared 1 s after its peak\.$/,
     nearMiss: delayed((n) => n / 2, 0.002),
   },
 ];

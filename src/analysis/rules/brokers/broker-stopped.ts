@@ -25,7 +25,7 @@ export const brokerStopped: Rule = {
       const { broker, listener, clientCount, millis, delay, fields } = describeOutage(cluster, outage);
       const closed = outage.stops.flatMap((stop) => stop.closed);
       const failed = new Set(outage.stops.flatMap((stop) => stop.failed)).size;
-      const isHarmless = mayBeReplaced(cluster, outage, failed);
+      const isHarmless = mayHaveFailedOver(cluster, outage, failed);
       const { title, text } = describeStop(cluster, outage, broker, listener);
       const isGone = outage.kind === 'stopped' || closed.length > 0;
       yield {
@@ -90,7 +90,10 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
   }
   return {
     title: message`${broker} stopped`,
-    text: [closedAll, message`it stopped, but the capture ${beganTooLate(cluster, outage) ? 'began too late to' : 'does not'} show how`],
+    text: [
+      closedAll,
+      message`it stopped, but the capture ${mayHaveMissedHandover(cluster, outage) ? 'began too late to' : 'does not'} show how`,
+    ],
   };
 }
 
@@ -98,13 +101,13 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
 const recordServers = derived((cluster) => [...cluster.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)));
 
 /** Whether others may have taken over without harm: other brokers after a handover, or the other voters from a controller. */
-function mayBeReplaced(cluster: Cluster, outage: Outage, failedAttempts: number): boolean {
+function mayHaveFailedOver(cluster: Cluster, outage: Outage, failedAttempts: number): boolean {
   const wasIdle = outage.stops.length > 0 && !outage.stops.some(({ wasBusy }) => wasBusy);
   const isServedElsewhere =
     wasIdle &&
     recordServers(cluster).some(({ server, lastResponse }) => !outage.servers.includes(server) && elapsed(outage.first, lastResponse) > 0);
   const isUnclear = outage.stops.length > 0 && failedAttempts === 0 && !outage.stops.some(({ isAbrupt }) => isAbrupt);
-  const mayBePlanned = outage.kind === 'shutdown' || isUnclear || isServedElsewhere || beganTooLate(cluster, outage);
+  const mayBePlanned = outage.kind === 'shutdown' || isUnclear || isServedElsewhere || mayHaveMissedHandover(cluster, outage);
   return (mayBePlanned && (failedAttempts === 0 || brokerCount(cluster) !== 1)) || isController(cluster, outage);
 }
 
@@ -114,7 +117,8 @@ function isController(cluster: Cluster, { servers }: Outage): boolean {
   );
 }
 
-function beganTooLate({ capture }: Cluster, { stops, first }: Outage): boolean {
-  const wasIdle = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ attempts }) => attempts === 0);
-  return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdle);
+/** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */
+function mayHaveMissedHandover({ capture }: Cluster, { stops, first }: Outage): boolean {
+  const wasIdleFromTheStart = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ attempts }) => attempts === 0);
+  return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdleFromTheStart);
 }

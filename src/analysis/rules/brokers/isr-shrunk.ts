@@ -58,7 +58,7 @@ function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Fin
   const verb = periods.some(({ before }) => before !== null) ? 'left' : 'was missing from';
   const isOne = partitions.length === 1;
   return {
-    title: message`${say.counted(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated without ${say.broker(broker)}`,
+    title: message`${say.counted(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,
     text: [
       message`${say.broker(broker)} ${verb} the ISR of ${say.partitions(partitions)}`,
       stillOut.length === 0

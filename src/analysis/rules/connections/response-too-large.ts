@@ -44,10 +44,11 @@ export const responseTooLarge: Rule = {
       if (!isRetried || !(isOversized || wasUnread)) continue;
       const times = say.times(group.length);
       yield {
-        title: message`${clientsInBrief([client])} disconnected ${times} at a response of ${say.bytes(bytes)}`,
+        title: message`${clientsInBrief([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
         text: [
           message`${say.client(client)} closed its connection ${times} when a ${say.api(origin.apiKey)} response of ${say.bytes(bytes)} arrived`,
           isOversized && message`the client had asked for at most ${say.bytes(maxBytes)}`,
+          isOversized && message`a broker exceeds that limit to return at least one whole batch`,
           message`probably the response is too large for the client`,
         ],
         about: { clients: [client] },

@@ -51,14 +51,14 @@ export const secretsReadable: Rule = {
 function describeSecrets(clients: readonly Client[], logins: number, others: number): Description {
   const secrets = say.joined(
     ' and ',
-    logins > 0 && say.counted(logins, 'login'),
+    logins > 0 && say.counted(logins, 'SASL login'),
     others > 0 && say.counted(others, logins > 0 ? 'other secret' : 'secret'),
   );
   return {
     title: message`passwords or tokens of ${clientsInBrief(clients)} crossed the network in plaintext`,
     text: [
       message`the connections of ${say.clients(clients)} carried ${secrets} in plaintext`,
-      message`these passwords or tokens are readable for anyone who has the capture`,
+      message`anyone who has the capture can read the passwords or tokens`,
     ],
   };
 }

@@ -40,7 +40,7 @@ export const versionRefused: Rule = {
       const hosts = unique(clients, ({ host }) => host);
       const request = message`${say.api(apiKey)} version ${apiVersion}`;
       yield {
-        title: message`${say.listener(cluster, server, 'short')} closed the connection at ${request}`,
+        title: message`${say.listener(cluster, server, 'short')} closed the connection on receiving ${request}`,
         text: [
           message`${clientsAndHosts(clients, hosts)} sent ${say.counted(group.length, 'request')} with ${request}`,
           message`${say.listener(cluster, server)} closed the connection instead of responding`,

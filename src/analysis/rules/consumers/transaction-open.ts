@@ -127,7 +127,7 @@ function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
       name && !isOwnerCertain && message`it ${is} probably ${name}`,
       byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
       message`with read_committed, ${fullNames(consumers)} ${wait.isOver ? message`could not read ${unread} until the transaction ended` : message`cannot read ${unread}`}`,
-      isRegular(wait) && message`another transaction took ${say.duration(wait.otherMillis)}`,
+      isRegular(wait) && message`a different transaction took ${say.duration(wait.otherMillis)}`,
     ],
     doubt: isRegular(wait) || wait.isOver ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
     about: { topics: [topic], clients, groups },

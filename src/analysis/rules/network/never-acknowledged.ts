@@ -25,9 +25,9 @@ export const neverAcknowledged: Rule = {
   docs: {
     title: 'Unacknowledged TCP data',
     what:
-      'TCP data was not acknowledged for seconds. The kernel of a slow or frozen broker would have acknowledged it. ' +
-      'The finding names each cause that the capture supports and does not rule out. ' +
-      'These are a cut path, a host that is down, an MTU black hole, an idle timeout, a full accept queue, and loss.',
+      'TCP data was not acknowledged for seconds. A slow or frozen broker is not the cause, since its kernel would still acknowledge the data. ' +
+      'The finding lists only the causes that fit the evidence. ' +
+      'The candidates are a cut path, a host that is down, an MTU black hole, an idle timeout, a full accept queue, and loss.',
     routineWhen: 'A host or pod was removed without closing its connections.',
     action:
       'For an idle timeout, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +

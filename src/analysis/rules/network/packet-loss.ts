@@ -65,7 +65,7 @@ function describe(cluster: Cluster, fault: PathFault, { names }: Parties, loss: 
       message`the network lost packets between ${names.client.full} and ${names.server.full} for ${say.duration(fault.millis)}`,
       message`at least ${say.number(lost)} of ${say.counted(sent, 'segment')} (${percent} %) had to be retransmitted`,
       say.joined(', and ', message`that delayed data by up to ${say.duration(longestMillis)}`, produce),
-      withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} lost none`,
+      withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} had no packet loss`,
     ],
   };
 }

@@ -27,7 +27,7 @@ export const resetInTransit: Rule = {
       const circumstances = say.joined(
         ', and ',
         kind === 'idle-reset' && idleBefore(cluster, stalls),
-        interrupted > 0 && message`data was under way on ${say.counted(interrupted, 'connection')}`,
+        interrupted > 0 && message`${interrupted} had data in flight when the reset came`,
       );
       yield {
         ...faultFields(cluster, fault, parties),

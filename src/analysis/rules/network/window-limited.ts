@@ -55,7 +55,7 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
     title: message`throughput from ${from.short} to ${to.short} stayed at ${rate} per connection`,
     text: [
       message`only ${flight} from ${from.full} to ${to.full} were in flight per round trip of ${say.duration(rttMillis)}`,
-      say.joined(', and ', message`that limited each connection to ${rate}`, produce),
+      say.joined(', and ', message`while so limited, each connection reached ${rate}`, produce),
       causeSentence(fault.causes, sender),
       !isScaleKnown && message`the capture cannot tell which, because it lacks the window scale from the handshake`,
     ],

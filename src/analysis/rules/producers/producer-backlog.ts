@@ -39,7 +39,7 @@ export const producerBacklog: Rule = {
         text: [
           effect,
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
-          end && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} later`,
+          end && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} after its peak`,
         ],
         about: { clients },
         count: same.length,

@@ -42,7 +42,7 @@ export const recordsDuplicated: Rule = {
           effect,
           message`the producer is not idempotent, and sent ${say.counted(batches, 'batch')} again after ${after}`,
           isProven
-            ? message`${partition} has the ${batches > 1 ? 'first such ' : ''}batch at offsets ${original.baseOffset} and ${retry.baseOffset}`
+            ? message`in ${partition}, the ${batches > 1 ? 'first such ' : ''}batch and its duplicate begin at offsets ${original.baseOffset} and ${retry.baseOffset}`
             : message`the capture shows an acknowledgment only for the retry`,
         ],
         about: { topics, clients, errors: errorCode ? [errorCode] : [] },

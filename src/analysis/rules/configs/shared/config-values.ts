@@ -107,6 +107,6 @@ function whenSeen({ type, name }: Resource, key: string, value: string, { cluste
     else since = Math.min(since, elapsed(last, at));
   }
   if (until !== Number.POSITIVE_INFINITY)
-    return since === Number.POSITIVE_INFINITY ? message`seen only ${say.duration(until)} later` : null;
+    return since === Number.POSITIVE_INFINITY ? message`first observed ${say.duration(until)} later` : null;
   return Number.isFinite(since) && since > MAX_LAG_MILLIS ? message`last seen ${say.duration(since)} earlier` : null;
 }

@@ -19,6 +19,7 @@ export type Cause = (typeof CAUSES)[number];
 
 /** Simultaneous stalls of one path: the evidence of the longest, which had most time to show any, and their circumstances. */
 export interface StallCase extends StallEvidence {
+  readonly isIpv6: boolean;
   /** The rate of loss around them makes so long a wait likely. */
   readonly isLikelyByLoss: boolean;
   /** All had been idle, and none recovered. */
@@ -46,7 +47,7 @@ const MIN_FAILED_RETRANSMISSIONS = 2;
 /** TCP finds a link's capacity by losing less than this share. */
 const MIN_LOSS = 0.002;
 const MIN_LOST_SEGMENTS = 5;
-/** Fewer bursts, or a shorter time, have no rate: the repair of a cut looks like that. */
+/** A loss rate needs this many bursts of loss over this much time. A single burst may just be the recovery from a cut. */
 const MIN_BURSTS = 3;
 const MIN_LOSS_MILLIS = 1000;
 /** Fewer rounds may be alike by chance. */
@@ -173,7 +174,7 @@ export const SIGNS = {
     inEpisode: ({ kind, events, chances }) => kind === 'nagle' && events >= Math.max(MIN_HELD_ROUNDS, chances / 2),
   },
   smallWithoutWaiting: {
-    shows: 'The same connections more often sent a small segment while another was unacknowledged.',
+    shows: 'More than half as often, the same connections sent a small segment while another was unacknowledged.',
     rulesOut: ['nagle'],
     inEpisode: ({ kind, events, contradicted }) => kind === 'nagle' && contradicted > events / 2,
   },
@@ -196,11 +197,11 @@ export const SIGNS = {
 
 export type SignName = keyof typeof SIGNS;
 
-/** IPv6 and TCP headers with timestamps. */
-const MAX_HEADER_BYTES = 72;
+/** IP and TCP headers, with the timestamps option (RFC 7323). */
+const HEADER_BYTES = { ipv4: 52, ipv6: 72 };
 
-function exceedsIcmpMtu({ icmpMtu, lostBytes }: StallCase): boolean {
-  return icmpMtu !== null && lostBytes + MAX_HEADER_BYTES > icmpMtu;
+function exceedsIcmpMtu({ icmpMtu, lostBytes, isIpv6 }: StallCase): boolean {
+  return icmpMtu !== null && lostBytes + HEADER_BYTES[isIpv6 ? 'ipv6' : 'ipv4'] > icmpMtu;
 }
 
 export interface Verdict {

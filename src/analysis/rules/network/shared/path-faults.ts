@@ -128,6 +128,7 @@ function caseOf(cluster: Cluster, run: NonEmpty<Stall>, path: Path, isLikelyByLo
   };
   return {
     ...(evidence as StallEvidence),
+    isIpv6: path.server.isIpv6,
     isLikelyByLoss,
     wereIdle: run.every(({ idleMillis, outcome }) => idleMillis >= STALL_MILLIS && outcome !== 'recovered'),
     wasIdleLong: run[0].idleMillis >= IDLE_MILLIS,

@@ -31,7 +31,7 @@ export function explainThrottle(cluster: Cluster, failure: Failure): QuotaExplan
       alternative && message`the throttling may also come from ${quotaMessage(alternative)}, which is ${quotaValueMessage(alternative)}`,
       sentFarLessThan(cluster, quota, failure) &&
         message`the client sent far less than its ${plain(quota.key)}, so either other clients share that quota or another one throttled it`,
-      !isCertain && message`the capture shows only some of the quotas, and another one may take precedence`,
+      !isCertain && message`the capture shows only some of the quotas, so one that it does not show may take precedence`,
     ],
     quotas: [quota, overridden, alternative].filter((each) => each !== undefined),
   };
