@@ -2,7 +2,8 @@ import type { Plugin } from 'rolldown';
 import { Visitor } from 'rolldown/utils';
 
 const RULE_TEXTS = new Set(['title', 'what', 'routineWhen']);
-const ERROR_KINDS = new Set(['success', 'retriable', 'failure']);
+/** How many texts follow the meaning of an error of each kind. Its config keys come after them. */
+const ERROR_TEXTS = new Map(Object.entries({ success: 1, retriable: 2, failure: 1 }));
 
 /**
  * Empties the texts that only `explain` prints, since a bundler can't drop unused members. The page shows a rule's `action` and an error's
@@ -21,7 +22,7 @@ export const withoutManual: Plugin = {
             if (member.type === 'Property' && RULE_TEXTS.has(nameOf(member.key))) texts.push(member.value);
         },
         CallExpression(call) {
-          if (id.endsWith('error-table.ts') && ERROR_KINDS.has(nameOf(call.callee))) texts.push(...call.arguments.slice(1));
+          if (id.endsWith('error-table.ts')) texts.push(...call.arguments.slice(1, 1 + (ERROR_TEXTS.get(nameOf(call.callee)) ?? 0)));
         },
       }).visit(this.parse(code, { lang: 'ts' }));
       return texts.reduceRight((rest, { start, end }) => `${rest.slice(0, start)}''${rest.slice(end)}`, code);

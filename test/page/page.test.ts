@@ -160,10 +160,10 @@ inBrowser(`dragging selects a time, tables and exchanges follow, and the URL kee
   const { page } = await opened(labPath);
   const figures = () => textsOf(page, '#topics td.records, .errors .number, #changes tbody td:nth-child(2), #found');
   const whole = await figures();
-  t.deepEqual(whole, ['20', '"terraform"', '"oncall"', '10', '1.3', '245 of 245']);
+  t.deepEqual(whole, ['20', 'client "terraform"', 'client "oncall"', '10', '1.3', '245 of 245']);
   await drag(page, 29.5, 20.5);
   const selected = await figures();
-  t.deepEqual(selected, ['10', '"terraform"', '10', '0', '41 of 245']);
+  t.deepEqual(selected, ['10', 'client "terraform"', '10', '0', '41 of 245']);
   await page.locator('.problem > .text').click();
   await page.waitForURL(/finding=.*time=/);
   await page.reload();
@@ -190,7 +190,7 @@ inBrowser(`dragging zooms all tracks, also a second time, and a button or Escape
     bands: await textsOf(page, '.band'),
   });
   const whole = await shownNow();
-  t.regex(whole.flags[0] ?? '', /^max\.message\.bytes from .* to .*, topic "documents", by "terraform"$/);
+  t.regex(whole.flags[0] ?? '', /^max\.message\.bytes from .* to .*, topic "documents", by client "terraform"$/);
   await drag(page, 10.5, 29.5);
   const zoomed = await shownNow();
   t.notDeepEqual(zoomed.ticks, whole.ticks);

@@ -138,7 +138,7 @@ function newsTable(rows: readonly FindingRow[], cells: Cells): Table {
     [
       { heading: '', cell: ({ firstTime }) => cells.clock(firstTime) },
       { heading: '', cell: (row) => (row.severity === 'problem' ? cells.bad('✖') : cells.notable(causeOf(row) ? '└' : '•')) },
-      { heading: '', cell: ({ title, text }) => cells.plain(title ?? text) },
+      { heading: '', cell: ({ text }) => cells.plain(text) },
     ],
     cells,
   );
