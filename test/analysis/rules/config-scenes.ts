@@ -180,6 +180,7 @@ export const configScenes: readonly Scene[] = [
   {
     code: 'secrets-readable',
     about: 'an unknown broker key that is named like a password',
+    also: ['config-changed'],
     trigger: [ops(set(1, 'vendor.ldap.bind.pwd', 'x', 'broker:'))],
     says: /^problem: Passwords or tokens of client "ops" .* carried 1 secret in plaintext/,
     nearMiss: [ops(set(1, 'password.encoder.iterations', '9', 'broker:'))],
