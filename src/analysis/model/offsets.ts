@@ -72,7 +72,7 @@ export interface Producer {
   readonly producerEpoch: number;
 }
 
-/** Committed offsets, by coordinator and by the name or id that messages use: traffic-view.ts joins them. */
+/** Committed offsets, by coordinator and by the name or id that messages use: entities/traffic.ts joins them. */
 export class Offsets {
   readonly #offsets: BoundedMap<string, GroupOffset>;
   /** Commits in open transactions, by producer id. */

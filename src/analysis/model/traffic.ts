@@ -88,7 +88,7 @@ interface Attempt {
 }
 
 /**
- * Counts Produce and Fetch. Which id is which topic, and which server is of which cluster, may be learned later: traffic-view.ts joins them.
+ * Counts Produce and Fetch. Which id is which topic, and which server is of which cluster, may be learned later: entities/traffic.ts joins them.
  * At a limit new entries are refused instead of old ones evicted, so that every total is complete.
  */
 export class Traffic {

@@ -45,6 +45,7 @@ export interface Batches {
   /** Of the first batch. */
   checksum: number;
   /** Only of a Produce, which has one batch for a partition (`ProduceRequest.validateRecords`). */
+  magic: number;
   maxTimestamp: number;
   baseTimestamp: number;
   producerId: number;
@@ -72,6 +73,7 @@ export function batchesAt(message: Decoded | null, entry: number, isScanned: boo
       sum.checksum = batch.checksum;
     }
     if (sum.bytes === 0 && isProduced) {
+      sum.magic = batch.magic;
       sum.maxTimestamp = batch.maxTimestamp;
       sum.baseTimestamp = batch.baseTimestamp;
       sum.producerId = batch.producerId;
@@ -97,6 +99,7 @@ export function noBatches(): Batches {
     firstOffset: -1,
     nextOffset: -1,
     codecs: 0,
+    magic: -1,
     maxTimestamp: -1,
     baseTimestamp: -1,
     producerId: -1,
@@ -159,6 +162,11 @@ export class BatchHeaders {
 
   get lastOffset(): number {
     return this.#int64(0) + (this.#magic === MAGIC ? int32(this.#field, this.#at + At.lastOffsetDelta) : 0);
+  }
+
+  /** The version of the record format. */
+  get magic(): number {
+    return this.#magic;
   }
 
   get codec(): number {
