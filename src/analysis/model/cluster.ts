@@ -15,6 +15,7 @@ import { Network } from './network.ts';
 import { Offsets } from './offsets.ts';
 import { Operations } from './operations.ts';
 import { Producers } from './producers.ts';
+import { Profiles } from './profiles.ts';
 import { takeReplaced } from './replaced.ts';
 import { Requests } from './requests.ts';
 import { ServerDirectory } from './server.ts';
@@ -38,6 +39,7 @@ export class Cluster {
   readonly brokers = new Brokers(this.limits);
   readonly configs = new Configs(this.limits, this.brokers);
   readonly clients = new Clients(this.limits);
+  readonly profiles = new Profiles(this.limits);
   readonly topics = new Topics(this.limits, this.brokers);
   readonly servers = new Servers(this.limits);
   readonly connections = new Connections(this.limits);

@@ -45,6 +45,9 @@ export class Fetcher {
   rounds = 0;
   /** The latest response had neither records nor errors. */
   isEmpty = false;
+  /** The latest response had records; and a partition in it had more than it returned. */
+  hasRecords = false;
+  hasBacklog = false;
   reusesSessions = false;
   sessionsAdded = 0;
   sessionsEvicted: Tally | null = null;
@@ -76,6 +79,7 @@ export class Fetcher {
     this.run.previous = this.run.last;
     this.run.last = origin.last;
     this.isEmpty = errorCode === 0;
+    this.hasRecords = this.hasBacklog = false;
     this.latest = round;
     this.rounds++;
     if (sessionEpoch > 0) this.reusesSessions = true;
@@ -114,6 +118,10 @@ export class Fetchers {
     return [...this.#fetchers.values()];
   }
 
+  of(stream: number): Fetcher | undefined {
+    return this.#fetchers.get(stream);
+  }
+
   forgetReplaced(): void {
     for (const { positions } of takeReplaced(this.#fetchers, ({ latest }) => latest.origin))
       for (const [topic, kept] of positions) this.#room += roomFor(topic) * itemsOf(kept).length;
@@ -139,6 +147,10 @@ export class Fetchers {
 
   fetched(fetcher: Fetcher, event: Fetched): void {
     if (event.errorCode !== 0 || event.batches.bytes > 0) fetcher.isEmpty = false;
+    if (event.batches.records > 0) {
+      fetcher.hasRecords = true;
+      fetcher.hasBacklog ||= event.batches.nextOffset < (fetcher.latest.isReadCommitted ? event.lastStableOffset : event.highWatermark);
+    }
     this.position(fetcher, event.topic, event.partition)?.fetched(event, fetcher.latest.isReadCommitted, fetcher.run);
   }
 

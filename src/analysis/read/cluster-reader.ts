@@ -113,7 +113,7 @@ export class ClusterReader implements TrafficObserver {
   }
 
   closed(connection: KafkaConnection, closing: Closing): void {
-    for (const reader of this.#readers) reader.closed?.(connection, closing);
+    for (const reader of this.#readers) reader.closed?.(connection, closing, this.#sessions.of(connection));
   }
 
   token(connection: KafkaConnection, bytes: Uint8Array, start: number, end: number, first: PacketPosition): void {

@@ -12,6 +12,7 @@ import { partitionStates } from './metadata.ts';
 import { metadataLog } from './metadata-log.ts';
 import { pathUses } from './network.ts';
 import { produces } from './produce.ts';
+import { profiles } from './profiles.ts';
 import type { Reader } from './reader.ts';
 import { replication } from './replication.ts';
 import { requests } from './requests.ts';
@@ -40,6 +41,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   commits,
   groupMembers,
   exclusiveIds,
+  profiles,
 ];
 
 /** A query that needs less takes fewer readers, and fewer APIs are decoded. */

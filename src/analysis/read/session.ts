@@ -10,6 +10,7 @@ import type { Client, Clients, Origin } from '../model/clients.ts';
 import type { Unanswered } from '../model/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import type { ConnectionUse } from '../model/network.ts';
+import type { ProfiledConnection } from '../model/profiles.ts';
 import type { ConfigClient } from '../model/requests.ts';
 import type { Server, ServerDirectory } from '../model/server.ts';
 
@@ -49,6 +50,8 @@ export class Session {
   /** Both are set at its first call. */
   use: ConnectionUse | null = null;
   travel: Travel | null = null;
+  /** Nearly always one: a proxy may pass on the requests of several clients. */
+  readonly profiled = new Map<Client, ProfiledConnection>();
   usesSasl = false;
   /** When the broker accepted the latest login, and how long it lasts (KIP-368); null where it has no end. */
   login: { readonly at: PacketPosition; readonly lifetimeMillis: number } | null = null;

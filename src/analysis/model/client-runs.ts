@@ -1,0 +1,78 @@
+import type { Closing } from '../../kafka/exchange.ts';
+import { apiKeysOf, METADATA } from '../../schema/api-keys.ts';
+import { elapsed, isAfter } from '../instants.ts';
+import type { Origin } from './clients.ts';
+
+/** Requests that every new connection may begin with. */
+const handshakeApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate');
+/** A process that has just started knows no broker, and must ask for them first. */
+const discoveryApis = apiKeysOf('Metadata', 'FindCoordinator');
+/** Libraries close connections that were idle for longer: franz-go after 20 s, the Java client after 9 min. That is no exit. */
+const IDLE_CLOSE_MILLIS = 15_000;
+/** Within this time a client goes on from its bootstrap connection to a broker. */
+const BOOTSTRAP_MILLIS = 1000;
+
+/**
+ * When a client started and ended. No request says that, so a start is inferred: the client has no connection, opens one, and
+ * asks for the brokers. It is a new start only if the client itself had closed all its connections while it was active.
+ */
+export class ClientRuns {
+  /** Its earliest and its latest exchange. */
+  first: Origin;
+  latest: Origin;
+  /** Those in the capture. */
+  starts = 0;
+  /** Its first connection began before the capture. */
+  wasRunning = false;
+  connections = 0;
+  /** The latest close of a connection. */
+  lastClosing: Closing | null = null;
+  #openConnections = 0;
+  /** The next request after the handshakes shows whether this is a start. */
+  #mayBeStarting = false;
+  #isPastBootstrap = false;
+
+  constructor(first: Origin) {
+    this.first = this.latest = first;
+  }
+
+  /** How its last connection ended; null while it has one. */
+  get end(): Closing | null {
+    return this.#openConnections === 0 ? this.lastClosing : null;
+  }
+
+  connected(origin: Origin, isFromStart: boolean): void {
+    this.wasRunning ||= !isFromStart;
+    // The first response on an older connection may come after the first request on a new one.
+    if (!isFromStart && this.lastClosing === null) this.starts = 0;
+    if (!isFromStart) this.#mayBeStarting = false;
+    else if (this.connections === 0 || this.#hasExitedBefore(origin)) this.#mayBeStarting = true;
+    this.connections++;
+    this.#openConnections++;
+  }
+
+  requested(origin: Origin): void {
+    const { apiKey } = origin;
+    if (isAfter(origin.last, this.latest.last)) this.latest = origin;
+    else if (isAfter(this.first.first, origin.first)) this.first = origin;
+    if (this.#isPastBootstrap && !this.#mayBeStarting) return;
+    if (handshakeApis.has(apiKey)) return;
+    if (this.#mayBeStarting && discoveryApis.has(apiKey)) {
+      this.starts++;
+      this.#isPastBootstrap = false;
+    }
+    this.#mayBeStarting = false;
+    this.#isPastBootstrap ||= apiKey !== METADATA;
+  }
+
+  closed(closing: Closing): void {
+    this.#openConnections--;
+    if (this.lastClosing === null || isAfter(closing.at, this.lastClosing.at)) this.lastClosing = closing;
+  }
+
+  #hasExitedBefore({ first }: Origin): boolean {
+    const { end } = this;
+    if (end?.by !== 'client' || elapsed(this.latest.last, end.at) > IDLE_CLOSE_MILLIS) return false;
+    return this.#isPastBootstrap || elapsed(end.at, first) > BOOTSTRAP_MILLIS;
+  }
+}

@@ -1,0 +1,160 @@
+import type { Closing } from '../../kafka/exchange.ts';
+import { MAX_PROFILE_ENTRIES, MAX_PROFILES } from '../../limits.ts';
+import type { Software } from '../../printed/rows.ts';
+import { type Limits, textLength } from './bounded.ts';
+import { ClientRuns } from './client-runs.ts';
+import type { Client, Origin } from './clients.ts';
+import { ConnectionPace, type Pace } from './pace.ts';
+import type { Server } from './server.ts';
+
+/** Different values of one setting, principals, or versions of software that a profile lists. Processes may share a client id. */
+export const LISTED_VALUES = 4;
+/** So many characters take the memory of one entry. */
+const ENTRY_TEXT = 128;
+
+/** The commits that a client sent for one topic. */
+export interface Commits {
+  group: string;
+  /** Requests, and those of them in which the coordinator refused a partition of the topic. */
+  sent: number;
+  refused: number;
+}
+
+/** What the requests of one client show of it. Its records are counted in the traffic, and its memberships in the groups. */
+export class Profile {
+  readonly client: Client;
+  readonly software: Software[] = [];
+  readonly principals: string[] = [];
+  /** The values that its requests had, by the Java client's config key. */
+  readonly settings = new Map<string, (string | number)[]>();
+  /** Counts by API key, in the order of first use. */
+  readonly requests = new Map<number, number>();
+  /** By server and API key, the version of the latest request that got a response without an error. */
+  readonly served = new Map<Server, Map<number, number>>();
+  readonly runs: ClientRuns;
+  /** Of Produce, Fetch and ShareFetch, by API key. */
+  readonly paces = new Map<number, Pace>();
+  /** By name or id of the topic. */
+  commits: Map<string, Commits> | null = null;
+  /** The oldest record format that it wrote. */
+  magic: number | null = null;
+  /** The first and the latest Fetch that returned records. */
+  firstDelivery: Origin | null = null;
+  latestDelivery: Origin | null = null;
+  /** A limit kept something out, so nothing follows from what the profile lacks. */
+  isPartial = false;
+
+  constructor(origin: Origin) {
+    this.client = origin.client;
+    this.runs = new ClientRuns(origin);
+  }
+}
+
+/** One client's use of one connection. It is forgotten with the connection. */
+export class ProfiledConnection {
+  readonly profile: Profile;
+  /** The entry of `profile.served` for its server. */
+  readonly served: Map<number, number>;
+  readonly produces = new ConnectionPace();
+  readonly fetches = new ConnectionPace();
+  /** What was last read from it, so that settings are only read again when they change. */
+  acks: number | null = null;
+  fetchMinBytes: number | null = null;
+  fetchMaxWaitMs: number | null = null;
+  hasShownBatch = false;
+  principal: string | null = null;
+  software: Software | null = null;
+
+  constructor(profile: Profile, served: Map<number, number>) {
+    this.profile = profile;
+    this.served = served;
+  }
+
+  closed(closing: Closing): void {
+    this.profile.runs.closed(closing);
+  }
+}
+
+/** The profiles of clients. At a limit new entries are refused instead of old ones evicted, so that a profile never lacks its beginning. */
+export class Profiles {
+  readonly #profiles = new Map<Client, Profile>();
+  readonly #refused = new WeakSet<Client>();
+  readonly #limits: Limits;
+  #room = MAX_PROFILE_ENTRIES;
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+  }
+
+  all(): Iterable<Profile> {
+    return this.#profiles.values();
+  }
+
+  of(client: Client): Profile | undefined {
+    return this.#profiles.get(client);
+  }
+
+  /** The first exchange of a client on a connection. Null at the limit. */
+  connected(origin: Origin, isFromStart: boolean): ProfiledConnection | null {
+    const profile = this.#profiles.get(origin.client) ?? this.#add(origin);
+    if (profile === null) return null;
+    const served = profile.served.get(origin.server) ?? new Map<number, number>();
+    if (!profile.served.has(origin.server) && this.#take(profile, 0)) profile.served.set(origin.server, served);
+    profile.runs.connected(origin, isFromStart);
+    return new ProfiledConnection(profile, served);
+  }
+
+  identified(profile: Profile, principal: string | null, software: Software | null): void {
+    if (principal !== null) this.#list(profile, profile.principals, principal, principal.length);
+    if (software !== null && !profile.software.some(({ name, version }) => name === software.name && version === software.version))
+      this.#list(profile, profile.software, software, textLength(software.name, software.version));
+  }
+
+  /** Of a number with many values, the least and the greatest are kept: some libraries derive timeouts from a deadline. */
+  setting(profile: Profile, key: string, value: string | number): void {
+    const values = profile.settings.get(key) ?? [];
+    if (values.length === LISTED_VALUES && typeof value === 'number') {
+      values.sort((one, other) => Number(one) - Number(other));
+      values[0] = Math.min(value, Number(values[0]));
+      values[LISTED_VALUES - 1] = Math.max(value, Number(values.at(-1)));
+    } else this.#list(profile, values, value, String(value).length);
+    if (values.length > 0) profile.settings.set(key, values);
+  }
+
+  committed(profile: Profile, group: string, topic: string, isRefused: boolean): void {
+    profile.commits ??= new Map();
+    const commits = profile.commits.get(topic) ?? { group, sent: 0, refused: 0 };
+    if (commits.sent === 0 && !this.#take(profile, textLength(group, topic))) return;
+    profile.commits.set(topic, commits);
+    commits.sent++;
+    if (isRefused) commits.refused++;
+  }
+
+  #add(origin: Origin): Profile | null {
+    const { client } = origin;
+    const isRefused = this.#refused.has(client);
+    if (isRefused || this.#profiles.size >= MAX_PROFILES || this.#room <= 0) {
+      if (!isRefused) this.#limits.drop('profiles of further clients');
+      this.#refused.add(client);
+      return null;
+    }
+    const profile = new Profile(origin);
+    this.#take(profile, textLength(client.id));
+    this.#profiles.set(client, profile);
+    return profile;
+  }
+
+  #list<Value>(profile: Profile, values: Value[], value: Value, text: number): void {
+    if (values.length < LISTED_VALUES && !values.includes(value) && this.#take(profile, text)) values.push(value);
+  }
+
+  #take(profile: Profile, text: number): boolean {
+    if (this.#room > 0) {
+      this.#room -= 1 + Math.floor(text / ENTRY_TEXT);
+      return true;
+    }
+    if (!profile.isPartial) this.#limits.drop('details of client profiles');
+    profile.isPartial = true;
+    return false;
+  }
+}

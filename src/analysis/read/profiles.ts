@@ -1,0 +1,188 @@
+import { FETCH } from '../../schema/api-keys.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { type ConnectionPace, Pace } from '../model/pace.ts';
+import type { Profile, ProfiledConnection } from '../model/profiles.ts';
+import { topicOf } from './commits.ts';
+import { READ_COMMITTED } from './fetch-positions.ts';
+import { batchesOf } from './partitions.ts';
+import type { Api, Read, ReadExchange, Reader } from './reader.ts';
+
+const ACKS_ALL = -1;
+/** Timers are not exact, and the capture may be taken at the broker. */
+const WHOLE_WAIT_SHARE = 0.95;
+
+/** By the Java client's config key. A request lacks those that are null or undefined. */
+type Settings = Readonly<Record<string, string | number | null | undefined>>;
+
+/** Who each client is, the settings that its requests show, and how it spends its time. Must come after the reader of fetches. */
+export const profiles: Reader = {
+  every({ origin, decoded, session }, cluster) {
+    let connection = session.profiled.get(origin.client) ?? null;
+    if (connection === null) {
+      connection = cluster.profiles.connected(origin, session.connection.fromStart);
+      if (connection === null) return;
+      session.profiled.set(origin.client, connection);
+    }
+    const { profile } = connection;
+    const { apiKey, principal } = origin;
+    profile.runs.requested(origin);
+    profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
+    if (decoded.response?.hasErrorCode === false) connection.served.set(apiKey, decoded.exchange.apiVersion);
+    // Until a broker has served the connection, a login may still come.
+    const known = session.isServed || session.usesSasl ? principal : null;
+    if (known === connection.principal && session.software === connection.software) return;
+    [connection.principal, connection.software] = [known, session.software];
+    cluster.profiles.identified(profile, known, session.software);
+  },
+
+  gap({ profiled }) {
+    for (const { produces, fetches } of profiled.values()) for (const pace of [produces, fetches]) pace.interrupted();
+  },
+
+  closed(_connection, closing, { profiled }) {
+    for (const connection of profiled.values()) connection.closed(closing);
+  },
+
+  Produce: ofProfiled(readProduce),
+  Fetch: ofProfiled(readFetch),
+  ShareFetch: ofProfiled((exchange, connection, cluster) => {
+    const { request } = exchange;
+    // A request that only acknowledges records, or closes the session, asks for no bytes (KIP-932).
+    if (request === null || request.maxBytes === 0) return;
+    note(cluster, connection.profile, { 'fetch.min.bytes': request.minBytes, 'fetch.max.wait.ms': request.maxWaitMs });
+    addTime(exchange, connection.profile, connection.fetches, request.maxWaitMs);
+  }),
+  OffsetCommit: ofProfiled(readCommit),
+  TxnOffsetCommit: ofProfiled(readCommit),
+
+  SaslHandshake: settingsIn(({ mechanism }) => ({ 'sasl.mechanism': mechanism })),
+  InitProducerId: settingsIn(({ transactionalId, transactionTimeoutMs }) =>
+    transactionalId ? { 'transactional.id': transactionalId, 'transaction.timeout.ms': transactionTimeoutMs } : {},
+  ),
+  JoinGroup: settingsIn(({ groupId, groupInstanceId, sessionTimeoutMs, rebalanceTimeoutMs, protocolType, protocols }) => ({
+    'group.id': groupId,
+    'group.instance.id': groupInstanceId,
+    'session.timeout.ms': sessionTimeoutMs,
+    // Kafka Connect and Schema Registry use the same protocol with other config keys.
+    ...(protocolType === 'consumer' && {
+      'max.poll.interval.ms': rebalanceTimeoutMs,
+      'partition.assignment.strategy': protocols.map(({ name }) => name).join(),
+    }),
+  })),
+  Heartbeat: settingsIn(({ groupId, groupInstanceId }) => ({ 'group.id': groupId, 'group.instance.id': groupInstanceId })),
+  ConsumerGroupHeartbeat: settingsIn(({ groupId, instanceId, rebalanceTimeoutMs, serverAssignor }) => ({
+    'group.id': groupId,
+    'group.protocol': 'consumer',
+    'group.instance.id': instanceId,
+    // -1 stands for "unchanged" (KIP-848).
+    'max.poll.interval.ms': rebalanceTimeoutMs > 0 ? rebalanceTimeoutMs : null,
+    'group.remote.assignor': serverAssignor,
+  })),
+  ShareGroupHeartbeat: settingsIn(({ groupId }) => ({ 'group.id': groupId })),
+  StreamsGroupHeartbeat: settingsIn(({ groupId, instanceId }) => ({
+    'group.id': groupId,
+    'group.protocol': 'streams',
+    'group.instance.id': instanceId,
+  })),
+};
+
+/** Skips the clients for which there was no room. */
+function ofProfiled<Name extends Api>(
+  read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, cluster: Cluster) => void,
+): Read<Name> {
+  return (exchange, cluster) => {
+    const connection = exchange.session.profiled.get(exchange.origin.client);
+    if (connection !== undefined) read(exchange, connection, cluster);
+  };
+}
+
+function settingsIn<Name extends Api>(settingsOf: (request: NonNullable<ReadExchange<Name>['request']>) => Settings): Read<Name> {
+  return ofProfiled(({ request }, { profile }, cluster) => {
+    if (request) note(cluster, profile, settingsOf(request));
+  });
+}
+
+function note(cluster: Cluster, profile: Profile, settings: Settings): void {
+  for (const [key, value] of Object.entries(settings))
+    if (value !== null && value !== undefined && value !== '') cluster.profiles.setting(profile, key, value);
+}
+
+function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConnection, cluster: Cluster): void {
+  const { decoded, requestOutline: request } = exchange;
+  if (request === null || request.acks === null) return;
+  const { profile } = connection;
+  const { acks, transactionalId } = request;
+  if (acks !== connection.acks)
+    note(cluster, profile, { acks: acks === ACKS_ALL ? 'all' : String(acks), 'transactional.id': transactionalId });
+  connection.acks = acks;
+  addTime(exchange, profile, connection.produces, 0);
+  const partition = connection.hasShownBatch ? undefined : request.topics[0]?.partitions[0];
+  if (partition === undefined) return;
+  const { count, producerId, magic } = batchesOf(decoded, 'request', partition);
+  if (count === 0) return;
+  connection.hasShownBatch = true;
+  profile.magic = Math.min(magic, profile.magic ?? magic);
+  note(cluster, profile, { 'enable.idempotence': String(producerId >= 0) });
+}
+
+function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnection, cluster: Cluster): void {
+  const { origin, decoded, session, requestOutline: request } = exchange;
+  if (request === null || decoded.request?.error || decoded.isOfMetadataLog || (request.replicaId ?? -1) >= 0) return;
+  // The Java client closes its fetch session with a request that names no partition.
+  if (request.sessionId !== 0 && request.sessionEpoch === -1 && request.topics.length === 0) return;
+  const { profile } = connection;
+  const { minBytes, maxWaitMs } = request;
+  if (minBytes !== connection.fetchMinBytes || maxWaitMs !== connection.fetchMaxWaitMs) {
+    note(cluster, profile, { 'fetch.min.bytes': minBytes, 'fetch.max.wait.ms': maxWaitMs });
+    if (connection.fetchMinBytes === null) noteFetchLimits(exchange, profile, cluster);
+    [connection.fetchMinBytes, connection.fetchMaxWaitMs] = [minBytes, maxWaitMs];
+  }
+  const fetcher = cluster.fetchers.of(session.connection.stream);
+  const { hasRecords = false, hasBacklog = false } = fetcher?.latest.origin === origin ? fetcher : {};
+  // Where more records were there than the response holds, the broker had nothing to wait for.
+  const millis = addTime(exchange, profile, connection.fetches, hasBacklog || minBytes <= 0 ? 0 : maxWaitMs);
+  if (!hasRecords) return;
+  profile.firstDelivery ??= origin;
+  profile.latestDelivery = origin;
+  if (minBytes > 1 && !hasBacklog && millis >= maxWaitMs * WHOLE_WAIT_SHARE) paceOf(profile, origin.apiKey).heldWithRecords++;
+}
+
+function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, cluster: Cluster): void {
+  const { isolationLevel, maxBytes, topics, rackId } = request ?? {};
+  note(cluster, profile, {
+    'isolation.level': isolationLevel === undefined ? null : isolationLevel === READ_COMMITTED ? 'read_committed' : 'read_uncommitted',
+    'fetch.max.bytes': maxBytes,
+    'max.partition.fetch.bytes': topics?.[0]?.partitions[0]?.partitionMaxBytes,
+    'client.rack': rackId,
+  });
+}
+
+/** Returns the milliseconds to the response; 0 without one. */
+function addTime(exchange: ReadExchange, profile: Profile, pace: ConnectionPace, allowedMillis: number): number {
+  const { origin, decoded, requestOutline, responseOutline } = exchange;
+  if (!decoded.exchange.response?.last && requestOutline?.acks !== 0) {
+    pace.interrupted();
+    return 0;
+  }
+  // A broker serves a connection's requests in order, so this one also waited for a Fetch of the same client before it.
+  const { waited } = decoded.exchange;
+  const queuedMillis = waited && waited.behind === FETCH && origin.apiKey !== FETCH ? waited.nanos / 1e6 : 0;
+  return pace.add(paceOf(profile, origin.apiKey), origin, allowedMillis + queuedMillis, responseOutline?.throttleTimeMs ?? 0);
+}
+
+function paceOf({ paces }: Profile, apiKey: number): Pace {
+  if (!paces.has(apiKey)) paces.set(apiKey, new Pace());
+  return paces.get(apiKey) as Pace;
+}
+
+function readCommit(
+  { request, response }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>,
+  { profile }: ProfiledConnection,
+  cluster: Cluster,
+): void {
+  if (request === null) return;
+  cluster.profiles.setting(profile, 'group.id', request.groupId);
+  const refused = new Set<string>();
+  for (const each of response?.topics ?? []) if (each.partitions.some(({ errorCode }) => errorCode !== 0)) refused.add(topicOf(each));
+  for (const each of request.topics) cluster.profiles.committed(profile, request.groupId, topicOf(each), refused.has(topicOf(each)));
+}
