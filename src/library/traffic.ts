@@ -8,6 +8,7 @@ import { groupMembers } from '../analysis/read/groups.ts';
 import { partitionStates } from '../analysis/read/metadata.ts';
 import { produces } from '../analysis/read/produce.ts';
 import type { Reader } from '../analysis/read/reader.ts';
+import { transactions } from '../analysis/read/transactions.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { unjudgedExchanges, unnamedTopics } from '../decode/unnamed-topics.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
@@ -39,7 +40,7 @@ export interface TrafficAnswer extends Answer<TrafficRow> {
 /** Finds the rows of `traffic` in one dissection. Throws a `FilterError` for a filter that can't be understood. */
 export function trafficAnswer(
   { filter: options = {} }: Pick<ReadSettings, 'filter'>,
-  readers: readonly Reader[] = [partitionStates, produces, fetchedVolumes, commits, groupMembers],
+  readers: readonly Reader[] = [partitionStates, produces, fetchedVolumes, commits, groupMembers, transactions],
 ): TrafficAnswer {
   const scope = new Scope(Filter.of(options));
   const pass = observation(scope, readers, trafficCountReaders);

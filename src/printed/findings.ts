@@ -83,6 +83,7 @@ export const findingCodes = [
   'topic-by-asking',
   'topic-replaced',
   'transaction-open',
+  'transaction-timed-out',
   'version-refused',
   'window-limited',
   'zero-window',

@@ -21,6 +21,8 @@ export interface TopicRow extends TopicMembers {
   readonly records: Count | null;
   readonly bytes: Count | null;
   readonly recordsRefused: Count | null;
+  /** Those of `records` whose transactions were seen to abort; null where no transaction was seen to end. */
+  readonly recordsAborted: Count | null;
   readonly bytesConsumed: Count | null;
   readonly bytesReplicated: Count | null;
   /** Client ids of the three largest producers, and how many client ids there are. */
@@ -45,6 +47,13 @@ export interface FlowRow extends TopicMembers {
   readonly records: Count | null;
   readonly bytes: Count | null;
   readonly recordsRefused: Count | null;
+  /**
+   * Those of `records` that are of aborted transactions. A consumer with read_committed receives them, and drops them.
+   * Null for other consumers, and for a producer of which no transaction was seen to end.
+   */
+  readonly recordsAborted: Count | null;
+  /** Of a producer: the transactions that wrote to the topic and were seen to end; null without any. */
+  readonly transactions: { readonly committed: Count; readonly aborted: Count } | null;
   /** How often a partition's batches were cut or malformed: above 0, `records` and `bytes` are too low. */
   readonly uncounted: Count;
   /** Partition results by error name, each attempt counted. */
@@ -73,6 +82,8 @@ export interface PartitionRow extends TopicMembers {
   readonly recordsRefused: Count | null;
   /** With acks=0, without a response, or appended but not acknowledged by the ISR. */
   readonly recordsUnconfirmed: Count | null;
+  /** Those of `recordsProduced` whose transactions were seen to abort; null where no transaction was seen to end. */
+  readonly recordsAborted: Count | null;
   /** Of the topic's produced and unconfirmed records in the capture, from 0 to 1. */
   readonly share: number | null;
   readonly bytesProduced: Count | null;

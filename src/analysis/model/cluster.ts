@@ -22,6 +22,7 @@ import { ServerDirectory } from './server.ts';
 import { Servers } from './servers.ts';
 import { Topics } from './topics.ts';
 import { Traffic } from './traffic.ts';
+import { Transactions } from './transactions.ts';
 
 /** How far the captures had been read when a query began. */
 export interface CaptureState {
@@ -54,6 +55,7 @@ export class Cluster {
   readonly groupStarts = new GroupStarts(this.limits);
   readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
   readonly producers = new Producers(this.limits, this.traffic.resolution);
+  readonly transactions = new Transactions(this.limits, this.brokers, this.traffic);
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 
   /** For a run without an end, whose memory must not grow as clients reconnect. */

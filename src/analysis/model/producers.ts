@@ -6,7 +6,6 @@ import { Duplicates } from './duplicates.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
 import type { PartitionEvent, Produced } from './traffic-events.ts';
 
-const KEPT_STARTS = 64;
 /** Delays are rounded to this, so that the series of a healthy producer hardly changes. */
 const DELAY_STEP_MILLIS = 100;
 /** The default of `message.timestamp.after.max.ms` since Kafka 4.0 (KIP-1030). */
@@ -23,16 +22,6 @@ export interface Sender {
   waitedMillis: number;
   newestTimestamp: number;
   latest: Origin | null;
-}
-
-/** What a transactional producer wrote to a partition. */
-export interface TransactionalWriter extends PartitionEvent {
-  readonly transactionalId: string;
-  /** Of its latest batch. */
-  origin: Origin;
-  /** The first and the latest offsets at which a transaction may have begun: a marker always leaves a gap behind its last batch. */
-  readonly starts: number[];
-  nextOffset: number;
 }
 
 /** What one client wrote to one topic with timestamps far from the capture's clock. The partition and offset are of the first batch. */
@@ -58,27 +47,24 @@ export function isSkewed(origin: Origin, timestamp: number): boolean {
 /** What rules need of producers besides their volume. */
 export class Producers {
   readonly senders: BoundedMap<number, Sender>;
-  readonly writers: BoundedMap<string, TransactionalWriter>;
   readonly skewed: BoundedMap<string, SkewedRecords>;
   readonly duplicates: Duplicates;
   readonly #resolution: Resolution;
 
   constructor(limits: Limits, resolution: Resolution) {
     this.senders = new BoundedMap(limits, 'producing connections', MAX_PRODUCERS, ({ origin }) => originText(origin));
-    this.writers = new BoundedMap(limits, 'partitions of transactional producers', MAX_PRODUCERS);
     this.skewed = new BoundedMap(limits, 'topics with skewed timestamps', MAX_PRODUCERS, ({ origin }) => originText(origin));
     this.duplicates = new Duplicates(limits);
     this.#resolution = resolution;
   }
 
   /** `stream` is the number of the connection. */
-  sent(stream: number, event: Produced, transactionalId?: string | null, throttleMillis = 0): void {
+  sent(stream: number, event: Produced, throttleMillis = 0): void {
     const { origin, acks, errorCode } = event;
     const { maxTimestamp } = event.batches;
     this.duplicates.sent(stream, event);
     if ((errorCode === 0 || acks === 0) && maxTimestamp > 0 && isSkewed(origin, maxTimestamp)) this.#wroteSkewed(event);
     if (errorCode !== 0) return;
-    if (transactionalId) this.#wroteInTransaction(transactionalId, event);
     const sender = this.senders.ensure(stream, () => ({
       origin,
       delay: new Gauge(this.#resolution),
@@ -100,13 +86,5 @@ export class Producers {
     skewed.records += records;
     skewed.latest = origin;
     skewed.isDeleted ||= partition === skewed.partition && skewed.baseOffset >= 0 && logStartOffset > skewed.baseOffset;
-  }
-
-  #wroteInTransaction(transactionalId: string, { origin, topic, partition, baseOffset, batches }: Produced): void {
-    const create = () => ({ transactionalId, origin, topic, partition, starts: [], nextOffset: -1 });
-    const writer = this.writers.ensure(`${origin.client.serial} ${partition} ${topic} ${transactionalId}`, create);
-    if (baseOffset !== writer.nextOffset && writer.starts.push(baseOffset) > KEPT_STARTS) writer.starts.splice(1, 1);
-    writer.nextOffset = baseOffset + batches.records;
-    writer.origin = origin;
   }
 }

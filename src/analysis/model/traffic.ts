@@ -38,6 +38,11 @@ export interface Flow {
   bytes: number;
   batches: number;
   recordsRefused: number;
+  /** Those of `records` that are of aborted transactions; null where the capture can't tell. */
+  recordsAborted: number | null;
+  /** Of a producer: those that wrote to the topic. */
+  transactionsCommitted: number;
+  transactionsAborted: number;
   /** Records fields in which a batch was malformed, or had lost its header. */
   uncounted: number;
   /** Partition results by error code. */
@@ -59,6 +64,7 @@ export interface PartitionLog {
   recordsProduced: number | null;
   recordsRefused: number | null;
   recordsUnconfirmed: number | null;
+  recordsAborted: number | null;
   bytesProduced: number | null;
   bytesConsumed: number | null;
   bytesReplicated: number | null;
@@ -314,6 +320,9 @@ function newFlow(origin: Origin, role: Role, topic: string, resolution: Resoluti
     bytes: 0,
     batches: 0,
     recordsRefused: 0,
+    recordsAborted: null,
+    transactionsCommitted: 0,
+    transactionsAborted: 0,
     uncounted: 0,
     errors: null,
     acks: null,
@@ -332,6 +341,7 @@ function newLog(topic: string, partition: number, server: Server, resolution: Re
     recordsProduced: null,
     recordsRefused: null,
     recordsUnconfirmed: null,
+    recordsAborted: null,
     bytesProduced: null,
     bytesConsumed: null,
     bytesReplicated: null,

@@ -108,6 +108,7 @@ export class TrafficQuery {
         records: total(flows, 'producer', 'records'),
         bytes: total(flows, 'producer', 'bytes'),
         recordsRefused: total(flows, 'producer', 'recordsRefused'),
+        recordsAborted: producers.map(({ recordsAborted }) => recordsAborted).reduce(plus, null),
         bytesConsumed: total(flows, 'consumer', 'bytes'),
         bytesReplicated: total(flows, 'follower', 'bytes'),
         producers: ids.slice(0, NAMED_PRODUCERS),
@@ -120,6 +121,7 @@ export class TrafficQuery {
   *flows(flows = this.#flows): Generator<FlowRow> {
     for (const flow of flows) {
       const { role, origin, principal, requests, uncounted, acks, batches } = flow;
+      const { recordsAborted, transactionsCommitted: committed, transactionsAborted: aborted } = flow;
       const codecs = [...compressionTypes].filter(([code]) => (flow.codecs >> code) & 1).map(([, name]) => name.toLowerCase());
       yield {
         type: 'flow',
@@ -133,6 +135,8 @@ export class TrafficQuery {
         records: total([flow], role, 'records'),
         bytes: total([flow], role, 'bytes'),
         recordsRefused: total([flow], 'producer', 'recordsRefused'),
+        recordsAborted,
+        transactions: committed + aborted === 0 ? null : { committed, aborted },
         uncounted,
         errors: Object.fromEntries(Array.from(flow.errors ?? [], ([code, count]) => [codeName(errorNames, code), count])),
         acks,
@@ -167,6 +171,7 @@ export class TrafficQuery {
           recordsProduced,
           recordsRefused,
           recordsUnconfirmed,
+          recordsAborted: log.recordsAborted,
           share: recordsProduced === null || all === 0 ? null : rounded(written(log) / all),
           bytesProduced,
           bytesConsumed,

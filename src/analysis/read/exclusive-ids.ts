@@ -37,6 +37,7 @@ function uses<Name extends Api>(
     if (!id || response === null || decoded.response === null) return;
     const used = { id, group: groupOf?.(request) ?? null };
     const error = firstError(decoded.response, groupOf ? fencesMember : fencesProducer);
+    if (error !== NO_ENTRY && !groupOf && cluster.transactions.isRefusedAfterTimeout(origin, id)) return;
     if (error !== NO_ENTRY) cluster.exclusiveIds.fenced(origin, used, auxAt(decoded.response, error));
     else if ('errorCode' in response && response.errorCode === 0) cluster.exclusiveIds.held(origin, used);
   };

@@ -1,8 +1,9 @@
 import type { PartitionOutline, TopicOutline } from '../../decode/outline.ts';
-import { skippedTailOf } from '../../decode/records/skipped-tail.ts';
+import { skippedBatchesOf } from '../../decode/records/skipped-batches.ts';
 import { NO_ENTRY } from '../../decode/walk.ts';
 import { isSampled } from '../model/batch-names.ts';
 import type { Cluster } from '../model/cluster.ts';
+import type { Flow } from '../model/traffic.ts';
 import type { Fetched } from '../model/traffic-events.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
@@ -96,16 +97,25 @@ function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositi
       traffic.fetched(flow, event);
       if (batches.count > 0 && isSampled(flow.batches, batches.checksum))
         cluster.topics.batchNames.seen(event, fetched.isId, batches.firstOffset, batches.checksum);
-      if (role === 'consumer' && batches.bytes > 0) readSkipped(exchange, cluster, data, event);
+      if (role === 'consumer' && batches.bytes > 0) readSkipped(exchange, cluster, data, flow, event);
       if (fetcher !== null) fetchers.fetched(fetcher, event);
     }
   }
   fetcher?.ended();
 }
 
-function readSkipped({ decoded }: ReadExchange<'Fetch'>, { traffic }: Cluster, data: PartitionOutline, event: Fetched): void {
+function readSkipped(
+  { decoded, requestOutline }: ReadExchange<'Fetch'>,
+  { traffic, transactions }: Cluster,
+  data: PartitionOutline,
+  flow: Flow,
+  event: Fetched,
+): void {
+  if (requestOutline?.isolationLevel === READ_COMMITTED) flow.recordsAborted ??= 0;
   const { records, firstOffset, nextOffset } = event.batches;
   if ((records === nextOffset - firstOffset && data.abortedTransactions === NO_ENTRY) || decoded.response === null) return;
-  const from = skippedTailOf(decoded.response, data, Boolean(decoded.exchange.response?.omittedBytes));
-  if (from >= 0) traffic.skipped(event, from);
+  const { markers, abortedRecords, tail } = skippedBatchesOf(decoded.response, data, Boolean(decoded.exchange.response?.omittedBytes));
+  if (tail >= 0) traffic.skipped(event, tail);
+  if (abortedRecords > 0) flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
+  for (const marker of markers) transactions.markerFetched(event, marker);
 }

@@ -17,6 +17,7 @@ import type { Reader } from './reader.ts';
 import { replication } from './replication.ts';
 import { requests } from './requests.ts';
 import { exposedFields, exposedLogins } from './secrets.ts';
+import { transactions } from './transactions.ts';
 
 /** All that findings need, with this reader of described configs. */
 export const readersWith = (described: Reader): readonly Reader[] => [
@@ -40,6 +41,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   fetches,
   commits,
   groupMembers,
+  transactions,
   exclusiveIds,
   profiles,
 ];

@@ -8,7 +8,10 @@ const MOST_SEARCHED = 16;
 
 /** Who writes what. A request that is cut counts as far as its batch headers go. */
 export const produces: Reader = {
-  Produce({ origin, decoded, session, requestOutline: request, responseOutline: response }, { topics, traffic, producers, errors }) {
+  Produce(
+    { origin, decoded, session, requestOutline: request, responseOutline: response },
+    { topics, traffic, producers, errors, transactions },
+  ) {
     if (request === null || request.acks === null) return;
     const { acks, transactionalId } = request;
     const results = response && resultsOf(response);
@@ -30,7 +33,8 @@ export const produces: Reader = {
         if (traffic.produced(flow, event)) errors.sentAgain(origin, topic, batches.records);
         if (errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum))
           topics.batchNames.seen(event, sent.isId, baseOffset, batches.checksum);
-        producers.sent(session.connection.stream, event, transactionalId, response?.throttleTimeMs);
+        producers.sent(session.connection.stream, event, response?.throttleTimeMs);
+        if (transactionalId) transactions.produced(traffic, flow, event, transactionalId);
       }
     }
   },

@@ -72,6 +72,7 @@ import { producerBacklog } from './producers/producer-backlog.ts';
 import { producerStopped } from './producers/producer-stopped.ts';
 import { recordsDuplicated } from './producers/records-duplicated.ts';
 import { timestampsSkewed } from './producers/timestamps-skewed.ts';
+import { transactionTimedOut } from './producers/transaction-timed-out.ts';
 import { changeBrokeRequests } from './requests/change-broke-requests.ts';
 import { clusterChanged } from './requests/cluster-changed.ts';
 import { loginRefused } from './requests/login-refused.ts';
@@ -129,6 +130,7 @@ export const rules: readonly Rule[] = [
   producerBacklog,
   timestampsSkewed,
   recordsDuplicated,
+  transactionTimedOut,
   producerStopped,
   partitionHot,
   fetchBusyLoop,

@@ -146,9 +146,9 @@ export class Scope {
   }
 }
 
-/** An empty model that knows the names that `whole` knows. */
-function tallyOf({ limits, directory, brokers, clients, servers, topics }: Cluster): Cluster {
+/** An empty model that shares the names and the transactions of the whole one. */
+function tallyOf({ limits, directory, brokers, clients, servers, topics, transactions }: Cluster): Cluster {
   const tally = new Cluster();
   tally.limits.priorityOf = (item) => limits.priorityOf(item);
-  return Object.assign(tally, { directory, brokers, clients, servers, topics, traffic: new Traffic(tally.limits, topics) });
+  return Object.assign(tally, { directory, brokers, clients, servers, topics, transactions, traffic: new Traffic(tally.limits, topics) });
 }

@@ -153,6 +153,8 @@ function largestFlows(flows: readonly FlowRow[], topics: readonly TopicRow[]): F
 }
 
 const count = (value: number | null, cells: Cells) => cells.known(value === null ? null : countText(value));
+const aborted = ({ recordsAborted }: Pick<FlowRow, 'recordsAborted'>, cells: Cells) =>
+  recordsAborted ? cells.notable(countText(recordsAborted)) : null;
 const size = (value: number | null, cells: Cells) => cells.known(value === null ? null : bytesText(value));
 
 const cluster = ({ clusterId }: TopicMembers, cells: Cells) => (clusterId ? cells.muted(clusterId) : null);
@@ -170,6 +172,7 @@ function topicTable(rows: readonly TopicRow[], cells: Cells): Table {
       { heading: 'cluster', cell: (row) => cluster(row, cells) },
       { heading: 'records', isNumber: true, cell: (row) => count(row.records, cells) },
       { heading: 'refused', isNumber: true, cell: (row) => (row.recordsRefused ? cells.bad(countText(row.recordsRefused)) : null) },
+      { heading: 'aborted', isNumber: true, cell: (row) => aborted(row, cells) },
       { heading: 'in', isNumber: true, cell: (row) => size(row.bytes, cells) },
       { heading: 'out', isNumber: true, isExtra: true, cell: (row) => size(row.bytesConsumed, cells) },
       { heading: 'over time', cell: (row) => cells.good(sparkline(row.bytesOverTime)) },
@@ -213,14 +216,16 @@ function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells
     isExtra: true,
     cell: ofFlow((row) => (text(row) === null ? null : cells.muted(text(row) ?? ''))),
   });
-  return tableOf(
+  const table = tableOf(
     'Producers and consumers',
     lines,
     [
       { heading: 'topic, client (group)', cell: (line) => (typeof line === 'string' ? cells.subject(line) : cells.plain(name(line))) },
       { heading: 'records', isNumber: true, cell: ofFlow((row) => count(row.records, cells)) },
+      { heading: 'aborted', isNumber: true, cell: ofFlow((row) => aborted(row, cells)) },
       { heading: 'bytes', isNumber: true, cell: ofFlow((row) => size(row.bytes, cells)) },
       { heading: 'over time', cell: ofFlow((row) => cells.good(sparkline(row.bytesOverTime))) },
+      extra('transactions', transactionsText),
       extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)),
       extra('p95', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
       extra('host', (row) => row.client),
@@ -231,6 +236,13 @@ function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells
     ],
     cells,
   );
+  const hasAborted = flows.some(({ recordsAborted }) => recordsAborted);
+  return hasAborted ? { ...table, note: 'records include aborted ones, which read_committed consumers drop' } : table;
+}
+
+function transactionsText({ transactions }: FlowRow): string | null {
+  const { committed = 0, aborted = 0 } = transactions ?? {};
+  return transactions && `${countText(committed)} committed${aborted > 0 ? `, ${countText(aborted)} aborted` : ''}`;
 }
 
 /** Errors that retries overcame are worth a look, but no failure. */
@@ -259,6 +271,7 @@ function partitionTable(rows: readonly PartitionRow[], cells: Cells): Table {
         isNumber: true,
         cell: (row) => (row.recordsUnconfirmed ? cells.notable(countText(row.recordsUnconfirmed)) : null),
       },
+      { heading: 'aborted', isNumber: true, cell: (row) => aborted(row, cells) },
       { heading: 'share', isNumber: true, cell: ({ share }) => (share === null ? null : cells.plain(`${Math.round(share * 100)}%`)) },
       { heading: '', isExtra: true, cell: ({ share }) => (share === null ? null : cells.good(bar(share))) },
       // Only acknowledged bytes are counted, so with acks=0 they are unknown.

@@ -10,7 +10,7 @@ import * as say from '../../findings/say.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { type FetchPosition, type Wait, waitMillis } from '../../model/fetch-position.ts';
-import type { TransactionalWriter } from '../../model/producers.ts';
+import type { TransactionalWriter } from '../../model/transactions.ts';
 import { STALL_FACTOR } from './shared/commit-rhythm.ts';
 import { partitionAt, positionsOf, RESTART_SECONDS } from './shared/consumers.ts';
 import { aboutConsumers, consumerOf, fullNames } from './shared/wording.ts';
@@ -52,7 +52,7 @@ export const transactionOpen: Rule = {
 };
 
 const writersIndex = derived((cluster) => {
-  const all = [...cluster.producers.writers.values()];
+  const all = [...cluster.transactions.writers.values()];
   return {
     byPartition: indexed(all, (writer) => partitionAt(cluster, writer)),
     byNumberAndServer: indexed(all, ({ partition, origin }) => `${partition} ${origin.server}`),

@@ -39,7 +39,7 @@ export const recordsRefused: Rule = {
       'Run explain with the name of the error. Unless the producer can split the batch, it reports the records as failed. ' +
       'It does so at once, or after delivery.timeout.ms if the error is retriable.',
   },
-  causedBy: ['clients-fenced', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
+  causedBy: ['transaction-timed-out', 'clients-fenced', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
   *find(cluster) {
     for (const errors of errorGroups(cluster, 'records', ({ code, isResent }) => [code, isResent]))
       yield describeErrors(cluster, summarize(cluster, errors));

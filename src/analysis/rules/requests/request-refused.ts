@@ -30,7 +30,15 @@ export const requestRefused: Rule = {
     routineWhen: 'Somebody mistyped a name once, or a retry succeeded.',
     action: 'Run explain with the name of the error.',
   },
-  causedBy: ['clients-fenced', 'group-unsettled', 'change-broke-requests', 'broker-stopped', 'broker-unresponsive', 'address-shared'],
+  causedBy: [
+    'transaction-timed-out',
+    'clients-fenced',
+    'group-unsettled',
+    'change-broke-requests',
+    'broker-stopped',
+    'broker-unresponsive',
+    'address-shared',
+  ],
   *find(cluster) {
     for (const errors of errorGroups(cluster, 'request', (failure) => identityOf(cluster, failure)))
       yield describe(cluster, summarize(cluster, errors));

@@ -10,7 +10,7 @@ import { type Cluster, derived } from '../../../model/cluster.ts';
 import { secondsOf } from '../../../model/series.ts';
 
 const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
-const writersById = derived(({ producers }) => indexed(producers.writers.values(), ({ transactionalId }) => transactionalId));
+const writersById = derived(({ transactions }) => indexed(transactions.writers.values(), ({ transactionalId }) => transactionalId));
 const commitsByClient = derived((cluster) => indexed(lagsOf(cluster), ({ committer }) => committer?.client));
 
 /** The flows that the sender of a request had begun in that cluster by some time. */

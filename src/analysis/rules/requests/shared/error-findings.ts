@@ -98,7 +98,7 @@ export function errorFinding(summary: ErrorSummary): Omit<Finding, 'title' | 'te
     evidence: { view: 'lines', ...(apis.length <= MAX_LISTED_APIS && { apis }), errors: codes, clients },
     harm: errors.some(({ isHarmful }) => isHarmful) ? harmOf(summary) : null,
     subjects: clients,
-    ...(!codes.some((code) => membershipErrors.has(code)) && { explainedBy }),
+    ...((cause !== undefined || !codes.some((code) => membershipErrors.has(code))) && { explainedBy }),
   };
 }
 

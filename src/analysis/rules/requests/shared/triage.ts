@@ -8,6 +8,7 @@ import { inOrder } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { type Failure, THROTTLED } from '../../../model/errors.ts';
 import { mayHost, type Outage, outageAt } from '../../brokers/shared/outages.ts';
+import { type Timeouts, timeoutsBehind } from '../../producers/shared/timeouts.ts';
 import { type CausingChange, causingChanges, unknownTopicErrors } from './blame.ts';
 
 /**
@@ -72,7 +73,7 @@ export interface ReportableError {
   readonly failure: Failure;
   readonly family: 'throttle' | 'acl' | 'login' | 'records' | 'request';
   readonly isHarmful: boolean;
-  readonly cause: CausingChange | Outage | undefined;
+  readonly cause: CausingChange | Outage | Timeouts | undefined;
 }
 
 /** All failures but the routine ones, in order of time. */
@@ -85,7 +86,7 @@ export const reportableErrors = derived((cluster): ReportableError[] =>
       failure,
       family: familyOf(failure),
       isHarmful: verdict === 'harmful',
-      cause: causingChange ?? outageBehindFailure(cluster, failure),
+      cause: causingChange ?? timeoutsBehind(cluster, failure) ?? outageBehindFailure(cluster, failure),
     };
   }),
 );

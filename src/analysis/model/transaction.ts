@@ -1,0 +1,115 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { elapsed, isAfter } from '../instants.ts';
+import type { Client, Origin } from './clients.ts';
+import type { Flow, PartitionLog, Traffic } from './traffic.ts';
+import type { Produced } from './traffic-events.ts';
+
+export type Outcome = 'committed' | 'aborted';
+
+/** What names a transaction in a request. In transactions v2 each has an epoch of its own (KIP-890); in v1 many share one. */
+export interface ProducerOfId {
+  readonly transactionalId: string;
+  readonly producerId: number;
+  readonly producerEpoch: number;
+}
+
+/** The accepted records of a transaction in one partition. */
+export interface Write {
+  /** Under a filter there is one write for the model, and one for each filtered count. */
+  readonly traffic: Traffic;
+  readonly flow: Flow;
+  readonly log: PartitionLog;
+  readonly firstOffset: number;
+  nextOffset: number;
+  records: number;
+  /** What `flow` and `log` have counted it as. */
+  outcome: Outcome | null;
+}
+
+/** The requests of a transaction that were refused because it was over. */
+export interface Refusals {
+  readonly first: Origin;
+  readonly errorCode: number;
+  latest: Origin;
+}
+
+/** One transaction, as far as the capture shows it. */
+export class Transaction {
+  readonly producer: ProducerOfId;
+  readonly client: Client;
+  /** Its first request in the capture. */
+  readonly origin: Origin;
+  /** Null where the capture lacks the producer's InitProducerId. */
+  readonly timeoutMillis: number | null;
+  readonly writes = new Map<PartitionLog, Write>();
+  /** Its latest accepted request. */
+  latest: Origin;
+  /** The earliest sign that it is over; null while it is open. */
+  ended: PacketPosition | null = null;
+  /** That sign is a transaction marker. */
+  hasMarker = false;
+  outcome: Outcome | null = null;
+  /** By EndTxn; by InitProducerId; or by neither, in a capture that would show both. Null where it isn't known. */
+  endedBy: 'client' | 'new-instance' | 'coordinator' | null = null;
+  /** An EndTxn may be among the bytes that the capture lacks, so in transactions v1 this may be several transactions. */
+  hasGap = false;
+  refusals: Refusals | null = null;
+
+  constructor(producer: ProducerOfId, client: Client, origin: Origin, timeoutMillis: number | null) {
+    this.producer = producer;
+    this.client = client;
+    this.origin = this.latest = origin;
+    this.timeoutMillis = timeoutMillis;
+  }
+
+  get isTimedOut(): boolean {
+    return this.endedBy === 'coordinator' && this.isOverdueAt(this.ended);
+  }
+
+  /** The timeout runs from the first partition or group that is added (`TransactionMetadata.txnStartTimestamp`). */
+  isOverdueAt(at: PacketPosition | null): boolean {
+    return this.timeoutMillis !== null && elapsed(this.origin.first, at) > this.timeoutMillis;
+  }
+
+  /** Whether a request can be what ended it. The marker that a request causes may be seen before its response. */
+  mayBeEndedBy({ first }: Origin): boolean {
+    return this.ended === null || !isAfter(first, this.ended);
+  }
+
+  wrote(traffic: Traffic, flow: Flow, log: PartitionLog, { baseOffset, batches }: Produced): void {
+    const write = this.writes.get(log) ?? { traffic, flow, log, firstOffset: baseOffset, nextOffset: 0, records: 0, outcome: null };
+    // A batch that is sent again gets the offset of its first copy.
+    if (baseOffset < write.nextOffset) return;
+    write.nextOffset = baseOffset + batches.records;
+    write.records += batches.records;
+    this.writes.set(log, write);
+  }
+
+  /** A write, with its copies in the filtered counts. */
+  writesLike({ log: { topic, partition } }: Write): Write[] {
+    return [...this.writes.values()].filter(({ log }) => log.topic === topic && log.partition === partition);
+  }
+
+  /** The writes that the model has counted. */
+  writesIn(traffic: Traffic): Write[] {
+    return [...this.writes.values()].filter((write) => write.traffic === traffic);
+  }
+
+  /** Notes how it ended, and counts that in the flows and partitions of those writes that are known to belong to it. */
+  settle(outcome: Outcome, writes: Iterable<Write> = this.hasGap ? [] : this.writes.values()): void {
+    this.outcome ??= outcome;
+    if (this.outcome !== outcome) return;
+    const counted = new Set<Flow>();
+    for (const write of this.writes.values()) if (write.outcome !== null) counted.add(write.flow);
+    for (const write of writes) {
+      if (write.outcome !== null) continue;
+      const { flow, log } = write;
+      const records = outcome === 'aborted' ? write.records : 0;
+      write.outcome = outcome;
+      flow.recordsAborted = (flow.recordsAborted ?? 0) + records;
+      log.recordsAborted = (log.recordsAborted ?? 0) + records;
+      if (!counted.has(flow)) flow[outcome === 'aborted' ? 'transactionsAborted' : 'transactionsCommitted']++;
+      counted.add(flow);
+    }
+  }
+}

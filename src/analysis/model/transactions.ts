@@ -1,0 +1,288 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import type { Marker } from '../../decode/records/skipped-batches.ts';
+import { MAX_PRODUCERS, MAX_TRANSACTION_WRITES } from '../../limits.ts';
+import { errorCodesOf } from '../../schema/error-codes.ts';
+import { isAfter } from '../instants.ts';
+import { BoundedMap, type Limits } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
+import type { Client, Origin } from './clients.ts';
+import type { Flow, Traffic } from './traffic.ts';
+import type { Fetched, PartitionEvent, Produced } from './traffic-events.ts';
+import { type Outcome, type ProducerOfId, Transaction } from './transaction.ts';
+
+/** A marker in a Fetch may come a few transactions late. */
+const KEPT_TRANSACTIONS = 4;
+const KEPT_STARTS = 64;
+const fencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');
+/** What a producer gets once its transaction has timed out, depending on the API and the version. The last two also have other causes. */
+export const abortedErrors = new Set([...fencingErrors, ...errorCodesOf('INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE')]);
+
+/** The transactions of a client. Those that ended in a way that the capture doesn't show are in none of the counts. */
+export interface TransactionCounts {
+  committed: number;
+  aborted: number;
+  /** These are also among the aborted ones. */
+  timedOut: number;
+  /** Without an end, in a capture that has their coordinator. */
+  open: number;
+}
+
+/** What a transactional producer wrote to a partition, in all its transactions. */
+export interface TransactionalWriter extends PartitionEvent {
+  readonly transactionalId: string;
+  /** Of its latest batch. */
+  origin: Origin;
+  /** The first and the latest offsets at which a transaction may have begun: a marker always leaves a gap behind its last batch. */
+  readonly starts: number[];
+  nextOffset: number;
+}
+
+/** A transactional.id in one cluster. */
+interface IdState {
+  readonly transactionalId: string;
+  /** The latest InitProducerId that succeeded. */
+  init: { readonly client: Client; readonly timeoutMillis: number } | null;
+  /** The capture has its coordinator, and so its EndTxn and InitProducerId requests. */
+  hasCoordinator: boolean;
+  /** The latest ones, oldest first. */
+  readonly transactions: Transaction[];
+}
+
+interface ClientState {
+  readonly earlier: TransactionCounts;
+  readonly kept: Map<Transaction, IdState>;
+}
+
+/** Follows the transactions of each transactional.id. Earlier ones remain as counts, unless they timed out. */
+export class Transactions {
+  readonly writers: BoundedMap<string, TransactionalWriter>;
+  readonly #ids: BoundedMap<string, IdState>;
+  readonly #byProducerId: BoundedMap<string, IdState>;
+  /** By the number of a connection to a coordinator. */
+  readonly #byStream: BoundedMap<number, IdState>;
+  readonly #clients: BoundedMap<Client, ClientState>;
+  readonly #earlierTimeouts: Transaction[] = [];
+  /** One for each transaction that is kept, and one for each of its writes. */
+  #size = 0;
+  readonly #limits: Limits;
+  readonly #brokers: Brokers;
+  readonly #traffic: Traffic;
+
+  constructor(limits: Limits, brokers: Brokers, traffic: Traffic) {
+    const what = 'transactional producers';
+    this.writers = new BoundedMap(limits, `partitions of ${what}`, MAX_PRODUCERS);
+    this.#ids = new BoundedMap(limits, what, MAX_PRODUCERS);
+    this.#byProducerId = new BoundedMap(limits, 'producer ids of transactions', MAX_PRODUCERS);
+    this.#byStream = new BoundedMap(limits, `connections of ${what}`, MAX_PRODUCERS);
+    this.#clients = new BoundedMap(limits, 'clients with transactions', MAX_PRODUCERS);
+    this.#limits = limits;
+    this.#brokers = brokers;
+    this.#traffic = traffic;
+  }
+
+  /** Null for a client without a transaction. */
+  countsOf(client: Client): TransactionCounts | null {
+    const known = this.#clients.get(client);
+    if (known === undefined) return null;
+    const counts = { ...known.earlier };
+    for (const [transaction, { hasCoordinator }] of known.kept) {
+      count(transaction, counts);
+      if (transaction.ended === null && hasCoordinator) counts.open++;
+    }
+    return counts;
+  }
+
+  timedOut(): Transaction[] {
+    const kept = [...this.#ids.values()].flatMap(({ transactions }) => transactions);
+    return [...this.#earlierTimeouts, ...kept.filter(({ isTimedOut }) => isTimedOut)];
+  }
+
+  /** Whether a request was refused because its transaction had timed out. */
+  isRefusedAfterTimeout(origin: Origin, transactionalId: string): boolean {
+    const transactions = this.#ids.get(this.#keyOf(origin, transactionalId))?.transactions ?? [];
+    return transactions.some(({ refusals, isTimedOut }) => refusals?.latest === origin && isTimedOut);
+  }
+
+  /** A broker responded as the coordinator of an id, or said that it isn't that. `stream` is the number of the connection. */
+  coordinated(origin: Origin, transactionalId: string, stream: number, isCoordinator: boolean): void {
+    const state = this.#stateOf(origin, transactionalId);
+    state.hasCoordinator = isCoordinator;
+    this.#byStream.set(stream, state);
+  }
+
+  /** Bytes of a connection are missing. */
+  gap(stream: number): void {
+    const latest = this.#byStream.get(stream)?.transactions.at(-1);
+    if (latest?.outcome === null) latest.hasGap = true;
+  }
+
+  /**
+   * The coordinator took an InitProducerId. It first aborts an open transaction, and meanwhile responds with CONCURRENT_TRANSACTIONS
+   * (`TransactionCoordinator.prepareInitProducerIdTransit`): then `timeoutMillis` is null. So a success finds the transaction already over.
+   */
+  initialized(origin: Origin, transactionalId: string, timeoutMillis: number | null): void {
+    const state = this.#stateOf(origin, transactionalId);
+    const latest = state.transactions.at(-1);
+    if (timeoutMillis !== null) state.init = { client: origin.client, timeoutMillis };
+    if (latest === undefined || latest.endedBy === 'client' || !latest.mayBeEndedBy(origin)) return;
+    latest.ended ??= origin.first;
+    if (latest.hasGap) return;
+    latest.endedBy = timeoutMillis !== null && latest.isOverdueAt(origin.first) ? 'coordinator' : 'new-instance';
+    latest.settle('aborted');
+  }
+
+  /** A partition or a group was added to a transaction. In v2 a broker does that for the producer (KIP-890). */
+  added(origin: Origin, producer: ProducerOfId, isByBroker = false): Transaction | undefined {
+    const state = this.#stateOf(origin, producer.transactionalId);
+    const client = isByBroker ? state.init?.client : origin.client;
+    const latest = state.transactions.at(-1);
+    const laterBy = latest?.producer.producerId === producer.producerId ? producer.producerEpoch - latest.producer.producerEpoch : 1;
+    if (client === undefined || laterBy < 0) return undefined;
+    if (laterBy > 0 || latest?.ended !== null) return this.#begin(state, origin, producer, client);
+    latest.latest = origin;
+    return latest;
+  }
+
+  /** `traffic` has `flow`: it is the model's, or that of a filtered count, which sees the same event afterwards. */
+  produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string): void {
+    const { origin, topic, partition, errorCode, batches } = event;
+    const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
+    if (errorCode) this.refused(origin, producer, errorCode);
+    if (errorCode !== 0) return;
+    if (traffic === this.#traffic) this.#noteWriter(transactionalId, event);
+    const transaction = batches.producerId < 0 ? undefined : this.added(origin, producer);
+    const log = traffic.logsOf(topic, partition).find(({ server }) => server === origin.server);
+    if (transaction && log && (transaction.writes.has(log) || this.#take())) transaction.wrote(traffic, flow, log, event);
+  }
+
+  /** An EndTxn was accepted, or has no response: then `outcome` is null. */
+  ended(origin: Origin, producer: ProducerOfId, outcome: Outcome | null): void {
+    const state = this.#stateOf(origin, producer.transactionalId);
+    const transaction = sentIn(state, origin, producer) ?? (outcome && this.added(origin, producer));
+    if (!transaction) return;
+    // In v2 the coordinator also accepts the abort of a transaction that it has aborted itself.
+    if (transaction.mayBeEndedBy(origin) || outcome === 'committed') transaction.endedBy = 'client';
+    transaction.ended ??= origin.first;
+    if (outcome !== null) transaction.settle(outcome);
+  }
+
+  /** `isCommit`: the request is an EndTxn that commits, for which INVALID_TXN_STATE means that the transaction was aborted. */
+  refused(origin: Origin, producer: ProducerOfId, errorCode: number, isCommit = false): void {
+    if (!abortedErrors.has(errorCode)) return;
+    const state = this.#stateOf(origin, producer.transactionalId);
+    const transaction = sentIn(state, origin, producer);
+    if (transaction === undefined || transaction.endedBy === 'client') return;
+    if (!fencingErrors.has(errorCode) && !isCommit && !transaction.isOverdueAt(origin.last)) return;
+    transaction.refusals ??= { first: origin, latest: origin, errorCode };
+    transaction.refusals.latest = origin;
+    transaction.ended ??= origin.last;
+    if (state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
+  }
+
+  /** A marker of a WriteTxnMarkers request. */
+  markerWritten(origin: Origin, producerId: number, producerEpoch: number, outcome: Outcome): void {
+    const state = this.#byProducerId.get(this.#keyOf(origin, producerId));
+    const transaction = state?.transactions.findLast(
+      (each) => each.producer.producerId === producerId && isAfter(origin.first, each.origin.last),
+    );
+    const laterBy = producerEpoch - (transaction?.producer.producerEpoch ?? Number.NaN);
+    if (!state || !transaction || (laterBy !== 0 && laterBy !== 1)) return;
+    markEnd(transaction, origin.first);
+    if (outcome === 'aborted' && laterBy === 1 && state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
+    else transaction.settle(outcome);
+  }
+
+  /** A marker in a Fetch response. Its own bytes aren't read: only the list of aborted transactions tells its kind. */
+  markerFetched({ origin, topic, partition }: Fetched, { producerId, producerEpoch, offset, abortedFrom }: Marker): void {
+    const state = this.#byProducerId.get(this.#keyOf(origin, producerId));
+    if (state === undefined) return;
+    const logs = this.#traffic.logsOf(topic, partition);
+    for (const transaction of state.transactions) {
+      const laterBy = producerEpoch - transaction.producer.producerEpoch;
+      if (transaction.producer.producerId !== producerId || (laterBy !== 0 && laterBy !== 1)) continue;
+      const write = logs.map((log) => transaction.writes.get(log)).find(Boolean);
+      if (write === undefined || offset < write.firstOffset) continue;
+      markEnd(transaction, origin.last);
+      if (abortedFrom === null || abortedFrom > write.firstOffset || offset < write.nextOffset) continue;
+      if (state.hasCoordinator && !transaction.hasGap && laterBy === 1) abortByCoordinator(transaction);
+      // Its writes to other partitions may be of other transactions, whose EndTxn the capture lacks.
+      else transaction.settle('aborted', transaction.writesLike(write));
+    }
+  }
+
+  #begin(state: IdState, origin: Origin, { producerId, producerEpoch }: ProducerOfId, client: Client) {
+    const { transactionalId, init, transactions } = state;
+    const timeoutMillis = init?.client === client ? init.timeoutMillis : null;
+    const previous = transactions.at(-1);
+    if (previous !== undefined) previous.ended ??= origin.first;
+    if (transactions.length === KEPT_TRANSACTIONS || (previous && this.#size >= MAX_TRANSACTION_WRITES)) this.#retire(transactions);
+    if (!this.#take()) return undefined;
+    const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, origin, timeoutMillis);
+    transactions.push(transaction);
+    const create = () => ({ earlier: { committed: 0, aborted: 0, timedOut: 0, open: 0 }, kept: new Map() });
+    this.#clients.ensure(client, create).kept.set(transaction, state);
+    this.#byProducerId.set(this.#keyOf(origin, producerId), state);
+    return transaction;
+  }
+
+  #take(): boolean {
+    const hasRoom = this.#size < MAX_TRANSACTION_WRITES;
+    if (hasRoom) this.#size++;
+    else this.#limits.drop('transactions and their partitions');
+    return hasRoom;
+  }
+
+  /** Reduces the oldest of some transactions to its counts. */
+  #retire(transactions: Transaction[]): void {
+    const transaction = transactions.shift() as Transaction;
+    const known = this.#clients.get(transaction.client);
+    if (known?.kept.delete(transaction)) count(transaction, known.earlier);
+    if (transaction.isTimedOut) this.#earlierTimeouts.push(transaction);
+    else this.#size -= 1 + transaction.writes.size;
+  }
+
+  #noteWriter(transactionalId: string, { origin, topic, partition, baseOffset, batches }: Produced): void {
+    const create = () => ({ transactionalId, origin, topic, partition, starts: [], nextOffset: -1 });
+    const writer = this.writers.ensure(`${origin.client.serial} ${partition} ${topic} ${transactionalId}`, create);
+    if (baseOffset !== writer.nextOffset && writer.starts.push(baseOffset) > KEPT_STARTS) writer.starts.splice(1, 1);
+    writer.nextOffset = baseOffset + batches.records;
+    writer.origin = origin;
+  }
+
+  #stateOf(origin: Origin, transactionalId: string): IdState {
+    return this.#ids.ensure(this.#keyOf(origin, transactionalId), () => ({
+      transactionalId,
+      init: null,
+      hasCoordinator: false,
+      transactions: [],
+    }));
+  }
+
+  /** Transactional ids and producer ids are unique only within a cluster. */
+  #keyOf({ server }: Origin, id: string | number): string {
+    return `${this.#brokers.clusterIds.size > 1 ? this.#brokers.clusterOf(server) : ''} ${id}`;
+  }
+}
+
+/** The transaction that a request belongs to. One without a response is reported late. */
+function sentIn({ transactions }: IdState, { first }: Origin, { producerId, producerEpoch }: ProducerOfId): Transaction | undefined {
+  return transactions.findLast(
+    ({ producer, origin }) =>
+      producer.producerId === producerId && producer.producerEpoch === producerEpoch && !isAfter(origin.first, first),
+  );
+}
+
+function markEnd(transaction: Transaction, at: PacketPosition): void {
+  transaction.hasMarker ||= transaction.ended === null;
+  transaction.ended ??= at;
+}
+
+function abortByCoordinator(transaction: Transaction): void {
+  transaction.endedBy ??= 'coordinator';
+  transaction.settle('aborted');
+}
+
+function count({ outcome, isTimedOut }: Transaction, counts: TransactionCounts): void {
+  if (outcome !== null) counts[outcome]++;
+  if (isTimedOut) counts.timedOut++;
+}

@@ -1,0 +1,76 @@
+import { firstError } from '../../decode/first-error.ts';
+import { auxAt, NO_ENTRY } from '../../decode/walk.ts';
+import { errorCodesOf } from '../../schema/error-codes.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { ProducerOfId } from '../model/transaction.ts';
+import type { Api, ReadExchange, Reader } from './reader.ts';
+
+const CONCURRENT_TRANSACTIONS = 51;
+const redirects = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE');
+
+/** When transactions begin, and who ends them. The readers of Produce and Fetch add their batches and markers. */
+export const transactions: Reader = {
+  InitProducerId(exchange, cluster) {
+    const { origin, request } = exchange;
+    if (!request?.transactionalId) return;
+    const error = coordinatorError(exchange, cluster, request.transactionalId);
+    // With two-phase commit, a transaction has no timeout and may outlive its producer (KIP-939).
+    if (request.keepPreparedTxn || (error !== 0 && error !== CONCURRENT_TRANSACTIONS)) return;
+    const timeoutMillis = request.enable2Pc ? Number.POSITIVE_INFINITY : request.transactionTimeoutMs;
+    cluster.transactions.initialized(origin, request.transactionalId, error === 0 ? timeoutMillis : null);
+  },
+  AddPartitionsToTxn(exchange, cluster) {
+    const { origin, request } = exchange;
+    if (request === null) return;
+    const {
+      v3AndBelowTransactionalId: transactionalId,
+      v3AndBelowProducerId: producerId = -1,
+      v3AndBelowProducerEpoch: producerEpoch = -1,
+    } = request;
+    if (transactionalId) readAdded(exchange, cluster, { transactionalId, producerId, producerEpoch }, true);
+    // From version 4 only brokers send it.
+    for (const each of errorOf(exchange) === 0 ? (request.transactions ?? []) : [])
+      if (!each.verifyOnly) cluster.transactions.added(origin, each, true);
+  },
+  AddOffsetsToTxn: (exchange, cluster) => readAdded(exchange, cluster, exchange.request, true),
+  TxnOffsetCommit: (exchange, cluster) => readAdded(exchange, cluster, exchange.request, false),
+  EndTxn(exchange, cluster) {
+    const { origin, request } = exchange;
+    if (request === null) return;
+    const error = coordinatorError(exchange, cluster, request.transactionalId);
+    if (error) cluster.transactions.refused(origin, request, error, request.committed);
+    else cluster.transactions.ended(origin, request, error === null ? null : request.committed ? 'committed' : 'aborted');
+  },
+  WriteTxnMarkers({ origin, request }, cluster) {
+    for (const { producerId, producerEpoch, transactionResult } of request?.markers ?? [])
+      cluster.transactions.markerWritten(origin, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
+  },
+  gap: (session, cluster) => cluster.transactions.gap(session.connection.stream),
+};
+
+function readAdded<Name extends Api>(
+  exchange: ReadExchange<Name>,
+  cluster: Cluster,
+  producer: ProducerOfId | null,
+  isToCoordinator: boolean,
+): void {
+  if (producer === null) return;
+  const error = isToCoordinator ? coordinatorError(exchange, cluster, producer.transactionalId) : errorOf(exchange);
+  if (error === 0) cluster.transactions.added(exchange.origin, producer);
+  else if (error !== null) cluster.transactions.refused(exchange.origin, producer, error);
+}
+
+/** The error of a request to the transaction coordinator. Notes whether the capture has that coordinator. */
+function coordinatorError<Name extends Api>(exchange: ReadExchange<Name>, cluster: Cluster, transactionalId: string): number | null {
+  const error = errorOf(exchange);
+  if (error !== null)
+    cluster.transactions.coordinated(exchange.origin, transactionalId, exchange.session.connection.stream, !redirects.has(error));
+  return error;
+}
+
+/** The first error of a response, or 0; null without a response. */
+function errorOf<Name extends Api>({ response, decoded }: ReadExchange<Name>): number | null {
+  if (response === null || decoded.response === null) return null;
+  const entry = firstError(decoded.response);
+  return entry === NO_ENTRY ? 0 : auxAt(decoded.response, entry);
+}

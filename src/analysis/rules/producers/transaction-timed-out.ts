@@ -1,0 +1,63 @@
+import { sumOf, unique } from '../../../printed/grouped.ts';
+import { message } from '../../../printed/message.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { elapsed, spanOf } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { type Timeouts, timeoutsOf } from './shared/timeouts.ts';
+
+export const transactionTimedOut: Rule = {
+  code: 'transaction-timed-out',
+  docs: {
+    title: 'Transaction timed out',
+    what:
+      'A transaction was open for longer than transaction.timeout.ms, so the coordinator aborted it with all its records. ' +
+      "The producer's next request fails with INVALID_TXN_STATE, INVALID_PRODUCER_EPOCH or PRODUCER_FENCED, though no other producer has its id.",
+    routineWhen: 'The producer was stopped in the middle of a transaction, and writes the records again when it restarts.',
+    action:
+      'Check that the application sends the aborted records again. Then commit sooner, or raise transaction.timeout.ms in the producer. ' +
+      "A value above the broker's transaction.max.timeout.ms is refused.",
+  },
+  find: (cluster) => timeoutsOf(cluster).map((timeouts) => describe(cluster, timeouts)),
+};
+
+/** The times are those of one transaction: the first that caused an error. */
+function describe(cluster: Cluster, timeouts: Timeouts): Finding {
+  const { client, transactions } = timeouts;
+  const { producer, origin, latest, ended, hasMarker, refusals, timeoutMillis } =
+    transactions.find((each) => each.refusals) ?? transactions[0];
+  const writes = transactions.flatMap((each) => each.writesIn(cluster.traffic));
+  const topics = unique(writes, ({ log }) => topicAt(cluster, log.topic, log.server));
+  const records = sumOf(writes, (each) => each.records);
+  const count = transactions.length;
+  const until = refusals?.first.first ?? ended;
+  const [millis, pause] = [elapsed(origin.first, until), elapsed(latest.last, until)];
+
+  const timeout = say.duration(timeoutMillis ?? 0);
+  const transaction = message`${count === 1 ? 'the' : 'one'} transaction of ${say.client(client)} (transactional.id ${say.quoted(producer.transactionalId)})`;
+  const setting = message`${say.configKey('transaction.timeout.ms')} is ${timeout}`;
+  const held = records > 0 ? message`, with ${say.counted(records, 'record')} in ${say.topics(topics)}` : '';
+  const error = refusals && message`${say.api(refusals.first.apiKey)} then failed with ${say.error(refusals.errorCode)}`;
+  return {
+    title: message`${count === 1 ? 'a transaction' : say.counted(count, 'transaction')} of ${say.client(client)} ran past the timeout of ${timeout}`,
+    text: [
+      message`${transaction} had no commit or abort for ${say.duration(millis)}, and ${setting}`,
+      pause > millis / 2 && message`the producer added nothing to it for the last ${say.duration(pause)}`,
+      message`the coordinator aborted ${count === 1 ? 'it' : message`all ${count} transactions`}${held}`,
+      // Without the marker, a producer outside the capture may have taken the id first.
+      error && message`that is ${hasMarker ? '' : 'probably '}why ${error}`,
+    ],
+    about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [] },
+    count,
+    ...spanOf(
+      transactions.map((each) => ({ first: each.origin.first, last: each.refusals?.latest.last ?? each.ended ?? each.latest.last })),
+    ),
+    ...(origin.client === client && sentBy(origin)),
+    evidence: { view: 'trace', clients: [client] },
+    // Without an error, the producer may just have been stopped.
+    harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis },
+    // Not the client: a later fencing of it has another cause.
+    subjects: [timeouts],
+  };
+}

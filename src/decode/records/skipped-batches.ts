@@ -1,0 +1,57 @@
+import { contentBytes, numberAt } from '../content.ts';
+import type { Decoded } from '../decoded.ts';
+import type { PartitionOutline } from '../outline.ts';
+import { auxAt, childEntries, memberEntry, NO_ENTRY } from '../walk.ts';
+import { BatchHeaders } from './batch-headers.ts';
+
+/** The header of a transaction marker. */
+export interface Marker {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly offset: number;
+  /** The first offset of its transaction, if the response lists that as aborted. Only a response to read_committed has such a list. */
+  readonly abortedFrom: number | null;
+}
+
+/** The batches of a fetched partition that an application never gets (`CompletedFetch.nextFetchedRecord`). */
+export interface SkippedBatches {
+  readonly markers: Marker[];
+  abortedRecords: number;
+  /** The offset from which all batches are markers or aborted; -1 if the last batch is neither. */
+  tail: number;
+}
+
+/** `isScanned`: the frame has `omittedBytes`. */
+export function skippedBatchesOf(
+  response: Decoded,
+  { records, abortedTransactions }: PartitionOutline,
+  isScanned: boolean,
+): SkippedBatches {
+  const start = response.origin + auxAt(response, records);
+  const batch = new BatchHeaders(response.bytes, start, start + contentBytes(response, records), isScanned);
+  const upcoming = abortedTransactions === NO_ENTRY ? [] : latestFirst(response, abortedTransactions);
+  /** First offsets, by producer id. */
+  const aborting = upcoming.length === 0 ? null : new Map<number, number>();
+  const skipped: SkippedBatches = { markers: [], abortedRecords: 0, tail: -1 };
+  while (batch.next()) {
+    for (let next = upcoming.at(-1); next && next.firstOffset <= batch.lastOffset; next = upcoming.at(-1)) {
+      aborting?.set(next.producerId, next.firstOffset);
+      upcoming.pop();
+    }
+    const abortedFrom = aborting?.get(batch.producerId) ?? null;
+    if (!batch.isControl && abortedFrom === null) skipped.tail = -1;
+    else if (skipped.tail < 0) skipped.tail = batch.baseOffset;
+    if (batch.isControl) {
+      skipped.markers.push({ producerId: batch.producerId, producerEpoch: batch.producerEpoch, offset: batch.baseOffset, abortedFrom });
+      aborting?.delete(batch.producerId);
+    } else if (abortedFrom !== null) skipped.abortedRecords += batch.records;
+  }
+  return skipped;
+}
+
+function latestFirst(response: Decoded, list: number): { producerId: number; firstOffset: number }[] {
+  return Array.from(childEntries(response, list), (entry) => ({
+    producerId: numberAt(response, memberEntry(response, entry, 'producerId')),
+    firstOffset: numberAt(response, memberEntry(response, entry, 'firstOffset')),
+  })).sort((one, other) => other.firstOffset - one.firstOffset);
+}
