@@ -11,6 +11,7 @@ export interface BatchOptions {
   /** 0x10 transactional, 0x30 a transaction marker, 1 to 4 a codec. */
   readonly attributes?: number;
   readonly producerId?: number;
+  readonly producerEpoch?: number;
   readonly sequence?: number;
   /** Milliseconds since 1970. */
   readonly timestamp?: number;
@@ -25,6 +26,7 @@ export function batch(records: number, options: BatchOptions = {}): Buffer {
   );
   bytes.writeInt16BE(attributes, 21);
   bytes.writeBigInt64BE(BigInt(producerId), 43);
+  if (options.producerEpoch !== undefined) bytes.writeInt16BE(options.producerEpoch, 51);
   bytes.writeInt32BE(sequence, 53);
   return bytes;
 }

@@ -269,6 +269,15 @@ const ofSummary: Excesses = {
       }),
     /partitions of transactional producers/,
   ],
+  MAX_TRANSACTION_WRITES: [
+    (limit) =>
+      partitions(limit, (places) => {
+        const records = [batch(1, { producerId: 7, sequence: 0, attributes: 0x10 })];
+        const said = produce(0, Object.fromEntries(Object.keys(places).map((place) => [place, { records }])));
+        return changed(said, { transactionalId: 'txn' });
+      }),
+    /transactions and their partitions/,
+  ],
   MAX_TOPIC_NAMES: [
     (limit) => conversation([{ ...topicNames(0), response: { ...topicNames(0).response, topics: namedTopics(limit + 1) } }]),
     /topic names/,

@@ -1,7 +1,7 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Client, Origin } from './clients.ts';
-import type { Flow, PartitionLog, Traffic } from './traffic.ts';
+import type { Flow, PartitionLog } from './traffic.ts';
 import type { Produced } from './traffic-events.ts';
 
 export type Outcome = 'committed' | 'aborted';
@@ -15,15 +15,13 @@ export interface ProducerOfId {
 
 /** The accepted records of a transaction in one partition. */
 export interface Write {
-  /** Under a filter there is one write for the model, and one for each filtered count. */
-  readonly traffic: Traffic;
   readonly flow: Flow;
   readonly log: PartitionLog;
   readonly firstOffset: number;
   nextOffset: number;
   records: number;
-  /** What `flow` and `log` have counted it as. */
-  outcome: Outcome | null;
+  /** `flow` and `log` have counted how it ended. */
+  isSettled: boolean;
 }
 
 /** The requests of a transaction that were refused because it was over. */
@@ -41,7 +39,8 @@ export class Transaction {
   readonly origin: Origin;
   /** Null where the capture lacks the producer's InitProducerId. */
   readonly timeoutMillis: number | null;
-  readonly writes = new Map<PartitionLog, Write>();
+  /** By the model's partition: first the model's write, then those of the filtered counts. */
+  readonly writes = new Map<PartitionLog, Write[]>();
   /** Its latest accepted request. */
   latest: Origin;
   /** The earliest sign that it is over; null while it is open. */
@@ -54,6 +53,9 @@ export class Transaction {
   /** An EndTxn may be among the bytes that the capture lacks, so in transactions v1 this may be several transactions. */
   hasGap = false;
   refusals: Refusals | null = null;
+  /** The flows that have counted it. */
+  readonly #flows = new Set<Flow>();
+  #isSettled = false;
 
   constructor(producer: ProducerOfId, client: Client, origin: Origin, timeoutMillis: number | null) {
     this.producer = producer;
@@ -76,40 +78,40 @@ export class Transaction {
     return this.ended === null || !isAfter(first, this.ended);
   }
 
-  wrote(traffic: Traffic, flow: Flow, log: PartitionLog, { baseOffset, batches }: Produced): void {
-    const write = this.writes.get(log) ?? { traffic, flow, log, firstOffset: baseOffset, nextOffset: 0, records: 0, outcome: null };
+  /** `partition` is the model's, and `log` that or its twin in a filtered count. */
+  wrote(partition: PartitionLog, flow: Flow, log: PartitionLog, { baseOffset, batches }: Produced): void {
+    const writes = this.writes.get(partition) ?? [];
+    let write = writes.find((each) => each.log === log);
+    if (write === undefined) {
+      write = { flow, log, firstOffset: baseOffset, nextOffset: 0, records: 0, isSettled: false };
+      this.writes.set(partition, [...writes, write]);
+    }
     // A batch that is sent again gets the offset of its first copy.
     if (baseOffset < write.nextOffset) return;
     write.nextOffset = baseOffset + batches.records;
     write.records += batches.records;
-    this.writes.set(log, write);
   }
 
-  /** A write, with its copies in the filtered counts. */
-  writesLike({ log: { topic, partition } }: Write): Write[] {
-    return [...this.writes.values()].filter(({ log }) => log.topic === topic && log.partition === partition);
-  }
-
-  /** The writes that the model has counted. */
-  writesIn(traffic: Traffic): Write[] {
-    return [...this.writes.values()].filter((write) => write.traffic === traffic);
-  }
-
-  /** Notes how it ended, and counts that in the flows and partitions of those writes that are known to belong to it. */
-  settle(outcome: Outcome, writes: Iterable<Write> = this.hasGap ? [] : this.writes.values()): void {
+  /** Notes how it ended, and counts that in its flows and partitions. After a gap, some of its records may have been committed earlier. */
+  settle(outcome: Outcome): void {
     this.outcome ??= outcome;
-    if (this.outcome !== outcome) return;
-    const counted = new Set<Flow>();
-    for (const write of this.writes.values()) if (write.outcome !== null) counted.add(write.flow);
+    if (this.#isSettled || (this.hasGap && outcome === 'aborted')) return;
+    this.#isSettled = true;
+    for (const writes of this.writes.values()) this.settleIn(writes, outcome);
+  }
+
+  /** The same for one partition. */
+  settleIn(writes: readonly Write[], outcome: Outcome): void {
+    this.outcome ??= outcome;
     for (const write of writes) {
-      if (write.outcome !== null) continue;
+      if (write.isSettled || this.outcome !== outcome) continue;
       const { flow, log } = write;
       const records = outcome === 'aborted' ? write.records : 0;
-      write.outcome = outcome;
+      write.isSettled = true;
       flow.recordsAborted = (flow.recordsAborted ?? 0) + records;
       log.recordsAborted = (log.recordsAborted ?? 0) + records;
-      if (!counted.has(flow)) flow[outcome === 'aborted' ? 'transactionsAborted' : 'transactionsCommitted']++;
-      counted.add(flow);
+      if (!this.#flows.has(flow)) flow[outcome === 'aborted' ? 'transactionsAborted' : 'transactionsCommitted']++;
+      this.#flows.add(flow);
     }
   }
 }

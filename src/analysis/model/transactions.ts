@@ -151,8 +151,10 @@ export class Transactions {
     if (errorCode !== 0) return;
     if (traffic === this.#traffic) this.#noteWriter(transactionalId, event);
     const transaction = batches.producerId < 0 ? undefined : this.added(origin, producer);
-    const log = traffic.logsOf(topic, partition).find(({ server }) => server === origin.server);
-    if (transaction && log && (transaction.writes.has(log) || this.#take())) transaction.wrote(traffic, flow, log, event);
+    const [whole, log] = [this.#traffic, traffic].map((each) =>
+      each.logsOf(topic, partition).find(({ server }) => server === origin.server),
+    );
+    if (transaction && whole && log && (transaction.writes.has(whole) || this.#take())) transaction.wrote(whole, flow, log, event);
   }
 
   /** An EndTxn was accepted, or has no response: then `outcome` is null. */
@@ -200,13 +202,14 @@ export class Transactions {
     for (const transaction of state.transactions) {
       const laterBy = producerEpoch - transaction.producer.producerEpoch;
       if (transaction.producer.producerId !== producerId || (laterBy !== 0 && laterBy !== 1)) continue;
-      const write = logs.map((log) => transaction.writes.get(log)).find(Boolean);
+      const writes = logs.flatMap((log) => transaction.writes.get(log) ?? []);
+      const [write] = writes;
       if (write === undefined || offset < write.firstOffset) continue;
       markEnd(transaction, origin.last);
       if (abortedFrom === null || abortedFrom > write.firstOffset || offset < write.nextOffset) continue;
       if (state.hasCoordinator && !transaction.hasGap && laterBy === 1) abortByCoordinator(transaction);
       // Its writes to other partitions may be of other transactions, whose EndTxn the capture lacks.
-      else transaction.settle('aborted', transaction.writesLike(write));
+      else transaction.settleIn(writes, 'aborted');
     }
   }
 

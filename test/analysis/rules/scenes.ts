@@ -6,6 +6,7 @@ import { groupScenes } from './group-scenes.ts';
 import { networkScenes } from './network-scenes.ts';
 import { producerScenes } from './producer-scenes.ts';
 import { trafficScenes } from './traffic-scenes.ts';
+import { transactionScenes } from './transaction-scenes.ts';
 
 export const scenes = [
   ...brokerScenes,
@@ -16,4 +17,5 @@ export const scenes = [
   ...groupScenes,
   ...trafficScenes,
   ...producerScenes,
+  ...transactionScenes,
 ];

@@ -27,7 +27,7 @@ function describe(cluster: Cluster, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
   const { producer, origin, latest, ended, hasMarker, refusals, timeoutMillis } =
     transactions.find((each) => each.refusals) ?? transactions[0];
-  const writes = transactions.flatMap((each) => each.writesIn(cluster.traffic));
+  const writes = transactions.flatMap((each) => [...each.writes.values()].flatMap((same) => same.slice(0, 1)));
   const topics = unique(writes, ({ log }) => topicAt(cluster, log.topic, log.server));
   const records = sumOf(writes, (each) => each.records);
   const count = transactions.length;

@@ -26,7 +26,7 @@ export function timeoutsBehind(cluster: Cluster, { code, origin, details }: Fail
   if (!abortedErrors.has(code)) return undefined;
   const isCause = ({ producer, refusals }: Transaction) =>
     refusals !== null &&
-    producer.transactionalId === details.transactionalId &&
+    producer.transactionalId === (details.transactionalId ?? producer.transactionalId) &&
     !isAfter(refusals.first.last, origin.last) &&
     !isAfter(origin.last, refusals.latest.last);
   return byClient(cluster)

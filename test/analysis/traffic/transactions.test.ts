@@ -1,0 +1,125 @@
+import test from 'ava';
+import { type FilterOptions, traffic } from '../../../src/index.ts';
+import { answerRows } from '../../../src/library/answer.ts';
+import { summaryAnswer } from '../../../src/library/summary.ts';
+import { captureInputs } from '../../../src/platform/given-capture.ts';
+import { by, range } from '../group-lab.ts';
+import { captureOf, type Talk } from '../lab.ts';
+import { findingsIn } from '../rules/scene.ts';
+import { abort, add, CONCURRENT, commit, FENCED, INVALID_STATE, init, job, markers, OLD_EPOCH, read, write } from '../transaction-lab.ts';
+
+async function countsOf(talks: readonly Talk[]) {
+  const answer = summaryAnswer(['-'], {});
+  await answerRows(captureInputs([captureOf(...talks)]), {}, answer);
+  const { transactions, clients } = answer.scope.cluster;
+  return Object.values(transactions.countsOf(clients.of('job', '10.0.0.9')) ?? {});
+}
+
+async function abortedIn(talks: readonly Talk[], filter: FilterOptions = {}) {
+  const rows = await traffic(captureOf(...talks), { filter });
+  return Object.fromEntries(
+    rows.flatMap((row) => ('recordsAborted' in row ? [['role' in row ? row.role : row.type, row.recordsAborted]] : [])),
+  );
+}
+
+const reader = (...says: ReturnType<typeof read>[]) => by('reader', 1, ...says);
+const broker = (...says: ReturnType<typeof markers>[]) => by('broker', 2, ...says);
+
+type Counts = [committed: number, aborted: number, timedOut: number, open: number];
+const cases: Record<string, [talks: Talk[], counts: Counts, abortedRecords: number | null]> = {
+  'v1, where all share an epoch': [
+    [job(init(0), add(1), write(2, 0), commit(3), add(4), write(5, 4), write(6, 7), abort(7), add(8), write(9, 11))],
+    [1, 1, 0, 1],
+    6,
+  ],
+  'v2, with more transactions than are kept': [
+    [job(range(10).flatMap((n) => [write(2 * n, 4 * n, n), (n % 5 === 0 ? abort : commit)(2 * n + 1, n)]))],
+    [8, 2, 0, 0],
+    6,
+  ],
+  'a capture that begins with an EndTxn': [[job(commit(0), write(1, 4), commit(2))], [2, 0, 0, 0], 0],
+  'a batch and an EndTxn that are sent again': [[job(write(1, 0), write(2, 0), abort(3), abort(4))], [0, 1, 0, 0], 3],
+  'a coordinator outside the capture': [[job(write(1, 0), write(2, 4, 1))], [0, 0, 0, 0], null],
+  'WriteTxnMarkers in place of EndTxn': [
+    [job(write(1, 0), write(3, 4)), broker(markers(2, 0, true), markers(4, 0, false))],
+    [1, 1, 0, 0],
+    3,
+  ],
+  'a late Fetch in place of EndTxn': [[job(write(1, 0), write(2, 4, 1)), reader(read(3, 0))], [0, 1, 0, 0], 3],
+  'a late Fetch, where v1 does not separate two transactions': [
+    [job(write(1, 0), write(2, 4)), reader(read(3, 0, { markerEpoch: 0 }))],
+    [0, 0, 0, 0],
+    null,
+  ],
+  'a marker that comes before the response to its commit': [
+    [job(init(0), write(1, 0), { ...commit(12), takes: 1 }), reader(read(12.5, 0, { isAborted: false }))],
+    [1, 0, 0, 0],
+    0,
+  ],
+  'a timeout that WriteTxnMarkers shows': [[job(init(0), write(1, 0)), broker(markers(15, 1, false))], [0, 1, 1, 0], 3],
+  'a timeout after which the producer aborts and goes on': [
+    [
+      job(
+        init(0),
+        write(1, 0),
+        write(20, 3, 0, OLD_EPOCH),
+        abort(21),
+        ...range(6).map((n) => [write(22 + n, 4 * n + 4, n + 1), commit(22.5 + n, n + 1)]),
+      ),
+    ],
+    [6, 1, 1, 0],
+    3,
+  ],
+  'an abort without a known timeout': [[job(write(1, 0), commit(90, 0, INVALID_STATE))], [0, 1, 0, 0], 3],
+  'a new instance': [[job(init(0), write(1, 0)), by('other', 3, init(2, CONCURRENT), init(3))], [0, 1, 0, 0], 3],
+  'a commit without a response': [
+    [{ ...job(init(0), write(1, 0), { ...commit(2), response: null }), closedBy: 'client' }, by('job', 3, commit(30, 0, FENCED))],
+    [0, 0, 0, 0],
+    null,
+  ],
+};
+
+for (const [name, [talks, counts, records]] of Object.entries(cases)) {
+  test(`transactions are followed: ${name}`, async (t) => {
+    t.deepEqual(await countsOf(talks), counts);
+    t.like(await abortedIn(talks), { producer: records, topic: records, partition: records });
+  });
+}
+
+test('only a consumer with read_committed is told which records are aborted', async (t) => {
+  t.like(await abortedIn([reader(read(1, 0), read(2, 4, { isAborted: false }))]), { consumer: 3, topic: null });
+  t.like(await abortedIn([reader(read(1, 0, { isAborted: false }))]), { consumer: 0 });
+  t.like(await abortedIn([reader(read(1, 0, { isolationLevel: 0 }))]), { consumer: null });
+});
+
+test('a filter chooses the aborted records that are counted, but does not hide the abort', async (t) => {
+  const talks = [job(write(0, 0), write(5, 3), abort(9))];
+  t.like(await abortedIn(talks, { until: '+2s' }), { producer: 3, partition: 3 });
+  t.like(await abortedIn(talks, { since: '+2s' }), { producer: 3, partition: 3 });
+});
+
+test('the errors of a timeout and of a second instance each get their own cause', async (t) => {
+  const timeout = [init(0), write(1, 0), commit(25, 0, FENCED)];
+  const talks = [job(timeout, init(26), write(27, 4, 2), commit(45, 2, FENCED)), by('other', 1, init(28, CONCURRENT), init(29))];
+  const findings = await findingsIn(talks);
+  const causes = findings
+    .filter(({ code }) => code === 'request-refused')
+    .map(({ causedBy }) => findings.find(({ id }) => id === causedBy)?.code);
+  t.deepEqual(causes.sort(), ['clients-fenced', 'transaction-timed-out']);
+});
+
+/** A pcap file without the packets of these numbers. */
+function without(capture: Uint8Array, ...numbers: number[]): Uint8Array {
+  const file = Buffer.from(capture);
+  const parts = [file.subarray(0, 24)];
+  for (let at = 24; at < file.length; at += parts.at(-1)?.length ?? 0) parts.push(file.subarray(at, at + 16 + file.readUInt32LE(at + 8)));
+  return Buffer.concat(parts.filter((_, number) => !numbers.includes(number)));
+}
+
+test('no timeout is claimed where the capture may lack an EndTxn', async (t) => {
+  const says = [init(0), write(1, 0), commit(2), write(20, 4), commit(21, 0, FENCED)];
+  const capture = captureOf(job(says.map((said, correlationId) => ({ ...said, correlationId }))));
+  const codes = (await findingsIn(without(capture, 8, 9))).map(({ code }) => code);
+  t.true(codes.includes('request-refused'));
+  t.false(codes.includes('transaction-timed-out'));
+});
