@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { Zstd } from '@hpcc-js/wasm-zstd';
 import { build, type OutputOptions, type Plugin, rolldown } from 'rolldown';
 import { grouped } from '../src/printed/grouped.ts';
+import { toBase85 } from '../src/text/base85.ts';
 import { withoutManual } from './without-manual.ts';
 
 // Makes the page that `kafka-dissect report` fills: one file, without data, in dist/page.html. Its policy names its one script and its one style by
@@ -68,7 +69,9 @@ function hash(text: string): string {
 }
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string };
-const style = textOf('src/page/page.css').replaceAll(/^ +|\/\*.*?\*\//gms, '');
+const style = textOf('src/page/page.css')
+  .replaceAll(/\/\*.*?\*\//gs, '')
+  .replaceAll(/\s*([{};])\s*|(:) /g, '$1$2');
 const script = await bundled('src/page/main.tsx', 'esm');
 const worker = await bundled('src/page/worker.ts', 'iife');
 if (/<\/script|<!--/i.test(script)) throw new Error('the script would end its own element');
@@ -89,7 +92,7 @@ const parts: Readonly<Record<string, string>> = {
   POLICY: policy,
   VERSION: version,
   // A seventh smaller than by gzip, whose window is 32 KiB.
-  WORKER: Buffer.from((await Zstd.load()).compress(Buffer.from(worker), ZSTD_LEVEL)).toString('base64'),
+  WORKER: toBase85((await Zstd.load()).compress(Buffer.from(worker), ZSTD_LEVEL)),
 };
 const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|WORKER)\b/g;
 writeFileSync(

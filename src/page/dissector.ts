@@ -1,4 +1,5 @@
 import { decompress } from 'fzstd';
+import { fromBase85 } from '../text/base85.ts';
 import type { Answers, Question, Reply } from './questions.ts';
 
 /** Asks the worker, which dissects captures and takes messages apart while the page stays responsive. It is started by the first question. */
@@ -25,7 +26,7 @@ export class Dissector {
 
   /** From a blob: a page opened from a file may start no worker otherwise, and none that is a module. */
   #start(): Worker {
-    const script = decompress(bytesIn('worker')) as Uint8Array<ArrayBuffer>;
+    const script = decompress(fromBase85(textIn('worker'))) as Uint8Array<ArrayBuffer>;
     const url = URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
     const policy = window.trustedTypes?.createPolicy('worker', { createScriptURL: (own) => own });
     const worker = new Worker((policy?.createScriptURL(url) ?? url) as string);
@@ -51,15 +52,14 @@ export class Dissector {
   }
 }
 
-/** What an element holds as base64, in which no character could end the element. */
-function bytesIn(id: string): Uint8Array<ArrayBuffer> {
-  const binary = atob((document.getElementById(id)?.textContent ?? '').trim());
-  return Uint8Array.from(binary, (sign) => sign.charCodeAt(0));
+function textIn(id: string): string {
+  return (document.getElementById(id)?.textContent ?? '').trim();
 }
 
-/** What an element holds as base64 of gzip. */
+/** What an element holds as base64 of gzip. No character of base64 could end the element. */
 export async function unpacked(id: string): Promise<ArrayBuffer> {
-  return new Response(new Blob([bytesIn(id)]).stream().pipeThrough(new DecompressionStream('gzip'))).arrayBuffer();
+  const bytes = Uint8Array.from(atob(textIn(id)), (sign) => sign.charCodeAt(0));
+  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'))).arrayBuffer();
 }
 
 declare global {

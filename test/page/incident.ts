@@ -61,8 +61,8 @@ export interface WrittenPage extends PageData {
 export function unpackPage(html: string): WrittenPage {
   const unpacked = (id: string) => gunzipSync(Buffer.from(new RegExp(` id="${id}">([^<]+)<`).exec(html)?.[1] ?? '', 'base64'));
   const [json, bytes] = [unpacked('report-data').toString(), unpacked('frames')];
-  // Compressed bytes in base64 hold any few letters by chance.
-  const text = html.replace(/ id="(worker|report-data|frames)">[A-Za-z0-9+/=]+</g, '><');
+  // Compressed bytes as text hold any few letters by chance.
+  const text = html.replace(/ id="(worker|report-data|frames)">[^<]+</g, '><');
   return { html, report: JSON.parse(json) as Report, bytes, everything: text + json + bytes.toString('latin1') };
 }
 

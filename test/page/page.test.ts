@@ -55,7 +55,9 @@ async function textOf(element: Locator): Promise<string> {
   return (await element.textContent()) ?? '';
 }
 
-const inPage = ['node_modules/fzstd/umd/index.js', 'test/page/in-page.js'].map((path) => readFileSync(path, 'utf8')).join(';\n');
+const inPage = ['node_modules/fzstd/umd/index.js', 'dist/src/text/base85.js', 'test/page/in-page.js']
+  .map((path) => readFileSync(path, 'utf8').replaceAll(/^export /gm, ''))
+  .join(';\n');
 
 async function rowsOf(words: readonly string[]): Promise<unknown[]> {
   const { stdout } = await runCli([...words, '--format', 'ndjson', '-q']);
