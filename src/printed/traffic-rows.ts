@@ -99,10 +99,12 @@ export interface LagMembers {
   readonly lag: Count | null;
   /** When both were first known. */
   readonly firstLag: Count | null;
-  /** How long the oldest uncommitted record had waited at the end; null if the capture didn't see it arrive. */
+  /** How long the oldest uncommitted record had waited at the end; null if the capture didn't see it arrive, or with `lastKnown`. */
   readonly lagSeconds: number | null;
-  /** The same, or for such a record the time since the capture first showed that it exists. */
+  /** The same, or for such a record the time since the capture first showed that it exists. With `lastKnown`, the wait until then. */
   readonly lagSecondsAtLeast: number | null;
+  /** Where the capture would not show later commits of the group: until when it does, and the lag then. Otherwise null. */
+  readonly lastKnown: { readonly time: Time; readonly lag: Count } | null;
 }
 
 /** A group's lag in a topic, over the partitions where it is known. */

@@ -104,6 +104,7 @@ export class Groups {
     this.#addClient(client, groupId);
     member.id = memberId;
     member.end = null;
+    member.fencedAt = null;
   }
 
   assigned(member: Member, partitions: number): void {
@@ -162,6 +163,7 @@ export class Groups {
       pollIntervalMillis: POLL_INTERVAL_MILLIS,
       steadySince: origin.last,
       hasLostCoordinator: false,
+      fencedAt: null,
       revocation: null,
       assignment: null,
       end: null,

@@ -27,6 +27,8 @@ export interface Member {
   steadySince: PacketPosition;
   /** Its latest response sent it to another coordinator. */
   hasLostCoordinator: boolean;
+  /** When it learned that another member had taken its instance id. */
+  fencedAt: PacketPosition | null;
   /** The heartbeat that told it to revoke partitions, until it gets the next epoch (KIP-848). */
   revocation: Origin | null;
   /** How many partitions it has; null where that isn't known, as during a rebalance. */

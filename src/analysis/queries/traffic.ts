@@ -21,7 +21,6 @@ import {
   groupOfFlow,
   isInDoubt,
   lagAt,
-  lagSums,
   lagsOf,
   logOf,
   partitionOf,
@@ -30,12 +29,13 @@ import {
 } from '../entities/traffic.ts';
 import { isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { secondsOf } from '../model/series.ts';
+import { instantAt, secondsOf } from '../model/series.ts';
 import type { Server } from '../model/server.ts';
 import type { PartitionChange } from '../model/topics.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import type { Role } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
+import { commitsSeenUntil, knownLagSums } from './lag-coverage.ts';
 import { bytesOverTime } from './over-time.ts';
 
 const NAMED_PRODUCERS = 3;
@@ -271,19 +271,35 @@ export class TrafficQuery {
   }
 
   #lagMembers(known: readonly CommittedOffset[]): LagMembers {
-    if (known.length === 0) return { lag: null, firstLag: null, lagSeconds: null, lagSecondsAtLeast: null };
+    if (known.length === 0) return { lag: null, firstLag: null, lagSeconds: null, lagSecondsAtLeast: null, lastKnown: null };
     const end = this.#span?.end ?? null;
     const offsets = this.#offsets;
     const highWatermarkOf = (lag: CommittedOffset) => logOf(offsets, lag)?.highWatermark;
     const behind = known.filter((lag) => firstWaiting(offsets, lag) < (highWatermarkOf(lag)?.value ?? 0));
     const arrival = (lag: CommittedOffset) => highWatermarkOf(lag)?.passed(firstWaiting(offsets, lag)) ?? null;
-    const atLeast = end && rounded(maxOf(behind, (lag) => end - (arrival(lag) ?? highWatermarkOf(lag)?.first?.time ?? end)));
+    const waited = (lag: CommittedOffset, until: number) => until - (arrival(lag) ?? highWatermarkOf(lag)?.first?.time ?? until);
+    const atLeast = end && rounded(maxOf(behind, (lag) => Math.max(0, waited(lag, this.#knownUntil(lag) ?? end))));
     return {
       lag: this.#lagSum(known),
       firstLag: end && sumOf(known, (lag) => lagAt(offsets, lag, this.#span?.start ?? 0)),
-      lagSeconds: behind.every((lag) => arrival(lag) !== null) ? atLeast : null,
+      lagSeconds: behind.every((lag) => arrival(lag) !== null && this.#knownUntil(lag) === null) ? atLeast : null,
       lagSecondsAtLeast: atLeast,
+      lastKnown: this.#lastKnown(known),
     };
+  }
+
+  /** Null where the lag is known at the end. A group that has committed every record needs no later commit for that. */
+  #knownUntil(lag: CommittedOffset): number | null {
+    return this.#span && this.#lagOf(lag) ? commitsSeenUntil(this.#cluster, lag, this.#span.end) : null;
+  }
+
+  #lastKnown(known: readonly CommittedOffset[]): LagMembers['lastKnown'] {
+    const times = known.map((lag) => this.#knownUntil(lag));
+    const earliest = times.reduce((one, other) => (one === null || (other !== null && other < one) ? other : one));
+    const time = earliest === null ? null : isoTime(instantAt(earliest));
+    if (time === null) return null;
+    const lags = known.map((lag, at) => lagAt(this.#offsets, lag, times[at] ?? Number.POSITIVE_INFINITY));
+    return { time, lag: sumOf(lags, (each) => each) };
   }
 
   /** At the end of each part. */
@@ -291,7 +307,7 @@ export class TrafficQuery {
     if (this.#span === null || known.length === 0) return null;
     const { start, end } = this.#span;
     const times = Array.from({ length: TIME_PARTS }, (_, part) => end - ((end - start) * (TIME_PARTS - 1 - part)) / TIME_PARTS);
-    return lagSums(this.#offsets, known, times);
+    return knownLagSums(this.#cluster, this.#offsets, known, times);
   }
 
   #bytesOverTime(flows: readonly Flow[]): number[] | null {

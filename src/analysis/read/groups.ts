@@ -225,6 +225,7 @@ function readAssignment(groups: Groups, member: Member, assignment: Assignment):
 
 function readError(groups: Groups, member: Member, response: { errorCode: number } | null): void {
   if (coordinatorErrors.includes(response?.errorCode)) member.hasLostCoordinator = true;
+  if (response?.errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.latest.last;
   if (response?.errorCode === UNKNOWN_MEMBER_ID || response?.errorCode === FENCED_MEMBER_EPOCH) groups.ended(member, 'removed');
 }
 

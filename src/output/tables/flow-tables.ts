@@ -299,12 +299,9 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
       { heading: 'topic', cell: (row) => cells.plain(row.topic) },
       { heading: 'cluster', cell: (row) => cluster(row, cells) },
       { heading: 'at first', isNumber: true, isExtra: true, cell: (row) => count(row.firstLag, cells) },
-      {
-        heading: 'lag',
-        isNumber: true,
-        cell: (row) => (row.lag !== null && isPartial(row) ? cells.plain(`≥${countText(row.lag)}`) : count(row.lag, cells)),
-      },
+      { heading: 'lag', isNumber: true, cell: (row) => lagCell(row, isPartial(row), cells) },
       { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
+      ...lastKnownColumns<GroupRow>(cells),
       { heading: 'over time', cell: (row) => row.lagOverTime && cells[row.lag === 0 ? 'muted' : 'notable'](sparkline(row.lagOverTime)) },
       {
         heading: 'partitions',
@@ -314,7 +311,8 @@ export function groupTable(rows: readonly GroupRow[], cells: Cells): Table {
     ],
     cells,
   );
-  return rows.some(isPartial) ? { ...table, note: '≥ and ?: the capture lacks the offsets of some partitions' } : table;
+  const notes = [...(rows.some(isPartial) ? ['≥ and ?: the capture lacks the offsets of some partitions'] : []), ...lastKnownNotes(rows)];
+  return notes.length > 0 ? { ...table, note: notes.join('; ') } : table;
 }
 
 function isPartial({ partitions, partitionsKnown }: GroupRow): boolean {
@@ -322,14 +320,15 @@ function isPartial({ partitions, partitionsKnown }: GroupRow): boolean {
 }
 
 function lagTable(rows: readonly LagRow[], cells: Cells): Table {
-  return tableOf(
+  const table = tableOf(
     'Lag by partition',
     rows,
     [
       { heading: 'group', cell: (row) => cells.subject(row.group) },
       { heading: 'partition', cell: (row) => cells.plain(`${row.topic}-${row.partition}`) },
-      { heading: 'lag', isNumber: true, cell: (row) => count(row.lag, cells) },
+      { heading: 'lag', isNumber: true, cell: (row) => lagCell(row, false, cells) },
       { heading: 'behind', isNumber: true, cell: (row) => behindCell(row, cells) },
+      ...lastKnownColumns<LagRow>(cells),
       { heading: 'committed', isNumber: true, isExtra: true, cell: (row) => count(row.committed, cells) },
       { heading: 'seen', isExtra: true, cell: (row) => cells.clock(row.committedTime) },
       { heading: 'high watermark', isNumber: true, isExtra: true, cell: (row) => count(row.highWatermark, cells) },
@@ -337,9 +336,34 @@ function lagTable(rows: readonly LagRow[], cells: Cells): Table {
     ],
     cells,
   );
+  const [note] = lastKnownNotes(rows);
+  return note === undefined ? table : { ...table, note };
 }
 
-function behindCell({ lag, lagSeconds, lagSecondsAtLeast: seconds }: LagMembers, cells: Cells): Cell {
+function knownLag({ lag, lastKnown }: LagMembers): number | null {
+  return lastKnown?.lag ?? lag;
+}
+
+function lagCell(row: LagMembers, isLowerBound: boolean, cells: Cells): Cell {
+  const lag = knownLag(row);
+  return lag !== null && isLowerBound ? cells.plain(`≥${countText(lag)}`) : count(lag, cells);
+}
+
+/** When the lag was last known, and the records that arrived after that. */
+function lastKnownColumns<Row extends LagMembers>(cells: Cells) {
+  const since = (row: LagMembers) => (row.lag ?? 0) - (knownLag(row) ?? 0);
+  return [
+    { heading: 'as of', cell: ({ lastKnown }: Row) => lastKnown && cells.clock(lastKnown.time) },
+    { heading: 'written since', isNumber: true, cell: (row: Row) => (since(row) > 0 ? count(since(row), cells) : null) },
+  ];
+}
+
+function lastKnownNotes(rows: readonly LagMembers[]): string[] {
+  return rows.some(({ lastKnown }) => lastKnown) ? ['as of: the capture would not show later commits'] : [];
+}
+
+function behindCell(row: LagMembers, cells: Cells): Cell {
+  const [lag, { lagSeconds, lagSecondsAtLeast: seconds }] = [knownLag(row), row];
   if (lag === 0 || seconds === null) return cells.muted(lag === 0 ? '-' : '?');
   const text = durationText(seconds * 1000);
   return cells.plain(lagSeconds === null ? `>${text}` : text);

@@ -1,8 +1,9 @@
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { grouped, indexed, maxOf, sumOf } from '../../../printed/grouped.ts';
 import type { Chart, TopicTraffic, Values } from '../../../printed/overview.ts';
-import { type CommittedOffset, knownSince, lagOverTime, lagSums } from '../../entities/traffic.ts';
+import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/traffic.ts';
 import type { Flow } from '../../model/traffic.ts';
+import { knownLagSums } from '../lag-coverage.ts';
 import type { Canvas, Label } from './canvas.ts';
 
 /** The producers and consumers of all topics share so many lines of the table. */
@@ -87,6 +88,6 @@ export function topicNames(canvas: Canvas): Record<string, string> {
 }
 
 /** At the end of each interval. */
-function lagValues({ axis, traffic }: Canvas, lags: readonly CommittedOffset[]): Values {
-  return lags.length === 0 ? [] : lagSums(traffic.offsets, lags, axis.edges.slice(1));
+function lagValues({ axis, cluster, traffic }: Canvas, lags: readonly CommittedOffset[]): Values {
+  return lags.length === 0 ? [] : knownLagSums(cluster, traffic.offsets, lags, axis.edges.slice(1));
 }

@@ -52,7 +52,7 @@ const capturedServers = derived((cluster) => {
 });
 
 /** Groups with a rebalance that names a member whose requests are not in the capture. */
-const partlySeenGroups = derived((cluster) => {
+export const partlySeenGroups = derived((cluster) => {
   const partial = rebalancesOf(cluster).filter(
     ({ isClassic, leader, participants }) => isClassic && !(leader && participants.every(({ member }) => member)),
   );

@@ -1,0 +1,102 @@
+import { indexed, maxOf } from '../../printed/grouped.ts';
+import { clusterIdOf } from '../entities/brokers.ts';
+import { groupAt } from '../entities/groups.ts';
+import { type CommittedOffset, flowsOf, lagSums, lagsOf } from '../entities/traffic.ts';
+import { type Cluster, derived } from '../model/cluster.ts';
+import type { Member } from '../model/members.ts';
+import { secondsAt, secondsOf } from '../model/series.ts';
+import { partlySeenGroups } from '../rules/consumers/shared/commit-coverage.ts';
+import { ownerOf } from '../rules/consumers/shared/consumers.ts';
+
+// Until when a capture shows the commits of a group. This uses requests alone, since `traffic` doesn't analyse TCP and must agree with
+// `summary`. The first row that fits decides; test/analysis/traffic/lag-coverage.test.ts has a capture for each.
+//
+//   signs                                                              commits are shown until
+//   -----------------------------------------------------------------  -------------------------------
+//   The member that has the partition was sent to another coordinator  its last request
+//   The capture was taken at the coordinator                           the end
+//   That member left, was removed or was fenced                        then
+//   That member has been silent for too long                           its last request
+//   That member is still there                                         the end
+//   A client that is no member committed the offset                    its last Fetch from the topic
+//   otherwise                                                          the offset was last seen
+
+/** Consumers commit this often by default (`auto.commit.interval.ms`), so any offset may be so old. */
+const FRESH_SECONDS = 5;
+/** `heartbeat.interval.ms` should be at most a third of the session timeout (`ConsumerConfig`). */
+const HEARTBEATS_PER_SESSION = 3;
+
+/**
+ * The time after which the capture would not show a commit of this offset; null if it would until `end`. Times are seconds since 1970.
+ * `lag` may be of the model as it was at `end`.
+ */
+export function commitsSeenUntil(cluster: Cluster, lag: CommittedOffset, end: number): number | null {
+  const latest = lagsByKey(cluster).get(keyOf(cluster, lag)) ?? lag;
+  const until = Math.max(secondsAt(latest.committed.seen), inViewUntil(cluster, latest, end));
+  return end - until > FRESH_SECONDS ? until : null;
+}
+
+/**
+ * The sum of some lags at the end of each interval; null for intervals in which the capture shows the commits of none of them, unless
+ * no lag is left. `offsets` is the model that has the partitions of `lags`.
+ */
+export function knownLagSums(
+  cluster: Cluster,
+  offsets: Cluster,
+  lags: readonly CommittedOffset[],
+  ends: readonly number[],
+): (number | null)[] {
+  const end = ends.at(-1) ?? 0;
+  const until = maxOf(lags, (lag) => commitsSeenUntil(cluster, lag, end) ?? end);
+  return lagSums(offsets, lags, ends).map((sum, at) => (sum === 0 || (ends[at - 1] ?? 0) < until ? sum : null));
+}
+
+function inViewUntil(cluster: Cluster, lag: CommittedOffset, end: number): number {
+  const member = ownerOf(cluster, lag) ?? possibleOwner(cluster, lag);
+  if (member?.hasLostCoordinator) return secondsOf(member.latest.last);
+  if (isCapturedAtCoordinator(cluster, lag)) return end;
+  if (member !== null) return memberInViewUntil(member, end);
+  if (lag.member !== null || lag.committer === null) return 0;
+  return maxOf(fetchesByReader(cluster).get(`${lag.committer.client.serial} ${lag.topic}`) ?? [], ({ origin }) => secondsOf(origin.last));
+}
+
+/** The member that committed last, unless the capture shows its assignment, which then lacks the partition. */
+function possibleOwner({ groups }: Cluster, { member }: CommittedOffset): Member | null {
+  return member !== null && groups.participants.of(member)?.assignment === undefined ? member : null;
+}
+
+function memberInViewUntil(member: Member, end: number): number {
+  const goneAt = member.fencedAt ?? member.end?.origin.last;
+  if (goneAt !== undefined) return secondsOf(goneAt);
+  // A silent member keeps its partitions for its session timeout, but another process may replace a static one at once (KIP-345).
+  const silenceMillis = member.sessionTimeoutMillis / (member.instanceId === null ? 1 : HEARTBEATS_PER_SESSION);
+  const heardAt = secondsOf(member.latest.last);
+  return end - heardAt <= silenceMillis / 1000 ? end : heardAt;
+}
+
+function isCapturedAtCoordinator(cluster: Cluster, { server, group }: CommittedOffset): boolean {
+  const showsAllClients = server.isLoopback || hostsWithSeveralClientHosts(cluster).has(server.host);
+  return showsAllClients && !partlySeenGroups(cluster).has(groupAt(cluster, group, server));
+}
+
+/** A capture on a client's host has no requests of other hosts. */
+const hostsWithSeveralClientHosts = derived((cluster) => {
+  const origins = [
+    ...flowsOf(cluster).map(({ origin }) => origin),
+    ...[...cluster.groups.members()].flatMap(({ origin, latest }) => [origin, latest]),
+    ...lagsOf(cluster).flatMap(({ committer }) => committer ?? []),
+  ];
+  const byHost = [...indexed(origins, ({ server }) => server.host)];
+  return new Set(byHost.flatMap(([host, all]) => (all.some(({ client }) => client.host !== all[0].client.host) ? [host] : [])));
+});
+
+const fetchesByReader = derived((cluster) => {
+  const fetches = flowsOf(cluster).filter(({ role }) => role === 'consumer');
+  return indexed(fetches, ({ origin, topic }) => `${origin.client.serial} ${topic}`);
+});
+
+const lagsByKey = derived((cluster) => new Map(lagsOf(cluster).map((lag) => [keyOf(cluster, lag), lag])));
+
+function keyOf(cluster: Cluster, { server, partition, topic, group }: CommittedOffset): string {
+  return `${clusterIdOf(cluster, server)} ${partition} ${topic} ${group}`;
+}
