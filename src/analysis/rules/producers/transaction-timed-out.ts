@@ -48,7 +48,7 @@ function describe(cluster: Cluster, timeouts: Timeouts): Finding {
       // Without the marker, a producer outside the capture may have taken the id first.
       error && message`that is ${hasMarker ? '' : 'probably '}why ${error}`,
     ],
-    about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [] },
+    about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
     ...spanOf(
       transactions.map((each) => ({ first: each.origin.first, last: each.refusals?.latest.last ?? each.ended ?? each.latest.last })),
