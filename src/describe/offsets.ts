@@ -11,6 +11,8 @@ import { dateText, joined, listed, partitionsText } from './words.ts';
 /** `ListOffsetsRequest.java` */
 const TIMES = ['latest', 'earliest', 'max timestamp', 'earliest local', 'latest tiered', 'earliest pending upload'];
 
+export const NO_OFFSET = 'no offset';
+
 /** Requests that look up or move offsets, apart from commits. */
 export const offsetPhrases: Phrases = {
   ListOffsetsRequest: ({ isolationLevel }, context) => ({
@@ -31,7 +33,7 @@ export const offsetPhrases: Phrases = {
 function valuesText(
   { message, say, decoded: { request } }: Context,
   fields: readonly string[],
-  textOf = (offset: number) => (offset < 0 ? 'no offset' : `@${offset}`),
+  textOf = (offset: number) => (offset < 0 ? NO_OFFSET : `@${offset}`),
 ): string {
   const numberIn = (field: number): number => {
     if (field === NO_ENTRY) return -1;

@@ -4,6 +4,7 @@ import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
 import { FETCH } from '../schema/api-keys.ts';
 import { Recent } from './recent.ts';
 import type { PartitionTransfer, Transfer } from './transfer.ts';
+import { PARTLY_AGAIN } from './transfer-text.ts';
 
 /** The client's side of a connection. */
 export interface Peer {
@@ -59,6 +60,7 @@ export class Repeats {
       const isOld = first < known.next && next > known.first;
       const goesBack = isOld && first < known.latest;
       const isAdjacent = first <= known.next && next >= known.first;
+      if (isOld) transfer.refetched += recordsAmong(moved, Math.min(next, known.next) - Math.max(first, known.first));
       hasOld ||= isOld;
       hasNew ||= first < known.first || next > known.next;
       isRewind ||= goesBack;
@@ -68,7 +70,7 @@ export class Repeats {
     }
     if (!hasOld) return '';
     transfer.isRefetch = !isRewind;
-    return hasNew ? 'partly fetched again' : 'fetched again';
+    return hasNew ? PARTLY_AGAIN : 'fetched again';
   }
 
   /** A connection continues another of its client only if that one has been silent since: consumers may share host and id. */
@@ -106,6 +108,12 @@ export class Repeats {
     this.#commits.set(key, offset);
     return offset < before ? `${topic}-${partition} goes back from @${before} to @${offset}` : '';
   }
+}
+
+/** The records in so many of the fetched offsets; NaN if some offsets hold no record. */
+function recordsAmong({ records, first, next }: PartitionTransfer, offsets: number): number {
+  if (offsets === next - first) return records;
+  return records === next - first ? offsets : Number.NaN;
 }
 
 function millisOf(at: PacketPosition | null | undefined): number {

@@ -1,19 +1,29 @@
 import { type NonEmpty, sumOf } from '../printed/grouped.ts';
-import { bytesText, durationText, many } from '../text/quantities.ts';
+import { bytesText, countText, durationText, many } from '../text/quantities.ts';
 import type { Phrase } from './description.ts';
 import type { PartitionTransfer, Transfer } from './transfer.ts';
 import { clauses, dateText, joined, LISTED, listed, partitionsText } from './words.ts';
 
 const DAY_MILLIS = 86_400_000;
+export const PARTLY_AGAIN = 'partly fetched again';
 
 /** `orders-0: 5 records`, `group billing orders-0 @125`. A run of fetches that got records leaves the offsets to its result. */
-export function transferRequest({ kind, group, settings, age, newSessions, partitions: { all } }: Transfer, isRun = false): Phrase {
+export function transferRequest(
+  { kind, group, settings, age, newSessions, batching, partitions: { all } }: Transfer,
+  isRun = false,
+): Phrase {
   const parts = partsOf(all, isRun);
   if (kind === 'produce') {
     const bytes = sumOf(all, (each) => each.bytes);
     return {
       text: listedParts(parts, (part) => `${nameOf(part)}: ${recordsText(part)}`),
-      detail: clauses(bytes > 0 && bytesText(bytes), settings, age && ageText(age, isRun)),
+      detail: clauses(
+        bytes > 0 && bytesText(bytes),
+        isRun && batching?.sizeText(1),
+        batching?.codecText(),
+        settings,
+        age && ageText(age, isRun),
+      ),
     };
   }
   const detail = clauses(settings, newSessions > (isRun ? 1 : 0) && `asks for ${many(newSessions, 'new session')}`);
@@ -30,10 +40,18 @@ function ageText({ millis, timestamp }: NonNullable<Transfer['age']>, isRun: boo
 
 /** The result of a transfer or of a run of them, after the errors of some of its partitions. */
 export function transferPhrase(transfer: Transfer, isRun = false): Phrase {
-  const { kind, mark, throttleMillis, partitions, errors, isConfirmed } = transfer;
+  const { kind, throttleMillis, partitions, errors, isConfirmed, refetched, batching } = transfer;
   const hasResult = (errors === null && isConfirmed) || (kind === 'fetch' && partitions.all.some(hasRecords));
   const throttle = throttleMillis > 0 && `throttled ${durationText(throttleMillis)}`;
-  return { text: clauses(errors?.text, hasResult && transferResult(transfer, isRun), mark, throttle), detail: errors?.detail ?? '' };
+  const mark = refetched > 0 ? transfer.mark.replace(PARTLY_AGAIN, refetchedText(transfer)) : transfer.mark;
+  // A consumer has no say in the size of batches, so single records are not worth a mention.
+  const batches = kind === 'fetch' && clauses(isRun && batching?.sizeText(2), batching?.codecText());
+  const result = hasResult && joined(' ', transferResult(transfer, isRun), batches && `(${batches})`);
+  return { text: clauses(errors?.text, result, mark, throttle), detail: errors?.detail ?? '' };
+}
+
+function refetchedText({ refetched, partitions }: Transfer): string {
+  return `${countText(refetched)} of ${countText(sumOf(partitions.all, ({ records }) => records))} fetched again`;
 }
 
 /** `offset 120`, `orders-0: 5 records @120-124`, of the partitions that didn't fail. */

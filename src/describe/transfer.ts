@@ -5,6 +5,7 @@ import { NO_ENTRY } from '../decode/walk.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
 import { FETCH, OFFSET_COMMIT, PRODUCE, SHARE_FETCH } from '../schema/api-keys.ts';
 import { durationText } from '../text/quantities.ts';
+import { Batching } from './batching.ts';
 import type { Phrase } from './description.ts';
 import { clauses, type Say } from './words.ts';
 
@@ -19,6 +20,10 @@ export interface Transfer {
   mark: string;
   /** It fetched the last response's records once more, as some consumers do by themselves. */
   isRefetch: boolean;
+  /** Records that had been delivered before; NaN where offsets don't tell, as in a compacted topic. */
+  refetched: number;
+  /** Null for a commit. */
+  readonly batching: Batching | null;
   /** Of the produced batch whose timestamp is furthest from the capture's clock; null if all are near. */
   age: { readonly millis: number; readonly timestamp: number } | null;
   /** How long the broker may hold the request. */
@@ -117,6 +122,8 @@ export function transferOf(decoded: DecodedExchange, say: Say, known?: Outlines)
 /** Adds a later exchange to a run. */
 export function addTransfer(run: Transfer, later: Transfer): void {
   if (later.age !== null && Math.abs(later.age.millis) > Math.abs(run.age?.millis ?? 0)) run.age = later.age;
+  if (later.batching !== null) run.batching?.add(later.batching);
+  run.refetched += later.refetched;
   run.newSessions += later.newSessions;
   run.throttleMillis += later.throttleMillis;
   for (const moved of later.partitions.all) {
@@ -145,6 +152,7 @@ function eachPartition(
 
 function produced({ exchange, request, response }: DecodedExchange, asked: Outline, answered: Outline | null, say: Say): Transfer {
   const partitions = new Partitions();
+  const batching = new Batching();
   let mode = '';
   let age: Transfer['age'] = null;
   const now = exchange.request.first.seconds * 1e3 + exchange.request.first.nanos / 1e6;
@@ -155,6 +163,8 @@ function produced({ exchange, request, response }: DecodedExchange, asked: Outli
     moved.isUncounted = batches.problem !== null || records === NO_ENTRY;
     moved.bytes = batches.bytes;
     moved.checksum = batches.checksum;
+    // A producer sends one batch for a partition, which in the old formats is a set of messages.
+    batching.count(batches, Math.min(1, batches.count));
     moved.maxTimestamp = maxTimestamp;
     if (batches.count > 0) mode = asked.transactionalId ? 'transactional' : batches.producerId < 0 ? 'not idempotent' : 'idempotent';
     const millis = maxTimestamp < 0 ? 0 : now - maxTimestamp;
@@ -181,6 +191,8 @@ function produced({ exchange, request, response }: DecodedExchange, asked: Outli
     partitions,
     isConfirmed: response?.error === null,
     isRefetch: false,
+    refetched: 0,
+    batching,
     errors: null,
   };
 }
@@ -190,6 +202,7 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
   eachPartition(asked, partitions, say, (moved, { offset }) => {
     moved.offset = offset;
   });
+  const batching = new Batching();
   let bytes = 0;
   eachPartition(answered, partitions, say, (moved, { records, acquiredRecords }) => {
     const batches = batchesAt(response, records, Boolean(exchange.response?.omittedBytes));
@@ -201,6 +214,7 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
     moved.bytes = batches.bytes;
     moved.first = batches.firstOffset + skipped;
     moved.next = batches.nextOffset;
+    batching.count(batches, batches.count);
     bytes += batches.bytes;
   });
   const { maxBytes, maxWaitMs } = asked;
@@ -222,6 +236,8 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
     partitions,
     isConfirmed: response?.error === null,
     isRefetch: false,
+    refetched: 0,
+    batching,
     errors: null,
   };
 }
@@ -257,6 +273,8 @@ function committed({ request, response }: DecodedExchange, say: Say): Transfer |
     partitions,
     isConfirmed: response?.error === null,
     isRefetch: false,
+    refetched: 0,
+    batching: null,
     errors: null,
   };
 }

@@ -85,6 +85,8 @@ export interface ApiRow {
   readonly atBrokerMs: Percentiles | null;
   /** Responses that say the client was throttled, and the longest time; null for an API whose bodies aren't decoded. */
   readonly throttled: { readonly responses: Count; readonly maxMs: number } | null;
+  /** Those of `errors` that hold only codes of normal protocol steps, such as MEMBER_ID_REQUIRED. @added */
+  readonly routineErrors: Count | null;
 }
 
 /** What a client says it is, in ApiVersions. */

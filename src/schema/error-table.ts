@@ -676,3 +676,8 @@ export function errorFacts(apiKey: number, code: number): ErrorFacts {
   const specific = errorsByApi[apiNames.get(apiKey) ?? '']?.[name];
   return specific === undefined ? general : { ...general, ...specific };
 }
+
+/** Whether `code` is a normal step of the protocol or a success in disguise, as is 0. Nothing that is made for people counts it as an error. */
+export function isRoutineError(apiKey: number, code: number): boolean {
+  return code === 0 || errorFacts(apiKey, code).kind === 'success';
+}

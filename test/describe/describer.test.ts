@@ -69,7 +69,7 @@ const lines: readonly (readonly [expected: string, ...Said[]])[] = [
     said('ElectLeaders', 2, { electionType: 1, topicPartitions: [{ topic: 'a', partitions: [0, 1] }] })],
   ['orders-0 @5 → 5 records @5-9 1', read(0, 0, 5), read(5, 5, 5)],
   ['orders-0 @3 → 2 records @3-4, fetched again', read(0, 0, 5), read(3, 0, 5)],
-  ['orders-0 @3 → 5 records @3-7, partly fetched again', read(0, 0, 5), read(3, 3, 5)],
+  ['orders-0 @3 → 5 records @3-7, 2 of 5 fetched again', read(0, 0, 5), read(3, 3, 5)],
   ['orders-0 @0 → 5 records @0-4 1', read(50, 50, 5), read(0, 0, 5)],
   ['committed, a-0 goes back from @9 to @2', ...[9, 2].map((committedOffset) => commit(0, 'g', { 'a-0': { committedOffset } }))],
   ['→ offset 0, batch sent again', refused, produce(0, { 'orders-0': { records: [batch(1)] } })],

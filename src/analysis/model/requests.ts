@@ -28,6 +28,7 @@ export class RequestCounts {
 
 export class ApiStatistics extends RequestCounts {
   errors = 0;
+  routineErrors = 0;
   readonly throttled = { responses: 0, maxMs: 0 };
   times: Record<'latency' | 'broker' | 'atBroker' | 'transfer', TimeHistogram> | null = null;
 }

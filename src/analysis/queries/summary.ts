@@ -51,7 +51,7 @@ function captureRow(cluster: Cluster, { packets, bytes, firstTime, lastTime, con
 function apiRows({ requests: { apis } }: Cluster): ApiRow[] {
   return [...apis]
     .sort(([one], [other]) => one - other)
-    .map(([apiKey, { requests, answered, errors, requestBytes, responseBytes, times, throttled }]) => ({
+    .map(([apiKey, { requests, answered, errors, routineErrors, requestBytes, responseBytes, times, throttled }]) => ({
       type: 'api',
       ...apiMembers(apiKey),
       requests,
@@ -64,6 +64,7 @@ function apiRows({ requests: { apis } }: Cluster): ApiRow[] {
       transferMs: times?.transfer.percentiles() ?? null,
       throttled: apiNames.has(apiKey) ? { ...throttled } : null,
       atBrokerMs: times?.atBroker.percentiles() ?? null,
+      routineErrors: apiNames.has(apiKey) ? routineErrors : null,
     }));
 }
 

@@ -1,7 +1,7 @@
 import { nanosBetween } from '../../capture/packet.ts';
 import { firstError } from '../../decode/first-error.ts';
 import { apiKeysOf } from '../../schema/api-keys.ts';
-import { errorFacts } from '../../schema/error-table.ts';
+import { isRoutineError } from '../../schema/error-table.ts';
 import { isAfter } from '../instants.ts';
 import type { Activity } from '../model/activity.ts';
 import { secondsOf } from '../model/series.ts';
@@ -26,7 +26,7 @@ export function activityReader(activity: Activity): Reader {
       server.latency.add(secondsOf(origin.first), unaskedNanos(exchange));
       const codes: number[] = [];
       firstError(decoded.response, (code) => {
-        if (code !== 0 && !codes.includes(code) && errorFacts(origin.apiKey, code).kind !== 'success') codes.push(code);
+        if (!isRoutineError(origin.apiKey, code) && !codes.includes(code)) codes.push(code);
         return false;
       });
       for (const code of codes) activity.errorsByCode.of(code).add(secondsOf(origin.last), 1, 0);

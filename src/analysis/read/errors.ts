@@ -9,7 +9,7 @@ import { auxAt, bodyEntry, fieldsNamed, memberEntry, NO_ENTRY, nodeAt } from '..
 import { grouped } from '../../printed/grouped.ts';
 import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../schema/api-keys.ts';
 import { errorCodesOf, UNSUPPORTED_VERSION } from '../../schema/error-codes.ts';
-import { errorFacts } from '../../schema/error-table.ts';
+import { errorFacts, isRoutineError } from '../../schema/error-table.ts';
 import { Kind } from '../../schema/plan.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type ErrorDetails, THROTTLED } from '../model/errors.ts';
@@ -65,14 +65,16 @@ function readThrottle({ origin }: ReadExchange, millis: number, cluster: Cluster
 function readErrors(exchange: ReadExchange, response: Decoded, results: readonly Result[], cluster: Cluster): void {
   const { origin, decoded } = exchange;
   const { apiKey } = origin;
-  cluster.requests.ofApi(apiKey).errors++;
+  const statistics = cluster.requests.ofApi(apiKey);
+  statistics.errors++;
+  if (results.every(({ code }) => isRoutineError(apiKey, code))) statistics.routineErrors++;
   const batches = apiKey === PRODUCE ? producedBatches(exchange) : null;
   for (const alike of grouped(results, ({ code }) => code)) {
     const [{ code, struct }] = alike;
     if (redirects.has(code)) cluster.servers.redirected(origin);
     if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))
       cluster.requests.unsupported.push({ origin, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
-    if (errorFacts(apiKey, code).kind === 'success' && apiKey !== DESCRIBE_CONFIGS) continue;
+    if (isRoutineError(apiKey, code) && apiKey !== DESCRIBE_CONFIGS) continue;
     const asked = detailsOf(exchange, code, struct !== bodyEntry(response));
     for (const same of grouped(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
       const [{ resource, struct: holder }] = same;

@@ -9,7 +9,7 @@ import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import type { Reason } from '../../kafka/exchange.ts';
 import { latencyMillis } from '../../printed/envelope.ts';
 import { apiKeysOf, apiNames, INIT_PRODUCER_ID, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../schema/api-keys.ts';
-import { errorFacts } from '../../schema/error-table.ts';
+import { isRoutineError } from '../../schema/error-table.ts';
 import { isClosed } from '../model/connections.ts';
 import { type Entry, type Folding, foldings } from './step.ts';
 
@@ -23,8 +23,8 @@ const runApis = apisNamed(
   /Heartbeat$|OffsetCommit$|^(EndTxn|WriteTxnMarkers|ShareAcknowledge|WriteShareGroupState|BeginQuorumEpoch)$|ToTxn$/,
 );
 const setupApis = apiKeysOf('ApiVersions', 'FindCoordinator', 'DescribeCluster', 'GetTelemetrySubscriptions', 'PushTelemetry');
-/** A harmless error only makes the client ask in another way: MEMBER_ID_REQUIRED (KIP-394), a classic group (KIP-848). */
-const negotiatedApis = apiKeysOf('JoinGroup', 'ConsumerGroupDescribe');
+/** A harmless error only makes the client ask in another way: MEMBER_ID_REQUIRED (KIP-394), KIP-511, a classic group (KIP-848). */
+const negotiatedApis = apiKeysOf('JoinGroup', 'ApiVersions', 'ConsumerGroupDescribe');
 /** Their responses stay the same until something changes, unlike offsets and sizes. */
 export const stateApis = apisNamed(
   /^Describe(Configs|Groups|Acls|ClientQuotas|Cluster)$|GroupDescribe$|^(FindCoordinator|BrokerHeartbeat)$/,
@@ -102,7 +102,8 @@ function foldingOf(decoded: DecodedExchange, errorCode: number, transfer: Transf
   const isCutShort = (transfer?.kind === 'fetch' && transfer.mark === '') || apiKey === METADATA || heartbeatApis.has(apiKey);
   if ((isClosed(reason) || reason === 'capture-ended') && isCutShort) return foldings.setup;
   if (faults.has(reason)) return foldings.error;
-  if (errorCode !== 0 && errorFacts(apiKey, errorCode).kind !== 'success') return foldings.error;
+  const answered = errorCode === 0 ? null : (forwarded?.response ?? decoded.response);
+  if (answered !== null && firstError(answered, (code) => !isRoutineError(apiKey, code)) !== NO_ENTRY) return foldings.error;
   if (transfer?.isRefetch) return foldings.refetch;
   if (transfer !== null) return transfer.mark !== '' || transfer.throttleMillis > 0 ? foldings.anomaly : foldings.run;
   if (errorCode !== 0 && negotiatedApis.has(apiKey)) return foldings.setup;

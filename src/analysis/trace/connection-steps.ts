@@ -1,20 +1,20 @@
 import type { PacketPosition } from '../../capture/packet.ts';
-import { clauses, joined, listed } from '../../describe/words.ts';
+import { joined, listed } from '../../describe/words.ts';
 import type { Closing, Exchange, KafkaConnection } from '../../kafka/exchange.ts';
-import { API_VERSIONS, apiKeysOf, apiNames, FIND_COORDINATOR, LEAVE_GROUP } from '../../schema/api-keys.ts';
+import { API_VERSIONS, apiNames, FIND_COORDINATOR } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
-import { durationText, many } from '../../text/quantities.ts';
+import { countText, durationText, many } from '../../text/quantities.ts';
 import type { Connection } from '../entities/connections.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';
 import { isHandshakeUnfinished } from '../rules/connections/shared/short-connections.ts';
 import { SLOW_MILLIS } from './classify.ts';
+import { type Membership, memberApis } from './memberships.ts';
+import type { Presence } from './presence.ts';
 import { type ConnectionEvent, type Entry, foldings, happeningEntry } from './step.ts';
 
 /** Time for a TLS handshake and a failed login, but not for work. */
 const BRIEF_MILLIS = 2000;
-
-const memberApis = apiKeysOf('JoinGroup', 'SyncGroup', 'Heartbeat');
 
 interface Request extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
   readonly first: PacketPosition;
@@ -34,15 +34,12 @@ export class ConnectionHistory {
   hasWorked = false;
   /** It had only admin requests that succeeded, so its close is no news. */
   isAdmin = true;
-  /** Its client is a member of a classic group. */
-  isMember = false;
+  /** The last member of a classic group that used it. */
+  member: Membership | null = null;
   /** Bytes went missing since the last whole exchange. */
   followsGap = false;
 
-  note(
-    { folding, description, errorCode, first, transfer }: Entry,
-    { apiKey, apiVersion, correlationId, request, response, reason }: Exchange,
-  ): void {
+  note({ folding, description, first, transfer }: Entry, { apiKey, apiVersion, correlationId, request, response, reason }: Exchange): void {
     const { first: answering = null, last: answered = null } = response ?? {};
     this.last = { apiKey, apiVersion, correlationId, first, streamOffset: request.streamOffset, answering, answered };
     if (isClosed(reason)) this.pending ??= this.last;
@@ -50,14 +47,6 @@ export class ConnectionHistory {
     this.hasWorked ||= apiKey !== FIND_COORDINATOR && folding !== foldings.setup && folding !== foldings.background;
     this.isAdmin &&= transfer === null && folding.kind !== 'error' && folding !== foldings.run && !memberApis.has(apiKey);
     if (apiKey === API_VERSIONS && reason === null) this.software ||= description?.request.text ?? '';
-    if (apiKey === LEAVE_GROUP) this.isMember = false;
-    else if (memberApis.has(apiKey) && reason === null) this.isMember = errorCode === 0;
-  }
-
-  gap(): void {
-    this.followsGap = true;
-    // The LeaveGroup may have been in it.
-    this.isMember = false;
   }
 
   /** The correlation id of a later request that was answered first, which a broker never does. */
@@ -66,8 +55,6 @@ export class ConnectionHistory {
     return reason === null && !this.followsGap && last?.answered && last.streamOffset > request.streamOffset ? last.correlationId : null;
   }
 }
-
-const NO_LEAVE = 'without LeaveGroup';
 
 export function connectionsText(count: number): string {
   return count === 1 ? 'a connection' : many(count, 'connection');
@@ -85,8 +72,22 @@ export function connectEntry({ client, server, tls }: KafkaConnection, at: Packe
   );
 }
 
+/** The first connection of a client that had closed all others. */
+export function returnEntry({ client, server }: KafkaConnection, at: PacketPosition, { number, total, awayMillis }: Presence): Entry {
+  const text = (count: number) =>
+    count === 1
+      ? `connected again (${ordinal(number)} time), ${durationText(awayMillis)} after closing all its connections`
+      : `connected again ${many(count, 'time')} after closing all its connections (${many(total.count, 'time')} in all)`;
+  return happeningEntry('return', foldings.return, { client, server, first: at, last: at }, { text, notes: [] });
+}
+
+function ordinal(number: number): string {
+  const isTeen = Math.floor(number / 10) % 10 === 1;
+  return countText(number) + ((!isTeen && ['', 'st', 'nd', 'rd'][number % 10]) || 'th');
+}
+
 export function closeEntry({ client, server }: KafkaConnection, { by, beganWithReset, at }: Closing, history: ConnectionHistory): Entry {
-  const { last, hasWorked, isMember } = history;
+  const { last, hasWorked, member } = history;
   const pending = history.pending ?? (last?.answered && isAfter(last.answered, at) ? last : null);
   const waited = elapsed(pending?.first ?? null, at);
   const cutsResponse = history.pending?.answering != null && isAfter(at, history.pending.answering);
@@ -100,19 +101,15 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
   const moment = pending ? `${waited < 0 ? 'before' : 'during'} ${request}` : `after ${lastSeen}`;
   const verb = beganWithReset ? 'reset' : 'closed';
   const text: ConnectionEvent['text'] = (count, notes, hasForeignResets) => {
-    const when =
-      count === 1 && waited >= 0 && !cutsResponse
-        ? `${durationText(waited)} into ${request}`
-        : listed(notes.filter((note) => note !== NO_LEAVE));
+    const when = count === 1 && waited >= 0 && !cutsResponse ? `${durationText(waited)} into ${request}` : listed(notes);
     const who = beganWithReset && hasForeignResets ? `the ${by}'s side` : by;
-    return clauses(`${who} ${verb} ${connectionsText(count)} ${when}`, notes.includes(NO_LEAVE) && NO_LEAVE);
+    return `${who} ${verb} ${connectionsText(count)} ${when}`;
   };
-  const notes = isMember && by === 'client' ? [moment, NO_LEAVE] : [moment];
   return happeningEntry(
     `${folding.kind} ${folding.ends} ${by} ${verb} ${gaveUp}`,
     folding,
     { client, server, first: at, last: at },
-    { text, notes },
+    { text, notes: [moment], member: by === 'client' ? member : null },
   );
 }
 

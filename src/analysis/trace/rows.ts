@@ -1,4 +1,5 @@
 import { phraseText } from '../../describe/description.ts';
+import { NO_OFFSET } from '../../describe/offsets.ts';
 import { joined } from '../../describe/words.ts';
 import { hostOf } from '../../printed/address.ts';
 import { unique } from '../../printed/grouped.ts';
@@ -17,6 +18,7 @@ import { compareTimes, elapsed, isAfter, type PacketNames } from '../instants.ts
 import type { Cluster } from '../model/cluster.ts';
 import { stalls } from '../rules/network/shared/paths.ts';
 import { SLOW_MILLIS } from './classify.ts';
+import { hasVanished } from './memberships.ts';
 import { networkEntries } from './network-steps.ts';
 import type { Step } from './step.ts';
 import { StepMerger } from './step-merger.ts';
@@ -26,6 +28,7 @@ import type { TracedClient, Tracer } from './tracer.ts';
 /** Setup requests are a storm from so many on, if they come more than once a second. */
 const STORM_REQUESTS = 100;
 
+const offsetFetchApis = apiKeysOf('OffsetFetch');
 const topologyApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
 type Client = Pick<TracedClient, 'host' | 'clientId' | 'folder'>;
@@ -35,6 +38,8 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
   const foreign = new Set(stalls(cluster).flatMap(({ kind, client }) => (kind === 'foreign-reset' ? hostOf(client) : [])));
   const isOneCluster = cluster.brokers.clusterIds.size <= 1;
   const shown = new Map<string, string>();
+  const withoutOffset = new Set<string>();
+  const end = tracer.stoppedAt ?? cluster.capture.end;
   const rowOf = ({ host, clientId }: Client, step: Step): StepRow => {
     const { entry, first, last, count, servers } = step;
     const { client, server, apiKey, errorCode, isPending, transfer } = entry;
@@ -42,7 +47,12 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     const isLong = isPending && waited > (transfer?.waitMillis ?? 0) + SLOW_MILLIS;
     // The response may be what the capture lacks, and a rebalance takes its time.
     const isOverdue = isLong && !lacksPackets(cluster) && apiKey !== JOIN_GROUP && apiKey !== SYNC_GROUP;
-    const text = joined('; ', stepText(step, foreign.has(hostOf(client))), isLong && `sent ${durationText(waited)} before the end`);
+    const hindsight = {
+      hasForeignResets: foreign.has(hostOf(client)),
+      lacksLeave: [...(step.members ?? [])].some(([member, closedAt]) => hasVanished(member, closedAt, end, lacksPackets(cluster))),
+      lacksOffsetAgain: offsetFetchApis.has(apiKey ?? -1) && lacksOffsetAgain(step, `${host} ${clientId}`, withoutOffset),
+    };
+    const text = joined('; ', stepText(step, hindsight), isLong && `sent ${durationText(waited)} before the end`);
     const row: StepRow = {
       type: 'step',
       kind: isOverdue ? 'error' : kindOf(step, isLong, shown),
@@ -67,6 +77,14 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     .flatMap((client) => client.folder.steps.map((step) => ({ client, step })))
     .sort((one, other) => compareTimes(one.step.first, other.step.first))
     .map(({ client, step }) => rowOf(client, step));
+}
+
+/** `withoutOffset` has the requests of each client that found no committed offset in earlier steps. */
+function lacksOffsetAgain({ descriptions }: Step, client: string, withoutOffset: Set<string>): boolean {
+  const keys = [...descriptions].flatMap(([request, { response }]) => (response.text === NO_OFFSET ? `${client} ${request}` : []));
+  const isAgain = keys.some((key) => withoutOffset.has(key));
+  for (const key of keys) withoutOffset.add(key);
+  return isAgain;
 }
 
 /** What can be told only of a finished step. `shown` has the last response to each request for topics' metadata. */

@@ -3,6 +3,7 @@ import { type Description, phraseText } from '../../describe/description.ts';
 import { addTransfer } from '../../describe/transfer.ts';
 import { hasRecords } from '../../describe/transfer-text.ts';
 import { elapsed, isAfter } from '../instants.ts';
+import { Pace } from './pace.ts';
 import { type Entry, Reach, type Step } from './step.ts';
 
 /** Rounds of a loop that get steps of their own. The last of them takes all further rounds. */
@@ -86,6 +87,8 @@ export class StepMerger {
       pauseMillis,
       longestGapMillis: 0,
       lastRecords: null,
+      pace: null,
+      members: null,
     };
     this.steps.push(step);
     if (!this.#tracks.has(apiKey)) this.#tracks.set(apiKey, new Map());
@@ -130,6 +133,11 @@ function fold(step: Step, entry: Entry): number {
   if (latencyMillis !== null) step.maxLatencyMillis = Math.max(step.maxLatencyMillis ?? latencyMillis, latencyMillis);
   step.servers.add(entry.server);
   if (happening !== null) for (const note of happening.notes) step.notes.add(note);
+  if (happening?.member) step.members = (step.members ?? new Map()).set(happening.member, last);
+  if (happening === null && entry !== step.entry) {
+    step.pace ??= new Pace(step.entry.first, step.entry.latencyMillis);
+    step.pace.add(entry.first, latencyMillis);
+  }
   if (transfer !== null && step.entry.transfer !== null) {
     if (entry !== step.entry) addTransfer(step.entry.transfer, transfer);
     if (transfer.partitions.all.some(hasRecords)) step.lastRecords = last;
@@ -145,6 +153,7 @@ function keep(step: Step, description: Description): number {
   return earlier === undefined ? 3 * ITEM_BYTES + phraseText(request).length + phraseText(response).length : 0;
 }
 
-function itemsOf({ entry, servers, notes }: Step): number {
-  return servers.size + notes.size + (entry.transfer?.partitions.all.length ?? 0);
+function itemsOf({ entry, servers, notes, members, pace }: Step): number {
+  const buckets = pace === null ? 0 : pace.intervals.buckets.size + pace.latencies.buckets.size;
+  return servers.size + notes.size + (members?.size ?? 0) + buckets + (entry.transfer?.partitions.all.length ?? 0);
 }

@@ -1,4 +1,5 @@
 import { type Description, phraseText } from '../../describe/description.ts';
+import { NO_OFFSET } from '../../describe/offsets.ts';
 import type { Transfer } from '../../describe/transfer.ts';
 import { transferPhrase, transferRequest } from '../../describe/transfer-text.ts';
 import { clauses, joined, listed } from '../../describe/words.ts';
@@ -14,14 +15,26 @@ const SHOWN_REQUESTS = 2;
 /** Of a run of fetches, an empty end is mentioned from this length on. */
 const DRY_MILLIS = 30_000;
 
+/** What only the rest of the trace tells of a step. */
+export interface Hindsight {
+  readonly hasForeignResets: boolean;
+  /** Of a close: a group member went away with it. */
+  readonly lacksLeave: boolean;
+  /** Of an OffsetFetch: an earlier step of the client found no offset either. */
+  readonly lacksOffsetAgain: boolean;
+}
+
 /** `Fetch ×3 signups-0 → 5 records @0-4` */
-export function stepText(step: Step, hasForeignResets: boolean): string {
+export function stepText(step: Step, { hasForeignResets, lacksLeave, lacksOffsetAgain }: Hindsight): string {
   const { entry, count, notes, pauseMillis, isRecurring, maxLatencyMillis } = step;
   const { happening, transfer, description, apiKey, isLate } = entry;
   const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${countText(count)}`);
   return joined(
     '; ',
-    happening?.text(count, [...notes], hasForeignResets) ?? `${head} ${transfer === null ? requestsText(step) : runText(step, transfer)}`,
+    happening === null
+      ? `${head} ${transfer === null ? requestsText(step, lacksOffsetAgain) : runText(step, transfer)}`
+      : clauses(happening.text(count, [...notes], hasForeignResets), lacksLeave && 'without LeaveGroup'),
+    step.pace?.text(transfer?.kind, isRecurring),
     isLate && `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`,
     pauseMillis > 0 && `after a pause of ${durationText(pauseMillis)}`,
     entry.remark,
@@ -34,13 +47,13 @@ function arrow(request: string, response: string): string {
 }
 
 /** Of several requests only the first shown keeps its details, unless they differ. */
-function requestsText({ descriptions, hasVaried }: Step): string {
+function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boolean): string {
   const alike = grouped(descriptions.values(), ({ response }) => phraseText(response));
   const shown = alike.slice(0, SHOWN_REQUESTS).map((same, index) => {
     const [{ response }] = same;
     const result = index > 0 && response.detail === alike[0]?.[0].response.detail ? response.text : phraseText(response);
     const requests = listed(same, ({ request }: Description) => phraseText(request), ' | ', SHOWN_REQUESTS);
-    return arrow(requests, hasVaried ? `last: ${result}` : result);
+    return arrow(requests, joined(' ', hasVaried && 'last:', result, lacksOffsetAgain && result === NO_OFFSET && 'again'));
   });
   const others = alike.slice(SHOWN_REQUESTS).flat().length;
   return joined('; ', ...shown, others > 0 && many(others, 'other request'));

@@ -2,6 +2,8 @@ import type { PacketPosition } from '../../capture/packet.ts';
 import type { Description } from '../../describe/description.ts';
 import type { Transfer } from '../../describe/transfer.ts';
 import type { StepRow } from '../../printed/step-row.ts';
+import type { Membership } from './memberships.ts';
+import type { Pace } from './pace.ts';
 
 /** How far an event reaches into a client's other activity. Each ends what the ones before it end. */
 export const Reach = { none: 0, lookups: 1, runs: 2, session: 3 } as const;
@@ -29,6 +31,7 @@ export const foldings = {
   connect: { kind: 'connection', ends: Reach.none, endedBy: Reach.session },
   close: { kind: 'connection', ends: Reach.session, endedBy: Reach.lookups },
   adminClose: { kind: 'setup', ends: Reach.session, endedBy: Reach.lookups },
+  return: { kind: 'change', ends: Reach.session, endedBy: Reach.lookups },
   fault: { kind: 'error', ends: Reach.none, endedBy: Reach.session },
 } as const satisfies Record<string, Folding>;
 
@@ -37,6 +40,8 @@ export interface ConnectionEvent {
   /** The text for so many of them, with the notes of all. */
   text(count: number, notes: readonly string[], hasForeignResets: boolean): string;
   readonly notes: readonly string[];
+  /** Of a close by the client: the group member that used the connection. */
+  readonly member?: Membership | null;
 }
 
 /** An exchange or an event, before folding. */
@@ -82,6 +87,10 @@ export interface Step {
   readonly pauseMillis: number;
   longestGapMillis: number;
   lastRecords: PacketPosition | null;
+  /** From its second exchange on. */
+  pace: Pace | null;
+  /** Of closes: the group members that used the connections, and when each was closed. */
+  members: Map<Membership, PacketPosition> | null;
 }
 
 export function happeningEntry(

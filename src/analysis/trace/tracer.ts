@@ -14,7 +14,9 @@ import { utf8Text } from '../../wire/text.ts';
 import { isAfter } from '../instants.ts';
 import type { Scope } from '../scope/scope.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
-import { ConnectionHistory, closeEntry, connectEntry } from './connection-steps.ts';
+import { ConnectionHistory, closeEntry, connectEntry, returnEntry } from './connection-steps.ts';
+import { Memberships } from './memberships.ts';
+import { Presence } from './presence.ts';
 import { Rhythm } from './rhythm.ts';
 import { type Entry, foldings, happeningEntry } from './step.ts';
 import { type Break, StepMerger } from './step-merger.ts';
@@ -32,11 +34,13 @@ export interface TracedClient {
   readonly folder: StepMerger;
   readonly rhythms: Map<number, Rhythm>;
   lastTransfer: PacketPosition | null;
+  presence: Presence;
 }
 
 class Link extends ConnectionHistory {
   client: TracedClient | null = null;
   clientId: Uint8Array | null = null;
+  presence: Presence | null = null;
   isChosen = false;
 }
 
@@ -56,6 +60,7 @@ export class Tracer {
   readonly #describer: Describer;
   readonly #links = new WeakMap<KafkaConnection, Link>();
   readonly #states = new Recent<string>();
+  readonly #memberships = new Memberships();
   readonly scope: Scope;
   #bytesLeft: number;
 
@@ -82,6 +87,7 @@ export class Tracer {
     }
     const reason = this.#breakBefore(entry, client, link, connection);
     link.note(entry, exchange);
+    link.member = this.#memberships.note(decoded, entry.errorCode, client.presence) ?? link.member;
     if (chosen === null) return;
     if (!link.isChosen) this.#connect(client, connection, link);
     if (entry.transfer !== null) client.lastTransfer = entry.first;
@@ -100,7 +106,9 @@ export class Tracer {
   }
 
   gap(connection: KafkaConnection): void {
-    this.#linkOf(connection).gap();
+    const link = this.#linkOf(connection);
+    link.followsGap = true;
+    if (link.presence !== null) link.presence.losses++;
   }
 
   tls({ stream, client, server, alert }: TlsFacts): void {
@@ -111,9 +119,11 @@ export class Tracer {
 
   closed(connection: KafkaConnection, closing: Closing): void {
     const link = this.#links.get(connection);
-    if (!link?.client || this.stoppedAt !== null || !this.#isInWindow(closing.at)) return;
-    if (link.isChosen || this.choosesAllOf(connection, link.client.clientId))
-      this.#add(link.client, closeEntry(connection, { ...closing, at: copyPosition(closing.at) }, link));
+    if (!link?.client || this.stoppedAt !== null) return;
+    const kept = { ...closing, at: copyPosition(closing.at) };
+    link.presence?.closed(kept, link.hasWorked, link.pending !== null);
+    if (this.#isInWindow(kept.at) && (link.isChosen || this.choosesAllOf(connection, link.client.clientId)))
+      this.#add(link.client, closeEntry(connection, kept, link));
   }
 
   /** Whether the filter asks only who and when, and admits this connection. */
@@ -125,6 +135,16 @@ export class Tracer {
   get #isByClient(): boolean {
     const { filter } = this.scope;
     return this.#apis === 'all' && (filter === null || (filter.isHeadOnly && !filter.options.slowerThan && !filter.options.apiVersion));
+  }
+
+  /** Counts a connection at its first request, which names its client. */
+  #enter(client: TracedClient, connection: KafkaConnection, link: Link): void {
+    const { opened = null } = connection;
+    const presence = client.presence.opened(opened);
+    if (presence !== client.presence && opened !== null && this.#isInWindow(opened) && this.choosesAllOf(connection, client.clientId))
+      this.#add(client, returnEntry(connection, opened, presence), 'jump');
+    client.presence = presence;
+    link.presence = presence;
   }
 
   /** A connection that a working client opens is no part of its start. */
@@ -164,13 +184,21 @@ export class Tracer {
     const host = hostOf(connection.proxiedFor ?? connection.client);
     const clientId = id && utf8Text(id);
     const key = `${host} ${JSON.stringify(clientId)}`;
-    const client = this.clients.get(key) ?? { host, clientId, folder: new StepMerger(), rhythms: new Map(), lastTransfer: null };
+    const client = this.clients.get(key) ?? {
+      host,
+      clientId,
+      folder: new StepMerger(),
+      rhythms: new Map(),
+      lastTransfer: null,
+      presence: new Presence(),
+    };
     const { filter } = this.scope;
     const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
     const isNew = isWanted && !this.clients.has(key);
     if (isNew) this.clients.set(key, client);
     this.#charge((link.client === null ? STREAM_BYTES : 0) + (isNew ? CLIENT_BYTES + 2 * key.length : 0), at);
     this.clientByStream[connection.stream] = isWanted ? client : null;
+    if (link.client === null) this.#enter(client, connection, link);
     link.clientId = id;
     link.client = client;
     return client;

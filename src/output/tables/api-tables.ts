@@ -104,7 +104,7 @@ export function apiTable(rows: readonly ApiRow[], cells: Cells): Table {
       cells.plain(countText(row.requests)),
       // Not marked as bad: it includes acks=0, and requests in flight when the capture ended.
       cells.muted(countText(row.requests - row.answered)),
-      row.errors === null ? cells.muted('') : countCell(row.errors, cells),
+      row.errors === null ? cells.muted('') : countCell(row.errors - (row.routineErrors ?? 0), cells),
       time(row.latencyMs, 'p50'),
       time(row.latencyMs, 'p95'),
       time(row.latencyMs, 'p99'),

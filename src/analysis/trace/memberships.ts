@@ -1,0 +1,69 @@
+import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
+import { viewOf } from '../../decode/views.ts';
+import { Recent } from '../../describe/recent.ts';
+import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import { apiKeysOf, JOIN_GROUP, LEAVE_GROUP } from '../../schema/api-keys.ts';
+import { elapsed, isAfter } from '../instants.ts';
+import type { Presence } from './presence.ts';
+
+/** The time that a closing client may take from its first close to its LeaveGroup. */
+const SHUTDOWN_MILLIS = 2000;
+
+export const memberApis = apiKeysOf('JoinGroup', 'SyncGroup', 'Heartbeat');
+
+/** A member of a classic group, as of its last request on any connection. */
+export interface Membership {
+  lastRequest: PacketPosition;
+  presence: Presence;
+  /** Those of its presence at that time. A later loss may hide the LeaveGroup. */
+  losses: number;
+  /** False after an error, and for a static member, which does not leave when it closes (KIP-345). */
+  isExpectedToLeave: boolean;
+  hasLeft: boolean;
+}
+
+/** Follows members by their ids, since a client may join, send heartbeats and leave on different connections. */
+export class Memberships {
+  readonly #members = new Recent<Membership>();
+
+  /** The member that sent a JoinGroup, SyncGroup or Heartbeat; null for any other exchange. */
+  note({ exchange, request, response }: DecodedExchange, errorCode: number, presence: Presence): Membership | null {
+    const { apiKey } = exchange;
+    if (apiKey === LEAVE_GROUP) this.#leave(request, presence);
+    // The three requests have these fields in common.
+    const body = memberApis.has(apiKey) ? viewOf<'HeartbeatRequest'>(request) : null;
+    const memberId = body?.memberId || (apiKey === JOIN_GROUP && viewOf<'JoinGroupResponse'>(response)?.memberId);
+    if (!body || !memberId) return null;
+    const key = `${body.groupId} ${memberId}`;
+    const known = this.#members.get(key);
+    const isAccepted = response === null ? known?.isExpectedToLeave === true : errorCode === 0;
+    const member = Object.assign(known ?? { hasLeft: false }, {
+      lastRequest: exchange.request.first,
+      presence,
+      losses: presence.losses,
+      isExpectedToLeave: isAccepted && !body.groupInstanceId,
+    });
+    this.#members.set(key, member);
+    return member;
+  }
+
+  #leave(request: DecodedExchange['request'], presence: Presence): void {
+    const body = viewOf<'LeaveGroupRequest'>(request);
+    if (body === null) presence.losses++;
+    else
+      for (const { memberId } of body.members ?? [body]) {
+        const member = this.#members.get(`${body.groupId} ${memberId}`);
+        if (member !== undefined) member.hasLeft = true;
+      }
+  }
+}
+
+/**
+ * Whether a member neither left nor went on after a close, in a trace that lasts until `end` and would have shown either. Where the
+ * capture `lacksPackets`, the last ones of a connection that stays open may be missing unnoticed.
+ */
+export function hasVanished(member: Membership, closedAt: PacketPosition, end: PacketTime | null, lacksPackets: boolean): boolean {
+  const { lastRequest, presence, losses, isExpectedToLeave, hasLeft } = member;
+  const mayLeaveUnseen = presence.openConnections > 0 && (lacksPackets || elapsed(closedAt, end) < SHUTDOWN_MILLIS);
+  return isExpectedToLeave && !hasLeft && !isAfter(lastRequest, closedAt) && presence.losses === losses && !mayLeaveUnseen;
+}

@@ -1,0 +1,44 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import type { Closing } from '../../kafka/exchange.ts';
+import { elapsed } from '../instants.ts';
+
+/** A client that comes back sooner after a bootstrap or an abandoned request only replaces its connection. */
+const RECONNECT_MILLIS = 500;
+
+/** The time in which a client has at least one connection: usually one run of its process. */
+export class Presence {
+  /** Counts from 1. */
+  readonly number: number;
+  /** Shared by all presences of the client. */
+  readonly total: { count: number };
+  /** Since the end of the one before. */
+  readonly awayMillis: number;
+  openConnections = 0;
+  /** How often bytes of its connections were missing or not decoded. */
+  losses = 0;
+  /** When the client itself closed the last connection. */
+  #closedAt: PacketPosition | null = null;
+  #hasWorked = false;
+  #hasAbandonedRequest = false;
+
+  constructor(total = { count: 0 }, awayMillis = 0) {
+    this.total = total;
+    this.number = ++total.count;
+    this.awayMillis = awayMillis;
+  }
+
+  closed({ by, at }: Closing, hasWorked: boolean, hasAbandonedRequest: boolean): void {
+    this.#closedAt = --this.openConnections === 0 && by === 'client' ? at : null;
+    this.#hasWorked ||= hasWorked;
+    this.#hasAbandonedRequest = hasAbandonedRequest;
+  }
+
+  /** Adds a connection to this presence or to a new one, and returns which. `at` is null without its handshake. */
+  opened(at: PacketPosition | null): Presence {
+    const awayMillis = this.openConnections === 0 ? elapsed(this.#closedAt, at) : Number.NaN;
+    const isNew = awayMillis >= (this.#hasWorked && !this.#hasAbandonedRequest ? 0 : RECONNECT_MILLIS);
+    const presence = isNew ? new Presence(this.total, awayMillis) : this;
+    presence.openConnections++;
+    return presence;
+  }
+}

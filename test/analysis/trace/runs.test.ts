@@ -1,0 +1,124 @@
+import test from 'ava';
+import { summary, type TraceSettings, trace } from '../../../src/index.ts';
+import { runCli } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
+import { by, changed, heartbeat, join, leaders, leave, range, sync } from '../group-lab.ts';
+import { captureOf, type Said, type Talk } from '../lab.ts';
+import { batch, commit, fetch, legacyMessage, produce } from '../traffic-lab.ts';
+
+const [GZIP, LZ4] = [1, 3];
+
+const write = (at: number, records = 1, attributes = 0) =>
+  produce(at, { 'a-0': { records: [batch(records, { attributes })], baseOffset: Math.round(at * 1000) } });
+const read = (at: number, offset: number, records = 1, attributes = 0) =>
+  fetch(at, { 'a-0': { fetchOffset: offset } }, { 'a-0': { records: [batch(records, { offset, attributes })] } });
+const app = (...says: (Said | Said[])[]) => by('app', 0, ...says);
+/** A connection of client "app" that it closes after its last exchange. */
+const closing = (port: number, ...says: (Said | Said[])[]): Talk => ({ ...by('app', port, ...says), closedBy: 'client' });
+/** Keeps the capture going. */
+const bystander = by('other', 99, heartbeat(60, 'other'));
+
+function offsetFetch(at: number, committedOffset: number): Said {
+  const partitions = [{ partitionIndex: 0, committedOffset, metadata: '', errorCode: 0 }];
+  const request = { groupId: 'g', topics: [{ name: 'a', partitionIndexes: [0] }] };
+  return { api: 9, version: 1, at, request, response: { topics: [{ name: 'a', partitions }] } };
+}
+
+async function textsOf(talks: readonly Talk[], pattern: RegExp, settings?: TraceSettings): Promise<string[]> {
+  return (await trace(captureOf(...talks), settings)).flatMap(({ text }) => pattern.exec(text)?.[0] ?? []);
+}
+
+type Scene = readonly [title: string, talks: readonly Talk[], ...expected: string[]];
+
+function scenes(subject: string, pattern: RegExp, table: readonly Scene[]): void {
+  for (const [title, talks, ...expected] of table)
+    test(`${subject}: ${title}`, async (t) => t.deepEqual(await textsOf(talks, pattern), expected));
+}
+
+// biome-ignore format: a table
+scenes('batches', /(?<=B, ).*(?=, acks)|(?<=@[\d-]+ \().*(?=\)$)/, [
+  ['one uncompressed batch needs no words', [app(write(1, 5), read(2, 0, 5))]],
+  ['the codec of one batch', [app(write(1, 1, LZ4), read(2, 0, 1, GZIP))], 'lz4', 'gzip'],
+  ['a producer of single records', [app(write(1), write(2))], '1 per batch'],
+  ['a consumer of single records needs no words', [app(read(1, 0), read(2, 1))]],
+  ['the mean size', [app(write(1, 1), write(2, 2), read(3, 0, 30), read(4, 30, 11))], 'about 1.5 per batch', 'about 21 per batch'],
+  ['a codec that comes later', [app(read(1, 0), read(2, 1, 1, LZ4))], 'uncompressed, later also lz4'],
+  ['a codec that Kafka lacks', [app(read(1, 0, 1, 7))], 'codec 7'],
+  ['a set of old messages is one batch',
+    [app([1, 2].map((at) => produce(at, { 'a-0': { records: range(3).map((n) => legacyMessage(1, n)), baseOffset: 3 * at } })))],
+    'about 3 per batch'],
+]);
+
+// biome-ignore format: a table
+scenes('pace', /every .*/, [
+  ['the client takes the time', [app(range(9).map((n) => ({ ...write(n), takes: 0.016 })))], 'every 1 s, answered in 16 ms'],
+  ['the broker takes the time', [app(range(9).map((n) => ({ ...write(0.8 * n), takes: 0.79 })))], 'every 800 ms, answered in 790 ms'],
+  ['one outlier changes nothing', [app([0, 1, 2, 3, 4, 7, 8].map((at) => ({ ...write(at), takes: at === 4 ? 0.9 : 0.002 })))],
+    'every 1 s, answered in 2 ms'],
+  ['bursts have only a mean', [app([0, 0.01, 0.02, 0.03, 4].map((at) => write(at)))], 'every 1 s on average, answered in 1 ms'],
+  ['irregular heartbeats have none', [app([0, 0.01, 0.02, 0.03, 4].map((at) => heartbeat(at)))]],
+  ['three requests have none', [app(write(1), write(2), write(3))]],
+  ['an ordinary long poll has none', [app(range(9).map((n) => ({ ...read(n / 2, n), takes: 0.499 })))]],
+  ['a slow consumer has one', [app(range(9).map((n) => read(2 * n, n)))], 'every 2 s, answered in 1 ms'],
+  ['slow commits have their response time', [app(range(5).map((n) => ({ ...commit(n, 'g', { 'a-0': { committedOffset: n } }), takes: 0.3 })))],
+    'every 1 s, answered in 300 ms'],
+]);
+
+const AGAIN = (nth: string, away: string) => `connected again (${nth} time), ${away} after closing all its connections`;
+const lookingUp = (port: number, at: number): Talk => ({ ...closing(port, leaders(at, 1)), closedAt: at + 0.1 });
+
+// biome-ignore format: a table
+scenes('runs', /^connected again.*|^Metadata( ×\d+)?/, [
+  ['three runs that only ask for metadata stay apart', [1, 11, 21].map((at, port) => lookingUp(port, at)),
+    'Metadata', AGAIN('2nd', '9.9 s'), 'Metadata', AGAIN('3rd', '9.9 s'), 'Metadata'],
+  ['many runs are counted', range(50).map((port) => lookingUp(port, 10 * port + 1)),
+    'Metadata', AGAIN('2nd', '9.9 s'), 'Metadata', AGAIN('3rd', '9.9 s'), 'Metadata ×48',
+    'connected again 47 times after closing all its connections (50 times in all); recurring'],
+  ['a bootstrap is no run', [lookingUp(0, 1), closing(1, write(1.2))], 'Metadata'],
+  ['a client with another open connection goes on', [by('app', 2, heartbeat(0)), closing(0, write(1)), closing(1, write(5))]],
+  ['a close by the server ends no run', [{ ...closing(0, write(1)), closedBy: 'server' }, closing(1, write(5))]],
+]);
+
+// biome-ignore format: a table
+scenes('offsets', /(?<=^OffsetFetch.*→ ).*/, [
+  ['a second run finds none again', [closing(0, offsetFetch(1, -1)), closing(1, offsetFetch(5, -1))], 'no offset', 'no offset again'],
+  ['a second run finds one', [closing(0, offsetFetch(1, -1)), closing(1, offsetFetch(5, 7))], 'no offset', '@7'],
+  ['asking twice in a row is one step', [app(offsetFetch(1, -1), offsetFetch(1.1, -1))], 'no offset'],
+  ['another client finds none', [app(offsetFetch(1, -1)), by('other', 1, offsetFetch(5, -1))], 'no offset', 'no offset'],
+]);
+
+const member = closing(0, sync(2, 'member-1', [0]));
+
+// biome-ignore format: a table
+scenes('leaving', /without LeaveGroup/, [
+  ['a member only closes', [member, bystander], 'without LeaveGroup'],
+  ['it left on another connection before', [{ ...member, closedAt: 4 }, closing(1, leave(3)), bystander]],
+  ['it leaves on another connection afterwards', [member, closing(1, leave(3)), bystander]],
+  ['another member of the same client id leaves', [member, closing(1, leave(3, 'member-2')), bystander], 'without LeaveGroup'],
+  ['it goes on through another connection', [member, by('app', 1, heartbeat(3)), bystander]],
+  ['it comes back as a new member', [member, by('app', 1, join(9, 2, 'member-2')), bystander], 'without LeaveGroup'],
+  ['it is static', [closing(0, changed(heartbeat(2), { groupInstanceId: 'pod-0' })), bystander]],
+  ['it was already out of the group', [closing(0, heartbeat(1), heartbeat(2, 'member-1', 25)), bystander]],
+  ['the capture ends while it has another connection', [member, by('app', 1, write(1))]],
+]);
+
+test('a filter hides no LeaveGroup on another connection', async (t) => {
+  t.deepEqual(await textsOf([member, closing(1, leave(3)), bystander], /client closed.*/, { filter: { until: '+0.5s' } }), [
+    'client closed a connection after SyncGroup',
+  ]);
+});
+
+test('routine errors count in NDJSON, but not in the table or as steps of kind error', async (t) => {
+  const failing = (at: number, errorCode: number) => changed(join(at, -1), {}, { errorCode });
+  const capture = captureOf(app(failing(1, 79), join(2, 1), failing(3, 79), failing(4, 23)));
+  t.like(
+    (await summary(capture)).find(({ type }) => type === 'api'),
+    { errors: 3, routineErrors: 2 },
+  );
+  const { stdout } = await runCli(['summary', '--rows', 'api', '-f', 'table', scratchFile(t, 'a.pcap', capture)]);
+  t.regex(stdout, /JoinGroup +4 +0 +1 /);
+  t.deepEqual(
+    (await trace(capture)).flatMap(({ kind, errorName }) => (kind === 'error' ? errorName : [])),
+    ['INCONSISTENT_GROUP_PROTOCOL'],
+  );
+});
