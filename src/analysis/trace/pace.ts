@@ -51,10 +51,17 @@ export class Pace {
     const movesRecords = kind === 'produce' || kind === 'fetch';
     // The mean of a recurring step includes the times between its rounds.
     if (!isRegular && (isRecurring || !movesRecords)) return '';
-    if (kind === 'fetch' && this.#waitedMillis >= WAITING_SHARE * span && latency < LONG_POLL_MILLIS) return '';
+    const answered = `answered in ${roundedText(latency)}`;
+    // The interval of a consumer that always waits only follows from the responses, and from its number of brokers.
+    if (kind === 'fetch' && this.#waitedMillis >= WAITING_SHARE * span) return latency < LONG_POLL_MILLIS ? '' : answered;
     return clauses(
-      `every ${durationText(interval)}${isRegular ? '' : ' on average'}`,
-      latency >= (movesRecords ? 0 : NOTABLE_MILLIS) && `answered in ${durationText(latency)}`,
+      `every ${roundedText(interval)}${isRegular ? '' : ' on average'}`,
+      latency >= (movesRecords ? 0 : NOTABLE_MILLIS) && answered,
     );
   }
+}
+
+/** A median below a second is good for two digits. */
+function roundedText(millis: number): string {
+  return durationText(millis < 1000 ? Number(millis.toPrecision(2)) : millis);
 }

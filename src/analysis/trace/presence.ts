@@ -2,7 +2,7 @@ import type { PacketPosition } from '../../capture/packet.ts';
 import type { Closing } from '../../kafka/exchange.ts';
 import { elapsed } from '../instants.ts';
 
-/** A client that comes back sooner after a bootstrap or an abandoned request only replaces its connection. */
+/** A client that comes back sooner after a bootstrap, admin requests or an abandoned request only replaces its connection. */
 const RECONNECT_MILLIS = 500;
 
 /** The time in which a client has at least one connection: usually one run of its process. */

@@ -121,7 +121,7 @@ export class Tracer {
     const link = this.#links.get(connection);
     if (!link?.client || this.stoppedAt !== null) return;
     const kept = { ...closing, at: copyPosition(closing.at) };
-    link.presence?.closed(kept, link.hasWorked, link.pending !== null);
+    link.presence?.closed(kept, link.hasWorked && !link.isAdmin, link.pending !== null);
     if (this.#isInWindow(kept.at) && (link.isChosen || this.choosesAllOf(connection, link.client.clientId)))
       this.#add(link.client, closeEntry(connection, kept, link));
   }

@@ -50,7 +50,7 @@ scenes('batches', /(?<=B, ).*(?=, acks)|(?<=@[\d-]+ \().*(?=\)$)/, [
 ]);
 
 // biome-ignore format: a table
-scenes('pace', /every .*/, [
+scenes('pace', /(every|answered in) .*/, [
   ['the client takes the time', [app(range(9).map((n) => ({ ...write(n), takes: 0.016 })))], 'every 1 s, answered in 16 ms'],
   ['the broker takes the time', [app(range(9).map((n) => ({ ...write(0.8 * n), takes: 0.79 })))], 'every 800 ms, answered in 790 ms'],
   ['one outlier changes nothing', [app([0, 1, 2, 3, 4, 7, 8].map((at) => ({ ...write(at), takes: at === 4 ? 0.9 : 0.002 })))],
@@ -59,6 +59,7 @@ scenes('pace', /every .*/, [
   ['irregular heartbeats have none', [app([0, 0.01, 0.02, 0.03, 4].map((at) => heartbeat(at)))]],
   ['three requests have none', [app(write(1), write(2), write(3))]],
   ['an ordinary long poll has none', [app(range(9).map((n) => ({ ...read(n / 2, n), takes: 0.499 })))]],
+  ['a longer poll has only its response time', [app(range(9).map((n) => ({ ...read(1.3 * n, n), takes: 1.2 })))], 'answered in 1.2 s'],
   ['a slow consumer has one', [app(range(9).map((n) => read(2 * n, n)))], 'every 2 s, answered in 1 ms'],
   ['slow commits have their response time', [app(range(5).map((n) => ({ ...commit(n, 'g', { 'a-0': { committedOffset: n } }), takes: 0.3 })))],
     'every 1 s, answered in 300 ms'],
@@ -74,6 +75,7 @@ scenes('runs', /^connected again.*|^Metadata( ×\d+)?/, [
   ['many runs are counted', range(50).map((port) => lookingUp(port, 10 * port + 1)),
     'Metadata', AGAIN('2nd', '9.9 s'), 'Metadata', AGAIN('3rd', '9.9 s'), 'Metadata ×48',
     'connected again 47 times after closing all its connections (50 times in all); recurring'],
+  ['a quick reconnect after a lookup is no run', [{ ...closing(0, offsetFetch(1, 5)), closedAt: 1.1 }, closing(1, write(1.2))]],
   ['a bootstrap is no run', [lookingUp(0, 1), closing(1, write(1.2))], 'Metadata'],
   ['a client with another open connection goes on', [by('app', 2, heartbeat(0)), closing(0, write(1)), closing(1, write(5))]],
   ['a close by the server ends no run', [{ ...closing(0, write(1)), closedBy: 'server' }, closing(1, write(5))]],
