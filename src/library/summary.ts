@@ -1,15 +1,12 @@
 import { PacketNames } from '../analysis/instants.ts';
-import type { Client } from '../analysis/model/clients.ts';
 import { summaryRows } from '../analysis/queries/summary.ts';
 import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
-import { leadReader } from '../analysis/read/leads.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { Filter } from '../filters/filter.ts';
 import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
 import { inputName } from '../platform/open-source.ts';
 import type { SummaryRow } from '../printed/rows.ts';
-import type { Lead } from '../printed/step-row.ts';
 import { type Answer, answerRows, observation } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 
@@ -29,15 +26,11 @@ export async function summary(captures: GivenCapture | readonly GivenCapture[], 
 export function summaryAnswer(
   captures: readonly string[],
   { filter: options, showSecrets = false }: Pick<ReadSettings, 'filter' | 'showSecrets'>,
-): Answer<SummaryRow> & { leads(): Lead[] } {
+): Answer<SummaryRow> {
   const scope = new Scope(Filter.of(options));
-  const leads = new Map<Client, Lead>();
-  const reader = leadReader(leads);
-  const filteredCounts = { ...allCountReaders, requests: [...allCountReaders.requests, reader] };
-  const pass = observation(scope, scope.filter ? allReaders : [...allReaders, reader], filteredCounts);
+  const pass = observation(scope, allReaders, allCountReaders);
   return {
     ...pass,
-    leads: () => [...leads.values()],
     rows: (record) => summaryRows(pass.observer.snapshot(record), record, { packets: new PacketNames(captures), showSecrets, scope }),
   };
 }

@@ -1,4 +1,7 @@
 import { PacketNames } from '../analysis/instants.ts';
+import { factsOf } from '../analysis/queries/profiles/client-facts.ts';
+import { profileRow } from '../analysis/queries/profiles/profiles.ts';
+import { SingleClientReader } from '../analysis/read/single-client.ts';
 import { listeners, stepReader } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { stepRows } from '../analysis/trace/rows.ts';
@@ -6,6 +9,7 @@ import { Tracer, type TracerOptions } from '../analysis/trace/tracer.ts';
 import { Filter } from '../filters/filter.ts';
 import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
 import { inputName } from '../platform/open-source.ts';
+import type { ProfileRow } from '../printed/profile-row.ts';
 import type { StepRow } from '../printed/step-row.ts';
 import { isoTime } from '../printed/time.ts';
 import { acceptSettings } from './accept-settings.ts';
@@ -34,11 +38,17 @@ export async function trace(captures: GivenCapture | readonly GivenCapture[], se
   return answerRows(inputs, settings, traceAnswer(inputs.map(inputName), Filter.of(settings.filter), options), accepted);
 }
 
+interface TraceAnswer extends Answer<StepRow>, Omit<Pass, keyof Answer<StepRow>> {
+  /** Of the client that all steps belong to, once they were read. Null unless it was asked for, and there is one such client. */
+  profile(): ProfileRow | null;
+}
+
 /** Finds the rows of `trace` in one dissection of the captures with these names. The model gives brokers' ids and the network. */
-export function traceAnswer(captures: readonly string[], filter: Filter | null, options: TracerOptions): Answer<StepRow> & Pass {
+export function traceAnswer(captures: readonly string[], filter: Filter | null, options: TracerOptions, withProfile = false): TraceAnswer {
   const scope = new Scope(filter);
   const tracer = new Tracer(scope, options);
-  const pass = observation(scope, [listeners, stepReader(tracer)]);
+  const single = withProfile ? new SingleClientReader(scope) : null;
+  const pass = observation(scope, [listeners, ...(single ? [single.reader] : []), stepReader(tracer)]);
   return {
     ...pass,
     namesTopics: true,
@@ -55,5 +65,12 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
       });
     },
     rows: (record) => stepRows(tracer, pass.observer.snapshot(record), new PacketNames(captures)),
+    profile() {
+      const [only, other] = [...tracer.clients.values()].filter(({ folder }) => folder.steps.length > 0);
+      if (!single?.isComplete || only === undefined || other !== undefined) return null;
+      const { cluster } = scope;
+      const profile = [...cluster.profiles.all()].find(({ client }) => client.id === only.clientId && client.host === only.host);
+      return profile ? profileRow(cluster, factsOf(cluster, profile), new PacketNames(captures)) : null;
+    },
   };
 }

@@ -1,4 +1,5 @@
 import type { PacketPosition } from '../capture/packet.ts';
+import type { ProfileLine } from './profile-row.ts';
 import type { FindingRow } from './rows.ts';
 
 // What the page of `report` shows of the cluster. Times are milliseconds since 1970, and texts are final: redacted where that was asked for.
@@ -24,10 +25,18 @@ export interface Overview {
   readonly network: readonly Lane[];
   readonly charts: readonly Chart[];
   readonly topics: readonly TopicTraffic[];
+  readonly clients: readonly ClientProfile[];
   /** By topic id. */
   readonly topicNames: Readonly<Record<string, string>>;
   /** What there was no room for, by a singular noun. */
   readonly omitted: Readonly<Record<string, number>>;
+}
+
+/** A `profile` row in words. */
+export interface ClientProfile {
+  readonly name: string;
+  readonly lines: readonly ProfileLine[];
+  readonly settings: string;
 }
 
 export type PacketId = Pick<PacketPosition, 'capture' | 'number'>;

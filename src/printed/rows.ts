@@ -3,6 +3,7 @@ import type { ForeignProtocol } from '../kafka/foreign-protocol.ts';
 import type { CertificateFacts, TlsReason } from '../tls/tls-facts.ts';
 import type { FindingCode, FindingSeverity } from './findings.ts';
 import type { PathRow } from './path-row.ts';
+import type { ProfileRow, Software } from './profile-row.ts';
 import type { RebalanceRow } from './rebalance-row.ts';
 import type { Losses } from './records.ts';
 import type { Count, Integer, Principal, Time } from './scalars.ts';
@@ -87,12 +88,6 @@ export interface ApiRow {
   readonly throttled: { readonly responses: Count; readonly maxMs: number } | null;
   /** Those of `errors` that hold only codes of normal protocol steps, such as MEMBER_ID_REQUIRED. @added */
   readonly routineErrors: Count | null;
-}
-
-/** What a client says it is, in ApiVersions. */
-export interface Software {
-  readonly name: string;
-  readonly version: string;
 }
 
 /** A client of DescribeConfigs. */
@@ -333,7 +328,8 @@ export type SummaryRow =
   | PathRow
   | ExposureRow
   | TopicRow
-  | GroupRow;
+  | GroupRow
+  | ProfileRow;
 
 export interface ConfigMembers extends ResourceMembers {
   /** Node id as text where Metadata tells it, else the address of the server that answered. */

@@ -32,15 +32,6 @@ export interface StepRow extends PacketRef {
   readonly text: string;
 }
 
-/** A client that did more than routine, for a `summary` without findings. */
-export interface Lead {
-  readonly clientId: string | null;
-  readonly address: string;
-  /** Its first error, or else its first change. */
-  readonly apiName: string;
-  readonly errorName: string | null;
-}
-
 /** The trace on a page. */
 export interface PageSteps {
   readonly steps: readonly StepRow[];

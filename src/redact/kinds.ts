@@ -25,6 +25,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
   ...['version', 'cipher', 'notAfter', 'reason', 'from', 'id', 'causedBy'],
   ...['patternTypeName', 'operationName', 'permissionTypeName'],
   ...['faults', 'evidence', 'effect', 'explanation'],
+  ...['stages', 'unusual', 'endedBy'],
   ...['role', 'compression', 'committedTime', 'highWatermarkTime'],
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],
 ]);

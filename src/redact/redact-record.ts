@@ -46,7 +46,8 @@ function redactMember(member: string, value: Json, holder: JsonObject, pseudonym
     return Object.fromEntries(Object.entries(value).map(([id, count]) => [id === '(null)' ? id : pseudonyms.of('client', id), count]));
   }
   if (member === CONFIGS_BY_KEY) {
-    return Object.fromEntries(Object.entries(value).map(([key, config]) => [key, redactMember('value', config, value, pseudonyms)]));
+    const memberOf = (key: string) => (messageOf(value, key) === null ? 'value' : key);
+    return Object.fromEntries(Object.entries(value).map(([key, config]) => [key, redactMember(memberOf(key), config, value, pseudonyms)]));
   }
   return redactStruct(value, pseudonyms);
 }

@@ -332,7 +332,7 @@ for (const [what, args, isClear] of [
   ['a filtered incident', ['--client-id', 'tracker', path], false],
 ] as const) {
   test(`${what} gets ${isClear ? 'an' : 'no'} all-clear`, async (t) => {
-    t.is(visibleText((await pageOf(...args)).html).includes('No problems found'), isClear);
+    t.is(visibleText((await pageOf(...args)).html).includes('No known fault found'), isClear);
   });
 }
 

@@ -1,3 +1,4 @@
+import { compressionTypes } from '../../schema/enums.ts';
 import { isAfter } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
@@ -30,6 +31,11 @@ export const flowsOf = derived((cluster): readonly Flow[] => {
 /** The group in which a client reads the topic; null for producers and followers, and where the capture shows none or several. */
 export function groupOfFlow({ groups }: Cluster, { shareGroup, role, origin, topic }: Flow): string | null {
   return shareGroup ?? (role === 'consumer' ? groups.groupOf(origin.client, topic) : null);
+}
+
+/** `none`, `gzip,lz4`, of the bits of a flow; null without a batch. */
+export function codecsText(codecs: number): string | null {
+  return [...compressionTypes].flatMap(([code, name]) => ((codecs >> code) & 1 ? name.toLowerCase() : [])).join() || null;
 }
 
 /** One for each partition of each cluster. */

@@ -11,8 +11,12 @@ export interface Wording {
 /** The only place where a finding becomes text: the terminal, NDJSON, the page and `--redact` all show this. */
 export function render({ finding, cause }: Linked): Wording {
   const { title, text, doubt, harm } = finding;
-  const sentences = [...text, !harm && cause === null && doubt].map((sentence) => sentence && [...capitalized(sentence), '.']);
+  const sentences = [...text, !harm && cause === null && doubt].map((words) => words && sentence(words));
   return { title: capitalized(title), text: joined(' ', ...sentences) };
+}
+
+export function sentence(words: Message): Message {
+  return [...capitalized(words), '.'];
 }
 
 /** Only our own words: a config key or a name from the capture keeps its case. */

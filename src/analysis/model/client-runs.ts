@@ -1,5 +1,5 @@
 import type { Closing } from '../../kafka/exchange.ts';
-import { apiKeysOf, METADATA } from '../../schema/api-keys.ts';
+import { apiKeysOf, FETCH } from '../../schema/api-keys.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Origin } from './clients.ts';
 
@@ -7,14 +7,19 @@ import type { Origin } from './clients.ts';
 const handshakeApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate');
 /** A process that has just started knows no broker, and must ask for them first. */
 const discoveryApis = apiKeysOf('Metadata', 'FindCoordinator');
+/** A client that sends only these has not begun its work. librdkafka closes its bootstrap connection after them, and opens others. */
+export const preparingApis: ReadonlySet<number> = new Set([
+  ...[...handshakeApis, ...discoveryApis],
+  ...apiKeysOf('InitProducerId', 'GetTelemetrySubscriptions', 'PushTelemetry'),
+]);
 /** Libraries close connections that were idle for longer: franz-go after 20 s, the Java client after 9 min. That is no exit. */
 const IDLE_CLOSE_MILLIS = 15_000;
-/** Within this time a client goes on from its bootstrap connection to a broker. */
-const BOOTSTRAP_MILLIS = 1000;
+/** A close after so long a wait for a response is a timeout, unless the request was a Fetch, which waits on purpose. */
+const TIMEOUT_MILLIS = 1000;
 
 /**
  * When a client started and ended. No request says that, so a start is inferred: the client has no connection, opens one, and
- * asks for the brokers. It is a new start only if the client itself had closed all its connections while it was active.
+ * asks for the brokers. It is a new start only if the client had begun its work, and then itself closed all its connections while it was active.
  */
 export class ClientRuns {
   /** Its earliest and its latest exchange. */
@@ -41,12 +46,12 @@ export class ClientRuns {
     return this.#openConnections === 0 ? this.lastClosing : null;
   }
 
-  connected(origin: Origin, isFromStart: boolean): void {
+  connected(isFromStart: boolean): void {
     this.wasRunning ||= !isFromStart;
     // The first response on an older connection may come after the first request on a new one.
     if (!isFromStart && this.lastClosing === null) this.starts = 0;
     if (!isFromStart) this.#mayBeStarting = false;
-    else if (this.connections === 0 || this.#hasExitedBefore(origin)) this.#mayBeStarting = true;
+    else if (this.connections === 0 || this.#hasExited()) this.#mayBeStarting = true;
     this.connections++;
     this.#openConnections++;
   }
@@ -62,7 +67,7 @@ export class ClientRuns {
       this.#isPastBootstrap = false;
     }
     this.#mayBeStarting = false;
-    this.#isPastBootstrap ||= apiKey !== METADATA;
+    this.#isPastBootstrap ||= !preparingApis.has(apiKey);
   }
 
   closed(closing: Closing): void {
@@ -70,9 +75,10 @@ export class ClientRuns {
     if (this.lastClosing === null || isAfter(closing.at, this.lastClosing.at)) this.lastClosing = closing;
   }
 
-  #hasExitedBefore({ first }: Origin): boolean {
-    const { end } = this;
-    if (end?.by !== 'client' || elapsed(this.latest.last, end.at) > IDLE_CLOSE_MILLIS) return false;
-    return this.#isPastBootstrap || elapsed(end.at, first) > BOOTSTRAP_MILLIS;
+  #hasExited(): boolean {
+    const { end, latest } = this;
+    if (end?.by !== 'client' || !this.#isPastBootstrap) return false;
+    const wasWaiting = latest.last === latest.first && latest.apiKey !== FETCH;
+    return !(elapsed(latest.last, end.at) > (wasWaiting ? TIMEOUT_MILLIS : IDLE_CLOSE_MILLIS));
   }
 }

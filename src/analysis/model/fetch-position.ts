@@ -63,6 +63,9 @@ export class FetchPosition {
   /** The latest that it asked for, and the one after the latest batch that it got. */
   offset = -1;
   deliveredTo = -1;
+  /** The furthest that `deliveredTo` has been, and how many offsets from `firstOffset` to there it was given more than once. */
+  furthest = -1;
+  offsetsAgain = 0;
   /** Its first Fetch, or the latest that skipped offsets: as when the partition comes back from another consumer. */
   since: PacketPosition;
   /** Responses that took it to the end of the log. */
@@ -130,6 +133,8 @@ export class FetchPosition {
     }
     if (this.deliveredTo >= 0 && this.offset > this.deliveredTo) this.since = last;
     else this.longestPauseMillis = Math.max(this.longestPauseMillis, elapsed(this.behind?.seen ?? last, last) | 0);
+    this.offsetsAgain += Math.max(0, Math.min(this.furthest, batches.nextOffset) - Math.max(offset, this.firstOffset));
+    this.furthest = Math.max(this.furthest, batches.nextOffset);
     if (batches.nextOffset >= highWatermark) this.catchUps++;
     this.deliveredTo = batches.nextOffset;
     this.behind ??= new Gauge(this.#resolution);

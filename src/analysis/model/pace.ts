@@ -2,58 +2,79 @@ import type { PacketPosition } from '../../capture/packet.ts';
 import { elapsed } from '../instants.ts';
 import type { Origin } from './clients.ts';
 
-/** Where the time of a client's Produce or Fetch requests went, in sums of milliseconds over its connections. */
+/** Where the time of a client's Produce or Fetch requests went, in sums of milliseconds over its connections. No time is in two sums. */
 export class Pace {
   /** Requests with a response. */
   responses = 0;
-  /** From a request to its response, without `askedMillis`. It includes the network. */
+  /** The broker had the whole request, and had no reason to wait. */
   brokerMillis = 0;
-  /** The part of that time in which the client had asked the broker to wait for records. */
+  /** The client had asked the broker to wait for records. */
   askedMillis = 0;
+  /** The request or the response was on its way. */
+  transitMillis = 0;
   /** Requests that followed another one on their connection. */
   successors = 0;
-  /** From a response to the next request on its connection, without `throttledMillis`. */
+  /** From a response to the next request on its connection. */
   pauseMillis = 0;
-  /** The part of that time for which the broker had told the client to wait (KIP-219). */
+  /** After a response with a throttle time, the client waits or the broker doesn't read (KIP-219). */
   throttledMillis = 0;
   /** Requests that were sent before the previous response came. */
   pipelined = 0;
-  /** Fetches that returned records only when their whole wait was over: there were fewer than `fetch.min.bytes`. */
+  /** Fetches that returned records only when their whole wait was over: there were fewer bytes than `fetch.min.bytes`. */
   heldWithRecords = 0;
   connections = 0;
 }
 
-/** Divides the time of one connection between the broker and the client. Responses come in order, so no time is counted twice. */
+/** The times of one exchange, besides those of its origin. */
+export interface ExchangeTimes {
+  /** The request's last packet, and the response's first; null where none was asked for. */
+  readonly sent: PacketPosition;
+  readonly responded: PacketPosition | null;
+  /** How long the client let the broker wait. */
+  readonly allowedMillis: number;
+  /** From where the capture was taken to the broker and back; 0 where it isn't known. */
+  readonly roundTripMillis: number;
+  /** Of the response. */
+  readonly throttleMillis: number;
+}
+
+/** Divides the time of one connection. Responses come in order, so each exchange has the time from the previous response to its own. */
 export class ConnectionPace {
   #previous: PacketPosition | null = null;
   #throttleMillis = 0;
   #isCounted = false;
 
-  /** `allowedMillis` is how long the client let the broker wait for records. Returns the time to the response. */
-  add(pace: Pace, { first, last }: Origin, allowedMillis: number, throttleMillis: number): number {
-    const sincePrevious = elapsed(this.#previous, first);
-    const millis = elapsed(sincePrevious < 0 ? this.#previous : first, last);
-    if (!(millis >= 0)) return 0;
+  /** Returns how long the broker held the request, not counting its wait behind the previous one. */
+  add(pace: Pace, { first, last }: Origin, times: ExchangeTimes): number {
+    const previous = this.#previous;
+    const sincePrevious = elapsed(previous, first);
+    const pause = previous === null ? 0 : Math.max(0, sincePrevious);
+    const total = elapsed(sincePrevious < 0 ? previous : first, last);
+    if (!(total >= 0)) return 0;
+    // A request that arrived before the previous response left was at the broker from then on.
+    const untilResponse = elapsed(times.sent, times.responded) - times.roundTripMillis;
+    const held = untilResponse > 0 ? Math.max(0, Math.min(untilResponse, elapsed(previous ?? first, times.responded))) : 0;
+    const throttledPause = Math.min(pause, this.#throttleMillis);
+    const throttledHold = Math.min(held, this.#throttleMillis - throttledPause);
+    const asked = Math.min(held - throttledHold, times.allowedMillis);
     if (!this.#isCounted) pace.connections++;
-    if (last !== first) {
-      pace.responses++;
-      pace.askedMillis += Math.min(millis, allowedMillis);
-      pace.brokerMillis += Math.max(0, millis - allowedMillis);
-    }
-    if (this.#previous !== null) pace.successors++;
+    if (times.responded !== null) pace.responses++;
+    if (previous !== null) pace.successors++;
     if (sincePrevious < 0) pace.pipelined++;
-    else if (sincePrevious > 0) {
-      pace.throttledMillis += Math.min(sincePrevious, this.#throttleMillis);
-      pace.pauseMillis += Math.max(0, sincePrevious - this.#throttleMillis);
-    }
+    pace.askedMillis += asked;
+    pace.brokerMillis += held - throttledHold - asked;
+    pace.transitMillis += Math.max(0, total - held);
+    pace.throttledMillis += throttledPause + throttledHold;
+    pace.pauseMillis += pause - throttledPause;
     this.#isCounted = true;
     this.#previous = last;
-    this.#throttleMillis = throttleMillis;
-    return millis;
+    this.#throttleMillis = Math.max(0, times.throttleMillis);
+    return held;
   }
 
   /** Requests may be missing from the capture, so the time until the next one is no pause. */
   interrupted(): void {
     this.#previous = null;
+    this.#throttleMillis = 0;
   }
 }

@@ -1,6 +1,6 @@
 import type { Closing } from '../../kafka/exchange.ts';
 import { MAX_PROFILE_ENTRIES, MAX_PROFILES } from '../../limits.ts';
-import type { Software } from '../../printed/rows.ts';
+import type { Software } from '../../printed/profile-row.ts';
 import { type Limits, textLength } from './bounded.ts';
 import { ClientRuns } from './client-runs.ts';
 import type { Client, Origin } from './clients.ts';
@@ -41,6 +41,9 @@ export class Profile {
   /** The first and the latest Fetch that returned records. */
   firstDelivery: Origin | null = null;
   latestDelivery: Origin | null = null;
+  hasLoggedIn = false;
+  /** One of its connections went on with another client id. Some libraries send their handshakes without one. */
+  sharesConnections = false;
   /** A limit kept something out, so nothing follows from what the profile lacks. */
   isPartial = false;
 
@@ -100,7 +103,7 @@ export class Profiles {
     if (profile === null) return null;
     const served = profile.served.get(origin.server) ?? new Map<number, number>();
     if (!profile.served.has(origin.server) && this.#take(profile, 0)) profile.served.set(origin.server, served);
-    profile.runs.connected(origin, isFromStart);
+    profile.runs.connected(isFromStart);
     return new ProfiledConnection(profile, served);
   }
 

@@ -7,7 +7,8 @@ import {
   MAX_SUMMARY_ROWS,
   MAX_WINDOW_REQUESTS,
 } from '../../limits.ts';
-import type { Software, UnsupportedRow } from '../../printed/rows.ts';
+import type { Software } from '../../printed/profile-row.ts';
+import type { UnsupportedRow } from '../../printed/rows.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 import { BusiestWindow } from './busiest-window.ts';
 import { type Origin, originText } from './clients.ts';

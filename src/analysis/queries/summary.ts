@@ -21,6 +21,7 @@ import type { ConfigOptions } from './config-members.ts';
 import { alterationRows, createdRows } from './config-writes.ts';
 import { findingRows } from './findings.ts';
 import { pathRows } from './paths.ts';
+import { profileRows } from './profiles/profiles.ts';
 import { rebalanceRows } from './rebalances.ts';
 import { TrafficQuery } from './traffic.ts';
 
@@ -40,6 +41,7 @@ export function* summaryRows(cluster: Cluster, record: SummaryRecord, options: C
   yield* new TrafficQuery(scope).summaryRows();
   yield* rebalanceRows(scope, packets);
   yield* pathRows(scope);
+  yield* profileRows(scope, packets);
 }
 
 function captureRow(cluster: Cluster, { packets, bytes, firstTime, lastTime, connections, exchanges, lost }: SummaryRecord): CaptureRow {

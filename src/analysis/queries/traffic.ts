@@ -11,11 +11,12 @@ import {
   type TopicRow,
   type TrafficRow,
 } from '../../printed/traffic-rows.ts';
-import { codeName, compressionTypes, GROUP, TOPIC } from '../../schema/enums.ts';
+import { codeName, GROUP, TOPIC } from '../../schema/enums.ts';
 import { errorNames } from '../../schema/error-codes.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import {
   type CommittedOffset,
+  codecsText,
   firstWaiting,
   flowsOf,
   groupOfFlow,
@@ -122,7 +123,6 @@ export class TrafficQuery {
     for (const flow of flows) {
       const { role, origin, principal, requests, uncounted, acks, batches } = flow;
       const { recordsAborted, transactionsCommitted: committed, transactionsAborted: aborted } = flow;
-      const codecs = [...compressionTypes].filter(([code]) => (flow.codecs >> code) & 1).map(([, name]) => name.toLowerCase());
       yield {
         type: 'flow',
         role,
@@ -140,7 +140,7 @@ export class TrafficQuery {
         uncounted,
         errors: Object.fromEntries(Array.from(flow.errors ?? [], ([code, count]) => [codeName(errorNames, code), count])),
         acks,
-        compression: codecs.join(',') || null,
+        compression: codecsText(flow.codecs),
         recordsPerBatch: batches === 0 ? null : rounded(flow.records / batches),
         latencyMs: flow.latency.percentiles(),
         firstTime: isoTime(flow.first),

@@ -21,17 +21,20 @@ export const profiles: Reader = {
     if (connection === null) {
       connection = cluster.profiles.connected(origin, session.connection.fromStart);
       if (connection === null) return;
+      const [earlier] = session.profiled.values();
+      if (earlier !== undefined) earlier.profile.sharesConnections = true;
       session.profiled.set(origin.client, connection);
     }
     const { profile } = connection;
-    const { apiKey, principal } = origin;
+    const { apiKey } = origin;
     profile.runs.requested(origin);
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
     if (decoded.response?.hasErrorCode === false) connection.served.set(apiKey, decoded.exchange.apiVersion);
     // Until a broker has served the connection, a login may still come.
-    const known = session.isServed || session.usesSasl ? principal : null;
+    const known = session.isServed || session.usesSasl ? session.principal : null;
     if (known === connection.principal && session.software === connection.software) return;
     [connection.principal, connection.software] = [known, session.software];
+    profile.hasLoggedIn ||= session.usesSasl && known !== null;
     cluster.profiles.identified(profile, known, session.software);
   },
 
@@ -158,16 +161,22 @@ function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, c
 }
 
 /** Returns the milliseconds to the response; 0 without one. */
-function addTime(exchange: ReadExchange, profile: Profile, pace: ConnectionPace, allowedMillis: number): number {
-  const { origin, decoded, requestOutline, responseOutline } = exchange;
-  if (!decoded.exchange.response?.last && requestOutline?.acks !== 0) {
-    pace.interrupted();
+function addTime(exchange: ReadExchange, profile: Profile, connection: ConnectionPace, allowedMillis: number): number {
+  const { origin, decoded, session, requestOutline, responseOutline } = exchange;
+  const { request, response, waited } = decoded.exchange;
+  if (request.last === null || (!response?.last && requestOutline?.acks !== 0)) {
+    connection.interrupted();
     return 0;
   }
-  // A broker serves a connection's requests in order, so this one also waited for a Fetch of the same client before it.
-  const { waited } = decoded.exchange;
-  const queuedMillis = waited && waited.behind === FETCH && origin.apiKey !== FETCH ? waited.nanos / 1e6 : 0;
-  return pace.add(paceOf(profile, origin.apiKey), origin, allowedMillis + queuedMillis, responseOutline?.throttleTimeMs ?? 0);
+  // A broker serves a connection's requests in order, so this one may have waited for a Fetch of the same client.
+  const isBehindFetch = waited?.behind === FETCH && origin.apiKey !== FETCH;
+  return connection.add(paceOf(profile, origin.apiKey), origin, {
+    sent: request.last,
+    responded: response?.first ?? null,
+    allowedMillis: allowedMillis + (isBehindFetch ? waited.nanos / 1e6 : 0),
+    roundTripMillis: session.travel === null ? 0 : session.travel.betweenTapsMillis + session.travel.toServerMillis,
+    throttleMillis: responseOutline?.throttleTimeMs ?? 0,
+  });
 }
 
 function paceOf({ paces }: Profile, apiKey: number): Pace {

@@ -2,7 +2,7 @@ import type { PacketPosition } from '../../capture/packet.ts';
 import { readSaslToken, type SaslToken } from '../../decode/sasl.ts';
 import type { KafkaConnection } from '../../kafka/exchange.ts';
 import { hostOf } from '../../printed/address.ts';
-import type { Software } from '../../printed/rows.ts';
+import type { Software } from '../../printed/profile-row.ts';
 import { apiKeysOf } from '../../schema/api-keys.ts';
 import type { Travel } from '../../tcp/connection-facts.ts';
 import { utf8Text } from '../../wire/text.ts';

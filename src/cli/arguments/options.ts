@@ -183,6 +183,7 @@ export const summaryOptions = {
     'exposure',
     'topic',
     'group',
+    'profile',
   ]),
 };
 

@@ -1,10 +1,12 @@
 import { traceAnswer } from '../../library/trace.ts';
+import { profileBlock } from '../../output/tables/profile-blocks.ts';
 import { traceLines } from '../../output/tables/trace-lines.ts';
 import type { Arguments } from '../arguments/command.ts';
 import { filterOf } from '../arguments/filter-options.ts';
 import type { traceOptions } from '../arguments/options.ts';
 import type { ExitCode } from '../exit-code.ts';
 import type { Streams } from '../io/streams.ts';
+import { printsTables } from '../print/answers.ts';
 import { Run } from '../run/run.ts';
 import { printAnswer } from '../run/run-answer.ts';
 
@@ -17,7 +19,14 @@ export async function run(parsed: Arguments<typeof traceOptions>, streams: Strea
     isMarkdown: parsed.format === 'markdown',
   };
   return Run.of(parsed, streams, (run) => {
-    const answer = traceAnswer(run.inputs.names, filter, { apis, showSecrets, show: run.redactor?.value });
-    return printAnswer(run, parsed, answer, { inParts: (rows, printer, cells) => traceLines([...rows], view, printer, cells) });
+    const answer = traceAnswer(run.inputs.names, filter, { apis, showSecrets, show: run.redactor?.value }, printsTables(parsed, streams));
+    return printAnswer(run, parsed, answer, {
+      *inParts(rows, printer, cells) {
+        const steps = [...rows];
+        const profile = answer.profile();
+        if (profile !== null) yield `${profileBlock(run.redactor?.row(profile) ?? profile, printer, cells)}\n`;
+        yield* traceLines(steps, view, printer, cells);
+      },
+    });
   });
 }

@@ -31,7 +31,9 @@ export function Findings() {
     <section id="findings" aria-label="Findings">
       {problems === 0 && (
         <p class={isComplete ? 'verdict clear' : 'verdict'}>
-          {isComplete ? 'No problems found in this capture.' : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
+          {isComplete
+            ? 'No known fault found in this capture.'
+            : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
         </p>
       )}
       <FindingList findings={shown} opened={view.finding === '' ? shown[0] : undefined} />

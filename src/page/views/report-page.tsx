@@ -6,6 +6,7 @@ import { PageContext, type PageState, usePage, withSymptoms } from '../context.t
 import { day, spanText, titleOf } from '../format.ts';
 import { TimeAxis } from '../time-axis.ts';
 import { Changes } from './changes.tsx';
+import { Clients } from './clients.tsx';
 import { FileButton } from './controls.tsx';
 import { Exchanges } from './exchanges.tsx';
 import { Findings } from './findings.tsx';
@@ -35,6 +36,7 @@ export function ReportPage({ report, view, browser }: Pick<PageState, 'report' |
       {report.edges.length > 0 && hasTracks && <Timeline />}
       {report.marks.length > 0 && <Changes />}
       {report.topics.length > 0 && <Topics />}
+      {report.clients.length > 0 && <Clients />}
       {browser && <Steps />}
       {browser && report.exchanges.length > 0 && <Exchanges />}
     </PageContext.Provider>

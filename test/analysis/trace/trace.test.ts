@@ -141,12 +141,16 @@ for (const columns of [80, 120]) {
   });
 }
 
-test('a summary without findings leads to the trace of the clients that did more than routine', async (t) => {
-  const file = scratchFile(t, 'a.pcap', captureOf(by('steady', 0, write(1)), by('CN=a,OU=b', 1, leave(2))));
+test('a summary without findings leads to the trace of an unusual client', async (t) => {
+  const file = scratchFile(
+    t,
+    'a.pcap',
+    captureOf(by('steady', 0, write(1)), by('CN=a,OU=b', 1, produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 }))),
+  );
   const { stdout } = await runCli(['summary', '-f', 'table', file]);
-  t.regex(stdout, /Nothing stands out.\nChecked for known faults: 2 requests, 1 topic.*\nMore than routine: CN=a,OU=b \(LeaveGroup\).\n/);
+  t.regex(stdout, /No known fault found \(2 requests, 1 topic.*\n\nClients, unusual ones first\n.*CN=a,OU=b on /);
   const [, clientId = ''] = /kafka-dissect trace --client-id '(.*)' /.exec(stdout) ?? [];
-  t.deepEqual(await textsOf(file, { filter: { clientId } }), ['opened a connection', 'LeaveGroup group billing → left']);
+  t.regex((await textsOf(file, { filter: { clientId } })).join(), /^opened a connection,Produce .*acks=0/);
   t.notRegex((await runCli(['summary', '-f', 'table', '--redact', file])).stdout, /CN=a/);
 });
 

@@ -13,6 +13,8 @@ export interface OverviewOptions {
   readonly scope: Scope;
   /** Every name and value from the capture passes through this. */
   readonly show: (message: Message) => string;
+  /** The same for a whole row. */
+  readonly showRow: <Row extends object>(row: Row) => Row;
 }
 
 export type Label = Pick<Series, 'name' | 'subject'>;

@@ -1,5 +1,8 @@
+import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { sumOf } from '../../../printed/grouped.ts';
-import type { Chart, Overview } from '../../../printed/overview.ts';
+import { plain } from '../../../printed/message.ts';
+import type { Chart, ClientProfile, Overview } from '../../../printed/overview.ts';
+import { profileName, settingsText } from '../../../printed/profile-words.ts';
 import { codeName } from '../../../schema/enums.ts';
 import { errorNames } from '../../../schema/error-codes.ts';
 import { PacketNames } from '../../instants.ts';
@@ -8,6 +11,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Counter } from '../../model/series.ts';
 import { pathFaults } from '../../rules/network/shared/path-faults.ts';
 import { findingsIn } from '../findings.ts';
+import { profileRows } from '../profiles/profiles.ts';
 import { Axis } from './axis.ts';
 import { brokerLanes, latencyChart } from './brokers.ts';
 import { Canvas, type Label, OTHERS_LABEL, type OverviewOptions } from './canvas.ts';
@@ -44,9 +48,22 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
       ...describes.filter((chart) => throughput.length === 0 || isBusy(chart)),
     ],
     topics: topicTraffic(canvas),
+    clients: clientProfiles(canvas, options),
     topicNames: topicNames(canvas),
     omitted: canvas.omitted,
   };
+}
+
+function clientProfiles(canvas: Canvas, { scope, captures, showRow }: OverviewOptions): ClientProfile[] {
+  const text = (words: string) => canvas.text(plain(words));
+  return canvas
+    .take(profileRows(scope, new PacketNames(captures)), MAX_PAGE_ROWS, 'client')
+    .map(showRow)
+    .map((row) => ({
+      name: text(profileName(row)),
+      lines: row.lines.map((line) => ({ ...line, text: text(line.text) })),
+      settings: text(settingsText(row)),
+    }));
 }
 
 function isBusy({ series }: Chart): boolean {

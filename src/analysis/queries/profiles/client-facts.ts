@@ -1,0 +1,129 @@
+import { indexed, sumOf } from '../../../printed/grouped.ts';
+import type { Stage } from '../../../printed/profile-row.ts';
+import { METADATA, SYNC_GROUP } from '../../../schema/api-keys.ts';
+import { errorFacts } from '../../../schema/error-table.ts';
+import { type Topic, topicAt } from '../../entities/topics.ts';
+import { flowsOf, groupOfFlow, lagsOf } from '../../entities/traffic.ts';
+import { wouldShow } from '../../findings/coverage.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { type Failure, THROTTLED } from '../../model/errors.ts';
+import type { FetchPosition } from '../../model/fetch-position.ts';
+import type { Member } from '../../model/members.ts';
+import type { Commits, Profile } from '../../model/profiles.ts';
+import type { Flow } from '../../model/traffic.ts';
+import { positionsOf } from '../../rules/consumers/shared/consumers.ts';
+
+/** What a client wrote to one topic, or read from it. */
+export interface TopicUse {
+  readonly topic: Topic;
+  readonly flow: Flow;
+}
+
+export interface TopicRead extends TopicUse {
+  readonly group: string | null;
+  readonly recordsAgain: number;
+  /** Null where it sent none and the capture might not have shown one. */
+  readonly commits: Pick<Commits, 'sent' | 'refused'> | null;
+}
+
+/** A profile, joined with what the other parts of the model have about its client. */
+export interface ClientFacts {
+  readonly profile: Profile;
+  /** Each largest first. */
+  readonly writes: readonly TopicUse[];
+  readonly reads: readonly TopicRead[];
+  readonly replicates: readonly TopicUse[];
+  /** Its stays in groups. */
+  readonly members: readonly Member[];
+  /** Without throttles, and without the errors that are a step of the protocol. */
+  readonly failures: readonly Failure[];
+  readonly stages: readonly Stage[];
+}
+
+const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
+const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
+const failuresByClient = derived(({ errors }) => indexed(errors.all(), ({ origin }) => origin.client));
+const positionsByReader = derived((cluster) =>
+  indexed(positionsOf(cluster), ({ origin, topic }) => `${origin.client.serial} ${cluster.topics.name(topic)}`),
+);
+/** Hosts with a commit for a group and topic. In a transaction the producer commits, which may have another client id than the consumer. */
+const committingHosts = derived(
+  (cluster) =>
+    new Set(lagsOf(cluster).flatMap(({ committer, group, topic }) => (committer ? `${committer.client.host} ${topic} ${group}` : []))),
+);
+
+export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {
+  const { client } = profile;
+  const uses = (flowsByClient(cluster).get(client) ?? [])
+    .map((flow) => ({ flow, topic: topicAt(cluster, flow.topic, flow.origin.server) }))
+    .sort((one, other) => other.flow.bytes - one.flow.bytes);
+  const members = (membersByClient(cluster).get(client) ?? []).filter(({ generation }) => generation > 0);
+  const commits = indexed(profile.commits ?? [], ([topic]) => cluster.topics.name(topic));
+  const writes = uses.filter(({ flow }) => flow.role === 'producer');
+  const reads = uses
+    .filter(({ flow }) => flow.role === 'consumer')
+    .map(({ flow, topic }) => {
+      const own = commits.get(flow.topic)?.map(([, each]) => each);
+      const group = groupOfFlow(cluster, flow) ?? own?.[0]?.group ?? null;
+      const counts = { sent: sumOf(own ?? [], ({ sent }) => sent), refused: sumOf(own ?? [], ({ refused }) => refused) };
+      const isKnown = own !== undefined || wouldShowCommit(cluster, profile, members, flow, group);
+      const positions = positionsByReader(cluster).get(`${client.serial} ${flow.topic}`) ?? [];
+      return { flow, topic, group, recordsAgain: recordsAgain(flow, positions), commits: isKnown ? counts : null };
+    });
+  return {
+    profile,
+    writes,
+    reads,
+    replicates: uses.filter(({ flow }) => flow.role === 'follower'),
+    members,
+    failures: (failuresByClient(cluster).get(client) ?? []).filter(
+      ({ code, origin }) => code !== THROTTLED && errorFacts(origin.apiKey, code).kind !== 'success',
+    ),
+    stages: stagesOf(profile, members, writes, reads),
+  };
+}
+
+/** A member commits on its connection to the coordinator. A member of a share group acknowledges records instead (KIP-932). */
+function wouldShowCommit(cluster: Cluster, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
+  const own = members.filter(({ groupId }) => groupId === group);
+  if (own.length === 0 || profile.isPartial || flow.shareGroup !== null) return false;
+  if (committingHosts(cluster).has(`${profile.client.host} ${flow.topic} ${group}`)) return false;
+  return own.every(({ origin, latest }) => [origin, latest].every((place) => wouldShow(cluster, place, origin.first, latest.last)));
+}
+
+/**
+ * The records beyond the number of different offsets that its connections were given. Compaction and transaction markers leave
+ * offsets without records, so there may be more.
+ */
+function recordsAgain({ records }: Flow, positions: readonly FetchPosition[]): number {
+  const given = positions.filter(({ furthest }) => furthest >= 0);
+  if (given.some(({ firstOffset, furthest }) => firstOffset < 0 || furthest < firstOffset)) return 0;
+  let different = 0;
+  let overlap = sumOf(given, ({ offsetsAgain }) => offsetsAgain);
+  for (const ranges of indexed(given, ({ partition }) => partition).values()) {
+    let end = 0;
+    for (const { firstOffset, furthest } of ranges.sort((one, other) => one.firstOffset - other.firstOffset)) {
+      overlap += Math.max(0, Math.min(end, furthest) - firstOffset);
+      different += Math.max(0, furthest - Math.max(end, firstOffset));
+      end = Math.max(end, furthest);
+    }
+  }
+  // A Fetch also returns the records before the fetch offset that are in the same batch. The client drops them.
+  return Math.max(0, Math.min(overlap, records - different));
+}
+
+function stagesOf(profile: Profile, members: readonly Member[], writes: readonly TopicUse[], reads: readonly TopicRead[]): Stage[] {
+  const served = new Set([...profile.served.values()].flatMap((versions) => [...versions.keys()]));
+  const reached: Record<Stage, boolean> = {
+    connect: true,
+    login: profile.hasLoggedIn,
+    metadata: served.has(METADATA),
+    join: members.length > 0,
+    sync: served.has(SYNC_GROUP) || members.some(({ assignment }) => assignment !== null),
+    read: reads.some(({ flow }) => flow.records > 0),
+    write: writes.some(({ flow }) => flow.records > 0),
+    commit: [...(profile.commits?.values() ?? [])].some(({ sent, refused }) => sent > refused),
+    leave: members.some(({ end }) => end?.how === 'left'),
+  };
+  return (Object.keys(reached) as Stage[]).filter((stage) => reached[stage]);
+}

@@ -1,0 +1,15 @@
+import type { Message } from '../../../printed/message.ts';
+import type { Trait } from '../../../printed/profile-row.ts';
+
+/** One sentence of a profile. */
+export interface Line {
+  /** With its capital letter, and without its full stop. */
+  readonly text: Message;
+  /** What is unusual about it. */
+  readonly traits: readonly Trait[];
+}
+
+/** Traits that are false are left out. */
+export function line(text: Message, ...traits: readonly (Trait | false)[]): Line {
+  return { text, traits: traits.filter((trait) => trait !== false) };
+}

@@ -1,0 +1,110 @@
+import { sumOf } from '../../../printed/grouped.ts';
+import { type Message, messageText, plain, typed, withMessages } from '../../../printed/message.ts';
+import { type ProfileRow, type TopicWrites, traits } from '../../../printed/profile-row.ts';
+import { isoTime } from '../../../printed/time.ts';
+import { GROUP, TOPIC } from '../../../schema/enums.ts';
+import { codecsText } from '../../entities/traffic.ts';
+import { sentence } from '../../findings/render.ts';
+import * as say from '../../findings/say.ts';
+import { isAfter, type PacketNames } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { LISTED_VALUES } from '../../model/profiles.ts';
+import type { Scope } from '../../scope/scope.ts';
+import { type ClientFacts, factsOf, type TopicUse } from './client-facts.ts';
+import { progressLines } from './progress-lines.ts';
+import { timeLines, timingOf } from './time-lines.ts';
+import { workLines } from './work-lines.ts';
+
+/** Settings whose values are names, with the kind of pseudonym that they get. Other texts from a request are hidden by `--redact`. */
+const nameKinds = new Map([['group.id', 'group' as const]]);
+/** Values that the protocol or a well-known assignor defines. */
+const STANDARD_VALUE =
+  /^(all|-?\d+|true|false|none|gzip|snappy|lz4|zstd|read_(un)?committed|consumer|streams|PLAIN|GSSAPI|OAUTHBEARER|SCRAM-SHA-(256|512)|uniform|((range|roundrobin|(cooperative-)?sticky|stream)(,|$))+)$/;
+/** Settings that name something, even where their value looks like one of those. */
+const NAMING_KEY = /\.id$|\.rack$/;
+
+/** The profiles of the clients that a filter matched: unusual ones first, then by the number of requests. */
+export function profileRows(scope: Scope, packets: PacketNames): ProfileRow[] {
+  const { cluster, filter, matches } = scope;
+  const all = [...cluster.profiles.all()].filter(({ client }) => filter === null || matches.clients.has(client));
+  const ranked = all.map((profile) => {
+    const row = profileRow(cluster, chosenPart(scope, factsOf(cluster, profile)), packets);
+    const rank = row.unusual[0] === undefined ? traits.length : traits.indexOf(row.unusual[0]);
+    return { row, rank, requests: sumOf([...profile.requests.values()], (count) => count) };
+  });
+  return ranked.sort((one, other) => one.rank - other.rank || other.requests - one.requests).map(({ row }) => row);
+}
+
+/** Without the topics that a filter leaves out. */
+function chosenPart(scope: Scope, facts: ClientFacts): ClientFacts {
+  const isChosen = ({ flow, group }: TopicUse & { readonly group?: string | null }) =>
+    scope.hasResource({ type: TOPIC, name: flow.topic }) || (group != null && scope.hasResource({ type: GROUP, name: group }));
+  const { writes, reads, replicates } = facts;
+  return { ...facts, writes: writes.filter(isChosen), reads: reads.filter(isChosen), replicates: replicates.filter(isChosen) };
+}
+
+export function profileRow(cluster: Cluster, facts: ClientFacts, packets: PacketNames): ProfileRow {
+  const { profile, writes, reads, stages } = facts;
+  const { client, runs, principals, software, paces } = profile;
+  const found = [...workLines(cluster, facts), ...timeLines(profile), ...progressLines(cluster, facts)];
+  const lines = found.map(({ text, traits }) => ({ text: sentence(text), isUnusual: traits.length > 0 }));
+  const text = say.joined(' ', ...lines.map((each) => each.text));
+  const { end, latest } = runs;
+  const row: ProfileRow = {
+    type: 'profile',
+    clientId: client.id,
+    client: client.host.includes(':') ? `[${client.host}]` : client.host,
+    principal: principals[0] ?? null,
+    software: software.length === 0 ? null : software,
+    configs: configsOf(facts),
+    writes: writes.map(volumeOf),
+    reads: reads.map((read) => ({
+      ...volumeOf(read),
+      recordsAgain: read.recordsAgain,
+      group: read.group,
+      commits: read.commits && read.commits.sent - read.commits.refused,
+    })),
+    timing: Array.from(paces, ([apiKey, pace]) => timingOf(apiKey, pace)),
+    stages,
+    starts: runs.starts,
+    endedBy: end?.by ?? null,
+    ...packets.ref(runs.first.first),
+    firstTime: isoTime(runs.first.first),
+    lastTime: isoTime(end !== null && isAfter(end.at, latest.last) ? end.at : latest.last),
+    unusual: traits.filter((trait) => found.some((each) => each.traits.includes(trait))),
+    text: messageText(text),
+    lines: lines.map(({ text, isUnusual }) => withMessages({ text: messageText(text), isUnusual }, { text })),
+  };
+  return withMessages(row, { text });
+}
+
+function volumeOf({ flow: { topic, records, batches, codecs, uncounted } }: TopicUse): TopicWrites {
+  return {
+    topic,
+    records: records === 0 && uncounted > 0 ? null : records,
+    compression: codecsText(codecs),
+    recordsPerBatch: batches === 0 ? null : Number((records / batches).toFixed(1)),
+  };
+}
+
+function configsOf(facts: ClientFacts): ProfileRow['configs'] {
+  const settings = [...facts.profile.settings, ...compressionOf(facts)].sort(([one], [other]) => (one < other ? -1 : 1));
+  const messages = settings.map(([key, values]) => [key, valuesText(key, values)] as const);
+  return withMessages(Object.fromEntries(messages.map(([key, text]) => [key, messageText(text)])), Object.fromEntries(messages));
+}
+
+/** librdkafka and franz-go send a batch uncompressed if compression doesn't shrink it. Only of the Java client does that show the setting. */
+function compressionOf({ writes, profile }: ClientFacts): [string, string[]][] {
+  const used = codecsText(writes.reduce((bits, { flow }) => bits | flow.codecs, 0))?.split(',') ?? [];
+  const isJava = profile.software.length > 0 && profile.software.every(({ name }) => name === 'apache-kafka-java');
+  const codecs = used.filter((codec) => codec !== 'none' || isJava);
+  return codecs.length === 0 ? [] : [['compression.type', codecs]];
+}
+
+function valuesText(key: string, values: readonly (string | number)[]): Message {
+  const numbers = values.filter((value) => typeof value === 'number');
+  if (numbers.length === LISTED_VALUES) return plain(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
+  const texts = values.map(String);
+  const isStandard = (text: string) => !NAMING_KEY.test(key) && STANDARD_VALUE.test(text);
+  return say.joined(' or ', ...texts.map((text) => (isStandard(text) ? plain(text) : typed(nameKinds.get(key) ?? 'text', text, text))));
+}

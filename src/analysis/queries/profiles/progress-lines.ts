@@ -1,0 +1,127 @@
+import { grouped, sumOf } from '../../../printed/grouped.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
+import { FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, SASL_HANDSHAKE, SHARE_FETCH } from '../../../schema/api-keys.ts';
+import { brokerAt, brokerCount } from '../../entities/brokers.ts';
+import { capturedUntil, lacksPackets, wouldShow, wouldShowClosing } from '../../findings/coverage.ts';
+import * as say from '../../findings/say.ts';
+import { elapsed } from '../../instants.ts';
+import { preparingApis } from '../../model/client-runs.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { reportableErrors } from '../../rules/requests/shared/triage.ts';
+import type { ClientFacts } from './client-facts.ts';
+import { type Line, line } from './line.ts';
+import { repeats } from './work-lines.ts';
+
+// How far a client got, how often it started, and how it ended.
+
+/** A close so soon after a response is worth mentioning with it. */
+const RIGHT_AFTER_MILLIS = 2000;
+/** A client that has just started, or has just joined, needs some time for its next step. */
+const NEXT_STEP_MILLIS = 10_000;
+/** A consumer sends a request every few seconds. A producer need not, so this only says what was seen. */
+const SILENCE_MILLIS = 60_000;
+/** The steps before a client's work, the latest first. */
+const LAST_STEPS = [
+  [INIT_PRODUCER_ID, 'asking for a producer id'],
+  [FIND_COORDINATOR, 'asking for its coordinator'],
+  [METADATA, 'asking for metadata'],
+  [SASL_HANDSHAKE, 'the login'],
+] as const;
+
+const reportable = derived((cluster) => new Set(reportableErrors(cluster).map(({ failure }) => failure)));
+/** A request that is too large or malformed is in no profile. */
+const withUnansweredWork = derived(
+  ({ connections }) =>
+    new Set(connections.unanswered.all().flatMap(({ origin }) => (preparingApis.has(origin.apiKey) ? [] : origin.client))),
+);
+
+/** A capture at one broker lacks what a client does at the others. */
+const wouldShowAllRequests = derived((cluster) => {
+  if (lacksPackets(cluster) || cluster.capture.record?.connections.tls) return false;
+  const responding = new Set(Array.from(cluster.servers.states.keys(), (server) => brokerAt(cluster, server)));
+  return brokerCount(cluster) > 0 && [...responding].filter(({ nodeId }) => nodeId !== null).length >= brokerCount(cluster);
+});
+
+export function progressLines(cluster: Cluster, facts: ClientFacts): Line[] {
+  return [errorLine(cluster, facts), lastStepLine(cluster, facts), lifeLine(cluster, facts)].filter((each) => each !== null);
+}
+
+function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
+  if (failures.length === 0) return null;
+  const byError = grouped(failures, ({ code, origin }) => [code, origin.apiKey]).map((same) => ({
+    ...same[0],
+    count: sumOf(same, ({ count }) => count),
+    isUnusual: same.some((failure) => reportable(cluster).has(failure)),
+  }));
+  const texts = byError
+    .sort((one, other) => Number(other.isUnusual) - Number(one.isUnusual) || other.count - one.count)
+    .map(({ code, origin, count }) => message`${say.error(code)} for ${say.api(origin.apiKey)}${repeats(count)}`);
+  return line(message`Got ${say.listed(texts)}`, byError.some(({ isUnusual }) => isUnusual) && 'errors');
+}
+
+/** How far a client got that started in the capture, and neither wrote nor fetched. */
+function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFacts): Line | null {
+  const { requests, runs, client } = profile;
+  const isWorking = [PRODUCE, FETCH, SHARE_FETCH].some((apiKey) => requests.has(apiKey));
+  if (isWorking || runs.wasRunning || profile.sharesConnections || client.nodeId !== null) return null;
+  if (runs.end === null && !(elapsed(runs.first.first, cluster.capture.end) > NEXT_STEP_MILLIS)) return null;
+  const stopped = (text: Message) => line(text, 'stopped-early');
+  const isConsumer = profile.settings.has('max.poll.interval.ms');
+  if (isConsumer && members.length > 0 && members.every(({ assignment }) => assignment?.partitions === 0))
+    return stopped(message`Joined its group, but was assigned no partition`);
+  if (!wouldShowAllRequests(cluster)) return null;
+  if (isConsumer && members.length === 0) return stopped(message`Tried to join its group, but never became a member`);
+  if (isConsumer) return stopped(message`Joined its group${stages.includes('sync') ? ' and got its assignment' : ''}, but never fetched`);
+  if (withUnansweredWork(cluster).has(client) || [...requests.keys()].some((apiKey) => !preparingApis.has(apiKey))) return null;
+  const [, step = 'connecting'] = LAST_STEPS.find(([apiKey]) => requests.has(apiKey)) ?? [];
+  const where = runs.connections > 2 && message`on ${say.counted(runs.connections, 'connection')}`;
+  return stopped(message`Got no further than ${say.joined(', ', plain(step), where)}, and never wrote or fetched records`);
+}
+
+function lifeLine(cluster: Cluster, facts: ClientFacts): Line | null {
+  const { runs, client } = facts.profile;
+  const restarts = runs.starts - (runs.wasRunning ? 0 : 1);
+  const started = runs.wasRunning ? message`started again ${say.times(restarts)}` : message`started ${say.times(runs.starts)}`;
+  const joins = facts.members.filter(({ isNew }) => isNew).length;
+  const ending = endingOf(cluster, facts);
+  const clauses = say.joined(
+    '; ',
+    restarts > 0 && started,
+    joins > Math.max(1, runs.starts) && message`joined as a new member ${say.times(joins)}`,
+    ending?.text,
+  );
+  if (clauses.length === 0) return null;
+  // Tools and scripts come and go, and a broker is no application.
+  const isApplication = client.nodeId === null && facts.writes.length + facts.reads.length + facts.members.length > 0;
+  return line(clauses, ...(isApplication ? [restarts > 0 && ('restarted' as const), ...(ending?.traits ?? [])] : []));
+}
+
+function endingOf(cluster: Cluster, { profile, members }: ClientFacts): Line | null {
+  const { runs, latestDelivery } = profile;
+  const { end, latest } = runs;
+  const until = capturedUntil(cluster, latest.server);
+  if (end === null) {
+    const silence = elapsed(latest.last, until);
+    if (!(silence > SILENCE_MILLIS && wouldShowClosing(cluster) && wouldShow(cluster, latest, latest.last, until))) return null;
+    return line(message`sent nothing in the last ${say.duration(silence)} of the capture`, 'silent');
+  }
+  const connections = runs.connections === 1 ? 'its connection' : 'its connections';
+  const rest = elapsed(end.at, until);
+  const when: Message = rest >= 1000 ? message`, ${say.duration(rest)} before the capture ended` : [];
+  if (end.by === 'server') return line(message`the broker closed its ${runs.connections === 1 ? '' : 'last '}connection${when}`, 'ended');
+  const member = members.at(-1);
+  if (member?.end?.how === 'left') return line(message`left its group and closed ${connections}${when}`, 'ended');
+  if (member === undefined || !wouldShowLeaving(cluster, member)) return line(message`closed ${connections}${when}`, 'ended');
+  const sinceRecords = elapsed(latestDelivery?.last ?? null, end.at);
+  const after =
+    sinceRecords >= 0 && sinceRecords < RIGHT_AFTER_MILLIS ? message` ${say.duration(sinceRecords)} after its last records` : [];
+  // Kafka Streams stays in its group on purpose, so that a restart moves no tasks (`internal.leave.group.on.close`).
+  const isStreams = profile.settings.get('partition.assignment.strategy')?.includes('stream');
+  return line(message`closed ${connections} without leaving its group${after}${when}`, isStreams ? 'ended' : 'closed-without-leaving');
+}
+
+/** A static member stays in its group on purpose (KIP-345). */
+function wouldShowLeaving(cluster: Cluster, { end, instanceId, hasLostCoordinator, latest }: Member): boolean {
+  return end === null && instanceId === null && !hasLostCoordinator && wouldShow(cluster, latest, latest.last, null);
+}

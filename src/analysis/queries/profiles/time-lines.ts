@@ -1,0 +1,72 @@
+import { sumOf } from '../../../printed/grouped.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
+import type { RequestTiming } from '../../../printed/profile-row.ts';
+import { apiNames, PRODUCE } from '../../../schema/api-keys.ts';
+import { codeName } from '../../../schema/enums.ts';
+import { millisText } from '../../../text/quantities.ts';
+import * as say from '../../findings/say.ts';
+import type { Pace } from '../../model/pace.ts';
+import type { Profile } from '../../model/profiles.ts';
+import { type Line, line } from './line.ts';
+
+// Whose time it is: the broker's, a wait that the client asked for, or the client's own.
+
+/** Parts of the time with a smaller share are left out, except for the broker's and the client's. */
+const NOTABLE_SHARE = 0.1;
+/** A mean of fewer requests is mostly that of the first one, which is slow while the broker loads its state. */
+const FEWEST_REQUESTS = 5;
+/** Brokers usually respond within milliseconds. */
+const SLOW_BROKER_MILLIS = 500;
+/** Libraries fetch again at once, unless the application hasn't taken the last records. */
+const LONG_PAUSE_MILLIS = 1000;
+
+export function timingOf(apiKey: number, pace: Pace): RequestTiming {
+  const mean = (sum: number, count: number) => (count === 0 ? null : Number((sum / count).toFixed(3)));
+  return {
+    apiName: codeName(apiNames, apiKey),
+    brokerMs: mean(pace.brokerMillis, pace.responses),
+    askedWaitMs: mean(pace.askedMillis, pace.responses),
+    transitMs: mean(pace.transitMillis, pace.responses),
+    pauseMs: mean(pace.pauseMillis, pace.successors),
+    throttledMs: mean(pace.throttledMillis, pace.successors),
+  };
+}
+
+export function timeLines({ paces }: Profile): Line[] {
+  return [...paces].flatMap(([apiKey, pace]) => (pace.connections === 0 ? [] : timeLine(apiKey, pace)));
+}
+
+/** `A Produce every 1.0 s: broker 16 ms, client's pause 1.0 s` */
+function timeLine(apiKey: number, pace: Pace): Line | [] {
+  const { brokerMs, askedWaitMs, transitMs, pauseMs, throttledMs } = timingOf(apiKey, pace);
+  const isFetch = apiKey !== PRODUCE;
+  const cycle = sumOf([brokerMs, askedWaitMs, transitMs, pauseMs, throttledMs], (millis) => millis ?? 0);
+  const ifNotable = (millis: number | null) => (millis !== null && millis > cycle * NOTABLE_SHARE ? millis : null);
+  const asked = ifNotable(askedWaitMs);
+  const parts: [number | null, string][] = [
+    [asked, isFetch ? 'wait for records' : 'wait behind its own Fetch'],
+    // Within the wait for records, the broker's work can't be told from that wait.
+    [isFetch && askedWaitMs ? ifNotable(brokerMs) : brokerMs, 'broker'],
+    [ifNotable(transitMs), 'in transit'],
+    [ifNotable(throttledMs), 'throttled'],
+    [pauseMs, "client's pause"],
+  ];
+  const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [message`${plain(what)} ${duration(millis)}`]));
+  if (shown.length === 0) return [];
+  const where = pace.connections > 1 ? ' per connection' : '';
+  const subject = pauseMs === null ? say.api(apiKey) : message`${say.api(apiKey)} every ${duration(cycle)}${where}`;
+  const pipelined = pace.pipelined > pace.successors / 2 && plain('most are sent before the previous response');
+  const isEnough = pace.responses >= FEWEST_REQUESTS;
+  const isHeld = isEnough && pace.heldWithRecords > pace.responses / 2;
+  const held = isHeld && plain('records come only when the wait is over, since they stay below fetch.min.bytes');
+  return line(
+    message`${subject}: ${say.joined('; ', say.joined(', ', ...shown), pipelined, held)}`,
+    isEnough && (brokerMs ?? 0) >= SLOW_BROKER_MILLIS && 'slow-broker',
+    isHeld && 'waits-for-min-bytes',
+    isEnough && isFetch && (pauseMs ?? 0) >= LONG_PAUSE_MILLIS && 'long-pauses',
+  );
+}
+
+function duration(millis: number): Message {
+  return plain(millisText(millis));
+}

@@ -1,0 +1,127 @@
+import { indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
+import { type Message, message, plain } from '../../../printed/message.ts';
+import { apiKeysOf } from '../../../schema/api-keys.ts';
+import { codecsText } from '../../entities/traffic.ts';
+import * as say from '../../findings/say.ts';
+import { elapsed } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
+import { type Line, line } from './line.ts';
+
+// What a client wrote, read and asked for.
+
+/** Groups that get a line each. */
+const LISTED_GROUPS = 3;
+/** Longer than the default commit interval of any library; that of Kafka Streams, 30 s, is the longest. */
+const COMMIT_DUE_MILLIS = 45_000;
+/** A rebalance repeats the few records since the last commit. */
+const UNUSUAL_SHARE_AGAIN = 0.25;
+/** Any client sends these, whatever its work is. */
+const housekeepingApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'GetTelemetrySubscriptions', 'PushTelemetry');
+
+export function workLines(cluster: Cluster, facts: ClientFacts): Line[] {
+  const { profile, writes, reads, replicates, members } = facts;
+  const byGroup = indexed(reads, ({ group }) => group);
+  const withoutReads = [...new Set(members.map(({ groupId }) => groupId))].filter((id) => !byGroup.has(id));
+  const lines = [
+    ...(writes.length > 0 ? writeLines(facts) : []),
+    ...[...byGroup.values()].slice(0, LISTED_GROUPS).map((same) => readLine(facts, same)),
+    ...(byGroup.size > LISTED_GROUPS ? [line(message`Read in ${say.counted(byGroup.size - LISTED_GROUPS, 'more group')}`)] : []),
+    ...(replicates.length > 0 ? [line(message`Replicated ${topicsOf(replicates)}: ${volumeText(replicates)}`)] : []),
+    ...(withoutReads.length > 0 ? [line(message`Was a member of ${say.listed(withoutReads.map((id) => say.group({ id })))}`)] : []),
+    ...transactionLines(cluster, facts),
+  ];
+  if (lines.length > 0) return lines;
+  const all = [...profile.requests].sort(([, one], [, other]) => other - one);
+  const work = all.filter(([apiKey]) => !housekeepingApis.has(apiKey));
+  const sent = (work.length > 0 ? work : all).map(([apiKey, count]) => message`${say.api(apiKey)}${repeats(count)}`);
+  return [line(message`Sent ${say.listed(sent)}`)];
+}
+
+/** ` ×3`; nothing for one. */
+export function repeats(count: number): Message {
+  return count > 1 ? message` ×${say.number(count)}` : [];
+}
+
+function writeLines({ writes, profile }: ClientFacts): Line[] {
+  const refused = sumOf(writes, ({ flow }) => flow.recordsRefused);
+  const refusedText = refused > 0 && message`${say.number(refused)} more were refused`;
+  const aborted = sumOf(writes, ({ flow }) => flow.recordsAborted ?? 0);
+  const abortedText = aborted > 0 && message`${say.number(aborted)} of them were aborted`;
+  const hasNoAcks = writes.some(({ flow }) => flow.acks === 0);
+  const acksText = hasNoAcks && message`no response confirms them (acks=0)`;
+  const lines = [
+    line(
+      message`Wrote ${topicsOf(writes)}: ${say.joined('; ', volumeText(writes), abortedText, refusedText, acksText)}`,
+      hasNoAcks && 'no-acks',
+    ),
+  ];
+  const { magic } = profile;
+  if (magic === 0) lines.push(line(message`Wrote the old record format v0, which has no timestamps or headers`, 'old-record-format'));
+  if (magic === 1) lines.push(line(message`Wrote the old record format v1, which has no headers`, 'old-record-format'));
+  return lines;
+}
+
+function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
+  const [{ group }] = reads;
+  const records = sumOf(reads, ({ flow }) => flow.records);
+  const again = sumOf(reads, ({ recordsAgain }) => recordsAgain);
+  const aborted = sumOf(reads, ({ flow }) => flow.recordsAborted ?? 0);
+  const volume = say.joined(
+    ', ',
+    volumeText(reads),
+    again > 0 && message`${say.number(again)} of them read before`,
+    aborted > 0 && message`${say.number(aborted)} of them aborted`,
+  );
+  const commits = commitClause(facts, reads);
+  const where = say.joined(' in ', topicsOf(reads), group !== null && say.group({ id: group }));
+  return line(
+    message`Read ${where}: ${say.joined('; ', volume, commits?.text)}`,
+    ...(commits?.traits ?? []),
+    again > records * UNUSUAL_SHARE_AGAIN && 'read-again',
+  );
+}
+
+function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): Line | null {
+  const most = reads.reduce((one, other) => ((other.commits?.sent ?? 0) > (one.commits?.sent ?? 0) ? other : one)).commits;
+  if (most !== null && most.sent > 0) {
+    const refusals = most.refused > 0 && message`${say.number(most.refused)} of them refused`;
+    return line(say.joined(', ', say.counted(most.sent, 'commit'), refusals));
+  }
+  const { firstDelivery, runs } = profile;
+  if (firstDelivery === null || !reads.some(({ flow, commits }) => flow.records > 0 && commits !== null)) return null;
+  const own = members.filter(({ groupId }) => groupId === reads[0].group);
+  const hasEnded = runs.end !== null || runs.starts > 1 || own.some(({ end }) => end?.how === 'left');
+  if (hasEnded && own.every(({ isNew }) => isNew)) return line(plain('never committed'), 'no-commit');
+  const millis = Math.max(0, ...own.slice(-1).map(({ latest }) => elapsed(firstDelivery.last, latest.last)));
+  if (!(millis > 0)) return null;
+  return line(message`no commit in the ${say.duration(millis)} after the first records`, millis > COMMIT_DUE_MILLIS && 'no-commit');
+}
+
+function transactionLines({ transactions }: Cluster, { profile }: ClientFacts): Line[] {
+  const { committed = 0, aborted = 0, timedOut = 0, open = 0 } = transactions.countsOf(profile.client) ?? {};
+  if (committed + aborted + open === 0) return [];
+  const counts = say.joined(
+    ', ',
+    message`${say.number(committed)} committed`,
+    aborted > 0 && message`${say.number(aborted)} aborted${timedOut > 0 ? message` (${say.number(timedOut)} after a timeout)` : []}`,
+    open > 0 && message`${say.number(open)} still open`,
+  );
+  return [line(message`Transactions: ${counts}`, (timedOut > 0 || aborted > committed) && 'aborts')];
+}
+
+function topicsOf(uses: readonly TopicUse[]): Message {
+  return say.topics(uses.map(({ topic }) => topic));
+}
+
+/** `25 records (1 per batch, uncompressed)` */
+function volumeText(uses: readonly TopicUse[]): Message {
+  const records = sumOf(uses, ({ flow }) => flow.records);
+  const isCut = uses.some(({ flow }) => flow.uncounted > 0);
+  if (records === 0) return plain(isCut ? 'the records could not be counted' : 'no records');
+  const codecs = codecsText(uses.reduce((bits, { flow }) => bits | flow.codecs, 0))?.replace('none', 'uncompressed');
+  const perBatch = records / sumOf(uses, ({ flow }) => flow.batches);
+  const batches = records > 1 && message`${say.number(Number(perBatch.toFixed(perBatch < 10 ? 1 : 0)))} per batch`;
+  const details = say.joined(', ', batches, codecs !== undefined && plain(codecs.replaceAll(',', ' or ')));
+  return message`${isCut ? 'at least ' : ''}${say.counted(records, 'record')} (${details})`;
+}

@@ -1,0 +1,59 @@
+import type { Filter } from '../../filters/filter.ts';
+import type { Client } from '../model/clients.ts';
+import type { Scope } from '../scope/scope.ts';
+import { commits } from './commits.ts';
+import { connections } from './connections.ts';
+import { errors } from './errors.ts';
+import { fetches } from './fetch.ts';
+import { groupMembers } from './groups.ts';
+import { Hooks } from './hooks.ts';
+import { pathUses } from './network.ts';
+import { produces } from './produce.ts';
+import { profiles } from './profiles.ts';
+import type { Reader } from './reader.ts';
+import { transactions } from './transactions.ts';
+
+/** All that a profile is made of, in the order of `allReaders`. */
+const profileReaders = [pathUses, connections, errors, produces, fetches, commits, groupMembers, transactions, profiles];
+
+/**
+ * Reads the profile that `trace` shows above the steps of a single client, without the cost of reading all clients. It reads those
+ * that `--client-id` or `--client` may choose. Without these options it stops at the second client.
+ */
+export class SingleClientReader {
+  readonly reader: Reader;
+  readonly #filter: Filter | null;
+  #first: Client | null = null;
+  #isStopped = false;
+
+  constructor({ filter, cluster }: Scope) {
+    const hooks = new Hooks(profileReaders, cluster);
+    this.#filter = filter;
+    this.reader = {
+      readsMisfits: true,
+      every: (exchange) => {
+        if (this.#wants(exchange.origin.client)) hooks.exchange(exchange);
+      },
+      call: (...given) => {
+        if (!this.#isStopped) for (const read of hooks.call) read(...given);
+      },
+      gap(...given) {
+        for (const reader of profileReaders) reader.gap?.(...given);
+      },
+      closed: (...given) => profiles.closed?.(...given),
+    };
+  }
+
+  /** Whether the profiles that it read cover the whole capture. */
+  get isComplete(): boolean {
+    return !this.#isStopped;
+  }
+
+  #wants(client: Client): boolean {
+    const { clientId = null, client: address = null } = this.#filter?.head ?? {};
+    if (clientId !== null) return clientId(client.id);
+    this.#first ??= client;
+    this.#isStopped ||= address === null && client !== this.#first;
+    return !this.#isStopped;
+  }
+}

@@ -1,0 +1,98 @@
+import { exactPattern } from '../../printed/exact-pattern.ts';
+import { grouped, sumOf } from '../../printed/grouped.ts';
+import type { ProfileRow } from '../../printed/profile-row.ts';
+import { profileName, settingsText } from '../../printed/profile-words.ts';
+import type { SummaryRow } from '../../printed/rows.ts';
+import { countText, many, plural } from '../../text/quantities.ts';
+import type { Cells } from './cells.ts';
+import type { TablePrinter } from './table.ts';
+
+/** With the heading of `summary` above them and two commands below, they fit a terminal of 24 lines. */
+const SCREEN_LINES = 13;
+/** Profiles that `summary` shows in a pipe. */
+const MOST_PROFILES = 10;
+/** The short form leaves these out: its other lines say them, or they are rarely the cause of anything. */
+const MINOR_SETTINGS: ReadonlySet<string> = new Set([
+  ...['group.id', 'compression.type', 'sasl.mechanism'],
+  ...['fetch.max.bytes', 'max.partition.fetch.bytes'],
+]);
+/** It also leaves out the defaults of `ProducerConfig` and `ConsumerConfig` in Kafka 4. */
+const JAVA_DEFAULTS: ReadonlySet<string> = new Set([
+  ...['acks=all', 'enable.idempotence=true', 'transaction.timeout.ms=60000'],
+  ...['fetch.min.bytes=1', 'fetch.max.wait.ms=500', 'isolation.level=read_uncommitted'],
+  ...['session.timeout.ms=45000', 'max.poll.interval.ms=300000', 'partition.assignment.strategy=range,cooperative-sticky'],
+]);
+
+/** `short` lacks the times and the usual settings. `unusual` has only the lines that are unusual. */
+type Form = 'full' | 'short' | 'unusual';
+
+/** Who a client is, what it did, and its settings. In a pipe it is one line. */
+export function profileBlock(row: ProfileRow, printer: TablePrinter, cells: Cells, form: Form = 'full'): string {
+  const span = [...new Set([row.firstTime, row.lastTime].flatMap((time) => (time === null ? [] : cells.times.clock(time))))].join(' to ');
+  const settings = settingsText(row, (key, value) => form === 'full' || !(MINOR_SETTINGS.has(key) || JAVA_DEFAULTS.has(`${key}=${value}`)));
+  const label = form === 'full' ? 'Settings' : "Unlike Java's defaults";
+  const paragraphs = [
+    cells.heading([profileName(row), form === 'full' && span].filter(Boolean).join(', ')),
+    ...row.lines.flatMap(({ text, isUnusual }) => (isUnusual ? cells.notable(text) : form === 'unusual' ? [] : cells.plain(text))),
+    ...(settings === '' || form === 'unusual' ? [] : [cells.muted(`${label}: ${settings}`)]),
+  ];
+  return printer.item(row.unusual.length > 0 ? cells.notable('•') : cells.muted('·'), paragraphs, 0);
+}
+
+/** All profiles in full, for `--rows profile`. */
+export function allProfiles(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string {
+  if (rows.length === 0) return '';
+  const blocks = rows.map((row) => profileBlock(row, printer, cells));
+  return printer.text(cells.heading(headingOf('Clients', cells))) + blocks.join(printer.width === null ? '' : '\n');
+}
+
+/** Where no problem was found: the unusual clients that fit a screen, one of each kind first, and a count of the others. */
+export function unusualProfiles(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string {
+  if (rows.length === 0) return '';
+  const unusual = rows.filter((row) => row.unusual.length > 0);
+  const kinds = grouped(unusual, (row) => row.unusual);
+  const candidates = [...kinds.map(([first]) => first), ...kinds.flatMap((same) => same.slice(1, MOST_PROFILES))].slice(0, MOST_PROFILES);
+  const blocks = fitting(candidates, printer, cells);
+  const [first] = candidates;
+  const choice = first && (first.clientId ? ['--client-id', exactPattern(first.clientId)] : ['--client', first.client]);
+  const [trace = cells.command(['trace'], 'Step by step: ')] = choice ? cells.next(['trace', ...choice], 'Step by step: ') : [];
+  const rest = restText(rows.length - blocks.length, unusual.length - blocks.length, blocks.length > 0);
+  const footers = [cells.command(['summary', '--rows', 'profile'], `${rest}: `), trace].map((cell) => printer.text(cell));
+  const heading = blocks.length > 0 ? printer.text(cells.heading(headingOf('Clients, unusual ones first', cells))) : '';
+  return heading + blocks.join('') + footers.join('');
+}
+
+/** The first in its short form, and as many others as there is room for. These get their short form too, if that fits. */
+function fitting(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string[] {
+  const fits = (blocks: readonly string[]) => printer.width === null || blocks.join('').split('\n').length - 1 <= SCREEN_LINES;
+  let blocks = rows.map((row, index) => profileBlock(row, printer, cells, index === 0 ? 'short' : 'unusual'));
+  while (blocks.length > 1 && !fits(blocks)) blocks.pop();
+  for (const [index, row] of rows.slice(0, blocks.length).entries()) {
+    const longer = blocks.with(index, profileBlock(row, printer, cells, 'short'));
+    if (fits(longer)) blocks = longer;
+  }
+  return blocks;
+}
+
+/** What the rules looked at; empty where there was nothing. */
+export function checkedText(rows: readonly SummaryRow[]): string {
+  const topics = rows.filter((row) => row.type === 'topic');
+  const judgedPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
+  const requests = sumOf(rows, (row) => (row.type === 'api' ? row.requests : 0));
+  const groups = new Set(rows.flatMap((row) => (row.type === 'group' ? row.group : [])));
+  const counts = { request: requests, topic: topics.length, group: groups.size, 'network path': judgedPaths.length };
+  return Object.entries(counts)
+    .flatMap(([noun, amount]) => (amount > 0 ? many(amount, noun) : []))
+    .join(', ');
+}
+
+function headingOf(title: string, cells: Cells): string {
+  return cells.isFiltered ? `${title} (over the whole capture)` : title;
+}
+
+function restText(clients: number, unusual: number, isMore: boolean): string {
+  if (clients === 0) return 'Whole profiles';
+  const count = `${countText(clients)} ${isMore ? 'more ' : ''}${plural(clients, 'client')}`;
+  if (unusual === 0) return `${count} with nothing unusual`;
+  return unusual === clients ? count : `${count}, ${countText(unusual)} of them unusual`;
+}

@@ -1,0 +1,52 @@
+import type { ClientProfile } from '../../printed/overview.ts';
+import { many } from '../../text/quantities.ts';
+import { usePage } from '../context.ts';
+
+/** Further ones are folded. */
+const SHOWN_CLIENTS = 3;
+
+/** What each client did, and with which settings. Unusual clients come first. */
+export function Clients() {
+  const { clients } = usePage().report;
+  const shown = clients.filter(({ lines }) => lines.some(({ isUnusual }) => isUnusual)).slice(0, SHOWN_CLIENTS);
+  const folded = clients.filter((client) => !shown.includes(client));
+  return (
+    <section id="clients">
+      <h2>Clients</h2>
+      <ClientList clients={shown} />
+      {folded.length > 0 && (
+        <details>
+          <summary>
+            {shown.length > 0 ? many(folded.length, 'more client') : `${many(folded.length, 'client')} with nothing unusual`}
+          </summary>
+          <ClientList clients={folded} />
+        </details>
+      )}
+    </section>
+  );
+}
+
+function ClientList({ clients }: { readonly clients: readonly ClientProfile[] }) {
+  if (clients.length === 0) return null;
+  return (
+    <ul>
+      {clients.map((client) => (
+        <li key={client}>
+          <h3>
+            <bdi>{client.name}</bdi>
+          </h3>
+          {client.lines.map((line) => (
+            <p key={line} class={line.isUnusual ? 'unusual' : ''}>
+              <bdi>{line.text}</bdi>
+            </p>
+          ))}
+          {client.settings !== '' && (
+            <p class="soft">
+              Settings: <bdi>{client.settings}</bdi>
+            </p>
+          )}
+        </li>
+      ))}
+    </ul>
+  );
+}

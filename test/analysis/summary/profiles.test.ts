@@ -1,0 +1,313 @@
+import test from 'ava';
+import { type ProfileRow, type ReadSettings, summary } from '../../../src/index.ts';
+import { pcapFile } from '../../helpers/packets.ts';
+import { runCli, runInProcess } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
+import { by, changed, endTxn, epoch, heartbeat, initProducerId, join, leave, range, sync } from '../group-lab.ts';
+import { apiVersions, captureOf, frame, metadata, type Said, saslAuthenticate, saslHandshake, type Talk } from '../lab.ts';
+import { batch, commit, fetch, legacyMessage, produce } from '../traffic-lab.ts';
+
+async function profilesOf(talks: readonly Talk[], settings: ReadSettings = {}): Promise<ProfileRow[]> {
+  return (await summary(captureOf(...talks), settings)).filter((row) => row.type === 'profile');
+}
+
+async function profileOf(...talks: readonly Talk[]): Promise<ProfileRow> {
+  return (await profilesOf(talks)).find(({ clientId }) => clientId === 'app') as ProfileRow;
+}
+
+const app = (port: number, ...says: readonly (Said | readonly Said[])[]) => by('app', port, ...says);
+const closed = (talk: Talk, more: Partial<Talk> = {}): Talk => ({ ...talk, closedBy: 'client', ...more });
+const brokers = (at: number, count = 1) =>
+  metadata(
+    at,
+    range(count).map((index) => [index + 1, `10.0.0.${index + 1}`, 9092]),
+  );
+const write = (at: number, more: Parameters<typeof produce>[2] = {}, records = [batch(1)]) =>
+  produce(at, { 'orders-0': { records } }, more);
+const read = (at: number, offset: number, more: Parameters<typeof fetch>[3] = {}, highWatermark = offset + 10) =>
+  fetch(at, { 'orders-0': { fetchOffset: offset } }, { 'orders-0': { highWatermark, records: [batch(10, { offset })] } }, more);
+const joined = (at: number, member = 'member-1') => [brokers(at), join(at + 0.1, 1, member), sync(at + 0.2, member, [0])];
+const committed = (at: number, errorCode = 0) => commit(at, 'billing', { 'orders-0': { committedOffset: 10, errorCode } });
+/** Another client, so that the capture goes on. */
+const until = (seconds: number) =>
+  by(
+    'other',
+    99,
+    range(seconds + 1).map((at) => write(at)),
+  );
+
+const settings: Record<string, [Said[], ProfileRow['configs']]> = {
+  'an idempotent producer': [
+    [write(0, {}, [batch(1, { producerId: 7, sequence: 0, attributes: 3 })])],
+    { acks: 'all', 'compression.type': 'lz4', 'enable.idempotence': 'true' },
+  ],
+  'an unknown library that may skip compression': [[write(0, { acks: 1 })], { acks: '1', 'enable.idempotence': 'false' }],
+  'the Java client without compression': [
+    [apiVersions(0, 'apache-kafka-java', '4.1.0'), write(1, { acks: 0 })],
+    { acks: '0', 'compression.type': 'none', 'enable.idempotence': 'false' },
+  ],
+  'two processes with one client id': [[write(0), write(1, { acks: 1 })], { acks: 'all or 1', 'enable.idempotence': 'false' }],
+  'a transactional producer': [[initProducerId(0, 'tx')], { 'transaction.timeout.ms': '60000', 'transactional.id': 'tx' }],
+  'a classic static member': [
+    [changed(join(0, 1), { groupInstanceId: 'pod-0' })],
+    {
+      'group.id': 'billing',
+      'group.instance.id': 'pod-0',
+      'max.poll.interval.ms': '300000',
+      'partition.assignment.strategy': 'range',
+      'session.timeout.ms': '45000',
+    },
+  ],
+  'a Connect worker': [[changed(join(0, 1), { protocolType: 'connect' })], { 'group.id': 'billing', 'session.timeout.ms': '45000' }],
+  'a member of the consumer protocol': [
+    [changed(epoch(0, 0, 1), { rebalanceTimeoutMs: 20_000, serverAssignor: 'uniform' }), epoch(1, 1, 1)],
+    { 'group.id': 'billing', 'group.protocol': 'consumer', 'group.remote.assignor': 'uniform', 'max.poll.interval.ms': '20000' },
+  ],
+  'a consumer that derives its wait from a deadline': [
+    range(9).map((n) => read(n, 10 * n, { fields: { minBytes: 10_000, maxWaitMs: 8990 + ((n * 4) % 9), isolationLevel: 1 } })),
+    {
+      'fetch.max.bytes': '67108864',
+      'fetch.max.wait.ms': '8990 to 8998',
+      'fetch.min.bytes': '10000',
+      'isolation.level': 'read_committed',
+      'max.partition.fetch.bytes': '1048576',
+    },
+  ],
+  'a follower': [[read(0, 0, { fields: { replicaId: 2 } })], {}],
+};
+for (const [name, [says, configs]] of Object.entries(settings)) {
+  test(`a profile has the settings of ${name}`, async (t) => {
+    t.deepEqual({ ...(await profileOf(app(1, says))).configs }, configs);
+  });
+}
+
+test('a profile says who a client is, and how far it got', async (t) => {
+  const login = [apiVersions(0, 'sarama', '1.62'), saslHandshake(0.1, 'PLAIN'), saslAuthenticate(0.2, '\0alice\0secret')];
+  const profile = await profileOf(closed(app(1, login, joined(1), read(2, 0), committed(3), leave(4))));
+  t.like(profile, {
+    client: '10.0.0.9',
+    principal: 'User:alice',
+    software: [{ name: 'sarama', version: '1.62' }],
+    starts: 1,
+    endedBy: 'client',
+  });
+  t.deepEqual(profile.stages, ['connect', 'login', 'metadata', 'join', 'sync', 'read', 'commit', 'leave']);
+  t.deepEqual(profile.reads, [
+    { topic: 'orders', records: 10, compression: 'none', recordsPerBatch: 10, recordsAgain: 0, group: 'billing', commits: 1 },
+  ]);
+});
+
+const every = (seconds: number, say: (at: number, index: number) => Said) => range(6).map((index) => say(index * seconds, index));
+/** Broker, asked wait, pause and throttle, in milliseconds. */
+const timings: Record<string, [Said[], number[], string[]]> = {
+  'a producer that pauses': [every(1, (at) => write(at, { takes: 0.016 })), [16, 0, 984, 0], []],
+  'a slow broker': [every(1, (at) => write(at, { takes: 0.9 })), [900, 0, 100, 0], ['slow-broker']],
+  'a throttled producer': [every(1, (at) => changed(write(at), {}, { throttleTimeMs: 900 })), [1, 0, 99, 900], []],
+  'a consumer at the end of the log': [every(0.5, (at, n) => read(at, 10 * n, { takes: 0.4 })), [0, 400, 100, 0], []],
+  'a consumer with a backlog': [every(0.5, (at, n) => read(at, 10 * n, { takes: 0.4 }, 1000)), [400, 0, 100, 0], []],
+  'a consumer that pauses': [every(3, (at, n) => read(at, 10 * n, {}, 1000)), [1, 0, 2999, 0], ['long-pauses']],
+  'a consumer that waits for fetch.min.bytes': [
+    every(0.6, (at, n) => read(at, 10 * n, { takes: 0.502, fields: { minBytes: 1e6 } })),
+    [2, 500, 98, 0],
+    ['waits-for-min-bytes'],
+  ],
+};
+for (const [name, [says, millis, unusual]] of Object.entries(timings)) {
+  test(`a profile divides the time of ${name}`, async (t) => {
+    const profile = await profileOf(app(1, says));
+    const [{ brokerMs, askedWaitMs, pauseMs, throttledMs }] = profile.timing as [ProfileRow['timing'][number]];
+    t.deepEqual(
+      [brokerMs, askedWaitMs, pauseMs, throttledMs].map((each) => Math.round(each ?? -1)),
+      millis,
+    );
+    t.deepEqual(profile.unusual, unusual);
+  });
+}
+
+test('the time of pipelined requests counts once', async (t) => {
+  const requests = range(4).map((n) => write(n / 100, { correlationId: n, takes: 0.1 * (n + 1) - n / 100 }));
+  const says = requests.flatMap((said) => [
+    { from: 'client' as const, at: said.at, bytes: frameOf(said, 'request') },
+    { from: 'server' as const, at: said.at + (said.takes ?? 0), bytes: frameOf(said, 'response') },
+  ]);
+  const { timing, text } = await profileOf({ says: says.sort((one, other) => one.at - other.at), closedBy: null });
+  t.deepEqual([Math.round(timing[0]?.brokerMs ?? 0), timing[0]?.pauseMs], [100, 0]);
+  t.regex(text, /most are sent before the previous response/);
+});
+
+function frameOf({ api, version, correlationId = 0, ...said }: Said, side: 'request' | 'response'): Uint8Array {
+  return frame(api, version, side, { correlationId, clientId: 'app' }, said[side] ?? {});
+}
+
+const beats = (from: number, to: number) => range((to - from) / 5).map((n) => heartbeat(from + 5 * (n + 1)));
+/** The connections, what is unusual, what the text says, and what it must not say. */
+const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> = {
+  'an ordinary member': [[app(1, joined(0), read(1, 0), committed(2), heartbeat(3))], [], /10 records .*; 1 commit\./],
+  'a member that never commits': [[closed(app(1, joined(0), read(1, 0), leave(2)))], ['no-commit', 'ended'], /never committed/],
+  'a member whose commit is not yet due': [
+    [app(1, joined(0), read(1, 0), heartbeat(4))],
+    [],
+    /no commit in the 3 s after the first records/,
+  ],
+  'a member whose commit is overdue': [[app(1, joined(0), read(1, 0), beats(1, 61))], ['no-commit'], /no commit in the 1 min after/],
+  'a member that may have committed before the capture': [
+    [closed(app(1, heartbeat(0), read(1, 0), leave(2)), { handshake: false })],
+    ['ended'],
+    /no commit in the 1 s/,
+    /never/,
+  ],
+  'a consumer whose coordinator is not captured': [[closed(app(1, brokers(0), read(1, 0)))], ['ended'], /10 records/, /commit/],
+  'a member whose producer commits for it': [
+    [closed(app(1, joined(0), read(1, 0), leave(3))), by('producer', 2, { ...committed(2), api: 28, version: 3 }, endTxn(2.1, 'txn'))],
+    ['ended'],
+    /10 records/,
+    /commit/,
+  ],
+  'a member whose commits are refused': [[app(1, joined(0), read(1, 0), committed(2, 30))], ['errors'], /1 commit, 1 of them refused/],
+  'a member that dies of its first records': [
+    [closed(app(1, joined(0), read(1, 0)), { closedAt: 1.2 }), until(30)],
+    ['no-commit', 'closed-without-leaving'],
+    /Closed its connection without leaving its group 199 ms after its last records, 28.8 s before the capture ended/,
+  ],
+  'a member that leaves on another connection': [
+    [closed(app(1, joined(0), read(1, 0), committed(2))), closed(app(2, leave(1.9)), { closedAt: 3 })],
+    ['ended'],
+    /Left its group and closed its connections/,
+  ],
+  'a static member that stays in its group': [
+    [closed(app(1, changed(join(0, 1), { groupInstanceId: 'pod-0' }), read(1, 0), committed(2)))],
+    ['ended'],
+    /Closed its connection\./,
+  ],
+  'a member that reads everything again after a restart': [
+    [closed(app(1, joined(0), read(1, 0), leave(2))), app(2, joined(5, 'member-2'), read(6, 0), read(7, 10))],
+    ['no-commit', 'read-again', 'restarted'],
+    /30 records .*, 10 of them read before; never committed.*Started twice/,
+  ],
+  'a consumer that seeks back': [[app(1, read(1, 0), read(2, 10), read(3, 0))], ['read-again'], /30 records .*, 10 of them read before/],
+  'a consumer that goes on after a restart': [
+    [closed(app(1, brokers(0), read(1, 0))), app(2, brokers(5), read(6, 10))],
+    ['restarted'],
+    /Started twice/,
+    /read before/,
+  ],
+  'a client that leaves its bootstrap connection': [[closed(app(1, brokers(0))), app(2, brokers(2), write(3))], [], /Wrote/, /Started/],
+  'a client that the broker disconnected': [
+    [closed(app(1, brokers(0), write(1)), { closedBy: 'server' }), app(2, brokers(2), write(3))],
+    [],
+    /Wrote/,
+    /Started/,
+  ],
+  'a client that closed an idle connection': [
+    [closed(app(1, brokers(0), write(1)), { closedAt: 21 }), app(2, brokers(25), write(26))],
+    [],
+    /Wrote/,
+    /Started/,
+  ],
+  'a client that timed out': [
+    [closed(app(1, brokers(0), write(1, { response: null })), { closedAt: 4 }), app(2, brokers(5), write(6))],
+    [],
+    /Wrote/,
+    /Started/,
+  ],
+  'a producer that exits before it sends': [
+    [closed(app(1, brokers(0), initProducerId(1, '')))],
+    ['stopped-early'],
+    /Got no further than asking for a producer id, and never wrote or fetched records/,
+  ],
+  'a producer that may write to another broker': [[closed(app(1, brokers(0, 3), initProducerId(1, '')))], [], /Sent Metadata/, /never/],
+  'a client that sends its handshake without its id': [
+    [{ says: [{ ...brokers(0), clientId: 'app' }, write(1)] }],
+    [],
+    /Sent Metadata/,
+    /never/,
+  ],
+  'a member without partitions': [
+    [app(1, join(0, 1), sync(1, 'member-1', []), beats(1, 16))],
+    ['stopped-early'],
+    /Joined its group, but was assigned no partition/,
+  ],
+  'a member that never fetches': [[app(1, joined(0), beats(1, 16))], ['stopped-early'], /got its assignment, but never fetched/],
+  'a member that has just joined': [[app(1, joined(0))], [], /Was a member of group "billing"/, /never/],
+  'a producer of the oldest record format': [
+    [app(1, write(0, { version: 1 }, [legacyMessage(0, 0)]))],
+    ['old-record-format'],
+    /record format v0, which has no timestamps/,
+  ],
+  'a producer without acks': [[app(1, write(0, { acks: 0 }), write(1, { acks: 0 }))], ['no-acks'], /no response confirms them/],
+  'a producer that went silent': [[app(1, write(0)), until(70)], ['silent'], /Sent nothing in the last 70 s of the capture/],
+  'a producer that followed a leader change': [
+    [app(1, produce(0, { 'orders-0': { records: [batch(1)], errorCode: 6 } }), write(1))],
+    [],
+    /Got NOT_LEADER_OR_FOLLOWER for Produce\./,
+  ],
+};
+for (const [name, [talks, unusual, says, never = /^$/]] of Object.entries(stories)) {
+  test(`a profile tells of ${name}`, async (t) => {
+    const profile = await profileOf(...talks);
+    t.regex(profile.text, says);
+    t.notRegex(profile.text, never);
+    t.deepEqual(profile.unusual, unusual);
+  });
+}
+
+test('a profile claims no missing commit where packets of the coordinator are missing', async (t) => {
+  const capture = captureOf(closed(app(1, joined(0), read(1, 0), committed(2), heartbeat(3), leave(4))));
+  const packets = packetsOfPcap(capture);
+  // Three of the handshake, and four exchanges.
+  const lossy = pcapFile(packets.toSpliced(3 + 8, 2));
+  const [profile] = (await summary(lossy)).filter((row) => row.type === 'profile');
+  t.like(profile?.reads[0], { records: 10, commits: null });
+  t.notRegex(profile?.text ?? '', /commit/);
+});
+
+function packetsOfPcap(file: Uint8Array) {
+  const bytes = Buffer.from(file);
+  const packets = [];
+  for (let at = 24; at < bytes.length; at += 16 + bytes.readUInt32LE(at + 8)) {
+    const [seconds, nanos] = [bytes.readUInt32LE(at), bytes.readUInt32LE(at + 4) * 1000];
+    packets.push({ seconds, nanos, bytes: bytes.subarray(at + 16, at + 16 + bytes.readUInt32LE(at + 8)) });
+  }
+  return packets;
+}
+
+const neverCommits = closed(app(1, joined(0), read(1, 0), leave(2)));
+
+test('a filter chooses profiles, and changes none of their facts', async (t) => {
+  const talks = [neverCommits, until(3)];
+  const [whole] = await profilesOf(talks);
+  t.deepEqual(await profilesOf(talks, { filter: { clientId: 'app', since: '+1.5s' } }), [whole]);
+});
+
+test('--redact hides the names in a profile, and keeps its settings', async (t) => {
+  const member = changed(join(0, 1), { groupInstanceId: 'pod-0' });
+  const path = scratchFile(t, 'a.pcap', captureOf(closed(by('mailer', 1, member, initProducerId(0.5, 'all'), read(1, 0), leave(2)))));
+  for (const args of [['summary'], ['summary', '-f', 'table', '--rows', 'profile'], ['trace', '-f', 'table'], ['report', '-o', '-']]) {
+    const { stdout } = await runCli([...args, '--redact', path]);
+    t.notRegex(stdout, /mailer|billing|orders|pod-0|10\.0\.0\.9|transactional\.id\W+all/, args.join(' '));
+    t.regex(stdout, /session\.timeout\.ms\W+45000/, args.join(' '));
+  }
+});
+
+test('without a problem, summary shows the unusual clients of 5,000 on one screen', async (t) => {
+  const steady = range(4000).map((n) => by(`steady-${n}`, 2000 + n, write(n / 4000), write(2)));
+  const brief = range(999).map((n) => closed(by(`job-${n}`, 1, write(n / 1000)), { client: `10.1.${n >> 8}.${n & 255}:${30_000 + n}` }));
+  const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
+  const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
+  const [screen = ''] = String(stdout).split(/\n\nNetwork/);
+  t.regex(screen, /No known fault found .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9\n.*never\s+committed.*• {2}job-/s);
+  t.regex(screen, /4,99\d more clients, 99\d of them unusual: kafka-dissect summary/);
+  t.notRegex(screen, /steady-/);
+  t.true(screen.split('\n').length <= 24, screen);
+});
+
+test('trace begins with the profile of a single client', async (t) => {
+  const alone = scratchFile(t, 'alone.pcap', captureOf(neverCommits));
+  const both = scratchFile(t, 'both.pcap', captureOf(neverCommits, { ...until(3), client: '10.0.0.8:40000' }));
+  const hasProfile = async (...args: string[]) => /never committed.*Settings: /.test((await runCli(['trace', ...args])).stdout);
+  t.true(await hasProfile('-f', 'table', alone));
+  t.true(await hasProfile('-f', 'table', '--client-id', 'app', both));
+  t.true(await hasProfile('-f', 'table', '--client', '10.0.0.9', both));
+  t.false(await hasProfile('-f', 'table', both));
+  t.false(await hasProfile('-f', 'ndjson', alone));
+});
