@@ -11,9 +11,6 @@ readonly exempt_traffic=()  # as in steady.pcap.gz
 readonly exempt_worse=()    # as in steady.some-connections
 readonly exempt_use=()      # the check's whole title, in quotes
 
-# The cases of $shared/open that belong to work that is still open.
-readonly open_not_passing='codec-missing|healthy-franz-transactions|marks-but-never-commits|one-record-a-second|scram-nonce-twice|transaction-outlives-its-timeout|two-pods-seen-at-the-fenced'
-
 # Its parts run side by side like steps, the longest first.
 shared_parts=$(echo shared-{promises,use,next,worse,ease,open,terminal,released,wanted,cases,captures,messages,foreign,traffic,answers,library})
 [ -d "$shared/tools" ] || shared_parts=shared
@@ -30,7 +27,7 @@ step_shared-worse() { exempt "${exempt_worse[@]}" && warm shared_check worse --o
 step_shared-use() { exempt "${exempt_use[@]}" && warm shared_check use --only "$only"; }
 step_shared-ease() { shared_check ease; }
 step_shared-open() {
-  warm shared_check captures --dir "$shared/open" --only "^(?!.*($open_not_passing))"
+  warm shared_check captures --dir "$shared/open"
   offline counted node "$shared/open/safe/check.mjs"
   offline counted node "$shared/open/core/check-memory.mjs"
 }

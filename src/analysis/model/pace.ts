@@ -20,7 +20,9 @@ export class Pace {
   throttledMillis = 0;
   /** Requests that were sent before the previous response came. */
   pipelined = 0;
-  /** Fetches that returned records only when their whole wait was over: there were fewer bytes than `fetch.min.bytes`. */
+  /** Fetches that returned records. */
+  withRecords = 0;
+  /** Those that returned them only when their whole wait was over: there were fewer bytes than `fetch.min.bytes`. */
   heldWithRecords = 0;
   connections = 0;
 }

@@ -99,7 +99,7 @@ export class ClusterReader implements TrafficObserver {
       this.#scope.slowRequests.set(response.first, origin.first).set(origin.last, origin.first);
     const isChosen = this.#matcher?.choose(exchange) ?? true;
     this.#hooksOf(connection).exchange(exchange);
-    this.#matcher?.tally(exchange, isChosen);
+    this.#matcher?.countExchange(exchange, isChosen);
   }
 
   forwarded({ stream }: KafkaConnection): void {

@@ -5,7 +5,7 @@ import type { CountReaders } from './matcher.ts';
 import { produces } from './produce.ts';
 import { requests } from './requests.ts';
 
-// Under a filter these readers see an exchange twice. A tally shares the session, brokers, clients, servers, topics and transactions
+// Under a filter these readers see an exchange twice. Filtered counts share the session, brokers, clients, servers, topics and transactions
 // with the model, so what they write there must be idempotent.
 
 export const trafficCountReaders = {

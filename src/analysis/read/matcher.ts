@@ -57,7 +57,7 @@ export class Matcher {
   }
 
   /** After the model has read it. */
-  tally(exchange: ReadExchange, isChosen: boolean): void {
+  countExchange(exchange: ReadExchange, isChosen: boolean): void {
     const { decoded, origin, session } = exchange;
     const filter = this.#filter;
     if (this.#offsets.byApi.size > 0 && this.#scope.overlaps(origin.first, null)) this.#offsets.exchange(exchange);

@@ -147,7 +147,9 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
   if (!hasRecords) return;
   profile.firstDelivery ??= origin;
   profile.latestDelivery = origin;
-  if (minBytes > 1 && !hasBacklog && millis >= maxWaitMs * WHOLE_WAIT_SHARE) paceOf(profile, origin.apiKey).heldWithRecords++;
+  const pace = paceOf(profile, FETCH);
+  pace.withRecords++;
+  if (minBytes > 1 && !hasBacklog && maxWaitMs > 0 && millis >= maxWaitMs * WHOLE_WAIT_SHARE) pace.heldWithRecords++;
 }
 
 function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, cluster: Cluster): void {

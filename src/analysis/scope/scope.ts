@@ -50,18 +50,18 @@ export class Scope {
   constructor(filter: Filter | null) {
     this.filter = filter;
     this.exchanges = filter?.withoutRows() ?? null;
-    const tally = (isNeeded: boolean) => (isNeeded ? tallyOf(this.cluster) : this.cluster);
+    const counts = (isNeeded: boolean) => (isNeeded ? emptyCounts(this.cluster) : this.cluster);
     this.filteredCounts = {
-      requests: tally(filter !== null),
-      volumes: tally(this.exchanges !== null),
-      offsets: tally(filter?.options.until !== undefined),
+      requests: counts(filter !== null),
+      volumes: counts(this.exchanges !== null),
+      offsets: counts(filter?.options.until !== undefined),
     };
     if (filter !== null) this.cluster.limits.priorityOf = (item) => this.#priorityOf(item);
   }
 
   /** The filtered counts, and last the model. */
   get models(): Cluster[] {
-    return [...Object.values(this.filteredCounts).filter((tally) => tally !== this.cluster), this.cluster];
+    return [...Object.values(this.filteredCounts).filter((counts) => counts !== this.cluster), this.cluster];
   }
 
   /** The chosen part of the capture's time; nulls where there is none. */
@@ -147,8 +147,8 @@ export class Scope {
 }
 
 /** An empty model that shares the names and the transactions of the whole one. */
-function tallyOf({ limits, directory, brokers, clients, servers, topics, transactions }: Cluster): Cluster {
-  const tally = new Cluster();
-  tally.limits.priorityOf = (item) => limits.priorityOf(item);
-  return Object.assign(tally, { directory, brokers, clients, servers, topics, transactions, traffic: new Traffic(tally.limits, topics) });
+function emptyCounts({ limits, directory, brokers, clients, servers, topics, transactions }: Cluster): Cluster {
+  const counts = new Cluster();
+  counts.limits.priorityOf = (item) => limits.priorityOf(item);
+  return Object.assign(counts, { directory, brokers, clients, servers, topics, transactions, traffic: new Traffic(counts.limits, topics) });
 }

@@ -11,9 +11,11 @@ import type { TablePrinter } from './table.ts';
 const SCREEN_LINES = 13;
 /** Profiles that `summary` shows in a pipe. */
 const MOST_PROFILES = 10;
+/** So few clients are shown even if nothing about them is unusual, as in a capture on an application's host. */
+const FEW_CLIENTS = 3;
 /** The short form leaves these out: its other lines say them, or they are rarely the cause of anything. */
 const MINOR_SETTINGS: ReadonlySet<string> = new Set([
-  ...['group.id', 'compression.type', 'sasl.mechanism'],
+  ...['group.id', 'transactional.id', 'compression.type', 'sasl.mechanism'],
   ...['fetch.max.bytes', 'max.partition.fetch.bytes'],
 ]);
 /** It also leaves out the defaults of `ProducerConfig` and `ConsumerConfig` in Kafka 4. */
@@ -51,12 +53,13 @@ export function unusualProfiles(rows: readonly ProfileRow[], printer: TablePrint
   if (rows.length === 0) return '';
   const unusual = rows.filter((row) => row.unusual.length > 0);
   const kinds = grouped(unusual, (row) => row.unusual);
-  const candidates = [...kinds.map(([first]) => first), ...kinds.flatMap((same) => same.slice(1, MOST_PROFILES))].slice(0, MOST_PROFILES);
+  const varied = [...kinds.map(([first]) => first), ...kinds.flatMap((same) => same.slice(1, MOST_PROFILES))];
+  const candidates = rows.length <= FEW_CLIENTS ? rows : varied.slice(0, MOST_PROFILES);
   const blocks = fitting(candidates, printer, cells);
   const [first] = candidates;
   const choice = first && (first.clientId ? ['--client-id', exactPattern(first.clientId)] : ['--client', first.client]);
   const [trace = cells.command(['trace'], 'Step by step: ')] = choice ? cells.next(['trace', ...choice], 'Step by step: ') : [];
-  const rest = restText(rows.length - blocks.length, unusual.length - blocks.length, blocks.length > 0);
+  const rest = restText(rows.length - blocks.length, Math.max(0, unusual.length - blocks.length), blocks.length > 0);
   const footers = [cells.command(['summary', '--rows', 'profile'], `${rest}: `), trace].map((cell) => printer.text(cell));
   const heading = blocks.length > 0 ? printer.text(cells.heading(headingOf('Clients, unusual ones first', cells))) : '';
   return heading + blocks.join('') + footers.join('');
@@ -65,7 +68,7 @@ export function unusualProfiles(rows: readonly ProfileRow[], printer: TablePrint
 /** The first in its short form, and as many others as there is room for. These get their short form too, if that fits. */
 function fitting(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string[] {
   const fits = (blocks: readonly string[]) => printer.width === null || blocks.join('').split('\n').length - 1 <= SCREEN_LINES;
-  let blocks = rows.map((row, index) => profileBlock(row, printer, cells, index === 0 ? 'short' : 'unusual'));
+  let blocks = rows.map((row, index) => profileBlock(row, printer, cells, index > 0 && row.unusual.length > 0 ? 'unusual' : 'short'));
   while (blocks.length > 1 && !fits(blocks)) blocks.pop();
   for (const [index, row] of rows.slice(0, blocks.length).entries()) {
     const longer = blocks.with(index, profileBlock(row, printer, cells, 'short'));

@@ -213,22 +213,32 @@ const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> 
   'a producer that exits before it sends': [
     [closed(app(1, brokers(0), initProducerId(1, '')))],
     ['stopped-early'],
-    /Got no further than asking for a producer id, and never wrote or fetched records/,
+    /Got as far as asking for a producer id; the capture shows no Produce or Fetch from it/,
   ],
-  'a producer that may write to another broker': [[closed(app(1, brokers(0, 3), initProducerId(1, '')))], [], /Sent Metadata/, /never/],
+  'a producer that may write to another broker': [
+    [closed(app(1, brokers(0, 3), initProducerId(1, ''))), { ...until(2), client: '10.0.0.8:40000' }],
+    [],
+    /Sent Metadata/,
+    /no Produce/,
+  ],
+  'a producer that exits before it sends, seen at its own host': [
+    [closed(app(1, brokers(0, 3)))],
+    ['stopped-early'],
+    /Got as far as asking for metadata/,
+  ],
   'a client that sends its handshake without its id': [
     [{ says: [{ ...brokers(0), clientId: 'app' }, write(1)] }],
     [],
     /Sent Metadata/,
-    /never/,
+    /no Produce/,
   ],
   'a member without partitions': [
     [app(1, join(0, 1), sync(1, 'member-1', []), beats(1, 16))],
     ['stopped-early'],
     /Joined its group, but was assigned no partition/,
   ],
-  'a member that never fetches': [[app(1, joined(0), beats(1, 16))], ['stopped-early'], /got its assignment, but never fetched/],
-  'a member that has just joined': [[app(1, joined(0))], [], /Was a member of group "billing"/, /never/],
+  'a member that never fetches': [[app(1, joined(0), beats(1, 16))], ['stopped-early'], /got its assignment, but the capture shows no Fetch/],
+  'a member that has just joined': [[app(1, joined(0))], [], /Was a member of group "billing"/, /no Fetch/],
   'a producer of the oldest record format': [
     [app(1, write(0, { version: 1 }, [legacyMessage(0, 0)]))],
     ['old-record-format'],
@@ -299,6 +309,15 @@ test('without a problem, summary shows the unusual clients of 5,000 on one scree
   t.regex(screen, /4,99\d more clients, 99\d of them unusual: kafka-dissect summary/);
   t.notRegex(screen, /steady-/);
   t.true(screen.split('\n').length <= 24, screen);
+});
+
+test('summary shows steady clients only where there are few', async (t) => {
+  const screenOf = async (count: number) => {
+    const path = scratchFile(t, `${count}.pcap`, captureOf(...range(count).map((n) => by(`steady-${n}`, n, write(0), write(1)))));
+    return (await runCli(['summary', '-f', 'table', path])).stdout;
+  };
+  t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*Produce every 1.0 s/);
+  t.regex(await screenOf(4), /No known fault found .*\n\n4 clients with nothing unusual: /);
 });
 
 test('trace begins with the profile of a single client', async (t) => {

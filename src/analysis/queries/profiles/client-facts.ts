@@ -1,7 +1,7 @@
 import { indexed, sumOf } from '../../../printed/grouped.ts';
 import type { Stage } from '../../../printed/profile-row.ts';
 import { METADATA, SYNC_GROUP } from '../../../schema/api-keys.ts';
-import { errorFacts } from '../../../schema/error-table.ts';
+import { isRoutineError } from '../../../schema/error-table.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { flowsOf, groupOfFlow, lagsOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
@@ -77,7 +77,7 @@ export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {
     replicates: uses.filter(({ flow }) => flow.role === 'follower'),
     members,
     failures: (failuresByClient(cluster).get(client) ?? []).filter(
-      ({ code, origin }) => code !== THROTTLED && errorFacts(origin.apiKey, code).kind !== 'success',
+      ({ code, origin }) => code !== THROTTLED && !isRoutineError(origin.apiKey, code),
     ),
     stages: stagesOf(profile, members, writes, reads),
   };

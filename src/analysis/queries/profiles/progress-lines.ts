@@ -1,8 +1,9 @@
+import { isLoopback } from '../../../printed/address.ts';
 import { grouped, sumOf } from '../../../printed/grouped.ts';
 import { type Message, message, plain } from '../../../printed/message.ts';
 import { FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, SASL_HANDSHAKE, SHARE_FETCH } from '../../../schema/api-keys.ts';
 import { brokerAt, brokerCount } from '../../entities/brokers.ts';
-import { capturedUntil, lacksPackets, wouldShow, wouldShowClosing } from '../../findings/coverage.ts';
+import { capturedUntil, wouldShow, wouldShowClosing } from '../../findings/coverage.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
 import { preparingApis } from '../../model/client-runs.ts';
@@ -36,11 +37,12 @@ const withUnansweredWork = derived(
     new Set(connections.unanswered.all().flatMap(({ origin }) => (preparingApis.has(origin.apiKey) ? [] : origin.client))),
 );
 
-/** A capture at one broker lacks what a client does at the others. */
-const wouldShowAllRequests = derived((cluster) => {
-  if (lacksPackets(cluster) || cluster.capture.record?.connections.tls) return false;
+/** A capture at one broker lacks what a client does at the others. One with a single client host was probably taken there. */
+const wouldShowAllBrokers = derived((cluster) => {
+  const hosts = new Set(Array.from(cluster.profiles.all(), ({ client }) => client.host));
+  if (hosts.size === 1 && ![...hosts].some(isLoopback)) return true;
   const responding = new Set(Array.from(cluster.servers.states.keys(), (server) => brokerAt(cluster, server)));
-  return brokerCount(cluster) > 0 && [...responding].filter(({ nodeId }) => nodeId !== null).length >= brokerCount(cluster);
+  return responding.size >= brokerCount(cluster);
 });
 
 export function progressLines(cluster: Cluster, facts: ClientFacts): Line[] {
@@ -70,13 +72,14 @@ function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFact
   const isConsumer = profile.settings.has('max.poll.interval.ms');
   if (isConsumer && members.length > 0 && members.every(({ assignment }) => assignment?.partitions === 0))
     return stopped(message`Joined its group, but was assigned no partition`);
-  if (!wouldShowAllRequests(cluster)) return null;
-  if (isConsumer && members.length === 0) return stopped(message`Tried to join its group, but never became a member`);
-  if (isConsumer) return stopped(message`Joined its group${stages.includes('sync') ? ' and got its assignment' : ''}, but never fetched`);
+  if (!wouldShowAllBrokers(cluster)) return null;
+  if (isConsumer && members.length === 0) return stopped(message`Tried to join its group, but the capture shows no successful join`);
+  const synced = stages.includes('sync') ? ' and got its assignment' : '';
+  if (isConsumer) return stopped(message`Joined its group${synced}, but the capture shows no Fetch from it`);
   if (withUnansweredWork(cluster).has(client) || [...requests.keys()].some((apiKey) => !preparingApis.has(apiKey))) return null;
   const [, step = 'connecting'] = LAST_STEPS.find(([apiKey]) => requests.has(apiKey)) ?? [];
-  const where = runs.connections > 2 && message`on ${say.counted(runs.connections, 'connection')}`;
-  return stopped(message`Got no further than ${say.joined(', ', plain(step), where)}, and never wrote or fetched records`);
+  const where = runs.connections > 2 ? message` (on ${say.counted(runs.connections, 'connection')})` : [];
+  return stopped(message`Got as far as ${plain(step)}${where}; the capture shows no Produce or Fetch from it`);
 }
 
 function lifeLine(cluster: Cluster, facts: ClientFacts): Line | null {

@@ -57,7 +57,7 @@ function timeLine(apiKey: number, pace: Pace): Line | [] {
   const subject = pauseMs === null ? say.api(apiKey) : message`${say.api(apiKey)} every ${duration(cycle)}${where}`;
   const pipelined = pace.pipelined > pace.successors / 2 && plain('most are sent before the previous response');
   const isEnough = pace.responses >= FEWEST_REQUESTS;
-  const isHeld = isEnough && pace.heldWithRecords > pace.responses / 2;
+  const isHeld = pace.heldWithRecords > pace.withRecords / 2;
   const held = isHeld && plain('records come only when the wait is over, since they stay below fetch.min.bytes');
   return line(
     message`${subject}: ${say.joined('; ', say.joined(', ', ...shown), pipelined, held)}`,

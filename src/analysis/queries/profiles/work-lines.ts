@@ -79,6 +79,7 @@ function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
     message`Read ${where}: ${say.joined('; ', volume, commits?.text)}`,
     ...(commits?.traits ?? []),
     again > records * UNUSUAL_SHARE_AGAIN && 'read-again',
+    aborted > 0 && !facts.profile.settings.get('isolation.level')?.includes('read_committed') && 'aborts',
   );
 }
 
