@@ -43,8 +43,13 @@ export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
   return {
     ...finding,
     text: [...text, ...known.flatMap(({ sentences }) => sentences)],
-    about: { ...about, configKeys: [...(about.configKeys ?? []), ...known.map(({ key }) => key)] },
+    about: { ...about, configKeys: [...(about.configKeys ?? []), ...known.flatMap(({ key }) => withFallback(key))] },
   };
+}
+
+/** Where the capture lacks a topic's value, the sentence names the broker's key. A filter for either must keep the finding. */
+function withFallback(key: string): string[] {
+  return [key, ...(configKey(TOPIC, key)?.fallbacks.slice(0, 1) ?? [])];
 }
 
 interface Place {
