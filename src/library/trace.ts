@@ -1,5 +1,4 @@
 import { PacketNames } from '../analysis/instants.ts';
-import { factsOf } from '../analysis/queries/profiles/client-facts.ts';
 import { profileRow } from '../analysis/queries/profiles/profiles.ts';
 import { SingleClientReader } from '../analysis/read/single-client.ts';
 import { listeners, stepReader } from '../analysis/read/steps.ts';
@@ -70,7 +69,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
       if (!single?.isComplete || only === undefined || other !== undefined) return null;
       const { cluster } = scope;
       const profile = [...cluster.profiles.all()].find(({ client }) => client.id === only.clientId && client.host === only.host);
-      return profile ? profileRow(cluster, factsOf(cluster, profile), new PacketNames(captures)) : null;
+      return profile ? profileRow(cluster, profile, new PacketNames(captures)) : null;
     },
   };
 }

@@ -2,13 +2,12 @@ import { sumOf } from '../../../printed/grouped.ts';
 import { type Message, messageText, plain, typed, withMessages } from '../../../printed/message.ts';
 import { type ProfileRow, type TopicWrites, traits } from '../../../printed/profile-row.ts';
 import { isoTime } from '../../../printed/time.ts';
-import { GROUP, TOPIC } from '../../../schema/enums.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import { sentence } from '../../findings/render.ts';
 import * as say from '../../findings/say.ts';
 import { isAfter, type PacketNames } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { LISTED_VALUES } from '../../model/profiles.ts';
+import { LISTED_VALUES, type Profile } from '../../model/profiles.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { type ClientFacts, factsOf, type TopicUse } from './client-facts.ts';
 import { progressLines } from './progress-lines.ts';
@@ -24,27 +23,19 @@ const STANDARD_VALUE =
 const NAMING_KEY = /\.id$|\.rack$/;
 
 /** The profiles of the clients that a filter matched: unusual ones first, then by the number of requests. */
-export function profileRows(scope: Scope, packets: PacketNames): ProfileRow[] {
-  const { cluster, filter, matches } = scope;
+export function profileRows({ cluster, filter, matches }: Scope, packets: PacketNames): ProfileRow[] {
   const all = [...cluster.profiles.all()].filter(({ client }) => filter === null || matches.clients.has(client));
   const ranked = all.map((profile) => {
-    const row = profileRow(cluster, chosenPart(scope, factsOf(cluster, profile)), packets);
+    const row = profileRow(cluster, profile, packets);
     const rank = row.unusual[0] === undefined ? traits.length : traits.indexOf(row.unusual[0]);
     return { row, rank, requests: sumOf([...profile.requests.values()], (count) => count) };
   });
   return ranked.sort((one, other) => one.rank - other.rank || other.requests - one.requests).map(({ row }) => row);
 }
 
-/** Without the topics that a filter leaves out. */
-function chosenPart(scope: Scope, facts: ClientFacts): ClientFacts {
-  const isChosen = ({ flow, group }: TopicUse & { readonly group?: string | null }) =>
-    scope.hasResource({ type: TOPIC, name: flow.topic }) || (group != null && scope.hasResource({ type: GROUP, name: group }));
-  const { writes, reads, replicates } = facts;
-  return { ...facts, writes: writes.filter(isChosen), reads: reads.filter(isChosen), replicates: replicates.filter(isChosen) };
-}
-
-export function profileRow(cluster: Cluster, facts: ClientFacts, packets: PacketNames): ProfileRow {
-  const { profile, writes, reads, stages } = facts;
+export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNames): ProfileRow {
+  const facts = factsOf(cluster, profile);
+  const { writes, reads, stages } = facts;
   const { client, runs, principals, software, paces } = profile;
   const found = [...workLines(cluster, facts), ...timeLines(profile), ...progressLines(cluster, facts)];
   const lines = found.map(({ text, traits }) => ({ text: sentence(text), isUnusual: traits.length > 0 }));
