@@ -46,6 +46,12 @@ export function isLastToken(mechanism: string | null, token: Buffer): boolean {
   return true;
 }
 
+/** The nonce of a server's first or a client's final SCRAM message, which must be the same (RFC 5802, section 5.1); null for other tokens. */
+export function scramNonce(mechanism: string | null, token: Buffer): string | null {
+  if (!mechanism?.startsWith('SCRAM-')) return null;
+  return /^(?:[cm]=[^,]*,)?r=([^,]+),/.exec(token.toString('latin1'))?.[1] ?? null;
+}
+
 /**
  * `[authorization id] NUL user NUL password` (RFC 4616). Kafka's server refuses an identity that isn't its user's (`PlainSaslServer.java`), so
  * that the user is who is served.

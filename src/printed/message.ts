@@ -18,6 +18,8 @@ export interface TypedValue {
   readonly value: string;
   /** As the sentence has it: quoted, or with a unit. */
   readonly shown: string;
+  /** It is named only for comparison. The finding is not about it, so a filter for it doesn't choose the finding. */
+  readonly isPeer?: true;
 }
 
 /** A node id, an error name or a config key: `--redact` keeps it, and a finding is about it. */

@@ -11,6 +11,7 @@ import { ExclusiveIds } from './exclusive-ids.ts';
 import { Fetchers } from './fetchers.ts';
 import { GroupStarts } from './group-starts.ts';
 import { Groups } from './groups.ts';
+import { Logins } from './logins.ts';
 import { Network } from './network.ts';
 import { Offsets } from './offsets.ts';
 import { Operations } from './operations.ts';
@@ -48,6 +49,7 @@ export class Cluster {
   readonly bootstraps = new Bootstraps(this.limits);
   readonly requests = new Requests(this.limits);
   readonly errors = new Errors(this.limits, this.brokers);
+  readonly logins = new Logins();
   readonly operations = new Operations(this.limits, this.brokers);
   readonly traffic = new Traffic(this.limits, this.topics);
   readonly offsets = new Offsets(this.limits, this.traffic.resolution);

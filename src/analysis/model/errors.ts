@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../capture/packet.ts';
 import type { SaslFacts } from '../../kafka/decoded-exchange.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
+import type { Software } from '../../printed/profile-row.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
@@ -29,6 +30,11 @@ export interface ErrorDetails {
   /** The request fields that explain the error. */
   readonly fields: readonly (readonly [name: string, value: string | number])[];
   readonly login: SaslFacts | null;
+  /** The request is a final SCRAM message whose nonce is not the one that the broker sent. */
+  readonly hasOtherNonce: boolean;
+  /** Of the request and of its connection; null for a throttle. */
+  readonly apiVersion: number | null;
+  readonly software: Software | null;
   /** A Metadata request that allows the broker to create the topic. */
   readonly mayCreate: boolean;
 }
@@ -107,8 +113,8 @@ export class Errors {
 
   constructor(limits: Limits, brokers: Brokers) {
     this.#brokers = brokers;
-    const textOf = ({ origin, resource, details: { message, group, transactionalId, fields } }: Failure) =>
-      originText(origin) + textLength(resource?.name, message, group, transactionalId, fields.join());
+    const textOf = ({ origin, resource, details: { message, group, transactionalId, fields, software } }: Failure) =>
+      originText(origin) + textLength(resource?.name, message, group, transactionalId, fields.join(), software?.name, software?.version);
     this.#current = new BoundedMap(limits, 'errors', MAX_SUMMARY_ROWS, (all) => all.reduce((sum, each) => sum + textOf(each), 0));
     this.#past = new BoundedList(limits, 'errors', MAX_SUMMARY_ROWS, textOf);
   }

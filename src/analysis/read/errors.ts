@@ -18,7 +18,17 @@ import type { ReadExchange, Reader } from './reader.ts';
 
 const redirects = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'NOT_COORDINATOR');
 const LISTED_VALUES = 4;
-const NO_DETAILS: ErrorDetails = { message: null, group: null, transactionalId: null, fields: [], login: null, mayCreate: false };
+const NO_DETAILS: ErrorDetails = {
+  message: null,
+  group: null,
+  transactionalId: null,
+  fields: [],
+  login: null,
+  hasOtherNonce: false,
+  apiVersion: null,
+  software: null,
+  mayCreate: false,
+};
 /** `FindCoordinatorRequest.CoordinatorType` */
 const [GROUP_KEY, TRANSACTION_KEY] = [0, 1];
 
@@ -89,7 +99,7 @@ function readErrors(exchange: ReadExchange, response: Decoded, results: readonly
   }
 }
 
-function detailsOf({ origin: { apiKey }, request, decoded }: ReadExchange, code: number, isOfOnePart: boolean): ErrorDetails {
+function detailsOf({ origin: { apiKey }, request, decoded, session }: ReadExchange, code: number, isOfOnePart: boolean): ErrorDetails {
   const {
     groupId,
     transactionalId,
@@ -109,6 +119,9 @@ function detailsOf({ origin: { apiKey }, request, decoded }: ReadExchange, code:
         ? []
         : fieldValues(decoded.request, errorFacts(apiKey, code).fields, isOfOnePart ? 1 : LISTED_VALUES),
     login: mechanism === undefined ? decoded.sasl : { mechanism, user: null },
+    hasOtherNonce: session.hasOtherNonce,
+    apiVersion: decoded.exchange.apiVersion,
+    software: session.software,
     // Before version 4 every request allows it.
     mayCreate: apiKey === METADATA && request !== null && allowAutoTopicCreation !== false,
   };

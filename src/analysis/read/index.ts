@@ -8,6 +8,7 @@ import { errors } from './errors.ts';
 import { exclusiveIds } from './exclusive-ids.ts';
 import { fetches } from './fetch.ts';
 import { groupMembers } from './groups.ts';
+import { loginOutcomes } from './logins.ts';
 import { partitionStates } from './metadata.ts';
 import { metadataLog } from './metadata-log.ts';
 import { pathUses } from './network.ts';
@@ -31,6 +32,7 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   pathUses,
   requests,
   connections,
+  loginOutcomes,
   errors,
   admin,
   exposedLogins,

@@ -1,4 +1,4 @@
-import { handshakeMechanism, isLastToken } from '../../decode/sasl.ts';
+import { handshakeMechanism, isLastToken, scramNonce } from '../../decode/sasl.ts';
 import type { Reader } from './reader.ts';
 
 /** Who is on a connection: its software and its principal. */
@@ -17,5 +17,17 @@ export const logins: Reader = {
     const lifetimeMillis = response?.sessionLifetimeMs ?? 0;
     if (isAccepted) session.login = lifetimeMillis > 0 ? { at: origin.last, lifetimeMillis } : null;
     session.authenticate(user, isAccepted && isLastToken(mechanism, response.authBytes));
+  },
+};
+
+/** What explains a refused login: the logins that were accepted, and the nonces of SCRAM. Must come before the reader of errors. */
+export const loginOutcomes: Reader = {
+  SaslAuthenticate({ origin, request, response, decoded, session }, cluster) {
+    const { mechanism = null, user = null } = decoded.sasl ?? {};
+    const repeated = request && scramNonce(mechanism, request.authBytes);
+    session.hasOtherNonce = repeated !== null && session.scramNonce !== null && repeated !== session.scramNonce;
+    session.scramNonce = response && scramNonce(mechanism, response.authBytes);
+    if (response?.errorCode === 0 && isLastToken(mechanism, response.authBytes))
+      cluster.logins.accepted(origin, user, mechanism, session.software);
   },
 };

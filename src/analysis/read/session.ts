@@ -55,6 +55,9 @@ export class Session {
   usesSasl = false;
   /** When the broker accepted the latest login, and how long it lasts (KIP-368); null where it has no end. */
   login: { readonly at: PacketPosition; readonly lifetimeMillis: number } | null = null;
+  /** The nonce in the broker's latest SASL token, and whether the client's latest token had another one. */
+  scramNonce: string | null = null;
+  hasOtherNonce = false;
   #mechanism: string | null = null;
   /** The first without a Kafka header, until something is served. */
   #bareToken: SaslToken | null = null;

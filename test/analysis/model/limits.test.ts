@@ -28,7 +28,17 @@ const origin = {
   first: at,
   last: at,
 };
-const details = { message: null, group: null, transactionalId: null, fields: [], login: null, mayCreate: false };
+const details = {
+  message: null,
+  group: null,
+  transactionalId: null,
+  fields: [],
+  login: null,
+  hasOtherNonce: false,
+  apiVersion: null,
+  software: null,
+  mayCreate: false,
+};
 const state = { leader: 1, leaderEpoch: 0, isr: [1], replicas: [1], since: at, server };
 
 const stores: readonly (readonly [what: string, limit: number, add: (cluster: Cluster, n: number) => unknown])[] = [

@@ -33,7 +33,7 @@ export function unstatedNames({ linked, wording }: Found) {
     if (typeof part === 'string') return false;
     if (part.kind === 'topic') return !names.of(TOPIC).has(part.value);
     if (part.kind === 'group') return !names.of(GROUP).has(part.value);
-    if (part.kind === 'client') return !names.clientIds.has(part.value);
+    if (part.kind === 'client') return !part.isPeer && !names.clientIds.has(part.value);
     if (part.kind === 'error') return !names.errors.has(codeNamed(errorNames, part.name));
     return part.kind === 'config' && !names.keys.has(part.name);
   });

@@ -2,6 +2,7 @@ import { maxOf } from '../../../printed/grouped.ts';
 import { message } from '../../../printed/message.ts';
 import { hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 import { unexplainedTls } from './shared/short-connections.ts';
 
@@ -31,6 +32,7 @@ export const closedAfterHandshake: Rule = {
             : message`each was closed as soon as the TLS handshake ended`,
           mayHaveLoggedIn ? message`probably the SASL login failed` : message`probably the server rejected the client certificate`,
           message`this is inferred from sizes and times, without TLS keys`,
+          ...comparedConnections(cluster, group),
         ],
       };
     });

@@ -12,6 +12,7 @@ import type { Server } from '../../model/server.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
 import { isrExits } from '../brokers/shared/isr.ts';
 import { isDuring, type Outage, outageAt, outageConnections } from '../brokers/shared/outages.ts';
+import { comparedConnections } from './shared/connection-peers.ts';
 import { type ConnectionWords, type Description, perServer } from './shared/per-server.ts';
 import { unansweredHellos } from './shared/unanswered-hellos.ts';
 
@@ -89,10 +90,11 @@ function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmp
     return { title, text: [refused, notListening, message`other brokers serve ${words.briefHosts}`], harm: null };
   const exits = isrExits(cluster, server, first, last);
   if (exits.length > 0) return { title, text: [refused, message`the broker also left the ISR, so it was down`], subjects: exits };
-  if (!isAdvertised(cluster, server)) return { title, text: [refused, notListening] };
+  const compared = comparedConnections(cluster, group);
+  if (!isAdvertised(cluster, server)) return { title, text: [refused, notListening, ...compared] };
   return {
     title,
-    text: [refused, message`${notListening}, although ${say.broker(broker)} advertises the address (advertised.listeners)`],
+    text: [refused, message`${notListening}, although ${say.broker(broker)} advertises the address (advertised.listeners)`, ...compared],
     showValuesOf: ['advertised.listeners'],
   };
 }
@@ -112,6 +114,7 @@ function describeClosed(cluster: Cluster, words: ConnectionWords, group: NonEmpt
         ? message`either the broker rejects new connections, or it is down and a proxy in front of it closes them`
         : message`the broker was down at the time`,
       isServedLater && message`later connections succeeded`,
+      ...(isHarmless ? [] : comparedConnections(cluster, group)),
     ],
     ...(isHarmless && { harm: null }),
     ...(outage && { explainedBy: [outage] }),

@@ -6,6 +6,7 @@ import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { outageConnections } from '../brokers/shared/outages.ts';
 import { pathKey, paths } from '../network/shared/paths.ts';
+import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 
 export const serverSilent: Rule = {
@@ -35,6 +36,7 @@ export const serverSilent: Rule = {
           message`${clients} sent ${syns} for ${connections} to ${server}, and got no reply`,
           advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
           broker.nodeId !== null && message`either the broker is down, or the address is unreachable from ${briefHosts}`,
+          ...comparedConnections(cluster, group),
         ],
         showValuesOf: advertises ? ['advertised.listeners'] : [],
         subjects: group.flatMap((connection) => paths(cluster).get(pathKey(connection)) ?? []),

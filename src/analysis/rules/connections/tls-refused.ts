@@ -4,6 +4,7 @@ import { carriesKafka, closedAt, hasForeignPort, isTls, resolved, tcpConnections
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { comparedConnections } from './shared/connection-peers.ts';
 import { hostsInBrief, perServer } from './shared/per-server.ts';
 import { unexplainedTls } from './shared/short-connections.ts';
 
@@ -22,7 +23,7 @@ function* readableAlerts(cluster: Cluster): Generator<Finding> {
   // A client also sends an alert when a server closes the connection at its ClientHello.
   const closing = new Set(tcpConnections(cluster).flatMap((each) => (closedAt(isTls, each) ? each.server : [])));
   for (const { facts, connections: count, last, hasOtherHosts } of cluster.connections.tls.values()) {
-    const { host, server, version, alert, first } = resolved(cluster, facts);
+    const { host, server, version, alert, first, stream } = resolved(cluster, facts);
     if (alert === null || (version === null && alert.from === 'client' && closing.has(server))) continue;
     const isTraced = carriesKafka(cluster, server);
     if (hasForeignPort(server.address) && !isTraced) continue;
@@ -33,6 +34,8 @@ function* readableAlerts(cluster: Cluster): Generator<Finding> {
       text: [
         message`TLS failed on ${connections} from ${clients} to ${say.listener(cluster, server)}`,
         message`the ${alert.from} ${plain(alert.words)} (alert ${plain(alert.name)})`,
+        // Which other hosts failed is not kept, so none of them can be called a peer.
+        ...(hasOtherHosts ? [] : comparedConnections(cluster, [{ host, server, stream, first, last }])),
       ],
       about: { brokers: [brokerAt(cluster, server)], servers: [server], hosts: hasOtherHosts ? [] : [host] },
       count,
@@ -46,7 +49,8 @@ function* readableAlerts(cluster: Cluster): Generator<Finding> {
 }
 
 function encryptedAlerts(cluster: Cluster): Finding[] {
-  return perServer(cluster, unexplainedTls(cluster, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, { length }) => {
+  return perServer(cluster, unexplainedTls(cluster, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, group) => {
+    const { length } = group;
     const handshakes = say.counted(length, 'TLS handshake');
     return {
       title: message`${briefHosts} aborted ${handshakes} with ${briefServer}`,
@@ -54,6 +58,7 @@ function encryptedAlerts(cluster: Cluster): Finding[] {
         message`TLS failed on ${connections} from ${clients} to ${server}`,
         message`the client aborted each handshake, probably because it rejected the server's certificate`,
         message`this is inferred without TLS keys, because the client's last message had the size of an alert`,
+        ...comparedConnections(cluster, group),
       ],
       harm: { kind: 'failed', count: length },
     };

@@ -9,6 +9,7 @@ import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';
 import { versionKey } from '../../model/requests.ts';
 import { type Closing, closings } from './shared/closings.ts';
+import { comparedUnanswered } from './shared/connection-peers.ts';
 import { clientsAndHosts } from './shared/per-server.ts';
 
 const causes: Partial<Record<Closing['why'], Sentences>> = {
@@ -45,6 +46,7 @@ export const versionRefused: Rule = {
           message`${clientsAndHosts(clients, hosts)} sent ${say.counted(group.length, 'request')} with ${request}`,
           message`${say.listener(cluster, server)} closed the connection instead of responding`,
           ...(causes[why] ?? []),
+          ...comparedUnanswered(cluster, group),
         ],
         about: { brokers: [brokerAt(cluster, server)], servers: [server], clients, hosts },
         count: group.length,

@@ -5,6 +5,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ErrorSummary, errorFinding, frequencyMessage, reasonSentences, summarize } from './shared/error-findings.ts';
+import { peerSentences } from './shared/error-peers.ts';
 import { briefClients } from './shared/names.ts';
 import { errorGroups } from './shared/triage.ts';
 
@@ -44,6 +45,9 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
       message`${refuser} refused the login of ${say.clients(clients)} ${frequencyMessage(summary)} with ${say.listed(codes.map(say.error))}`,
       credentials.length > 0 && message`the ${say.plural(clients.length, 'client')} tried to log in ${credentials}`,
       ...reasonSentences(failure),
+      errors.every((each) => each.failure.details.hasOtherNonce) &&
+        message`the client's final SCRAM message has another nonce than the broker sent, although RFC 5802 requires the same`,
+      ...peerSentences(cluster, summary),
     ],
     about: { ...finding.about, brokers, servers },
   };

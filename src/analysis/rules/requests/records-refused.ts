@@ -20,6 +20,7 @@ import {
   recoverySentence,
   summarize,
 } from './shared/error-findings.ts';
+import { peerSentences } from './shared/error-peers.ts';
 import { hintOf } from './shared/hints.ts';
 import { briefClients } from './shared/names.ts';
 import { errorGroups } from './shared/triage.ts';
@@ -60,6 +61,7 @@ function describeErrors(cluster: Cluster, summary: ErrorSummary): Finding {
       ...reasonSentences(failure, hint),
       smallest !== false && message`the smallest refused batch had ${say.bytes(smallest)}`,
       recoverySentence(summary),
+      ...peerSentences(cluster, summary),
     ],
     showValuesOf: configKeysOf(failure, hint),
   };

@@ -15,6 +15,7 @@ import {
   recoverySentence,
   summarize,
 } from './shared/error-findings.ts';
+import { peerSentences } from './shared/error-peers.ts';
 import { hintOf } from './shared/hints.ts';
 import { briefClients } from './shared/names.ts';
 import { errorGroups } from './shared/triage.ts';
@@ -65,7 +66,7 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
   return {
     ...finding,
     title: message`${requests} ${subject} failed ${codes.length === 1 ? message`with ${say.error(code)}` : say.times(count)}`,
-    text: [...failureSentences(summary), ...reasonSentences(failure, hint), recoverySentence(summary)],
+    text: [...failureSentences(summary), ...reasonSentences(failure, hint), recoverySentence(summary), ...peerSentences(cluster, summary)],
     about: { ...finding.about, configKeys: hint?.configKeys ?? [] },
     showValuesOf: configKeysOf(failure, hint),
     ...(origin.apiKey === DESCRIBE_CONFIGS && { client: origin.client.host }),

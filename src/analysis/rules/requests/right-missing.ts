@@ -6,6 +6,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import { explainRefusal, type Refusal, refusalOf } from './shared/acl-sentences.ts';
 import { aclMessage, type MissingAcl, missingAcl } from './shared/acls.ts';
 import { errorFinding, frequencyMessage, recoverySentence, summarize } from './shared/error-findings.ts';
+import { peerSentences } from './shared/error-peers.ts';
 import { briefClients } from './shared/names.ts';
 import { errorsByCause, type ReportableError } from './shared/triage.ts';
 
@@ -70,6 +71,7 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
       ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
       mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
       recoverySentence(summary),
+      ...peerSentences(cluster, summary),
     ],
     about: { ...finding.about, resources },
     client: failure.origin.client.host,

@@ -18,6 +18,7 @@ import { outageConnections } from '../../brokers/shared/outages.ts';
 import { mayBeOfStop } from '../../brokers/shared/stops.ts';
 import { faultBehind } from '../../network/shared/path-faults.ts';
 import { pathKey } from '../../network/shared/paths.ts';
+import { comparedUnanswered } from './connection-peers.ts';
 import type { Description } from './per-server.ts';
 import { shortConnections } from './short-connections.ts';
 
@@ -46,6 +47,9 @@ export interface Closing extends Unanswered {
 
 /** Nothing in the request gave the server a reason to close. */
 const UNPROVOKED: readonly Closing['why'][] = ['unknown', 'idle', 'stale'];
+
+/** How the client differs from others may matter. */
+const COMPARED: readonly Closing['why'][] = ['unknown', 'login-missing'];
 
 const closedRequests = derived(({ connections }) =>
   connections.unanswered.all().filter(({ reason }) => isClosed(reason) || reason === 'frame-too-large'),
@@ -147,9 +151,16 @@ function describe(cluster: Cluster, group: NonEmpty<Closing>, count: number, exp
       text: [message`${clients} got no response to ${apis}`, message`a reset ended ${connections} to ${server}`, delay, NO_TCP_EVIDENCE],
     };
   const { occasion, cause, ...rest } = explanation;
+  const compared = COMPARED.includes(group[0].why) ? comparedUnanswered(cluster, group) : [];
   return {
     title: message`${briefServer} closed ${connections} ${occasion}`,
-    text: [message`${clients} got no response to ${apis}`, message`${server} closed ${connections} instead of responding`, delay, ...cause],
+    text: [
+      message`${clients} got no response to ${apis}`,
+      message`${server} closed ${connections} instead of responding`,
+      delay,
+      ...cause,
+      ...compared,
+    ],
     ...rest,
   };
 }

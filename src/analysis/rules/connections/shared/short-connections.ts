@@ -17,7 +17,7 @@ const TLS_RECORD_HEAD = 5;
 /** With their record heads: an encrypted alert, and a Finished with SHA-256 (RFC 8446, sections 4.4.4 and 5.2). */
 const [ALERT_BYTES, FINISHED_BYTES] = [24, 58];
 /** Two flights of the handshake, a session ticket, ApiVersions, SaslHandshake and the two rounds of SCRAM. */
-const MAX_LOGIN_RESPONSES = 7;
+export const MAX_LOGIN_RESPONSES = 7;
 /** With a certificate chain or a Kerberos ticket. */
 const MAX_LOGIN_BYTES = 16 << 10;
 

@@ -15,7 +15,7 @@ import { type Resources, resourcesAt } from './names.ts';
 import { configWriteApis, dataPathApis, type ReportableError } from './triage.ts';
 
 /** The rules about groups and exclusive ids may explain these. */
-const membershipErrors = errorCodesOf(
+export const membershipErrors = errorCodesOf(
   'UNKNOWN_MEMBER_ID',
   'ILLEGAL_GENERATION',
   'FENCED_MEMBER_EPOCH',

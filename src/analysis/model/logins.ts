@@ -1,0 +1,29 @@
+import type { PacketPosition } from '../../capture/packet.ts';
+import { MAX_SUMMARY_ROWS } from '../../limits.ts';
+import type { Software } from '../../printed/profile-row.ts';
+import { BoundedMap, Limits } from './bounded.ts';
+import { type Origin, originText } from './clients.ts';
+
+/** The logins of one client with one software, user and mechanism that one server accepted. */
+export interface AcceptedLogin {
+  /** Of the first. */
+  readonly origin: Origin;
+  readonly user: string | null;
+  readonly mechanism: string | null;
+  readonly software: Software | null;
+  last: PacketPosition;
+}
+
+/** Accepted logins, to compare refused ones with. Nothing follows from one that is missing, so the limit is not reported. */
+export class Logins {
+  readonly #accepted = new BoundedMap<string, AcceptedLogin>(new Limits(), '', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
+
+  accepted(origin: Origin, user: string | null, mechanism: string | null, software: Software | null): void {
+    const key = JSON.stringify([origin.client.serial, origin.server, user, mechanism, software]);
+    this.#accepted.ensure(key, () => ({ origin, user, mechanism, software, last: origin.last })).last = origin.last;
+  }
+
+  all(): Iterable<AcceptedLogin> {
+    return this.#accepted.values();
+  }
+}

@@ -1,0 +1,70 @@
+import { indexed, type NonEmpty } from '../../../../printed/grouped.ts';
+import { message } from '../../../../printed/message.ts';
+import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
+import { type Connection, carriesKafka, isTls, tcpConnections } from '../../../entities/connections.ts';
+import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed } from '../../../findings/peers.ts';
+import type { Sentences } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { isAfter, spanOf } from '../../../instants.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { Unanswered } from '../../../model/connections.ts';
+import { MAX_LOGIN_RESPONSES } from './short-connections.ts';
+
+/** Connections to one server that failed, at least the first of them. */
+type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
+
+/** The latest working connection of each host to each server. */
+const working = derived((cluster) => {
+  const all = tcpConnections(cluster).filter((connection) => isWorking(cluster, connection));
+  const latest = Array.from(indexed(all, ({ host, server }) => `${host} ${server}`).values(), (same) =>
+    same.reduce((one, other) => (isAfter(other.last, one.last) ? other : one)),
+  );
+  return {
+    byServer: indexed(latest, ({ server }) => server),
+    byPort: indexed(latest, ({ server }) => `${server.port} ${server.isIpv6}`),
+  };
+});
+
+/** Without TLS keys, only more responses than a login takes show that the server accepted a client. */
+function isWorking(cluster: Cluster, { stream, server, responses, clientBegins, attempts }: Connection): boolean {
+  const client = cluster.network.byStream.get(stream)?.client;
+  if (client !== undefined) return responses > 0 && Boolean(cluster.profiles.of(client)?.served.get(server)?.size);
+  return responses > MAX_LOGIN_RESPONSES && (attempts === 0 || isTls(clientBegins)) && carriesKafka(cluster, server);
+}
+
+function connectionAttempt(cluster: Cluster, { stream, host, server, first, last }: Failed): Attempt {
+  const client = cluster.network.byStream.get(stream)?.client;
+  const sender = client === undefined ? { client: null, host, server } : attemptOf(cluster, { client, server, principal: null });
+  return { ...sender, span: { first, last } };
+}
+
+/**
+ * Compares connections that failed with one that worked then or later: from another host to the same server, or else to the same port in
+ * the other address family. One that ended before says nothing about the server's state now.
+ */
+export function comparedConnections(cluster: Cluster, group: NonEmpty<Failed>): Sentences {
+  const [{ server }] = group;
+  const failed = group.map((each) => connectionAttempt(cluster, each)) as NonEmpty<Attempt>;
+  const hosts = new Set(group.map(({ host }) => host));
+  const { first } = spanOf(group);
+  const toPeer = (peer: Connection) => {
+    const isComparable =
+      peer.server === server ? !hosts.has(peer.host) : !hasSeveralClusters(cluster) || isOneCluster(cluster, server, peer.server);
+    return isComparable && isAfter(peer.last, first) ? connectionAttempt(cluster, peer) : null;
+  };
+  const success = (peer: Attempt) =>
+    message`had a working connection to ${peer.server === server ? 'the same address' : message`the same port (${say.server(peer.server)})`}`;
+  const { byServer, byPort } = working(cluster);
+  const atServer = comparedWithPeer(failed, byServer.get(server), toPeer, success);
+  return atServer.length > 0 ? atServer : comparedWithPeer(failed, byPort.get(`${server.port} ${!server.isIpv6}`), toPeer, success);
+}
+
+/** Compares requests to one server that got no response with a client for which the API of the first succeeded there. */
+export function comparedUnanswered(cluster: Cluster, group: NonEmpty<Unanswered>): Sentences {
+  const { apiKey } = group[0].origin;
+  const failed = group
+    .filter(({ origin }) => origin.apiKey === apiKey)
+    .map(({ origin, apiVersion }): Attempt => ({ ...attemptOf(cluster, origin), api: { key: apiKey, version: apiVersion } }));
+  const clients = group.map(({ origin }) => origin.client);
+  return comparedWithServed(cluster, failed as NonEmpty<Attempt>, apiKey, clients);
+}

@@ -1,0 +1,124 @@
+import { indexed, type NonEmpty } from '../../../../printed/grouped.ts';
+import { message } from '../../../../printed/message.ts';
+import { apiKeysOf, PRODUCE } from '../../../../schema/api-keys.ts';
+import { errorCodesOf } from '../../../../schema/error-codes.ts';
+import { errorFacts } from '../../../../schema/error-table.ts';
+import { isOneCluster } from '../../../entities/brokers.ts';
+import { groupAt } from '../../../entities/groups.ts';
+import { membersOf } from '../../../entities/memberships.ts';
+import { type Topic, topicAt, topicOfFailure } from '../../../entities/topics.ts';
+import { flowsOf } from '../../../entities/traffic.ts';
+import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed, servedApi } from '../../../findings/peers.ts';
+import type { Sentences } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import { type Cluster, derived } from '../../../model/cluster.ts';
+import type { Failure } from '../../../model/errors.ts';
+import type { AcceptedLogin } from '../../../model/logins.ts';
+import type { Member } from '../../../model/members.ts';
+import type { Flow } from '../../../model/traffic.ts';
+import { type ErrorSummary, membershipErrors } from './error-findings.ts';
+
+// Who is comparable with clients that got errors:
+//
+//   the request failed for             a peer
+//   ---------------------------------  ---------------------------------------------------------------
+//   a login                            logged in as that user; without a user, at that listener
+//   reading or writing a topic         read or wrote that topic without an error
+//   a group                            is a member of that group, and that API succeeded for it
+//   its version, or no named resource  sent that API to that listener with success
+
+/** Readers and writers both need these. */
+const topicLookups = apiKeysOf('Metadata', 'DescribeTopicPartitions');
+const readApis = apiKeysOf('Fetch', 'ShareFetch', 'ListOffsets');
+/** Other retriable errors describe the cluster or one partition, whichever client asks. */
+const retriableOfClient = errorCodesOf('CORRUPT_MESSAGE');
+const ofAnyResource = errorCodesOf('UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED');
+
+/** Compares the clients of a finding about errors with a peer. Nothing where the errors ended, or have a known cause. */
+export function peerSentences(cluster: Cluster, summary: ErrorSummary): Sentences {
+  const { errors, failure, codes, hasRecovered, isResent } = summary;
+  const { origin, code, resource, details } = failure;
+  if (hasRecovered || isResent || errors.some(({ cause }) => cause !== undefined)) return [];
+  if (errors[0].family === 'login') return comparedLogins(cluster, summary);
+  const isOfCluster = (each: number) => errorFacts(origin.apiKey, each).kind !== 'failure' && !retriableOfClient.has(each);
+  if (codes.some((each) => isOfCluster(each) || membershipErrors.has(each))) return [];
+  const topic = topicOfFailure(cluster, failure);
+  const isSameTask = ({ failure: other }: (typeof errors)[number]) =>
+    other.origin.apiKey === origin.apiKey && other.resource?.name === resource?.name && other.details.group === details.group;
+  const failed = errors.filter(isSameTask).map((each) => failedAttempt(cluster, each.failure)) as NonEmpty<Attempt>;
+  if (topic !== null && (origin.apiKey === PRODUCE || readApis.has(origin.apiKey) || topicLookups.has(origin.apiKey)))
+    return comparedInTopic(cluster, failed, topic, origin.apiKey, summary);
+  const group = resource?.typeName === 'GROUP' ? resource.name : details.group;
+  if (group !== null && topic === null) return comparedInGroup(cluster, failed, group, summary);
+  const isUnspecific = resource === null && details.transactionalId === null;
+  return isUnspecific || ofAnyResource.has(code) ? comparedWithServed(cluster, failed, origin.apiKey, summary.clients) : [];
+}
+
+function failedAttempt(cluster: Cluster, { origin, details: { apiVersion, software, login }, first, last }: Failure): Attempt {
+  const known = attemptOf(cluster, origin);
+  const attempt = { ...known, span: { first, last }, software: software ?? known.software ?? null };
+  if (login !== null) return { ...attempt, principal: null, mechanism: login.mechanism };
+  return { ...attempt, api: apiVersion === null ? null : { key: origin.apiKey, version: apiVersion } };
+}
+
+const loginsByUser = derived(({ logins }) => indexed(logins.all(), ({ user }) => user));
+const loginsByServer = derived(({ logins }) => indexed(logins.all(), ({ origin }) => origin.server));
+
+function comparedLogins(cluster: Cluster, { errors, failure }: ErrorSummary): Sentences {
+  const { server } = failure.origin;
+  const user = failure.details.login?.user ?? null;
+  const own = errors.filter((each) => (each.failure.details.login?.user ?? null) === user);
+  const failed = own.map((each) => failedAttempt(cluster, each.failure)) as NonEmpty<Attempt>;
+  // Processes on one host may share a client id.
+  const keyOf = ({ client, software, mechanism }: Attempt) => JSON.stringify([client?.serial, software, mechanism]);
+  const failing = new Set(failed.map(keyOf));
+  const toPeer = ({ origin, software, mechanism, last }: AcceptedLogin) => {
+    const peer = { ...attemptOf(cluster, origin), span: { first: origin.first, last }, software, mechanism };
+    return isOneCluster(cluster, origin.server, server) && !failing.has(keyOf(peer)) ? peer : null;
+  };
+  if (user === null)
+    return comparedWithPeer(failed, loginsByServer(cluster).get(server), toPeer, () => message`logged in at the same listener`);
+  return comparedWithPeer(failed, loginsByUser(cluster).get(user), toPeer, () => message`logged in as the same user`);
+}
+
+/** The flows of records without an error, by topic. */
+const soundFlows = derived((cluster) => {
+  // With acks=0 nothing shows that the records were accepted.
+  const sound = flowsOf(cluster).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
+  const byTopic = (role: Flow['role']) =>
+    indexed(
+      sound.filter((flow) => flow.role === role),
+      ({ topic, origin }) => topicAt(cluster, topic, origin.server),
+    );
+  return { producer: byTopic('producer'), consumer: byTopic('consumer') };
+});
+
+function comparedInTopic(cluster: Cluster, failed: NonEmpty<Attempt>, topic: Topic, apiKey: number, { clients }: ErrorSummary): Sentences {
+  const failing = new Set(clients);
+  const { producer, consumer } = soundFlows(cluster);
+  const isWrite = apiKey === PRODUCE || (topicLookups.has(apiKey) && producer.has(topic));
+  const toPeer = ({ origin, first, principal }: Flow) => {
+    // A producer's records include those that got no response.
+    if (failing.has(origin.client) || (isWrite && servedApi(cluster, origin, PRODUCE) === null)) return null;
+    return { ...attemptOf(cluster, origin), principal, span: { first, last: origin.last }, api: servedApi(cluster, origin, apiKey) };
+  };
+  const success = message`${isWrite ? 'wrote to' : 'read from'} ${say.topic(topic)}`;
+  return comparedWithPeer(failed, (isWrite ? producer : consumer).get(topic), toPeer, () => success);
+}
+
+function comparedInGroup(cluster: Cluster, failed: NonEmpty<Attempt>, groupId: string, { failure, clients }: ErrorSummary): Sentences {
+  const { server, apiKey } = failure.origin;
+  const failing = new Set(clients);
+  const group = groupAt(cluster, groupId, server);
+  const toPeer = ({ origin, latest, generation }: Member) => {
+    const api = servedApi(cluster, latest, apiKey);
+    if (api === null || generation === 0 || failing.has(latest.client)) return null;
+    return { ...attemptOf(cluster, latest), span: { first: origin.first, last: latest.last }, api };
+  };
+  return comparedWithPeer(
+    failed,
+    membersOf(cluster, group),
+    toPeer,
+    () => message`succeeded with ${say.api(apiKey)} as a member of ${say.group(group)}`,
+  );
+}
