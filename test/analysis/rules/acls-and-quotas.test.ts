@@ -3,6 +3,7 @@ import type { EncodableStruct } from '../../../src/encode/encode.ts';
 import { MAX_LISTINGS } from '../../../src/limits.ts';
 import { quotaKeys } from '../../../src/schema/quotas.ts';
 import { runCli } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
 import { aclChange, exchange, from, OK, quota } from '../cluster-lab.ts';
 import { captureOf, describe, type Said, type Talk } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
@@ -168,7 +169,8 @@ test('explain knows each key of a quota', async (t) => {
 test('listings beyond MAX_LISTINGS are dropped and reported, and repetitions take no room', async (t) => {
   const dropped = async (rateOf: (index: number) => number) => {
     const says = Array.from({ length: MAX_LISTINGS + 2 }, (_, index) => listedQuota(index, 'user', 'ann', rateOf(index)));
-    const { stdout } = await runCli(['timeline', '-q', '--key', 'retention.ms', '-'], { input: captureOf(from('ui', says)) });
+    const path = scratchFile(t, 'listings.pcap', captureOf(from('ui', says)));
+    const { stdout } = await runCli(['timeline', '-q', '--key', 'retention.ms', path]);
     return /(\d+) lists of quotas were dropped/.exec(String(stdout))?.[1];
   };
   t.is(await dropped((index) => index + 1), '2');
