@@ -63,8 +63,9 @@ function transferResult({ kind, partitions: { all } }: Transfer, isRun: boolean)
   const isNamed = parts[0]?.length !== all.length;
   if (kind === 'fetch') {
     return (
-      listedParts(parts, (part) => joined(' ', isNamed && `${nameOf(part)}:`, recordsText(part), offsetsText(part, rangeText))) ||
-      'no records'
+      listedParts(parts, (part) =>
+        joined(' ', isNamed && `${nameOf(part)}:`, recordsText(part), abortedText(part), offsetsText(part, rangeText)),
+      ) || 'no records'
     );
   }
   const [part] = parts;
@@ -128,6 +129,11 @@ function recordsText(part: Part): string {
   const records = sumOf(part, (each) => each.records);
   if (part.some(({ isUncounted }) => isUncounted)) return records === 0 ? 'uncounted records' : `at least ${many(records, 'record')}`;
   return records === 0 && part[0].bytes > 0 ? 'control batch' : many(records, 'record');
+}
+
+function abortedText(part: Part): string {
+  const aborted = sumOf(part, (each) => each.abortedRecords);
+  return aborted === 0 ? '' : `(${countText(aborted)} aborted)`;
 }
 
 function rangeText({ first, next }: PartitionTransfer): string {

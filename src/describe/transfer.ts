@@ -1,5 +1,6 @@
 import { type Outline, outlineOf, type PartitionOutline } from '../decode/outline.ts';
 import { batchesAt } from '../decode/records/batch-headers.ts';
+import { skippedBatchesOf } from '../decode/records/skipped-batches.ts';
 import { viewOf } from '../decode/views.ts';
 import { NO_ENTRY } from '../decode/walk.ts';
 import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
@@ -44,6 +45,8 @@ export interface PartitionTransfer {
   /** Fetched from, or committed. */
   offset: number;
   records: number;
+  /** Those of the fetched records that a read_committed consumer drops. */
+  abortedRecords: number;
   /** Some more couldn't be counted. */
   isUncounted: boolean;
   bytes: number;
@@ -93,6 +96,7 @@ export class Partitions {
       partition,
       offset: -1,
       records: 0,
+      abortedRecords: 0,
       isUncounted: false,
       bytes: 0,
       first: -1,
@@ -132,6 +136,7 @@ export function addTransfer(run: Transfer, later: Transfer): void {
     if (moved.first >= 0 && (sum.first < 0 || moved.first < sum.first)) sum.first = moved.first;
     sum.next = Math.max(sum.next, moved.next);
     sum.records += moved.records;
+    sum.abortedRecords += moved.abortedRecords;
     sum.isUncounted ||= moved.isUncounted;
     sum.bytes += moved.bytes;
   }
@@ -204,12 +209,18 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
   });
   const batching = new Batching();
   let bytes = 0;
-  eachPartition(answered, partitions, say, (moved, { records, acquiredRecords }) => {
+  eachPartition(answered, partitions, say, (moved, said) => {
+    const { records, acquiredRecords } = said;
     const batches = batchesAt(response, records, Boolean(exchange.response?.omittedBytes));
     // A broker sends whole batches, and the client skips what lies before its offset. With holes from compaction, how much is unknown.
     const isDense = batches.nextOffset - batches.firstOffset === batches.records;
     const skipped = isDense && moved.offset < batches.nextOffset ? Math.max(0, moved.offset - batches.firstOffset) : 0;
     moved.records = acquiredRecords || batches.records - skipped;
+    if (response !== null && said.abortedTransactions !== NO_ENTRY && moved.records > 0)
+      moved.abortedRecords = Math.min(
+        moved.records,
+        skippedBatchesOf(response, said, Boolean(exchange.response?.omittedBytes)).abortedRecords,
+      );
     moved.isUncounted = batches.problem !== null || records === NO_ENTRY;
     moved.bytes = batches.bytes;
     moved.first = batches.firstOffset + skipped;

@@ -1,7 +1,7 @@
 import { PacketNames } from '../analysis/instants.ts';
 import { profileRow } from '../analysis/queries/profiles/profiles.ts';
 import { SingleClientReader } from '../analysis/read/single-client.ts';
-import { listeners, stepReader } from '../analysis/read/steps.ts';
+import { listeners, stepReader, transactionsOnly } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { stepRows } from '../analysis/trace/rows.ts';
 import { Tracer, type TracerOptions } from '../analysis/trace/tracer.ts';
@@ -47,7 +47,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
   const scope = new Scope(filter);
   const tracer = new Tracer(scope, options);
   const single = withProfile ? new SingleClientReader(scope) : null;
-  const pass = observation(scope, [listeners, ...(single ? [single.reader] : []), stepReader(tracer)]);
+  const pass = observation(scope, [listeners, ...(single ? [single.reader] : []), transactionsOnly, stepReader(tracer)]);
   return {
     ...pass,
     namesTopics: true,

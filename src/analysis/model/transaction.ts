@@ -1,4 +1,5 @@
 import type { PacketPosition } from '../../capture/packet.ts';
+import { sumOf } from '../../printed/grouped.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Client, Origin } from './clients.ts';
 import type { Flow, PartitionLog } from './traffic.ts';
@@ -66,6 +67,10 @@ export class Transaction {
 
   get isTimedOut(): boolean {
     return this.endedBy === 'coordinator' && this.isOverdueAt(this.ended);
+  }
+
+  get abortedRecords(): number {
+    return this.outcome === 'aborted' ? sumOf([...this.writes.values()], ([write]) => (write?.isSettled ? write.records : 0)) : 0;
   }
 
   /** The timeout runs from the first partition or group that is added (`TransactionMetadata.txnStartTimestamp`). */

@@ -64,6 +64,9 @@ export class Transactions {
   readonly #earlierTimeouts: Transaction[] = [];
   /** One for each transaction that is kept, and one for each of its writes. */
   #size = 0;
+  /** The latest request that ended a transaction, or was the first to be refused for it. */
+  #lastEnd: { readonly origin: Origin; readonly transaction: Transaction } | null = null;
+  #lastProduce: Origin | null = null;
   readonly #limits: Limits;
   readonly #brokers: Brokers;
   readonly #traffic: Traffic;
@@ -103,6 +106,17 @@ export class Transactions {
     return transactions.some(({ refusals, isTimedOut }) => refusals?.latest === origin && isTimedOut);
   }
 
+  /** The transaction that the request which was just read aborted, or found aborted. */
+  abortedAt(origin: Origin): Transaction | null {
+    const end = this.#lastEnd;
+    return end?.origin === origin && end.transaction.outcome === 'aborted' ? end.transaction : null;
+  }
+
+  /** Whether this Produce is the one that was just read. */
+  hasRead(origin: Origin): boolean {
+    return this.#lastProduce === origin;
+  }
+
   /** A broker responded as the coordinator of an id, or said that it isn't that. `stream` is the number of the connection. */
   coordinated(origin: Origin, transactionalId: string, stream: number, isCoordinator: boolean): void {
     const state = this.#stateOf(origin, transactionalId);
@@ -129,6 +143,7 @@ export class Transactions {
     if (latest.hasGap) return;
     latest.endedBy = timeoutMillis !== null && latest.isOverdueAt(origin.first) ? 'coordinator' : 'new-instance';
     latest.settle('aborted');
+    this.#lastEnd = { origin, transaction: latest };
   }
 
   /** A partition or a group was added to a transaction. In v2 a broker does that for the producer (KIP-890). */
@@ -147,6 +162,7 @@ export class Transactions {
   produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string): void {
     const { origin, topic, partition, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
+    this.#lastProduce = origin;
     if (errorCode) this.refused(origin, producer, errorCode);
     if (errorCode !== 0) return;
     if (traffic === this.#traffic) this.#noteWriter(transactionalId, event);
@@ -162,10 +178,13 @@ export class Transactions {
     const state = this.#stateOf(origin, producer.transactionalId);
     const transaction = sentIn(state, origin, producer) ?? (outcome && this.added(origin, producer));
     if (!transaction) return;
+    const isFirstEnd = transaction.outcome === null || (transaction.endedBy !== 'client' && transaction.refusals === null);
     // In v2 the coordinator also accepts the abort of a transaction that it has aborted itself.
     if (transaction.mayBeEndedBy(origin) || outcome === 'committed') transaction.endedBy = 'client';
     transaction.ended ??= origin.first;
-    if (outcome !== null) transaction.settle(outcome);
+    if (outcome === null) return;
+    if (isFirstEnd) this.#lastEnd = { origin, transaction };
+    transaction.settle(outcome);
   }
 
   /** `isCommit`: the request is an EndTxn that commits, for which INVALID_TXN_STATE means that the transaction was aborted. */
@@ -175,6 +194,7 @@ export class Transactions {
     const transaction = sentIn(state, origin, producer);
     if (transaction === undefined || transaction.endedBy === 'client') return;
     if (!fencingErrors.has(errorCode) && !isCommit && !transaction.isOverdueAt(origin.last)) return;
+    if (transaction.refusals === null) this.#lastEnd = { origin, transaction };
     transaction.refusals ??= { first: origin, latest: origin, errorCode };
     transaction.refusals.latest = origin;
     transaction.ended ??= origin.last;

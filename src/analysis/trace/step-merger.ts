@@ -3,6 +3,7 @@ import { type Description, phraseText } from '../../describe/description.ts';
 import { addTransfer } from '../../describe/transfer.ts';
 import { hasRecords } from '../../describe/transfer-text.ts';
 import { elapsed, isAfter } from '../instants.ts';
+import { addAborts } from './aborts.ts';
 import { Pace } from './pace.ts';
 import { type Entry, Reach, type Step } from './step.ts';
 
@@ -87,6 +88,7 @@ export class StepMerger {
       pauseMillis,
       longestGapMillis: 0,
       lastRecords: null,
+      aborts: null,
       pace: null,
       members: null,
     };
@@ -132,6 +134,7 @@ function fold(step: Step, entry: Entry): number {
   if (isAfter(last, step.last)) step.last = last;
   if (latencyMillis !== null) step.maxLatencyMillis = Math.max(step.maxLatencyMillis ?? latencyMillis, latencyMillis);
   step.servers.add(entry.server);
+  if (entry.aborts) step.aborts = addAborts(step.aborts, entry.aborts);
   if (happening !== null) for (const note of happening.notes) step.notes.add(note);
   if (happening?.member) step.members = (step.members ?? new Map()).set(happening.member, last);
   if (happening === null && entry !== step.entry) {

@@ -8,6 +8,7 @@ import { apiNames } from '../../schema/api-keys.ts';
 import { codeName } from '../../schema/enums.ts';
 import { countText, durationText, many } from '../../text/quantities.ts';
 import { elapsed } from '../instants.ts';
+import { abortsText } from './aborts.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './rhythm.ts';
 import type { Step } from './step.ts';
 
@@ -34,6 +35,7 @@ export function stepText(step: Step, { hasForeignResets, lacksLeave, lacksOffset
     happening === null
       ? `${head} ${transfer === null ? requestsText(step, lacksOffsetAgain) : runText(step, transfer)}`
       : clauses(happening.text(count, [...notes], hasForeignResets), lacksLeave && 'without LeaveGroup'),
+    step.aborts && abortsText(step.aborts),
     step.pace?.text(transfer?.kind, isRecurring),
     isLate && `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`,
     pauseMillis > 0 && `after a pause of ${durationText(pauseMillis)}`,

@@ -2,6 +2,7 @@ import type { PacketPosition } from '../../capture/packet.ts';
 import type { Description } from '../../describe/description.ts';
 import type { Transfer } from '../../describe/transfer.ts';
 import type { StepRow } from '../../printed/step-row.ts';
+import type { Aborts } from './aborts.ts';
 import type { Membership } from './memberships.ts';
 import type { Pace } from './pace.ts';
 
@@ -62,6 +63,7 @@ export interface Entry {
   readonly isPending: boolean;
   /** What else is odd about it. */
   readonly remark: string;
+  readonly aborts?: Aborts;
   readonly transfer: Transfer | null;
   /** Null for a transfer that succeeded. */
   readonly description: Description | null;
@@ -87,6 +89,7 @@ export interface Step {
   readonly pauseMillis: number;
   longestGapMillis: number;
   lastRecords: PacketPosition | null;
+  aborts: Aborts | null;
   /** From its second exchange on. */
   pace: Pace | null;
   /** Of closes: the group members that used the connections, and when each was closed. */

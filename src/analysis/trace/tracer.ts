@@ -12,7 +12,9 @@ import { many } from '../../text/quantities.ts';
 import type { TlsAlert, TlsFacts } from '../../tls/tls-facts.ts';
 import { utf8Text } from '../../wire/text.ts';
 import { isAfter } from '../instants.ts';
+import type { Transaction } from '../model/transaction.ts';
 import type { Scope } from '../scope/scope.ts';
+import { abortsOf } from './aborts.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
 import { ConnectionHistory, closeEntry, connectEntry, returnEntry } from './connection-steps.ts';
 import { Memberships } from './memberships.ts';
@@ -71,7 +73,7 @@ export class Tracer {
     this.#describer = new Describer(options);
   }
 
-  exchange(decoded: DecodedExchange, outlines: Outlines): void {
+  exchange(decoded: DecodedExchange, outlines: Outlines, aborted: Transaction | null = null): void {
     if (this.stoppedAt !== null) return;
     const { filter } = this.scope;
     const { exchange } = decoded;
@@ -80,6 +82,7 @@ export class Tracer {
     const link = this.#linkOf(connection);
     const client = this.#clientOn(link, connection, exchange.clientId, exchange.request.first);
     let entry = entryOf(chosen ?? decoded, outlines, this.#describer);
+    if (aborted !== null) entry = { ...entry, aborts: abortsOf(aborted) };
     const overtaker = link.overtakerOf(exchange);
     if (overtaker !== null) {
       const remark = `out of order: correlation id ${exchange.correlationId} was answered after ${overtaker}`;

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { type FilterOptions, traffic } from '../../../src/index.ts';
+import { type FilterOptions, trace, traffic } from '../../../src/index.ts';
 import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
 import { captureInputs } from '../../../src/platform/given-capture.ts';
@@ -123,3 +123,28 @@ test('no timeout is claimed where the capture may lack an EndTxn', async (t) => 
   t.true(codes.includes('request-refused'));
   t.false(codes.includes('transaction-timed-out'));
 });
+
+const traced: Record<string, [Talk[], ...RegExp[]]> = {
+  'aborts by the producer': [
+    [job(range(8).flatMap((n) => [write(2 * n, 4 * n, n), abort(2 * n + 1, n)]))],
+    /^EndTxn ×\d .*; (\d) transactions with \d+ records aborted/m,
+  ],
+  'a timeout': [
+    [job(init(0), write(1, 0), write(20, 3, 0, OLD_EPOCH), abort(21))],
+    /INVALID_PRODUCER_EPOCH; 1 transaction with 3 records aborted after the timeout of 10 s$/m,
+    /abort → done$/m,
+  ],
+  'a new instance': [
+    [job(init(0), write(1, 0), commit(30, 0, FENCED)), by('other', 3, init(2, CONCURRENT), init(3))],
+    /CONCURRENT_TRANSACTIONS; 1 transaction with 3 records aborted$/m,
+    /PRODUCER_FENCED; 1 transaction with 3 records aborted$/m,
+  ],
+  'a consumer': [[reader(read(1, 0), read(2, 4, { isAborted: false }))], /→ 6 records \(3 aborted\) @0-7/],
+};
+
+for (const [name, [talks, ...patterns]] of Object.entries(traced)) {
+  test(`a trace shows aborted records: ${name}`, async (t) => {
+    const text = (await trace(captureOf(...talks))).map((step) => step.text).join('\n');
+    for (const pattern of patterns) t.regex(text, pattern);
+  });
+}

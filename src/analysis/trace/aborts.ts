@@ -1,0 +1,32 @@
+import { joined } from '../../describe/words.ts';
+import { durationText, many } from '../../text/quantities.ts';
+import type { Transaction } from '../model/transaction.ts';
+
+/** The transactions that the requests of a step aborted, or found aborted. */
+export interface Aborts {
+  readonly transactions: number;
+  readonly records: number;
+  /** Null unless all of them ran past this timeout. */
+  readonly timeoutMillis: number | null;
+}
+
+export function abortsOf({ abortedRecords, isTimedOut, timeoutMillis }: Transaction): Aborts {
+  return { transactions: 1, records: abortedRecords, timeoutMillis: isTimedOut ? timeoutMillis : null };
+}
+
+export function addAborts(sum: Aborts | null, more: Aborts): Aborts {
+  if (sum === null) return more;
+  const timeoutMillis = sum.timeoutMillis === more.timeoutMillis ? sum.timeoutMillis : null;
+  return { transactions: sum.transactions + more.transactions, records: sum.records + more.records, timeoutMillis };
+}
+
+/** `1 transaction with 4 records aborted after the timeout of 10 s` */
+export function abortsText({ transactions, records, timeoutMillis }: Aborts): string {
+  return joined(
+    ' ',
+    many(transactions, 'transaction'),
+    records > 0 && `with ${many(records, 'record')}`,
+    'aborted',
+    timeoutMillis !== null && `after the timeout of ${durationText(timeoutMillis)}`,
+  );
+}
