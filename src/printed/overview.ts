@@ -34,7 +34,9 @@ export interface Overview {
 
 /** A `profile` row in words. */
 export interface ClientProfile {
-  readonly name: string;
+  readonly title: string;
+  /** Its software and principal. */
+  readonly identity: string;
   readonly lines: readonly ProfileLine[];
   readonly settings: string;
 }

@@ -1,14 +1,29 @@
-import type { ProfileRow } from './profile-row.ts';
+import type { ProfileRow, Trait } from './profile-row.ts';
 
 // The words for a profile's members, in the terminal and on the page.
 
-/** `billing on 10.0.0.8 (apache-kafka-java 4.1.0, User:billing)` */
-export function profileName({ clientId, client, software, principal }: ProfileRow): string {
-  const details = [
-    ...(software ?? []).map(({ name, version }) => `${name} ${version}`),
-    ...(principal === null || principal === 'User:ANONYMOUS' ? [] : [principal]),
-  ];
-  return `${clientId || '(no client id)'} on ${client}${details.length > 0 ? ` (${details.join(', ')})` : ''}`;
+const traitWords: Readonly<Record<Trait, string>> = {
+  errors: 'got errors',
+  aborts: 'aborted transactions',
+  'no-commit': 'did not commit',
+  'closed-without-leaving': 'did not leave its group',
+  'stopped-early': 'neither wrote nor fetched',
+  'read-again': 'read records again',
+  restarted: 'restarted',
+  'slow-broker': 'waited long for the broker',
+  'waits-for-min-bytes': 'waited for fetch.min.bytes',
+  'long-pauses': 'paused between fetches',
+  'old-record-format': 'used an old record format',
+  'no-acks': 'wrote with acks=0',
+  silent: 'went silent',
+  ended: 'ended during the capture',
+};
+const NAMED_TRAITS = 2;
+
+/** `billing on 10.0.0.8: did not commit, restarted` */
+export function profileTitle({ clientId, client, unusual }: ProfileRow): string {
+  const reasons = unusual.slice(0, NAMED_TRAITS).map((trait) => traitWords[trait]);
+  return `${clientId || '(no client id)'} on ${client}${reasons.length > 0 ? `: ${reasons.join(', ')}` : ''}`;
 }
 
 /** `acks=all, enable.idempotence=true` */
@@ -16,4 +31,10 @@ export function settingsText({ configs }: ProfileRow, isShown: (key: string, val
   return Object.entries(configs)
     .flatMap(([key, value]) => (isShown(key, value) ? `${key}=${value}` : []))
     .join(', ');
+}
+
+/** `apache-kafka-java 4.1.0` and `User:billing`, as far as they are known. */
+export function identityTexts({ software, principal }: ProfileRow): string[] {
+  const principals = principal === null || principal === 'User:ANONYMOUS' ? [] : [principal];
+  return [...(software ?? []).map(({ name, version }) => `${name} ${version}`), ...principals];
 }

@@ -11,8 +11,9 @@ import * as say from './say.ts';
 
 // Compares clients that failed with a peer that succeeded at the same thing. The rules choose who is comparable.
 
-/** So many peers are looked at for one finding, which keeps the work linear in the number of findings. */
-const MAX_CANDIDATES = 100;
+/** So many candidates are looked at for one finding, and so many comparable ones compared. That keeps the work linear in the number of findings. */
+const MAX_CANDIDATES = 5000;
+const MAX_PEERS = 100;
 /** More would make the sentence too long. */
 const MAX_DIFFERENCES = 3;
 /** What brokers accept as the name and the version of software (`ApiVersionsRequest.isValid`), and as a mechanism. */
@@ -64,14 +65,24 @@ export function comparedWithPeer<Candidate>(
   toPeer: (candidate: Candidate) => Attempt | null,
   success: (peer: Attempt) => Message,
 ): Sentences {
-  const peers = (candidates ?? []).slice(0, MAX_CANDIDATES).flatMap((candidate) => toPeer(candidate) ?? []);
+  const peers: Attempt[] = [];
+  for (const [index, candidate] of (candidates ?? []).entries()) {
+    if (index === MAX_CANDIDATES || peers.length === MAX_PEERS) break;
+    const peer = toPeer(candidate);
+    if (peer !== null) peers.push(peer);
+  }
   if (peers.length === 0) return [];
   const common = traits.map((trait) => onlyOne(distinct(failed.map(trait))));
   const spans = failed.flatMap(({ span }) => span ?? []);
   const failing = spans.length > 0 ? spanOf(spans) : undefined;
   // What the most similar peer has in common with them can't be why they fail.
   const { peer, when, differences } = peers
-    .map((each) => ({ peer: each, when: timeOf(each.span, failing), differences: differencesOf(each, common) }))
+    .map((each) => ({
+      peer: each,
+      when: timeOf(each.span, failing),
+      differences: differencesOf(each, common),
+      unknown: unknownOf(each, common),
+    }))
     .reduce((best, other) => (distanceOf(other) < distanceOf(best) ? other : best));
   const hasSameId = failed.some(({ client }) => client?.id === peer.client?.id);
   const [own, theirs] = [differences.map((each) => each.own), differences.map((each) => each.theirs)];
@@ -102,9 +113,17 @@ function timeOf(peer: Span | undefined, failing: Span | undefined): When {
   return isAfter(peer.first, failing.last) ? 'after the last failure' : null;
 }
 
-/** The cluster may have changed between two times, so a peer of the same time is nearer than any other. */
-function distanceOf({ when, differences }: { readonly when: When; readonly differences: readonly unknown[] }): number {
-  return differences.length + (when === null ? 0 : traits.length + 1);
+/** How many of the facts that are known of the failed attempts are not known of a peer. */
+function unknownOf(peer: Attempt, common: readonly (Message | null)[]): number {
+  return traits.filter((trait, at) => common[at] && !trait(peer)).length;
+}
+
+/**
+ * The cluster may have changed between two times, so a peer of the same time is nearer than any other. An unknown fact counts as more
+ * than a difference, since it tells less.
+ */
+function distanceOf({ when, differences, unknown }: { when: When; differences: readonly unknown[]; unknown: number }): number {
+  return differences.length + 2 * unknown + (when === null ? 0 : 2 * traits.length + 1);
 }
 
 function nameOf({ client, host }: Attempt, withHost: boolean): Message {

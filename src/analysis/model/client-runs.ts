@@ -27,7 +27,7 @@ export class ClientRuns {
   latest: Origin;
   /** Those in the capture. */
   starts = 0;
-  /** Its first connection began before the capture. */
+  /** It started before the capture: a connection was open, or it knew its broker without asking. */
   wasRunning = false;
   connections = 0;
   /** The latest close of a connection. */
@@ -65,7 +65,7 @@ export class ClientRuns {
     if (this.#mayBeStarting && discoveryApis.has(apiKey)) {
       this.starts++;
       this.#isPastBootstrap = false;
-    }
+    } else if (this.starts === 0) this.wasRunning = true;
     this.#mayBeStarting = false;
     this.#isPastBootstrap ||= !preparingApis.has(apiKey);
   }

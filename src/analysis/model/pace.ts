@@ -29,8 +29,9 @@ export class Pace {
 
 /** The times of one exchange, besides those of its origin. */
 export interface ExchangeTimes {
-  /** The request's last packet, and the response's first; null where none was asked for. */
+  /** The request's last packet. */
   readonly sent: PacketPosition;
+  /** The response's first packet; null with acks=0. */
   readonly responded: PacketPosition | null;
   /** How long the client let the broker wait. */
   readonly allowedMillis: number;

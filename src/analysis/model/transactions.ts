@@ -53,7 +53,7 @@ interface ClientState {
   readonly kept: Map<Transaction, IdState>;
 }
 
-/** Follows the transactions of each transactional.id. Earlier ones remain as counts, unless they timed out. */
+/** Follows the transactions of each transactional.id. Older transactions remain only as counts, unless they timed out. */
 export class Transactions {
   readonly writers: BoundedMap<string, TransactionalWriter>;
   readonly #ids: BoundedMap<string, IdState>;

@@ -11,10 +11,9 @@ import { pathUses } from './network.ts';
 import { produces } from './produce.ts';
 import { profiles } from './profiles.ts';
 import type { Reader } from './reader.ts';
-import { transactions } from './transactions.ts';
 
-/** All that a profile is made of, in the order of `allReaders`. */
-const profileReaders = [pathUses, connections, errors, produces, fetches, commits, groupMembers, transactions, profiles];
+/** All that a profile is made of, in the order of `allReaders`. A trace reads the transactions of all clients anyway. */
+const profileReaders = [pathUses, connections, errors, produces, fetches, commits, groupMembers, profiles];
 
 /**
  * Reads the profile that `trace` shows above the steps of a single client, without the cost of reading all clients. It reads those

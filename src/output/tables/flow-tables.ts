@@ -359,7 +359,7 @@ function lastKnownColumns<Row extends LagMembers>(cells: Cells) {
 }
 
 function lastKnownNotes(rows: readonly LagMembers[]): string[] {
-  return rows.some(({ lastKnown }) => lastKnown) ? ['as of: the capture would not show later commits'] : [];
+  return rows.some(({ lastKnown }) => lastKnown) ? ['commits after "as of" are not visible in this capture'] : [];
 }
 
 function behindCell(row: LagMembers, cells: Cells): Cell {

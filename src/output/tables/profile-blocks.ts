@@ -1,7 +1,7 @@
 import { exactPattern } from '../../printed/exact-pattern.ts';
 import { grouped, sumOf } from '../../printed/grouped.ts';
 import type { ProfileRow } from '../../printed/profile-row.ts';
-import { profileName, settingsText } from '../../printed/profile-words.ts';
+import { identityTexts, profileTitle, settingsText } from '../../printed/profile-words.ts';
 import type { SummaryRow } from '../../printed/rows.ts';
 import { countText, many, plural } from '../../text/quantities.ts';
 import type { Cells } from './cells.ts';
@@ -25,20 +25,20 @@ const JAVA_DEFAULTS: ReadonlySet<string> = new Set([
   ...['session.timeout.ms=45000', 'max.poll.interval.ms=300000', 'partition.assignment.strategy=range,cooperative-sticky'],
 ]);
 
-/** `short` lacks the times and the usual settings. `unusual` has only the lines that are unusual. */
-type Form = 'full' | 'short' | 'unusual';
+/** `short` lacks the usual settings. `title` is one line. */
+type Form = 'full' | 'short' | 'title';
 
 /** Who a client is, what it did, and its settings. In a pipe it is one line. */
 export function profileBlock(row: ProfileRow, printer: TablePrinter, cells: Cells, form: Form = 'full'): string {
   const span = [...new Set([row.firstTime, row.lastTime].flatMap((time) => (time === null ? [] : cells.times.clock(time))))].join(' to ');
   const settings = settingsText(row, (key, value) => form === 'full' || !(MINOR_SETTINGS.has(key) || JAVA_DEFAULTS.has(`${key}=${value}`)));
-  const label = form === 'full' ? 'Settings' : "Unlike Java's defaults";
-  const paragraphs = [
-    cells.heading([profileName(row), form === 'full' && span].filter(Boolean).join(', ')),
-    ...row.lines.flatMap(({ text, isUnusual }) => (isUnusual ? cells.notable(text) : form === 'unusual' ? [] : cells.plain(text))),
-    ...(settings === '' || form === 'unusual' ? [] : [cells.muted(`${label}: ${settings}`)]),
-  ];
-  return printer.item(row.unusual.length > 0 ? cells.notable('•') : cells.muted('·'), paragraphs, 0);
+  const label = form === 'full' ? 'Settings' : "Settings that differ from the Java client's defaults";
+  const details = [
+    cells.muted([span, ...identityTexts(row)].filter(Boolean).join('  ')),
+    ...row.lines.map(({ text, isUnusual }) => (isUnusual ? cells.notable(text) : cells.plain(text))),
+    cells.muted(settings && `${label}: ${settings}`),
+  ].filter(({ text }) => form !== 'title' && text !== '');
+  return printer.item(cells.plain('•'), [cells.heading(profileTitle(row)), ...details], 0);
 }
 
 /** All profiles in full, for `--rows profile`. */
@@ -68,7 +68,7 @@ export function unusualProfiles(rows: readonly ProfileRow[], printer: TablePrint
 /** The first in its short form, and as many others as there is room for. These get their short form too, if that fits. */
 function fitting(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string[] {
   const fits = (blocks: readonly string[]) => printer.width === null || blocks.join('').split('\n').length - 1 <= SCREEN_LINES;
-  let blocks = rows.map((row, index) => profileBlock(row, printer, cells, index > 0 && row.unusual.length > 0 ? 'unusual' : 'short'));
+  let blocks = rows.map((row, index) => profileBlock(row, printer, cells, index > 0 && row.unusual.length > 0 ? 'title' : 'short'));
   while (blocks.length > 1 && !fits(blocks)) blocks.pop();
   for (const [index, row] of rows.slice(0, blocks.length).entries()) {
     const longer = blocks.with(index, profileBlock(row, printer, cells, 'short'));

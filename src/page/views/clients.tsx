@@ -33,7 +33,7 @@ function ClientList({ clients }: { readonly clients: readonly ClientProfile[] })
       {clients.map((client) => (
         <li key={client}>
           <h3>
-            <bdi>{client.name}</bdi>
+            <bdi>{client.title}</bdi> <bdi class="soft">{client.identity}</bdi>
           </h3>
           {client.lines.map((line) => (
             <p key={line} class={line.isUnusual ? 'unusual' : ''}>

@@ -80,6 +80,11 @@ const cases: Record<string, [code: string, talks: Talk[], ending: string | null]
     [...refusedLogins, peer(scram(0, '2.3.0', 0, { mechanism: 'SCRAM-SHA-256' }))],
     'Client "new" logged in as the same user before the first failure. It used SCRAM-SHA-256, while client "old" used SCRAM-SHA-512.',
   ],
+  'a peer whose software is known, rather than one whose is not': [
+    'login-refused',
+    [...refusedLogins, talk('unknown', '10.0.0.7', scram(2, '', 0).slice(1)), peer(scram(3, '2.16.0', 0))],
+    'Client "new" logged in as the same user. It used librdkafka 2.16.0, while client "old" used librdkafka 2.3.0.',
+  ],
   'a peer that does not differ, rather than one that does': [
     'login-refused',
     [...refusedLogins, peer(scram(2, '2.16.0', 0)), talk('twin', '10.0.0.7', scram(3, '2.3.0', 0))],
@@ -192,7 +197,7 @@ for (const [name, [code, talks, ending]] of Object.entries(cases))
 
 test('login-refused says that the SCRAM nonce differs, without printing it', async (t) => {
   const text = await textOf('login-refused', [old(scram(1, '2.3.0', SASL_AUTHENTICATION_FAILED, { nonce: 'abcabcXYZ' }))]);
-  t.regex(text, /final SCRAM message has another nonce than the broker sent/);
+  t.regex(text, /final SCRAM message does not repeat the broker's nonce exactly/);
   t.notRegex(text, /XYZ|cHJvb2Y/);
   t.notRegex(await textOf('login-refused', refusedLogins), /nonce/);
 });

@@ -167,7 +167,7 @@ const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> 
   'a member that dies of its first records': [
     [closed(app(1, joined(0), read(1, 0)), { closedAt: 1.2 }), until(30)],
     ['no-commit', 'closed-without-leaving'],
-    /Closed its connection without leaving its group 199 ms after its last records, 28.8 s before the capture ended/,
+    /Closed its connection 199 ms after it last got records, without leaving its group/,
   ],
   'a member that leaves on another connection': [
     [closed(app(1, joined(0), read(1, 0), committed(2))), closed(app(2, leave(1.9)), { closedAt: 3 })],
@@ -190,6 +190,11 @@ const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> 
     ['restarted'],
     /Started twice/,
     /read before/,
+  ],
+  'a client that knew its broker, and then started again': [
+    [closed(app(1, write(1))), app(2, brokers(5), write(6))],
+    ['restarted'],
+    /Started again once/,
   ],
   'a client that leaves its bootstrap connection': [[closed(app(1, brokers(0))), app(2, brokers(2), write(3))], [], /Wrote/, /Started/],
   'a client that the broker disconnected': [
@@ -237,7 +242,11 @@ const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> 
     ['stopped-early'],
     /Joined its group, but was assigned no partition/,
   ],
-  'a member that never fetches': [[app(1, joined(0), beats(1, 16))], ['stopped-early'], /got its assignment, but the capture shows no Fetch/],
+  'a member that never fetches': [
+    [app(1, joined(0), beats(1, 16))],
+    ['stopped-early'],
+    /got its assignment, but the capture shows no Fetch/,
+  ],
   'a member that has just joined': [[app(1, joined(0))], [], /Was a member of group "billing"/, /no Fetch/],
   'a producer of the oldest record format': [
     [app(1, write(0, { version: 1 }, [legacyMessage(0, 0)]))],
@@ -305,7 +314,10 @@ test('without a problem, summary shows the unusual clients of 5,000 on one scree
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
   const [screen = ''] = String(stdout).split(/\n\nNetwork/);
-  t.regex(screen, /No known fault found .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9\n.*never\s+committed.*• {2}job-/s);
+  t.regex(
+    screen,
+    /No known fault found .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit, ended during the capture\n.*never\s+committed.*• {2}job-/s,
+  );
   t.regex(screen, /4,99\d more clients, 99\d of them unusual: kafka-dissect summary/);
   t.notRegex(screen, /steady-/);
   t.true(screen.split('\n').length <= 24, screen);
@@ -316,7 +328,7 @@ test('summary shows steady clients only where there are few', async (t) => {
     const path = scratchFile(t, `${count}.pcap`, captureOf(...range(count).map((n) => by(`steady-${n}`, n, write(0), write(1)))));
     return (await runCli(['summary', '-f', 'table', path])).stdout;
   };
-  t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*Produce every 1.0 s/);
+  t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms in the client/);
   t.regex(await screenOf(4), /No known fault found .*\n\n4 clients with nothing unusual: /);
 });
 

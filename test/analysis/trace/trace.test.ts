@@ -148,7 +148,10 @@ test('a summary without findings leads to the trace of an unusual client', async
     captureOf(by('steady', 0, write(1)), by('CN=a,OU=b', 1, produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 }))),
   );
   const { stdout } = await runCli(['summary', '-f', 'table', file]);
-  t.regex(stdout, /No known fault found \(2 requests, 1 topic.*\n\nClients, unusual ones first\n.*CN=a,OU=b on /);
+  t.regex(
+    stdout,
+    /No known fault found \(2 requests, 1 topic.*\n\nClients, unusual ones first\n.*CN=a,OU=b on 10.0.0.9: wrote with acks=0/,
+  );
   const [, clientId = ''] = /kafka-dissect trace --client-id '(.*)' /.exec(stdout) ?? [];
   t.regex((await textsOf(file, { filter: { clientId } })).join(), /^opened a connection,Produce .*acks=0/);
   t.notRegex((await runCli(['summary', '-f', 'table', '--redact', file])).stdout, /CN=a/);

@@ -2,7 +2,7 @@ import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { sumOf } from '../../../printed/grouped.ts';
 import { plain } from '../../../printed/message.ts';
 import type { Chart, ClientProfile, Overview } from '../../../printed/overview.ts';
-import { profileName, settingsText } from '../../../printed/profile-words.ts';
+import { identityTexts, profileTitle, settingsText } from '../../../printed/profile-words.ts';
 import { codeName } from '../../../schema/enums.ts';
 import { errorNames } from '../../../schema/error-codes.ts';
 import { PacketNames } from '../../instants.ts';
@@ -60,7 +60,8 @@ function clientProfiles(canvas: Canvas, { scope, captures, showRow }: OverviewOp
     .take(profileRows(scope, new PacketNames(captures)), MAX_PAGE_ROWS, 'client')
     .map(showRow)
     .map((row) => ({
-      name: text(profileName(row)),
+      title: text(profileTitle(row)),
+      identity: text(identityTexts(row).join(', ')),
       lines: row.lines.map((line) => ({ ...line, text: text(line.text) })),
       settings: text(settingsText(row)),
     }));

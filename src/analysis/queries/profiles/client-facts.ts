@@ -92,8 +92,8 @@ function wouldShowCommit(cluster: Cluster, profile: Profile, members: readonly M
 }
 
 /**
- * The records beyond the number of different offsets that its connections were given. Compaction and transaction markers leave
- * offsets without records, so there may be more.
+ * The records that it received, minus the distinct offsets that it received. That is a lower bound, since compaction and transaction
+ * markers leave offsets without records.
  */
 function recordsAgain({ records }: Flow, positions: readonly FetchPosition[]): number {
   const given = positions.filter(({ furthest }) => furthest >= 0);

@@ -111,17 +111,17 @@ function endingOf(cluster: Cluster, { profile, members }: ClientFacts): Line | n
   }
   const connections = runs.connections === 1 ? 'its connection' : 'its connections';
   const rest = elapsed(end.at, until);
-  const when: Message = rest >= 1000 ? message`, ${say.duration(rest)} before the capture ended` : [];
+  const when: Message = rest >= 1000 ? message` ${say.duration(rest)} before the capture ended` : [];
   if (end.by === 'server') return line(message`the broker closed its ${runs.connections === 1 ? '' : 'last '}connection${when}`, 'ended');
   const member = members.at(-1);
   if (member?.end?.how === 'left') return line(message`left its group and closed ${connections}${when}`, 'ended');
   if (member === undefined || !wouldShowLeaving(cluster, member)) return line(message`closed ${connections}${when}`, 'ended');
   const sinceRecords = elapsed(latestDelivery?.last ?? null, end.at);
-  const after =
-    sinceRecords >= 0 && sinceRecords < RIGHT_AFTER_MILLIS ? message` ${say.duration(sinceRecords)} after its last records` : [];
+  const isRightAfter = sinceRecords >= 0 && sinceRecords < RIGHT_AFTER_MILLIS;
+  const moment = isRightAfter ? message` ${say.duration(sinceRecords)} after it last got records` : when;
   // Kafka Streams stays in its group on purpose, so that a restart moves no tasks (`internal.leave.group.on.close`).
   const isStreams = profile.settings.get('partition.assignment.strategy')?.includes('stream');
-  return line(message`closed ${connections} without leaving its group${after}${when}`, isStreams ? 'ended' : 'closed-without-leaving');
+  return line(message`closed ${connections}${moment}, without leaving its group`, isStreams ? 'ended' : 'closed-without-leaving');
 }
 
 /** A static member stays in its group on purpose (KIP-345). */

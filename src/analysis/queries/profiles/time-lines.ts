@@ -36,7 +36,7 @@ export function timeLines({ paces }: Profile): Line[] {
   return [...paces].flatMap(([apiKey, pace]) => (pace.connections === 0 ? [] : timeLine(apiKey, pace)));
 }
 
-/** `A Produce every 1.0 s: broker 16 ms, client's pause 1.0 s` */
+/** `One Produce every 1.0 s (mean): 16 ms at the broker, 1.0 s in the client` */
 function timeLine(apiKey: number, pace: Pace): Line | [] {
   const { brokerMs, askedWaitMs, transitMs, pauseMs, throttledMs } = timingOf(apiKey, pace);
   const isFetch = apiKey !== PRODUCE;
@@ -44,23 +44,23 @@ function timeLine(apiKey: number, pace: Pace): Line | [] {
   const ifNotable = (millis: number | null) => (millis !== null && millis > cycle * NOTABLE_SHARE ? millis : null);
   const asked = ifNotable(askedWaitMs);
   const parts: [number | null, string][] = [
-    [asked, isFetch ? 'wait for records' : 'wait behind its own Fetch'],
+    [asked, isFetch ? 'waiting for records' : 'waiting behind its own Fetch'],
     // Within the wait for records, the broker's work can't be told from that wait.
-    [isFetch && askedWaitMs ? ifNotable(brokerMs) : brokerMs, 'broker'],
+    [isFetch && askedWaitMs ? ifNotable(brokerMs) : brokerMs, 'at the broker'],
     [ifNotable(transitMs), 'in transit'],
     [ifNotable(throttledMs), 'throttled'],
-    [pauseMs, "client's pause"],
+    [pauseMs, 'in the client'],
   ];
-  const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [message`${plain(what)} ${duration(millis)}`]));
+  const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [message`${duration(millis)} ${plain(what)}`]));
   if (shown.length === 0) return [];
   const where = pace.connections > 1 ? ' per connection' : '';
-  const subject = pauseMs === null ? say.api(apiKey) : message`${say.api(apiKey)} every ${duration(cycle)}${where}`;
+  const subject = pauseMs === null ? message`Each ${say.api(apiKey)}` : message`One ${say.api(apiKey)} every ${duration(cycle)}${where}`;
   const pipelined = pace.pipelined > pace.successors / 2 && plain('most are sent before the previous response');
   const isEnough = pace.responses >= FEWEST_REQUESTS;
   const isHeld = pace.heldWithRecords > pace.withRecords / 2;
   const held = isHeld && plain('records come only when the wait is over, since they stay below fetch.min.bytes');
   return line(
-    message`${subject}: ${say.joined('; ', say.joined(', ', ...shown), pipelined, held)}`,
+    message`${subject} (mean): ${say.joined('; ', say.joined(', ', ...shown), pipelined, held)}`,
     isEnough && (brokerMs ?? 0) >= SLOW_BROKER_MILLIS && 'slow-broker',
     isHeld && 'waits-for-min-bytes',
     isEnough && isFetch && (pauseMs ?? 0) >= LONG_PAUSE_MILLIS && 'long-pauses',

@@ -67,11 +67,12 @@ function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
   const records = sumOf(reads, ({ flow }) => flow.records);
   const again = sumOf(reads, ({ recordsAgain }) => recordsAgain);
   const aborted = sumOf(reads, ({ flow }) => flow.recordsAborted ?? 0);
+  const dropsAborted = facts.profile.settings.get('isolation.level')?.includes('read_committed') === true;
   const volume = say.joined(
     ', ',
     volumeText(reads),
     again > 0 && message`${say.number(again)} of them read before`,
-    aborted > 0 && message`${say.number(aborted)} of them aborted`,
+    aborted > 0 && message`${say.number(aborted)} of them aborted${dropsAborted ? ', which it drops' : ''}`,
   );
   const commits = commitClause(facts, reads);
   const where = say.joined(' in ', topicsOf(reads), group !== null && say.group({ id: group }));
@@ -79,7 +80,7 @@ function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
     message`Read ${where}: ${say.joined('; ', volume, commits?.text)}`,
     ...(commits?.traits ?? []),
     again > records * UNUSUAL_SHARE_AGAIN && 'read-again',
-    aborted > 0 && !facts.profile.settings.get('isolation.level')?.includes('read_committed') && 'aborts',
+    aborted > 0 && !dropsAborted && 'aborts',
   );
 }
 
@@ -105,7 +106,8 @@ function transactionLines({ transactions }: Cluster, { profile }: ClientFacts): 
   const counts = say.joined(
     ', ',
     message`${say.number(committed)} committed`,
-    aborted > 0 && message`${say.number(aborted)} aborted${timedOut > 0 ? message` (${say.number(timedOut)} after a timeout)` : []}`,
+    aborted > timedOut && message`${say.number(aborted - timedOut)} aborted`,
+    timedOut > 0 && message`${say.number(timedOut)} aborted by the timeout`,
     open > 0 && message`${say.number(open)} still open`,
   );
   return [line(message`Transactions: ${counts}`, (timedOut > 0 || aborted > committed) && 'aborts')];

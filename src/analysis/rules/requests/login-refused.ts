@@ -46,7 +46,7 @@ function describe(cluster: Cluster, summary: ErrorSummary): Finding {
       credentials.length > 0 && message`the ${say.plural(clients.length, 'client')} tried to log in ${credentials}`,
       ...reasonSentences(failure),
       errors.every((each) => each.failure.details.hasOtherNonce) &&
-        message`the client's final SCRAM message has another nonce than the broker sent, although RFC 5802 requires the same`,
+        message`the client's final SCRAM message does not repeat the broker's nonce exactly, as RFC 5802 requires`,
       ...peerSentences(cluster, summary),
     ],
     about: { ...finding.about, brokers, servers },
