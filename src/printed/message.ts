@@ -46,12 +46,14 @@ export function message<const Parts extends readonly (Message | number | string)
   words: TemplateStringsArray,
   ...parts: { [Index in keyof Parts]: Part<Parts[Index]> }
 ): Message {
-  const pieces: (Message | string)[] = [];
-  for (const [index, word] of words.entries()) {
-    const part: Message | number | string = parts[index] ?? '';
-    pieces.push(word, typeof part === 'number' ? String(part) : part);
+  const pieces: Message[number][] = [];
+  for (let index = 0; index < words.length; index++) {
+    const part = (parts[index] ?? '') as Message | number | string;
+    pieces.push(words[index] as string);
+    if (typeof part === 'object') for (const each of part) pieces.push(each);
+    else pieces.push(String(part));
   }
-  return ([] as Message).concat(...pieces);
+  return pieces;
 }
 
 /** Text that `--redact` keeps: our own words, and names of codes. */

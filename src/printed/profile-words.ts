@@ -1,4 +1,4 @@
-import type { ProfileRow, Trait } from './profile-row.ts';
+import { type ProfileRow, type Trait, traits } from './profile-row.ts';
 
 // The words for a profile's members, in the terminal and on the page.
 
@@ -19,6 +19,12 @@ const traitWords: Readonly<Record<Trait, string>> = {
   ended: 'ended during the capture',
 };
 const NAMED_TRAITS = 2;
+
+/** For people, clients come in the order of their most telling trait. */
+export function unusualFirst(rows: Iterable<ProfileRow>): ProfileRow[] {
+  const rank = ({ unusual: [first] }: ProfileRow) => (first === undefined ? traits.length : traits.indexOf(first));
+  return [...rows].sort((one, other) => rank(one) - rank(other));
+}
 
 /** `billing on 10.0.0.8: did not commit, restarted` */
 export function profileTitle({ clientId, client, unusual }: ProfileRow): string {

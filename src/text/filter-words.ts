@@ -20,12 +20,11 @@ export interface Command {
 /** The library's filter as options of a command. */
 export function filterWords(filter: object): OptionWords[] {
   const given = new Map<string, unknown>(Object.entries(filter));
-  return FILTER_NAMES.flatMap((name): OptionWords[] => {
+  return FILTER_NAMES.filter((name) => given.get(name) !== undefined && given.get(name) !== false).map((name): OptionWords => {
     const value = given.get(name);
     const option = name === 'localTime' ? '--local' : `--${name.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)}`;
-    if (value === undefined || value === false) return [];
-    if (name === 'error' && (value === true || value === '')) return [[option, 'any']];
-    return [value === true ? [option] : [option, String(value)]];
+    if (name === 'error' && (value === true || value === '')) return [option, 'any'];
+    return value === true ? [option] : [option, String(value)];
   });
 }
 

@@ -169,6 +169,7 @@ export function bytes(count: number): Message {
 
 /** `a, b, c and 7 more`, each once. */
 export function listed(items: readonly Message[]): Message {
+  if (items.length === 1) return items[0] as Message;
   const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
   const shown =
     all.length > LISTED + 1 ? [...all.slice(0, LISTED), message`${all.length - LISTED} more${omitted(all.slice(LISTED))}`] : all;
@@ -177,5 +178,14 @@ export function listed(items: readonly Message[]): Message {
 
 /** Clauses with a separator between them; those that are false or null are left out. */
 export function joined(separator: string, ...clauses: readonly (Message | false | null | undefined)[]): Message {
-  return clauses.flatMap((clause) => (clause ? [separator, ...clause] : [])).slice(1);
+  // A loop, since flatMap is several times slower, and a summary may have 10,000 profiles and findings.
+  const parts: Message[number][] = [];
+  let isFirst = true;
+  for (const clause of clauses) {
+    if (!clause) continue;
+    if (!isFirst) parts.push(separator);
+    for (const part of clause) parts.push(part);
+    isFirst = false;
+  }
+  return parts;
 }

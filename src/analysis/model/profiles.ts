@@ -23,10 +23,10 @@ export interface Commits {
 /** What the requests of one client show of it. Its records are counted in the traffic, and its memberships in the groups. */
 export class Profile {
   readonly client: Client;
-  readonly software: Software[] = [];
-  readonly principals: string[] = [];
+  software: readonly Software[] = [];
+  principals: readonly string[] = [];
   /** The values that its requests had, by the Java client's config key. */
-  readonly settings = new Map<string, (string | number)[]>();
+  readonly settings = new Map<string, readonly (string | number)[]>();
   /** Counts by API key, in the order of first use. */
   readonly requests = new Map<number, number>();
   /** By server and API key, the version of the latest request that got a response without an error. */
@@ -108,20 +108,20 @@ export class Profiles {
   }
 
   identified(profile: Profile, principal: string | null, software: Software | null): void {
-    if (principal !== null) this.#list(profile, profile.principals, principal, principal.length);
+    if (principal !== null) profile.principals = this.#with(profile, profile.principals, principal, principal.length);
     if (software !== null && !profile.software.some(({ name, version }) => name === software.name && version === software.version))
-      this.#list(profile, profile.software, software, textLength(software.name, software.version));
+      profile.software = this.#with(profile, profile.software, software, textLength(software.name, software.version));
   }
 
   /** Of a number with many values, the least and the greatest are kept: some libraries derive timeouts from a deadline. */
   setting(profile: Profile, key: string, value: string | number): void {
     const values = profile.settings.get(key) ?? [];
-    if (values.length === LISTED_VALUES && typeof value === 'number') {
-      values.sort((one, other) => Number(one) - Number(other));
-      values[0] = Math.min(value, Number(values[0]));
-      values[LISTED_VALUES - 1] = Math.max(value, Number(values.at(-1)));
-    } else this.#list(profile, values, value, String(value).length);
-    if (values.length > 0) profile.settings.set(key, values);
+    if (values.includes(value)) return;
+    const isOneTooMany = values.length === LISTED_VALUES && typeof value === 'number';
+    const kept = isOneTooMany
+      ? [...values, value].sort((one, other) => Number(one) - Number(other)).toSpliced(1, 1)
+      : this.#with(profile, values, value, String(value).length);
+    if (kept.length > 0) profile.settings.set(key, kept);
   }
 
   committed(profile: Profile, group: string, topic: string, isRefused: boolean): void {
@@ -147,8 +147,10 @@ export class Profiles {
     return profile;
   }
 
-  #list<Value>(profile: Profile, values: Value[], value: Value, text: number): void {
-    if (values.length < LISTED_VALUES && !values.includes(value) && this.#take(profile, text)) values.push(value);
+  /** A copy with one more value, if there is room. `push` would reserve 16 more slots in each of these many short arrays. */
+  #with<Value>(profile: Profile, values: readonly Value[], value: Value, text: number): readonly Value[] {
+    const isAdded = values.length < LISTED_VALUES && !values.includes(value) && this.#take(profile, text);
+    return isAdded ? values.toSpliced(values.length, 0, value) : values;
   }
 
   #take(profile: Profile, text: number): boolean {

@@ -294,7 +294,7 @@ const neverCommits = closed(app(1, joined(0), read(1, 0), leave(2)));
 
 test('a filter chooses profiles, and changes none of their facts', async (t) => {
   const talks = [neverCommits, until(3)];
-  const [whole] = await profilesOf(talks);
+  const whole = await profileOf(...talks);
   t.deepEqual(await profilesOf(talks, { filter: { clientId: 'app', since: '+1.5s' } }), [whole]);
 });
 

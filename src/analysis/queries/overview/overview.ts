@@ -2,7 +2,7 @@ import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { sumOf } from '../../../printed/grouped.ts';
 import { plain } from '../../../printed/message.ts';
 import type { Chart, ClientProfile, Overview } from '../../../printed/overview.ts';
-import { identityTexts, profileTitle, settingsText } from '../../../printed/profile-words.ts';
+import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../../printed/profile-words.ts';
 import { codeName } from '../../../schema/enums.ts';
 import { errorNames } from '../../../schema/error-codes.ts';
 import { PacketNames } from '../../instants.ts';
@@ -57,7 +57,7 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
 function clientProfiles(canvas: Canvas, { scope, captures, showRow }: OverviewOptions): ClientProfile[] {
   const text = (words: string) => canvas.text(plain(words));
   return canvas
-    .take(profileRows(scope, new PacketNames(captures)), MAX_PAGE_ROWS, 'client')
+    .take(unusualFirst(profileRows(scope, new PacketNames(captures))), MAX_PAGE_ROWS, 'client')
     .map(showRow)
     .map((row) => ({
       title: text(profileTitle(row)),

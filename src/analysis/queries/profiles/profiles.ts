@@ -22,15 +22,12 @@ const STANDARD_VALUE =
 /** Settings that name something, even where their value looks like one of those. */
 const NAMING_KEY = /\.id$|\.rack$/;
 
-/** The profiles of the clients that a filter matched: unusual ones first, then by the number of requests. */
-export function profileRows({ cluster, filter, matches }: Scope, packets: PacketNames): ProfileRow[] {
-  const all = [...cluster.profiles.all()].filter(({ client }) => filter === null || matches.clients.has(client));
-  const ranked = all.map((profile) => {
-    const row = profileRow(cluster, profile, packets);
-    const rank = row.unusual[0] === undefined ? traits.length : traits.indexOf(row.unusual[0]);
-    return { row, rank, requests: sumOf([...profile.requests.values()], (count) => count) };
-  });
-  return ranked.sort((one, other) => one.rank - other.rank || other.requests - one.requests).map(({ row }) => row);
+/** The profiles of the clients that a filter matched, the one with the most requests first. */
+export function* profileRows({ cluster, filter, matches }: Scope, packets: PacketNames): Generator<ProfileRow> {
+  const chosen = [...cluster.profiles.all()]
+    .filter(({ client }) => filter === null || matches.clients.has(client))
+    .map((profile) => ({ profile, requests: sumOf([...profile.requests.values()], (count) => count) }));
+  for (const { profile } of chosen.sort((one, other) => other.requests - one.requests)) yield profileRow(cluster, profile, packets);
 }
 
 export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNames): ProfileRow {
@@ -80,8 +77,13 @@ function volumeOf({ flow: { topic, records, batches, codecs, uncounted } }: Topi
 
 function configsOf(facts: ClientFacts): ProfileRow['configs'] {
   const settings = [...facts.profile.settings, ...compressionOf(facts)].sort(([one], [other]) => (one < other ? -1 : 1));
-  const messages = settings.map(([key, values]) => [key, valuesText(key, values)] as const);
-  return withMessages(Object.fromEntries(messages.map(([key, text]) => [key, messageText(text)])), Object.fromEntries(messages));
+  const configs: Record<string, string> = {};
+  const messages: Record<string, Message> = {};
+  for (const [key, values] of settings) {
+    messages[key] = valuesText(key, values);
+    configs[key] = messageText(messages[key]);
+  }
+  return withMessages(configs, messages);
 }
 
 /** librdkafka and franz-go send a batch uncompressed if compression doesn't shrink it. Only of the Java client does that show the setting. */
@@ -95,6 +97,7 @@ function compressionOf({ writes, profile }: ClientFacts): [string, string[]][] {
 function valuesText(key: string, values: readonly (string | number)[]): Message {
   const numbers = values.filter((value) => typeof value === 'number');
   if (numbers.length === LISTED_VALUES) return plain(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
+  if (numbers.length > 0) return plain(numbers.join(' or '));
   const texts = values.map(String);
   const isStandard = (text: string) => !NAMING_KEY.test(key) && STANDARD_VALUE.test(text);
   return say.joined(' or ', ...texts.map((text) => (isStandard(text) ? plain(text) : typed(nameKinds.get(key) ?? 'text', text, text))));
