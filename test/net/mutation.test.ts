@@ -53,7 +53,7 @@ test('changed and cut packets never throw, and every segment stays inside its by
       for (const packet of packets) decoder.packet(packet);
       decoder.end();
     }),
-    { numRuns: 500 },
+    { numRuns: 1000 },
   );
   t.true(seen.segments > 500 && seen.malformed > 500, JSON.stringify(seen));
 });

@@ -66,13 +66,13 @@ function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
 function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFacts): Line | null {
   const { requests, runs, client } = profile;
   const isWorking = [PRODUCE, FETCH, SHARE_FETCH].some((apiKey) => requests.has(apiKey));
-  if (isWorking || runs.wasRunning || profile.sharesConnections || client.nodeId !== null) return null;
+  if (isWorking || profile.sharesConnections || client.nodeId !== null) return null;
   if (runs.end === null && !(elapsed(runs.first.first, cluster.capture.end) > NEXT_STEP_MILLIS)) return null;
   const stopped = (text: Message) => line(text, 'stopped-early');
   const isConsumer = profile.settings.has('max.poll.interval.ms');
   if (isConsumer && members.length > 0 && members.every(({ assignment }) => assignment?.partitions === 0))
     return stopped(message`Joined its group, but was assigned no partition`);
-  if (!wouldShowAllBrokers(cluster)) return null;
+  if (runs.wasRunning || !wouldShowAllBrokers(cluster)) return null;
   if (isConsumer && members.length === 0) return stopped(message`Tried to join its group, but the capture shows no successful join`);
   const synced = stages.includes('sync') ? ' and got its assignment' : '';
   if (isConsumer) return stopped(message`Joined its group${synced}, but the capture shows no Fetch from it`);
