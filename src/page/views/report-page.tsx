@@ -24,6 +24,8 @@ export function ReportPage({ report, view, browser }: Pick<PageState, 'report' |
   )?.id;
   const emphasis = useMemo(() => highlightOf(report, emphasised).subjects, [report, emphasised]);
   const hasTracks = [report.marks, report.configs, report.charts, report.brokers, report.network].some(({ length }) => length > 0);
+  const hasFindings = report.findings.length > 0;
+  const clients = report.clients.length > 0 && <Clients />;
   return (
     <PageContext.Provider value={{ report, view, browser, axis, selection, zoomed, highlight, emphasis }}>
       {report.caveats.map((caveat) => (
@@ -33,10 +35,11 @@ export function ReportPage({ report, view, browser }: Pick<PageState, 'report' |
       ))}
       <Header />
       <Findings />
+      {!hasFindings && clients}
       {report.edges.length > 0 && hasTracks && <Timeline />}
       {report.marks.length > 0 && <Changes />}
       {report.topics.length > 0 && <Topics />}
-      {report.clients.length > 0 && <Clients />}
+      {hasFindings && clients}
       {browser && <Steps />}
       {browser && report.exchanges.length > 0 && <Exchanges />}
     </PageContext.Provider>
