@@ -1,9 +1,10 @@
-// Five characters for four bytes, as in Ascii85: 6 % shorter than base64. The digits run from "(" to "}" and leave out "<", so that the text
-// can't end an HTML element.
+// Five characters for four bytes, as in Ascii85: 6 % shorter than base64. The digits run from "(" to "~". They leave out "<", so that the text
+// can't end an HTML element, and "=", so that a search of a redacted report for "CN=" or "key=" has no chance hits.
 
 const BASE = 85;
 const FIRST_DIGIT = '('.charCodeAt(0);
-const SKIPPED = '<'.charCodeAt(0);
+const FIRST_SKIPPED = '<'.charCodeAt(0);
+const SKIPPED_COUNT = '<='.length;
 
 /** A last group of fewer than four bytes takes one character more than it has bytes. */
 export function toBase85(bytes: Uint8Array): string {
@@ -14,7 +15,7 @@ export function toBase85(bytes: Uint8Array): string {
     const digits = Math.min(4, bytes.length - start) + 1;
     for (let place = 0; place < digits; place++) {
       const code = FIRST_DIGIT + (Math.floor(value / BASE ** (4 - place)) % BASE);
-      text += String.fromCharCode(code < SKIPPED ? code : code + 1);
+      text += String.fromCharCode(code < FIRST_SKIPPED ? code : code + SKIPPED_COUNT);
     }
   }
   return text;
@@ -36,5 +37,5 @@ export function fromBase85(text: string): Uint8Array<ArrayBuffer> {
 function digitAt(text: string, at: number): number {
   if (at >= text.length) return BASE - 1;
   const code = text.charCodeAt(at);
-  return (code < SKIPPED ? code : code - 1) - FIRST_DIGIT;
+  return (code < FIRST_SKIPPED ? code : code - SKIPPED_COUNT) - FIRST_DIGIT;
 }

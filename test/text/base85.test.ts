@@ -9,7 +9,7 @@ test('base85 restores any bytes, from five characters for each four, none of whi
       const text = toBase85(bytes);
       t.deepEqual(fromBase85(text), bytes);
       t.is(text.length, Math.ceil((bytes.length * 5) / 4));
-      t.notRegex(text, /[^!-~]|[<&"']/);
+      t.notRegex(text, /[^!-~]|[<=&"']/);
     }),
   );
 });

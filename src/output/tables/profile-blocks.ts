@@ -1,18 +1,15 @@
 import { exactPattern } from '../../printed/exact-pattern.ts';
-import { grouped, sumOf } from '../../printed/grouped.ts';
+import { sumOf } from '../../printed/grouped.ts';
 import type { ProfileRow } from '../../printed/profile-row.ts';
-import { identityTexts, profileTitle, settingsText } from '../../printed/profile-words.ts';
+import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../printed/profile-words.ts';
 import type { SummaryRow } from '../../printed/rows.ts';
 import { countText, many, plural } from '../../text/quantities.ts';
 import type { Cells } from './cells.ts';
+import type { ProfileSample } from './profile-sample.ts';
 import type { TablePrinter } from './table.ts';
 
 /** With the heading of `summary` above them and two commands below, they fit a terminal of 24 lines. */
 const SCREEN_LINES = 13;
-/** Profiles that `summary` shows in a pipe. */
-const MOST_PROFILES = 10;
-/** So few clients are shown even if nothing about them is unusual, as in a capture on an application's host. */
-const FEW_CLIENTS = 3;
 /** The short form leaves these out: its other lines say them, or they are rarely the cause of anything. */
 const MINOR_SETTINGS: ReadonlySet<string> = new Set([
   ...['group.id', 'transactional.id', 'compression.type', 'sasl.mechanism'],
@@ -44,22 +41,19 @@ export function profileBlock(row: ProfileRow, printer: TablePrinter, cells: Cell
 /** All profiles in full, for `--rows profile`. */
 export function allProfiles(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string {
   if (rows.length === 0) return '';
-  const blocks = rows.map((row) => profileBlock(row, printer, cells));
+  const blocks = unusualFirst(rows).map((row) => profileBlock(row, printer, cells));
   return printer.text(cells.heading(headingOf('Clients', cells))) + blocks.join(printer.width === null ? '' : '\n');
 }
 
-/** Where no problem was found: the unusual clients that fit a screen, one of each kind first, and a count of the others. */
-export function unusualProfiles(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string {
-  if (rows.length === 0) return '';
-  const unusual = rows.filter((row) => row.unusual.length > 0);
-  const kinds = grouped(unusual, (row) => row.unusual);
-  const varied = [...kinds.map(([first]) => first), ...kinds.flatMap((same) => same.slice(1, MOST_PROFILES))];
-  const candidates = rows.length <= FEW_CLIENTS ? rows : varied.slice(0, MOST_PROFILES);
+/** Where no problem was found: the unusual clients that fit a screen, and a count of the others. */
+export function unusualProfiles(sample: ProfileSample, printer: TablePrinter, cells: Cells): string {
+  if (sample.clients === 0) return '';
+  const candidates = sample.candidates();
   const blocks = fitting(candidates, printer, cells);
   const [first] = candidates;
   const choice = first && (first.clientId ? ['--client-id', exactPattern(first.clientId)] : ['--client', first.client]);
   const [trace = cells.command(['trace'], 'Step by step: ')] = choice ? cells.next(['trace', ...choice], 'Step by step: ') : [];
-  const rest = restText(rows.length - blocks.length, Math.max(0, unusual.length - blocks.length), blocks.length > 0);
+  const rest = restText(sample.clients - blocks.length, Math.max(0, sample.unusualClients - blocks.length), blocks.length > 0);
   const footers = [cells.command(['summary', '--rows', 'profile'], `${rest}: `), trace].map((cell) => printer.text(cell));
   const heading = blocks.length > 0 ? printer.text(cells.heading(headingOf('Clients, unusual ones first', cells))) : '';
   return heading + blocks.join('') + footers.join('');
