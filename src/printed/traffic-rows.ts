@@ -21,7 +21,7 @@ export interface TopicRow extends TopicMembers {
   readonly records: Count | null;
   readonly bytes: Count | null;
   readonly recordsRefused: Count | null;
-  /** Those of `records` whose transactions were seen to abort; null where no transaction was seen to end. */
+  /** Those of `records` whose transactions were seen to abort; null where no transaction was seen to end. @added */
   readonly recordsAborted: Count | null;
   readonly bytesConsumed: Count | null;
   readonly bytesReplicated: Count | null;
@@ -49,10 +49,10 @@ export interface FlowRow extends TopicMembers {
   readonly recordsRefused: Count | null;
   /**
    * Those of `records` that are of aborted transactions. A consumer with read_committed receives them, and drops them.
-   * Null for other consumers, and for a producer of which no transaction was seen to end.
+   * Null for other consumers, and for a producer of which no transaction was seen to end. @added
    */
   readonly recordsAborted: Count | null;
-  /** Of a producer: the transactions that wrote to the topic and were seen to end; null without any. */
+  /** Of a producer: the transactions that wrote to the topic and were seen to end; null without any. @added */
   readonly transactions: { readonly committed: Count; readonly aborted: Count } | null;
   /** How often a partition's batches were cut or malformed: above 0, `records` and `bytes` are too low. */
   readonly uncounted: Count;
@@ -82,7 +82,7 @@ export interface PartitionRow extends TopicMembers {
   readonly recordsRefused: Count | null;
   /** With acks=0, without a response, or appended but not acknowledged by the ISR. */
   readonly recordsUnconfirmed: Count | null;
-  /** Those of `recordsProduced` whose transactions were seen to abort; null where no transaction was seen to end. */
+  /** Those of `recordsProduced` whose transactions were seen to abort; null where no transaction was seen to end. @added */
   readonly recordsAborted: Count | null;
   /** Of the topic's produced and unconfirmed records in the capture, from 0 to 1. */
   readonly share: number | null;
@@ -103,7 +103,7 @@ export interface LagMembers {
   readonly lagSeconds: number | null;
   /** The same, or for such a record the time since the capture first showed that it exists. With `lastKnown`, the wait until then. */
   readonly lagSecondsAtLeast: number | null;
-  /** Where the capture would not show later commits of the group: until when it does, and the lag then. Otherwise null. */
+  /** Where the capture would not show later commits of the group: until when it does, and the lag then. Otherwise null. @added */
   readonly lastKnown: { readonly time: Time; readonly lag: Count } | null;
 }
 

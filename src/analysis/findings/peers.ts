@@ -146,14 +146,16 @@ export function servedApi(
   { client, server }: Pick<Origin, 'client' | 'server'>,
   key: number,
 ): NonNullable<Attempt['api']> | null {
-  const version = cluster.profiles.of(client)?.served.get(server)?.get(key);
+  const version = cluster.profiles.of(client)?.served?.get(server)?.get(key);
   return version === undefined ? null : { key, version };
 }
 
 /** By server and API key. */
 const servedProfiles = derived(({ profiles }) => {
   const all = [...profiles.all()].flatMap((profile) =>
-    [...profile.served].flatMap(([server, versions]) => Array.from(versions.keys(), (apiKey) => ({ profile, key: `${server} ${apiKey}` }))),
+    [...(profile.served ?? [])].flatMap(([server, versions]) =>
+      Array.from(versions.keys(), (apiKey) => ({ profile, key: `${server} ${apiKey}` })),
+    ),
   );
   return indexed(all, ({ key }) => key);
 });

@@ -6,6 +6,7 @@ import { ClientRuns } from './client-runs.ts';
 import type { Client, Origin } from './clients.ts';
 import { ConnectionPace, type Pace } from './pace.ts';
 import type { Server } from './server.ts';
+import { SmallMap } from './small-map.ts';
 
 /** Different values of one setting, principals, or versions of software that a profile lists. Processes may share a client id. */
 export const LISTED_VALUES = 4;
@@ -26,14 +27,14 @@ export class Profile {
   software: readonly Software[] = [];
   principals: readonly string[] = [];
   /** The values that its requests had, by the Java client's config key. */
-  readonly settings = new Map<string, readonly (string | number)[]>();
+  readonly settings = new SmallMap<string, readonly (string | number)[]>();
   /** Counts by API key, in the order of first use. */
-  readonly requests = new Map<number, number>();
+  readonly requests = new SmallMap<number, number>();
   /** By server and API key, the version of the latest request that got a response without an error. */
-  readonly served = new Map<Server, Map<number, number>>();
+  served: Map<Server, SmallMap<number, number>> | null = null;
   readonly runs: ClientRuns;
   /** Of Produce, Fetch and ShareFetch, by API key. */
-  readonly paces = new Map<number, Pace>();
+  readonly paces = new SmallMap<number, Pace>();
   /** By name or id of the topic. */
   commits: Map<string, Commits> | null = null;
   /** The oldest record format that it wrote. */
@@ -56,8 +57,8 @@ export class Profile {
 /** One client's use of one connection. It is forgotten with the connection. */
 export class ProfiledConnection {
   readonly profile: Profile;
-  /** The entry of `profile.served` for its server. */
-  readonly served: Map<number, number>;
+  /** The entry of `profile.served` for its server, once it has one. */
+  served: SmallMap<number, number> | null = null;
   readonly produces = new ConnectionPace();
   readonly fetches = new ConnectionPace();
   /** What was last read from it, so that settings are only read again when they change. */
@@ -68,9 +69,8 @@ export class ProfiledConnection {
   principal: string | null = null;
   software: Software | null = null;
 
-  constructor(profile: Profile, served: Map<number, number>) {
+  constructor(profile: Profile) {
     this.profile = profile;
-    this.served = served;
   }
 
   closed(closing: Closing): void {
@@ -101,10 +101,19 @@ export class Profiles {
   connected(origin: Origin, isFromStart: boolean): ProfiledConnection | null {
     const profile = this.#profiles.get(origin.client) ?? this.#add(origin);
     if (profile === null) return null;
-    const served = profile.served.get(origin.server) ?? new Map<number, number>();
-    if (!profile.served.has(origin.server) && this.#take(profile, 0)) profile.served.set(origin.server, served);
     profile.runs.connected(isFromStart);
-    return new ProfiledConnection(profile, served);
+    return new ProfiledConnection(profile);
+  }
+
+  /** A request got a response without an error. */
+  served(connection: ProfiledConnection, { server, apiKey }: Origin, apiVersion: number): void {
+    if (connection.served === null) {
+      const { profile } = connection;
+      profile.served ??= new Map();
+      connection.served = profile.served.get(server) ?? new SmallMap();
+      if (!profile.served.has(server) && this.#take(profile, 0)) profile.served.set(server, connection.served);
+    }
+    connection.served.set(apiKey, apiVersion);
   }
 
   identified(profile: Profile, principal: string | null, software: Software | null): void {

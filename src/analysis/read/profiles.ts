@@ -29,7 +29,7 @@ export const profiles: Reader = {
     const { apiKey } = origin;
     profile.runs.requested(origin);
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
-    if (decoded.response?.hasErrorCode === false) connection.served.set(apiKey, decoded.exchange.apiVersion);
+    if (decoded.response?.hasErrorCode === false) cluster.profiles.served(connection, origin, decoded.exchange.apiVersion);
     // Until a broker has served the connection, a login may still come.
     const known = session.isServed || session.usesSasl ? session.principal : null;
     if (known === connection.principal && session.software === connection.software) return;

@@ -113,7 +113,7 @@ function recordsAgain({ records }: Flow, positions: readonly FetchPosition[]): n
 }
 
 function stagesOf(profile: Profile, members: readonly Member[], writes: readonly TopicUse[], reads: readonly TopicRead[]): Stage[] {
-  const served = new Set([...profile.served.values()].flatMap((versions) => [...versions.keys()]));
+  const served = new Set([...(profile.served?.values() ?? [])].flatMap((versions) => versions.keys()));
   const reached: Record<Stage, boolean> = {
     connect: true,
     login: profile.hasLoggedIn,

@@ -26,7 +26,7 @@ const NAMING_KEY = /\.id$|\.rack$/;
 export function* profileRows({ cluster, filter, matches }: Scope, packets: PacketNames): Generator<ProfileRow> {
   const chosen = [...cluster.profiles.all()]
     .filter(({ client }) => filter === null || matches.clients.has(client))
-    .map((profile) => ({ profile, requests: sumOf([...profile.requests.values()], (count) => count) }));
+    .map((profile) => ({ profile, requests: sumOf(profile.requests.values(), (count) => count) }));
   for (const { profile } of chosen.sort((one, other) => other.requests - one.requests)) yield profileRow(cluster, profile, packets);
 }
 

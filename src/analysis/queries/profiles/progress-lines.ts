@@ -76,7 +76,7 @@ function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFact
   if (isConsumer && members.length === 0) return stopped(message`Tried to join its group, but the capture shows no successful join`);
   const synced = stages.includes('sync') ? ' and got its assignment' : '';
   if (isConsumer) return stopped(message`Joined its group${synced}, but the capture shows no Fetch from it`);
-  if (withUnansweredWork(cluster).has(client) || [...requests.keys()].some((apiKey) => !preparingApis.has(apiKey))) return null;
+  if (withUnansweredWork(cluster).has(client) || requests.keys().some((apiKey) => !preparingApis.has(apiKey))) return null;
   const [, step = 'connecting'] = LAST_STEPS.find(([apiKey]) => requests.has(apiKey)) ?? [];
   const where = runs.connections > 2 ? message` (on ${say.counted(runs.connections, 'connection')})` : [];
   return stopped(message`Got as far as ${plain(step)}${where}; the capture shows no Produce or Fetch from it`);

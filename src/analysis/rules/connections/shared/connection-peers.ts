@@ -28,7 +28,7 @@ const working = derived((cluster) => {
 /** Without TLS keys, only more responses than a login takes show that the server accepted a client. */
 function isWorking(cluster: Cluster, { stream, server, responses, clientBegins, attempts }: Connection): boolean {
   const client = cluster.network.byStream.get(stream)?.client;
-  if (client !== undefined) return responses > 0 && Boolean(cluster.profiles.of(client)?.served.get(server)?.size);
+  if (client !== undefined) return responses > 0 && cluster.profiles.of(client)?.served?.has(server) === true;
   return responses > MAX_LOGIN_RESPONSES && (attempts === 0 || isTls(clientBegins)) && carriesKafka(cluster, server);
 }
 
