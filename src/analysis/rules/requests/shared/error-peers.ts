@@ -17,6 +17,7 @@ import type { AcceptedLogin } from '../../../model/logins.ts';
 import type { Member } from '../../../model/members.ts';
 import type { Flow } from '../../../model/traffic.ts';
 import { type ErrorSummary, membershipErrors } from './error-findings.ts';
+import { dataPathApis } from './triage.ts';
 
 // Who is comparable with clients that got errors:
 //
@@ -50,7 +51,8 @@ export function peerSentences(cluster: Cluster, summary: ErrorSummary): Sentence
     return comparedInTopic(cluster, failed, topic, origin.apiKey, summary);
   const group = resource?.typeName === 'GROUP' ? resource.name : details.group;
   if (group !== null && topic === null) return comparedInGroup(cluster, failed, group, summary);
-  const isUnspecific = resource === null && details.transactionalId === null;
+  // An admin request fails for what it asks, such as a quota entity or an ACL, and a peer asked for something else.
+  const isUnspecific = dataPathApis.has(origin.apiKey) && resource === null && details.transactionalId === null;
   return isUnspecific || ofAnyResource.has(code) ? comparedWithServed(cluster, failed, origin.apiKey, summary.clients) : [];
 }
 
