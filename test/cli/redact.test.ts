@@ -17,6 +17,13 @@ async function namesIn(words: readonly string[]): Promise<Set<string>> {
 /** What stays is told in other places by the same words: a tool's name, a group's protocol, booleans, small numbers. */
 const ORDINARY = /^(?:<redacted, |true$|false$|ANONYMOUS$|future-tool$|kgo$|classic$)/;
 
+/** A profile repeats the numbers and codecs of requests, which stay readable, as texts. A broker's config may have the same value. */
+function withoutClientSettings(stdout: string): string {
+  return stdout.replace(/^\{"type":"profile".*/gm, (row) =>
+    row.replace(/"[a-z.]+\.(?:ms|bytes)":"\d+"|"compression(?:\.type)?":"[a-z4,]+"/g, ''),
+  );
+}
+
 const runs: readonly (readonly string[])[] = [
   ['-f', 'ndjson', '--events'],
   ['-f', 'ndjson', '--api', 'all'],
@@ -41,7 +48,7 @@ test('--redact: no client id, address, user, name or value is left in any mode',
     const { code, stdout, stderr } = await runCli([...words, '--redact', CAPTURE]);
     t.is(code, 0, stderr);
     t.true(stdout.length > 1000);
-    const said = `${stdout}${stderr}`.replaceAll(CAPTURE, '');
+    const said = `${withoutClientSettings(stdout)}${stderr}`.replaceAll(CAPTURE, '');
     const left = tried.filter((name) =>
       // Sentences have numbers of their own, and the verb that cleanup.policy has as a value.
       /^([\d.]+|delete)$/.test(name) ? said.includes(`"${name}"`) : new RegExp(`[" /:]${escaped(name)}[",: ]`).test(said),

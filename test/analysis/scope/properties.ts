@@ -45,7 +45,8 @@ function filtersFor(row: FindingRow): FilterOptions[] {
     if (typeof part === 'string') return [];
     if (part.kind === 'broker') return [{ resource: `broker:${part.name}` }];
     if (part.kind === 'config') return [{ key: exactPattern(part.name) }];
-    if (part.kind === 'client') return [{ clientId: exactPattern(part.value) }];
+    // A finding is not about the peer that it compares with.
+    if (part.kind === 'client') return part.isPeer ? [] : [{ clientId: exactPattern(part.value) }];
     return part.kind === 'topic' || part.kind === 'group' ? [{ [part.kind]: exactPattern(part.value) }] : [];
   });
   return [
