@@ -11,6 +11,7 @@ export interface ProfileRow {
   readonly software: readonly Software[] | null;
   /** The settings that its requests show, under the Java client's keys. Several values are `a or b`, many numbers `a to b`. */
   readonly configs: Readonly<Record<string, string>>;
+  /** Each has the 1,000 largest topics. */
   readonly writes: readonly TopicWrites[];
   readonly reads: readonly TopicReads[];
   readonly timing: readonly RequestTiming[];

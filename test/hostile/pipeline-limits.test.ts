@@ -232,7 +232,7 @@ const ofSummary: Excesses = {
   MAX_PROFILES: [(limit) => many(limit + 1, (clientId) => ({ ...apiVersions(0, 'a', '1'), clientId })), /1 profiles of further clients/],
   MAX_PROFILE_ENTRIES: [
     // A name so long takes the room of 200 entries.
-    (limit) => many(limit / 200 + 1, (digits) => commit(0, 'g'.repeat(199 * 128), { [`${digits}-0`]: { committedOffset: 1 } })),
+    (limit) => many(limit / 200 + 1, (digits) => commit(0, 'g'.repeat(199 * 16), { [`${digits}-0`]: { committedOffset: 1 } })),
     /details of client profiles/,
   ],
   MAX_SUMMARY_CLIENTS: [

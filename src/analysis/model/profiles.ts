@@ -10,8 +10,8 @@ import { SmallMap } from './small-map.ts';
 
 /** Different values of one setting, principals, or versions of software that a profile lists. Processes may share a client id. */
 export const LISTED_VALUES = 4;
-/** So many characters take the memory of one entry. */
-const ENTRY_TEXT = 128;
+/** So many characters count as one entry, so that all profiles hold no more text than `MAX_STORE_TEXT`. */
+const ENTRY_TEXT = 16;
 
 /** The commits that a client sent for one topic. */
 export interface Commits {

@@ -28,10 +28,11 @@ const HEARTBEATS_PER_SESSION = 3;
 
 /**
  * The time after which the capture would not show a commit of this offset; null if it would until `end`. Times are seconds since 1970.
- * `lag` may be of the model as it was at `end`.
+ * `lag` is of `offsets`, which may be the model as it was at `end`.
  */
-export function commitsSeenUntil(cluster: Cluster, lag: CommittedOffset, end: number): number | null {
-  const latest = lagsByKey(cluster).get(keyOf(cluster, lag)) ?? lag;
+export function commitsSeenUntil(cluster: Cluster, offsets: Cluster, lag: CommittedOffset, end: number): number | null {
+  // The index takes much memory for 100,000 partitions, and only `--until` needs it.
+  const latest = offsets === cluster ? lag : (lagsByKey(cluster).get(keyOf(cluster, lag)) ?? lag);
   const until = Math.max(secondsAt(latest.committed.seen), inViewUntil(cluster, latest, end));
   return end - until > FRESH_SECONDS ? until : null;
 }
@@ -47,7 +48,7 @@ export function knownLagSums(
   ends: readonly number[],
 ): (number | null)[] {
   const end = ends.at(-1) ?? 0;
-  const until = maxOf(lags, (lag) => commitsSeenUntil(cluster, lag, end) ?? end);
+  const until = maxOf(lags, (lag) => commitsSeenUntil(cluster, offsets, lag, end) ?? end);
   return lagSums(offsets, lags, ends).map((sum, at) => (sum === 0 || (ends[at - 1] ?? 0) < until ? sum : null));
 }
 

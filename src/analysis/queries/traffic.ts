@@ -290,7 +290,7 @@ export class TrafficQuery {
 
   /** Null where the lag is known at the end. A group that has committed every record needs no later commit for that. */
   #knownUntil(lag: CommittedOffset): number | null {
-    return this.#span && this.#lagOf(lag) ? commitsSeenUntil(this.#cluster, lag, this.#span.end) : null;
+    return this.#span && this.#lagOf(lag) ? commitsSeenUntil(this.#cluster, this.#offsets, lag, this.#span.end) : null;
   }
 
   #lastKnown(known: readonly CommittedOffset[]): LagMembers['lastKnown'] {

@@ -290,6 +290,15 @@ function packetsOfPcap(file: Uint8Array) {
   return packets;
 }
 
+test('a profile lists the 1,000 largest topics, and sums all', async (t) => {
+  const places = Object.fromEntries(range(1001).map((n) => [`topic${n}-0`, { records: [batch(n === 500 ? 1 : 2)] }]));
+  const { writes, text } = await profileOf(
+    app(1, ...range(11).map((n) => produce(n, Object.fromEntries(Object.entries(places).slice(100 * n, 100 * n + 100))))),
+  );
+  t.deepEqual([writes.length, writes.some(({ topic }) => topic === 'topic500')], [1000, false]);
+  t.regex(text, /^Wrote 1,001 topics: 2,001 records/);
+});
+
 const neverCommits = closed(app(1, joined(0), read(1, 0), leave(2)));
 
 test('a filter chooses profiles, and changes none of their facts', async (t) => {

@@ -13,9 +13,13 @@ import type { Commits, Profile } from '../../model/profiles.ts';
 import type { Flow } from '../../model/traffic.ts';
 import { positionsOf } from '../../rules/consumers/shared/consumers.ts';
 
+/** The largest topics that a client writes, and that it reads, are looked at one by one. Further ones count only in the sums. */
+export const LISTED_TOPICS = 1000;
+
 /** What a client wrote to one topic, or read from it. */
 export interface TopicUse {
-  readonly topic: Topic;
+  /** Null beyond {@link LISTED_TOPICS}. */
+  readonly topic: Topic | null;
   readonly flow: Flow;
 }
 
@@ -43,9 +47,7 @@ export interface ClientFacts {
 const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
 const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
 const failuresByClient = derived(({ errors }) => indexed(errors.all(), ({ origin }) => origin.client));
-const positionsByReader = derived((cluster) =>
-  indexed(positionsOf(cluster), ({ origin, topic }) => `${origin.client.serial} ${cluster.topics.name(topic)}`),
-);
+const positionsByClient = derived((cluster) => indexed(positionsOf(cluster), ({ origin }) => origin.client));
 /** Hosts with a commit for a group and topic. In a transaction the producer commits, which may have another client id than the consumer. */
 const committingHosts = derived(
   (cluster) =>
@@ -54,33 +56,42 @@ const committingHosts = derived(
 
 export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {
   const { client } = profile;
-  const uses = (flowsByClient(cluster).get(client) ?? [])
-    .map((flow) => ({ flow, topic: topicAt(cluster, flow.topic, flow.origin.server) }))
-    .sort((one, other) => other.flow.bytes - one.flow.bytes);
+  const flows = (flowsByClient(cluster).get(client) ?? []).toSorted((one, other) => other.bytes - one.bytes);
+  const usesAs = (role: Flow['role']) =>
+    flows
+      .filter((flow) => flow.role === role)
+      .map((flow, index) => ({ flow, topic: index < LISTED_TOPICS ? topicAt(cluster, flow.topic, flow.origin.server) : null }));
   const members = (membersByClient(cluster).get(client) ?? []).filter(({ generation }) => generation > 0);
-  const commits = indexed(profile.commits ?? [], ([topic]) => cluster.topics.name(topic));
-  const writes = uses.filter(({ flow }) => flow.role === 'producer');
-  const reads = uses
-    .filter(({ flow }) => flow.role === 'consumer')
-    .map(({ flow, topic }) => {
-      const own = commits.get(flow.topic)?.map(([, each]) => each);
-      const group = groupOfFlow(cluster, flow) ?? own?.[0]?.group ?? null;
-      const counts = { sent: sumOf(own ?? [], ({ sent }) => sent), refused: sumOf(own ?? [], ({ refused }) => refused) };
-      const isKnown = own !== undefined || wouldShowCommit(cluster, profile, members, flow, group);
-      const positions = positionsByReader(cluster).get(`${client.serial} ${flow.topic}`) ?? [];
-      return { flow, topic, group, recordsAgain: recordsAgain(flow, positions), commits: isKnown ? counts : null };
-    });
+  const writes = usesAs('producer');
+  const reads = readsOf(cluster, profile, members, usesAs('consumer'));
   return {
     profile,
     writes,
     reads,
-    replicates: uses.filter(({ flow }) => flow.role === 'follower'),
+    replicates: usesAs('follower'),
     members,
     failures: (failuresByClient(cluster).get(client) ?? []).filter(
       ({ code, origin }) => code !== THROTTLED && !isRoutineError(origin.apiKey, code),
     ),
     stages: stagesOf(profile, members, writes, reads),
   };
+}
+
+function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[], uses: readonly TopicUse[]): TopicRead[] {
+  const { topics } = cluster;
+  const listed = new Set(uses.slice(0, LISTED_TOPICS).map(({ flow }) => flow.topic));
+  const positions = indexed(
+    (positionsByClient(cluster).get(profile.client) ?? []).filter(({ topic }) => listed.has(topics.name(topic))),
+    ({ topic }) => topics.name(topic),
+  );
+  return uses.map(({ flow, topic }) => {
+    const own = [...new Set([flow.topic, topics.id(flow.topic) ?? flow.topic])].flatMap((key) => profile.commits?.get(key) ?? []);
+    const group = groupOfFlow(cluster, flow) ?? own[0]?.group ?? null;
+    if (topic === null) return { flow, topic, group, recordsAgain: 0, commits: own[0] ?? null };
+    const counts = { sent: sumOf(own, ({ sent }) => sent), refused: sumOf(own, ({ refused }) => refused) };
+    const isKnown = own.length > 0 || wouldShowCommit(cluster, profile, members, flow, group);
+    return { flow, topic, group, recordsAgain: recordsAgain(flow, positions.get(flow.topic) ?? []), commits: isKnown ? counts : null };
+  });
 }
 
 /** A member commits on its connection to the coordinator. A member of a share group acknowledges records instead (KIP-932). */

@@ -9,7 +9,7 @@ import { isAfter, type PacketNames } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { LISTED_VALUES, type Profile } from '../../model/profiles.ts';
 import type { Scope } from '../../scope/scope.ts';
-import { type ClientFacts, factsOf, type TopicUse } from './client-facts.ts';
+import { type ClientFacts, factsOf, LISTED_TOPICS, type TopicUse } from './client-facts.ts';
 import { progressLines } from './progress-lines.ts';
 import { timeLines, timingOf } from './time-lines.ts';
 import { workLines } from './work-lines.ts';
@@ -45,8 +45,8 @@ export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNa
     principal: principals[0] ?? null,
     software: software.length === 0 ? null : software,
     configs: configsOf(facts),
-    writes: writes.map(volumeOf),
-    reads: reads.map((read) => ({
+    writes: writes.slice(0, LISTED_TOPICS).map(volumeOf),
+    reads: reads.slice(0, LISTED_TOPICS).map((read) => ({
       ...volumeOf(read),
       recordsAgain: read.recordsAgain,
       group: read.group,

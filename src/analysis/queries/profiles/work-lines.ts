@@ -114,7 +114,8 @@ function transactionLines({ transactions }: Cluster, { profile }: ClientFacts): 
 }
 
 function topicsOf(uses: readonly TopicUse[]): Message {
-  return say.topics(uses.map(({ topic }) => topic));
+  const topics = uses.flatMap(({ topic }) => topic ?? []);
+  return topics.length === uses.length ? say.topics(topics) : say.counted(uses.length, 'topic');
 }
 
 /** `25 records (1 per batch, uncompressed)` */
