@@ -40,6 +40,7 @@ export interface Software {
   readonly version: string;
 }
 
+/** What a client wrote to one topic. */
 export interface TopicWrites {
   /** Its name, or its id where the capture doesn't show the name. */
   readonly topic: string;
@@ -49,6 +50,7 @@ export interface TopicWrites {
   readonly recordsPerBatch: number | null;
 }
 
+/** What a client read from one topic. */
 export interface TopicReads extends TopicWrites {
   /** At least so many of the records had been delivered to it before. */
   readonly recordsAgain: Count;
@@ -72,6 +74,7 @@ export interface RequestTiming {
   readonly throttledMs: number | null;
 }
 
+/** A step in the life of a client. */
 export type Stage = 'connect' | 'login' | 'metadata' | 'join' | 'sync' | 'read' | 'write' | 'commit' | 'leave';
 
 /** The most telling first. */
@@ -92,8 +95,10 @@ export const traits = [
   'ended',
 ] as const;
 
+/** Something unusual about a client; docs/clients.md defines each. */
 export type Trait = (typeof traits)[number];
 
+/** One sentence of a profile, for people. */
 export interface ProfileLine {
   readonly text: string;
   readonly isUnusual: boolean;
