@@ -8,7 +8,7 @@ const listed = readFileSync(new URL('package-files.txt', import.meta.url), 'utf8
   .split('\n');
 const filesIn = (folder, ending) => readdirSync(folder, { recursive: true }).filter((path) => ending.test(path));
 // What runs in a browser is in the page that the build makes.
-const inBrowser = /^(?:page|platform\/browser)\//;
+const inBrowser = /^(?:page|base\/platform\/browser)\//;
 const types = filesIn('src', /(?<!\.d)\.ts$/)
   .filter((path) => !inBrowser.test(path))
   .map((path) => `dist/src/${path.replace(/ts$/, 'd.ts')}`);

@@ -5,15 +5,15 @@
 const files = [
   'dist/test/analysis/commands.test.js',
   'dist/test/analysis/{findings/coverage,rules/evidence,scope/every-scene}.test.js',
-  'dist/test/capture/{archives,compression,merged-archive}.test.js',
+  'dist/test/pipeline/capture/{archives,compression,merged-archive}.test.js',
   'dist/test/cli/{api,colours,completion,exit-codes,explain,extract}.test.js',
   'dist/test/cli/{filter-notes,filters,first-screen,live,output-file,pager,redact,schema,show,terminal,usage}.test.js',
   'dist/test/analysis/recordings.test.js',
-  'dist/test/{extract/extract,library/answers,printed/body-schema,redact/redact-batches,tcp/tcp-analyzer,tcp/long-connections}.test.js',
+  'dist/test/{extract/extract,library/answers,contract/body-schema,redact/redact-batches,pipeline/tcp/tcp-analyzer,pipeline/tcp/long-connections}.test.js',
   'dist/test/dissection/window.test.js',
   'dist/test/{differential,docs,fuzz,hostile,package,page,property}/**/*.test.js',
   'dist/test/released/{command-lines,library,stored-files}.test.js',
-  'dist/test/tls/{damage,late-secrets,secrecy}.test.js',
+  'dist/test/pipeline/tls/{damage,late-secrets,secrecy}.test.js',
   'dist/test/**/*{-memo,limits}.test.js',
 ];
 

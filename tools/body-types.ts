@@ -1,6 +1,6 @@
-import { jsonNameOf } from '../src/schema/compile.ts';
-import type { FieldDefinition, MessageDefinition } from '../src/schema/definition.ts';
-import { hasVersion } from '../src/schema/versions.ts';
+import { jsonNameOf } from '../src/protocol/schema/compile.ts';
+import type { FieldDefinition, MessageDefinition } from '../src/protocol/schema/definition.ts';
+import { hasVersion } from '../src/protocol/schema/versions.ts';
 
 const VERSIONS = Array.from({ length: 64 }, (_, version) => version);
 const SCALARS: Readonly<Record<string, string>> = { bool: 'boolean', string: 'string', uuid: 'string', bytes: 'Buffer', records: 'Buffer' };

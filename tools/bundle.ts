@@ -15,7 +15,9 @@ const lateStringWidth: Plugin = {
   name: 'late-string-width',
   resolveId: (source) => (source === 'string-width' ? '\0string-width' : null),
   load: (id) =>
-    id === '\0string-width' ? `export { stringWidth as default } from ${JSON.stringify(resolve('src/platform/string-width.ts'))};` : null,
+    id === '\0string-width'
+      ? `export { stringWidth as default } from ${JSON.stringify(resolve('src/base/platform/string-width.ts'))};`
+      : null,
 };
 
 /** Writes the licence of each package that is in the bundle. */

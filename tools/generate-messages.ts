@@ -1,17 +1,17 @@
 /**
- * Writes src/schema/messages/ from the message definitions in Kafka's jars: `npm run messages`. For a new release of Kafka put it first in
+ * Writes src/protocol/schema/messages/ from the message definitions in Kafka's jars: `npm run messages`. For a new release of Kafka put it first in
  * KAFKA_RELEASES (tools/kafka-releases.ts) and run it; test/differential/kafka-jars.test.ts then compares the files with every jar.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FieldDefinition, MessageDefinition } from '../src/schema/definition.ts';
+import type { FieldDefinition, MessageDefinition } from '../src/protocol/schema/definition.ts';
 import { mavenJar } from '../test/helpers/maven.ts';
 import { bodyTypes } from './body-types.ts';
 import { readKafkaDefinitions } from './kafka-definitions.ts';
 import { aheadOf, isGenerated, KAFKA_RELEASES, kafkaClients, kafkaLibrary, OWN_TOPICS } from './kafka-releases.ts';
 import { unionOfDefinitions } from './union-of-definitions.ts';
 
-const FOLDER = join('src', 'schema', 'messages');
+const FOLDER = join('src', 'protocol', 'schema', 'messages');
 
 function literal(value: object): string {
   return JSON.stringify(value)

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { strFromU8, unzipSync } from 'fflate';
 import jsonc from 'jsonc-parser';
-import type { FieldDefinition, MessageDefinition } from '../src/schema/definition.ts';
+import type { FieldDefinition, MessageDefinition } from '../src/protocol/schema/definition.ts';
 
 /** What the files leave out, or write in more than one way. */
 interface FieldFile extends Omit<FieldDefinition, 'versions' | 'default' | 'fields'> {

@@ -1,4 +1,4 @@
-import type { FieldDefinition, MessageDefinition } from '../src/schema/definition.ts';
+import type { FieldDefinition, MessageDefinition } from '../src/protocol/schema/definition.ts';
 
 /**
  * Releases whose definitions make the union, newest first: 3.9 is the last that has every version from 0 on, the newer ones add what came,

@@ -3,8 +3,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Zstd } from '@hpcc-js/wasm-zstd';
 import { build, type OutputOptions, type Plugin, rolldown } from 'rolldown';
-import { grouped } from '../src/printed/grouped.ts';
-import { toBase85 } from '../src/text/base85.ts';
+import { grouped } from '../src/base/collections.ts';
+import { toBase85 } from '../src/base/text/base85.ts';
 import { withoutManual } from './without-manual.ts';
 
 // Makes the page that `kafka-dissect report` fills: one file, without data, in dist/page.html. Its policy names its one script and its one style by
@@ -21,14 +21,14 @@ const BUNDLED = [
   'xxhash-wasm/LICENSE.md',
 ];
 const ZSTD_LEVEL = 19;
-const platform = resolve('src/platform');
+const platform = resolve('src/base/platform');
 
-/** What only Node can give stands in src/platform; a file of the same name in src/platform/browser takes its place here. */
+/** What only Node can give stands in src/base/platform; a file of the same name in src/base/platform/browser takes its place here. */
 const browser: Plugin = {
   name: 'browser',
   resolveId(source, importer) {
     if (source.startsWith('node:'))
-      throw new Error(`${importer} imports ${source}, which browsers don't have: give it a twin in src/platform/browser`);
+      throw new Error(`${importer} imports ${source}, which browsers don't have: give it a twin in src/base/platform/browser`);
     if (source === 'buffer') return join(platform, 'browser', 'buffer.ts');
     if (importer === undefined || !source.startsWith('.')) return null;
     const path = resolve(dirname(importer), source);

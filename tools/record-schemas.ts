@@ -7,7 +7,7 @@ import type { Definition } from 'ts-json-schema-generator';
 // follow the inferred types in the sources.
 
 const DECLARATIONS = 'dist/src';
-const OUTPUT = 'dist/src/printed/json-schema/generated.js';
+const OUTPUT = 'dist/src/contract/json-schema/generated.js';
 const BODY: Definition = { type: ['object', 'null'], description: "Kafka's own JSON, with the names of coded members beside them" };
 
 const modified = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -20,7 +20,7 @@ export function writeRecordSchemas(): void {
   // 2.4.0 is the last release for Node 20.
   const { createGenerator }: typeof import('ts-json-schema-generator') = createRequire(import.meta.url)('ts-json-schema-generator');
   const union = createGenerator({
-    path: `${DECLARATIONS}/printed/json-schema/printed-record.d.ts`,
+    path: `${DECLARATIONS}/contract/json-schema/printed-record.d.ts`,
     tsconfig: 'tools/record-schemas.tsconfig.json',
     expose: 'none',
     topRef: false,

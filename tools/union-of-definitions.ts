@@ -1,5 +1,5 @@
-import type { FieldDefinition, MessageDefinition } from '../src/schema/definition.ts';
-import { hasVersion, parseVersions } from '../src/schema/versions.ts';
+import type { FieldDefinition, MessageDefinition } from '../src/protocol/schema/definition.ts';
+import { hasVersion, parseVersions } from '../src/protocol/schema/versions.ts';
 
 /** Where messages without a key are sorted. */
 const LAST_KEY = 0x7fff;

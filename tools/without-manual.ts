@@ -12,7 +12,7 @@ const ERROR_TEXTS = new Map(Object.entries({ success: 1, retriable: 2, failure: 
 export const withoutManual: Plugin = {
   name: 'without-manual',
   transform: {
-    filter: { id: /\/src\/(analysis\/rules\/|schema\/error-table)/ },
+    filter: { id: /\/src\/(analysis\/rules\/|protocol\/schema\/error-table)/ },
     handler(code, id) {
       const texts: { readonly start: number; readonly end: number }[] = [];
       new Visitor({

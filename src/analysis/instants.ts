@@ -1,6 +1,6 @@
-import { nanosBetween, type PacketPosition, type PacketTime } from '../capture/packet.ts';
-import { captureName } from '../printed/capture-name.ts';
-import type { PacketRef } from '../printed/rows.ts';
+import { captureName } from '../contract/capture-name.ts';
+import type { PacketRef } from '../contract/rows.ts';
+import { nanosBetween, type PacketPosition, type PacketTime } from '../pipeline/capture/packet.ts';
 
 /** Whether one packet came after another: by their times, or by their numbers where a time is missing. */
 export function isAfter(one: PacketPosition, other: PacketPosition): boolean {

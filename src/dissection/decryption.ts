@@ -1,11 +1,11 @@
+import { canDecrypt } from '../base/platform/ciphers.ts';
+import { type CaptureInput, isFile } from '../base/platform/open-source.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
-import { canDecrypt } from '../platform/ciphers.ts';
-import { type CaptureInput, isFile } from '../platform/open-source.ts';
-import type { StreamSinkFactory } from '../tcp/stream-sink.ts';
-import { KeyLog } from '../tls/key-log.ts';
-import { SecretStore } from '../tls/secret-store.ts';
-import type { TlsSink } from '../tls/tls-facts.ts';
-import { TlsStage } from '../tls/tls-stage.ts';
+import type { StreamSinkFactory } from '../pipeline/tcp/stream-sink.ts';
+import { KeyLog } from '../pipeline/tls/key-log.ts';
+import { SecretStore } from '../pipeline/tls/secret-store.ts';
+import type { TlsSink } from '../pipeline/tls/tls-facts.ts';
+import { TlsStage } from '../pipeline/tls/tls-stage.ts';
 import { KeyLogFile } from './key-log-file.ts';
 import { SecretsAhead } from './secrets-ahead.ts';
 

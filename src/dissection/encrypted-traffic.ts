@@ -1,5 +1,5 @@
-import type { SecretsSink } from '../capture/pcapng-reader.ts';
-import type { StreamSink, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
+import type { SecretsSink } from '../pipeline/capture/pcapng-reader.ts';
+import type { StreamSink, StreamSinkFactory, TcpConnection } from '../pipeline/tcp/stream-sink.ts';
 import type { Decryption, DecryptionOptions } from './decryption.ts';
 import { HeldStream } from './held-stream.ts';
 

@@ -1,9 +1,9 @@
-import { type ExtractedPart, NOTHING_LEFT_OUT } from '../capture/extract-note.ts';
-import type { Packet, PacketPosition } from '../capture/packet.ts';
-import type { Exchange, Frame, KafkaConnection } from '../kafka/exchange.ts';
-import type { HeaderDetails } from '../net/header-details.ts';
-import { type Checksum, type Segment, type SegmentSink, TcpFlag } from '../net/segment.ts';
-import { internetSum } from '../wire/checksum.ts';
+import { internetSum } from '../base/wire/checksum.ts';
+import { type ExtractedPart, NOTHING_LEFT_OUT } from '../pipeline/capture/extract-note.ts';
+import type { Packet, PacketPosition } from '../pipeline/capture/packet.ts';
+import type { Exchange, Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
+import type { HeaderDetails } from '../pipeline/net/header-details.ts';
+import { type Checksum, type Segment, type SegmentSink, TcpFlag } from '../pipeline/net/segment.ts';
 
 /** Packets whose places are remembered: a request that waited longer for its answer is told with the place that it has in the extract. */
 const MAX_REMEMBERED = 65_536;

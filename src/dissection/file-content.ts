@@ -1,9 +1,9 @@
-import { openCapture } from '../capture/open-capture.ts';
 import { CaptureError } from '../errors.ts';
 import { MERGED_READ_BYTES } from '../limits.ts';
+import { openCapture } from '../pipeline/capture/open-capture.ts';
 
-export { DESCRIBED_BYTES } from '../capture/foreign-format.ts';
-export { isKeyLog } from '../capture/foreign-text.ts';
+export { DESCRIBED_BYTES } from '../pipeline/capture/foreign-format.ts';
+export { isKeyLog } from '../pipeline/capture/foreign-text.ts';
 
 /** Whether a file is or holds a capture. One that is damaged or can't be opened may. */
 export async function mayBeCapture(path: string): Promise<boolean> {

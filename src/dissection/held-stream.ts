@@ -1,5 +1,13 @@
-import { copyPosition, type PacketPosition } from '../capture/packet.ts';
-import type { CloseCause, Direction, GapCause, StreamSink, StreamSinkFactory, Suspicion, TcpConnection } from '../tcp/stream-sink.ts';
+import { copyPosition, type PacketPosition } from '../pipeline/capture/packet.ts';
+import type {
+  CloseCause,
+  Direction,
+  GapCause,
+  StreamSink,
+  StreamSinkFactory,
+  Suspicion,
+  TcpConnection,
+} from '../pipeline/tcp/stream-sink.ts';
 
 /** Keeps what one packet brings of a connection until there is somebody to take it. */
 export class HeldStream implements StreamSink {

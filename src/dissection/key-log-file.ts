@@ -1,9 +1,9 @@
+import type { ByteSource } from '../base/platform/byte-source.ts';
+import { openSource } from '../base/platform/open-source.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { CaptureError } from '../errors.ts';
-import type { ByteSource } from '../platform/byte-source.ts';
-import { openSource } from '../platform/open-source.ts';
-import { KeyLog } from '../tls/key-log.ts';
-import type { SecretStore } from '../tls/secret-store.ts';
+import { KeyLog } from '../pipeline/tls/key-log.ts';
+import type { SecretStore } from '../pipeline/tls/secret-store.ts';
 
 const READ_BYTES = 64 << 10;
 

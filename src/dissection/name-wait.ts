@@ -1,6 +1,6 @@
-import type { Decoded } from '../decode/decoded.ts';
-import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
-import type { Frame } from '../kafka/exchange.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import type { Frame } from '../pipeline/kafka/exchange.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
 
 /**
  * Holds exchanges back from the first one with an unnamed topic id, until the end of that packet: only between packets can the captures be

@@ -1,6 +1,6 @@
-import type { Call, KafkaConnection, RequestHead } from '../kafka/exchange.ts';
-import { hostOf } from '../printed/address.ts';
-import { utf8Text } from '../wire/text.ts';
+import { utf8Text } from '../base/wire/text.ts';
+import { hostOf } from '../contract/address.ts';
+import type { Call, KafkaConnection, RequestHead } from '../pipeline/kafka/exchange.ts';
 
 /** So many of a connection's first requests are compared. Where all match, the rest is taken to match too. */
 const COMPARED = 8;

@@ -1,4 +1,4 @@
-import type { RunningDissection } from './contract.ts';
+import type { RunningDissection } from './interfaces.ts';
 
 type Reading = Pick<RunningDissection, 'run' | 'stop'>;
 

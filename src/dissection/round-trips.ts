@@ -1,8 +1,8 @@
-import type { KafkaConnection } from '../kafka/exchange.ts';
-import { hostOf } from '../printed/address.ts';
-import type { RoundTrip } from '../printed/exchange-detail.ts';
-import type { WatchedConnections } from '../tcp/connection-facts.ts';
-import type { TrafficObserver } from './contract.ts';
+import { hostOf } from '../contract/address.ts';
+import type { RoundTrip } from '../contract/exchange-detail.ts';
+import type { KafkaConnection } from '../pipeline/kafka/exchange.ts';
+import type { WatchedConnections } from '../pipeline/tcp/connection-facts.ts';
+import type { TrafficObserver } from './interfaces.ts';
 
 const toMicros = (millis: number) => Number(millis.toFixed(3));
 

@@ -1,9 +1,9 @@
-import { openCaptures } from '../capture/open-captures.ts';
-import { Step } from '../capture/packet.ts';
-import type { SecretsSink } from '../capture/pcapng-reader.ts';
-import type { CaptureReader } from '../capture/record-reader.ts';
+import type { CaptureInput } from '../base/platform/open-source.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
-import type { CaptureInput } from '../platform/open-source.ts';
+import { openCaptures } from '../pipeline/capture/open-captures.ts';
+import { Step } from '../pipeline/capture/packet.ts';
+import type { SecretsSink } from '../pipeline/capture/pcapng-reader.ts';
+import type { CaptureReader } from '../pipeline/capture/record-reader.ts';
 
 /** The main reading reports what is wrong with a file. */
 const silent: DiagnosticSink = { report() {} };

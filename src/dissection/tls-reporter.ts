@@ -1,8 +1,8 @@
-import { packetNamed } from '../capture/packet.ts';
+import { tlsReasonText } from '../contract/tls-words.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
-import { tlsReasonText } from '../printed/tls-words.ts';
-import type { TlsFacts, TlsIdentity, TlsSink } from '../tls/tls-facts.ts';
-import type { TrafficObserver } from './contract.ts';
+import { packetNamed } from '../pipeline/capture/packet.ts';
+import type { TlsFacts, TlsIdentity, TlsSink } from '../pipeline/tls/tls-facts.ts';
+import type { TrafficObserver } from './interfaces.ts';
 
 /** Says what became of TLS connections: to the diagnostics, and to who observes the traffic. */
 export class TlsReporter implements TlsSink {

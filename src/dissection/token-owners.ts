@@ -1,7 +1,7 @@
-import { textAt } from '../decode/content.ts';
-import type { Decoded } from '../decode/decoded.ts';
-import { bodyEntry, childEntries, memberEntry } from '../decode/walk.ts';
 import { MAX_DELEGATION_TOKENS } from '../limits.ts';
+import { textAt } from '../protocol/decode/content.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import { bodyEntry, childEntries, memberEntry } from '../protocol/decode/walk.ts';
 
 /** Whose delegation tokens are, as the answers to CreateDelegationToken and DescribeDelegationToken say (KIP-48). */
 export class TokenOwners {

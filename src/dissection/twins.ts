@@ -1,7 +1,7 @@
-import { copyPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
-import type { Exchange, KafkaConnection, TrafficSink } from '../kafka/exchange.ts';
-import type { DissectOptions } from './contract.ts';
+import { copyPosition, type PacketPosition, packetNamed } from '../pipeline/capture/packet.ts';
+import type { Exchange, KafkaConnection, TrafficSink } from '../pipeline/kafka/exchange.ts';
+import type { DissectOptions } from './interfaces.ts';
 import { ProxyLegs } from './proxy-legs.ts';
 
 /**

@@ -1,7 +1,7 @@
-import type { Packet, PacketPosition, PacketTime } from '../capture/packet.ts';
 import type { Diagnostic, DiagnosticSink } from '../diagnostics.ts';
 import { LATE_NANOS, LATE_PACKETS } from '../limits.ts';
-import type { AskedTime, Totals } from './contract.ts';
+import type { Packet, PacketPosition, PacketTime } from '../pipeline/capture/packet.ts';
+import type { AskedTime, Totals } from './interfaces.ts';
 
 /** The span of time that is asked for, as the packets go through it: counts what lies in it, and tells when the captures have left it. */
 export class Window {

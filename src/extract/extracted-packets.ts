@@ -1,9 +1,9 @@
-import type { ExtractNote } from '../capture/extract-note.ts';
-import { isLater, isSamePacket, type PacketPosition } from '../capture/packet.ts';
-import type { Closing, Exchange, Frame, KafkaConnection } from '../kafka/exchange.ts';
-import { hostPort } from '../net/address.ts';
-import { type Segment, TcpFlag } from '../net/segment.ts';
-import { portOf } from '../printed/address.ts';
+import { portOf } from '../contract/address.ts';
+import type { ExtractNote } from '../pipeline/capture/extract-note.ts';
+import { isLater, isSamePacket, type PacketPosition } from '../pipeline/capture/packet.ts';
+import type { Closing, Exchange, Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
+import { hostPort } from '../pipeline/net/address.ts';
+import { type Segment, TcpFlag } from '../pipeline/net/segment.ts';
 import { ExtractedDirection } from './extracted-direction.ts';
 
 const SIZE_BYTES = 4;

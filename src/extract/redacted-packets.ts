@@ -1,13 +1,13 @@
-import { OMISSION_COMMENT } from '../capture/extract-note.ts';
-import type { PacketPosition } from '../capture/packet.ts';
-import type { Decoded } from '../decode/decoded.ts';
-import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
-import type { Closing, Exchange, Frame, KafkaConnection, Reason } from '../kafka/exchange.ts';
-import { ipv6Text } from '../net/address.ts';
-import { TcpFlag } from '../net/segment.ts';
-import { hostOf, portOf } from '../printed/address.ts';
-import { exchangeId } from '../printed/exchange-id.ts';
-import { foldInternetSum, internetSum } from '../wire/checksum.ts';
+import { foldInternetSum, internetSum } from '../base/wire/checksum.ts';
+import { hostOf, portOf } from '../contract/address.ts';
+import { exchangeId } from '../contract/exchange-id.ts';
+import { OMISSION_COMMENT } from '../pipeline/capture/extract-note.ts';
+import type { PacketPosition } from '../pipeline/capture/packet.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import type { Closing, Exchange, Frame, KafkaConnection, Reason } from '../pipeline/kafka/exchange.ts';
+import { ipv6Text } from '../pipeline/net/address.ts';
+import { TcpFlag } from '../pipeline/net/segment.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { PcapngWriter, WrittenPacket } from './pcapng-writer.ts';
 
 /** Packets that begin with their IP header, without one of a link: there are no hardware addresses. */

@@ -1,10 +1,10 @@
-import { extractComment } from '../capture/extract-note.ts';
-import { openCaptures } from '../capture/open-captures.ts';
-import { isSamePacket, type Packet, type PacketPosition, Step } from '../capture/packet.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { MAX_FRAGMENT_BYTES } from '../limits.ts';
-import { PacketDecoder } from '../net/packet-decoder.ts';
-import type { Segment } from '../net/segment.ts';
+import { extractComment } from '../pipeline/capture/extract-note.ts';
+import { openCaptures } from '../pipeline/capture/open-captures.ts';
+import { isSamePacket, type Packet, type PacketPosition, Step } from '../pipeline/capture/packet.ts';
+import { PacketDecoder } from '../pipeline/net/packet-decoder.ts';
+import type { Segment } from '../pipeline/net/segment.ts';
 import type { ExtractedPackets } from './extracted-packets.ts';
 import type { PcapngWriter } from './pcapng-writer.ts';
 

@@ -1,5 +1,5 @@
+import { nearest } from '../base/text/nearest.ts';
 import { MAX_TOPIC_NAMES } from '../limits.ts';
-import { nearest } from '../text/nearest.ts';
 import type { TextTest } from './pattern.ts';
 
 const LISTED = 4;

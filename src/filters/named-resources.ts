@@ -1,12 +1,12 @@
-import type { Decoded } from '../decode/decoded.ts';
-import { mentionsOf } from '../decode/mentions.ts';
-import type { MessageContext } from '../decode/message-context.ts';
-import { loggedConfigs } from '../decode/records/logged-configs.ts';
-import { type ResourceEntry, resourceEntries } from '../decode/resources.ts';
-import { METADATA_TOPIC } from '../decode/topic-names.ts';
-import { NO_ENTRY } from '../decode/walk.ts';
-import { ALTER_CONFIGS, CREATE_TOPICS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS } from '../schema/api-keys.ts';
-import { GROUP, TOPIC } from '../schema/enums.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import { mentionsOf } from '../protocol/decode/mentions.ts';
+import type { MessageContext } from '../protocol/decode/message-context.ts';
+import { loggedConfigs } from '../protocol/decode/records/logged-configs.ts';
+import { type ResourceEntry, resourceEntries } from '../protocol/decode/resources.ts';
+import { METADATA_TOPIC } from '../protocol/decode/topic-names.ts';
+import { NO_ENTRY } from '../protocol/decode/walk.ts';
+import { ALTER_CONFIGS, CREATE_TOPICS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
+import { GROUP, TOPIC } from '../protocol/schema/enums.ts';
 
 /** APIs that name the resources of configs themselves. */
 const configApis: ReadonlySet<number> = new Set([CREATE_TOPICS, DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS]);

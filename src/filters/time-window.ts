@@ -1,6 +1,6 @@
-import type { PacketPosition, PacketTime } from '../capture/packet.ts';
-import type { AskedTime } from '../dissection/contract.ts';
+import type { AskedTime } from '../dissection/interfaces.ts';
 import { FilterError } from '../errors.ts';
+import type { PacketPosition, PacketTime } from '../pipeline/capture/packet.ts';
 import type { FilterOptions } from './filter-options.ts';
 import { type Moment, momentSpan, nanosSince, parseMoment } from './moment.ts';
 

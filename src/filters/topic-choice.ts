@@ -1,6 +1,6 @@
-import { unjudgedExchanges } from '../decode/unnamed-topics.ts';
-import type { TopicFilter } from '../dissection/contract.ts';
-import { TOPIC } from '../schema/enums.ts';
+import type { TopicFilter } from '../dissection/interfaces.ts';
+import { unjudgedExchanges } from '../protocol/decode/unnamed-topics.ts';
+import { TOPIC } from '../protocol/schema/enums.ts';
 import type { ResourceTest } from './resource-pattern.ts';
 
 /** 16 bytes in base64url. */

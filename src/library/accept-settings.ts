@@ -1,8 +1,8 @@
-import { emitWarning } from '../platform/node.ts';
+import { emitWarning } from '../base/platform/node.ts';
+import { FILTER_NAMES } from '../base/text/filter-words.ts';
+import { nearest } from '../base/text/nearest.ts';
 import { Pseudonyms } from '../redact/pseudonyms.ts';
 import { Redactor } from '../redact/redactor.ts';
-import { FILTER_NAMES } from '../text/filter-words.ts';
-import { nearest } from '../text/nearest.ts';
 import type { ReadSettings } from './settings.ts';
 
 const KNOWN: readonly (keyof ReadSettings)[] = [

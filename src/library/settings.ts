@@ -1,5 +1,5 @@
+import type { DiagnosticRecord, SummaryRecord } from '../contract/records.ts';
 import type { FilterOptions } from '../filters/filter-options.ts';
-import type { DiagnosticRecord, SummaryRecord } from '../printed/records.ts';
 
 /** How far reading has come. */
 export interface Progress {

@@ -3,10 +3,10 @@ import { summaryRows } from '../analysis/queries/summary.ts';
 import { allCountReaders } from '../analysis/read/filtered-counts.ts';
 import { allReaders } from '../analysis/read/index.ts';
 import { Scope } from '../analysis/scope/scope.ts';
+import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
+import { inputName } from '../base/platform/open-source.ts';
+import type { SummaryRow } from '../contract/rows.ts';
 import { Filter } from '../filters/filter.ts';
-import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
-import { inputName } from '../platform/open-source.ts';
-import type { SummaryRow } from '../printed/rows.ts';
 import { type Answer, answerRows, observation } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 

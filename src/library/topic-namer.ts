@@ -2,7 +2,7 @@ import { ClusterReader } from '../analysis/read/cluster-reader.ts';
 import { fetchedVolumes } from '../analysis/read/fetch.ts';
 import { produces } from '../analysis/read/produce.ts';
 import { Scope } from '../analysis/scope/scope.ts';
-import type { TopicNamer } from '../dissection/contract.ts';
+import type { TopicNamer } from '../dissection/interfaces.ts';
 
 /** Infers names with the readers of `traffic` and `summary`, so that all views arrive at the same ones. */
 export function createTopicNamer(): TopicNamer {

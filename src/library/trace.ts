@@ -5,12 +5,12 @@ import { listeners, stepReader, transactionsOnly } from '../analysis/read/steps.
 import { Scope } from '../analysis/scope/scope.ts';
 import { stepRows } from '../analysis/trace/rows.ts';
 import { Tracer, type TracerOptions } from '../analysis/trace/tracer.ts';
+import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
+import { inputName } from '../base/platform/open-source.ts';
+import type { ProfileRow } from '../contract/profile-row.ts';
+import type { StepRow } from '../contract/step-row.ts';
+import { isoTime } from '../contract/time.ts';
 import { Filter } from '../filters/filter.ts';
-import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
-import { inputName } from '../platform/open-source.ts';
-import type { ProfileRow } from '../printed/profile-row.ts';
-import type { StepRow } from '../printed/step-row.ts';
-import { isoTime } from '../printed/time.ts';
 import { acceptSettings } from './accept-settings.ts';
 import { type Answer, answerRows, observation } from './answer.ts';
 import { apisOf } from './dissect.ts';

@@ -10,13 +10,13 @@ import { produces } from '../analysis/read/produce.ts';
 import type { Reader } from '../analysis/read/reader.ts';
 import { transactions } from '../analysis/read/transactions.ts';
 import { Scope } from '../analysis/scope/scope.ts';
-import { unjudgedExchanges, unnamedTopics } from '../decode/unnamed-topics.ts';
+import { sumOf } from '../base/collections.ts';
+import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
+import type { SummaryRecord } from '../contract/records.ts';
+import type { TrafficRow } from '../contract/traffic-rows.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { Filter } from '../filters/filter.ts';
-import { captureInputs, type GivenCapture } from '../platform/given-capture.ts';
-import { sumOf } from '../printed/grouped.ts';
-import type { SummaryRecord } from '../printed/records.ts';
-import type { TrafficRow } from '../printed/traffic-rows.ts';
+import { unjudgedExchanges, unnamedTopics } from '../protocol/decode/unnamed-topics.ts';
 import { type Answer, answerRows, observation } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 

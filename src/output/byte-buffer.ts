@@ -1,5 +1,5 @@
+import { viewOf } from '../base/wire/bytes.ts';
 import { OUTPUT_SPILL_BYTES } from '../limits.ts';
-import { viewOf } from '../wire/bytes.ts';
 
 const FIRST_BYTES = 1 << 16;
 /** Size that {@link ByteBuffer.clear} keeps; what a rare giant needed beyond it is given back. */

@@ -1,5 +1,5 @@
-import type { SummaryRecord } from '../printed/records.ts';
-import { counted } from '../text/quantities.ts';
+import { counted } from '../base/text/quantities.ts';
+import type { SummaryRecord } from '../contract/records.ts';
 import { countedLosses, edgeBytes } from './losses.ts';
 
 export interface SummaryStyle {

@@ -1,6 +1,6 @@
+import { counted, plural } from '../base/text/quantities.ts';
 import { hasTrueSize, isWhole, type PastedFrame, SIZE_BYTES } from '../paste/pasted-frame.ts';
-import { apiNames } from '../schema/api-keys.ts';
-import { counted, plural } from '../text/quantities.ts';
+import { apiNames } from '../protocol/schema/api-keys.ts';
 
 /** `Metadata v12 request` */
 export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {

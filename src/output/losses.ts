@@ -1,6 +1,6 @@
+import { bytesText, many } from '../base/text/quantities.ts';
+import type { Losses } from '../contract/records.ts';
 import type { DiagnosticCode, LossCode } from '../diagnostics.ts';
-import type { Losses } from '../printed/records.ts';
-import { bytesText, many } from '../text/quantities.ts';
 
 export interface CountedLoss {
   readonly code: LossCode;

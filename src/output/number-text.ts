@@ -1,7 +1,7 @@
-import { float64At, int64At, uuidAt, varlongAt } from '../decode/content.ts';
-import type { Decoded } from '../decode/decoded.ts';
-import { auxAt, nodeAt } from '../decode/walk.ts';
-import { Kind } from '../schema/plan.ts';
+import { float64At, int64At, uuidAt, varlongAt } from '../protocol/decode/content.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import { auxAt, nodeAt } from '../protocol/decode/walk.ts';
+import { Kind } from '../protocol/schema/plan.ts';
 
 /**
  * The value of an entry of fixed size as text: numbers in decimal, booleans as `true` or `false` with the byte beside it where it is neither

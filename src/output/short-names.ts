@@ -1,4 +1,4 @@
-import { Recent } from '../describe/recent.ts';
+import { Recent } from '../phrases/recent.ts';
 import { columnsOf, cutText, fitEnd } from './text.ts';
 
 const LONG_WORD = /[^\s=]{17,}/g;

@@ -1,11 +1,11 @@
-import { asksForAll, describedConfigs, keysAsked } from '../decode/configs.ts';
-import { redactedText, textAt } from '../decode/content.ts';
-import { resourceEntries } from '../decode/resources.ts';
-import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../decode/walk.ts';
-import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
-import { resourceText, resourceTypeName } from '../printed/resource-text.ts';
-import { codeName, configSources, DEFAULT_CONFIG } from '../schema/enums.ts';
-import { errorNames } from '../schema/error-codes.ts';
+import { resourceText, resourceTypeName } from '../contract/resource-text.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import { asksForAll, describedConfigs, keysAsked } from '../protocol/decode/configs.ts';
+import { redactedText, textAt } from '../protocol/decode/content.ts';
+import { resourceEntries } from '../protocol/decode/resources.ts';
+import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
+import { codeName, configSources, DEFAULT_CONFIG } from '../protocol/schema/enums.ts';
+import { errorNames } from '../protocol/schema/error-codes.ts';
 
 const NONE = 0;
 

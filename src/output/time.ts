@@ -1,4 +1,4 @@
-import { calendarTime, type Instant, isoTime, MAX_SECONDS } from '../printed/time.ts';
+import { calendarTime, type Instant, isoTime, MAX_SECONDS } from '../contract/time.ts';
 
 const DAY_SECONDS = 86_400;
 const NANOS_PER_SECOND = 1e9;

@@ -1,4 +1,4 @@
-import { unwrapped } from '../text/no-break.ts';
+import { unwrapped } from '../base/text/no-break.ts';
 import { columnsOf } from './text.ts';
 
 const CONTINUATION = ' \\';

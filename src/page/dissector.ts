@@ -1,5 +1,5 @@
 import { decompress } from 'fzstd';
-import { fromBase85 } from '../text/base85.ts';
+import { fromBase85 } from '../base/text/base85.ts';
 import type { Answers, Question, Reply } from './questions.ts';
 
 /** Asks the worker, which dissects captures and takes messages apart while the page stays responsive. It is started by the first question. */

@@ -1,4 +1,4 @@
-import type { Chart } from '../printed/overview.ts';
+import type { Chart } from '../contract/overview.ts';
 
 /** For each chart, the name of the one series that it shows. */
 type IsolatedSeries = { readonly [Kind in Chart['kind']]: string };

@@ -1,3 +1,5 @@
+import type { CaptureInput } from '../base/platform/browser/open-source.ts';
+import type { CaptureInput as NodeInput } from '../base/platform/open-source.ts';
 import { observe, type Pass } from '../library/reading.ts';
 import { readReport } from '../library/report.ts';
 import type { ReadSettings } from '../library/settings.ts';
@@ -5,10 +7,8 @@ import { ExchangeSample } from '../output/page/exchange-sample.ts';
 import { messageView } from '../output/page/message-view.ts';
 import { pageData } from '../output/page/page-data.ts';
 import type { PageData } from '../output/page/report.ts';
-import type { CaptureInput } from '../platform/browser/open-source.ts';
-import type { CaptureInput as NodeInput } from '../platform/open-source.ts';
-import { messages } from '../schema/messages/messages.ts';
-import { Schemas } from '../schema/schemas.ts';
+import { messages } from '../protocol/schema/messages/messages.ts';
+import { Schemas } from '../protocol/schema/schemas.ts';
 import type { Question, Reply } from './questions.ts';
 
 /** As much of a worker's global object as is used: TypeScript's types of it contradict those of a page. */

@@ -1,14 +1,14 @@
-import { decodeFrame } from '../decode/decode-frame.ts';
-import { ForwardedDecoder } from '../decode/forwarded.ts';
-import { maskEchoedSecrets } from '../decode/secret-echoes.ts';
-import { secretEntries } from '../decode/secrets.ts';
-import { auxAt } from '../decode/walk.ts';
-import { API_VERSIONS, apiFacts, apiNames, ENVELOPE, PRODUCE, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../schema/api-keys.ts';
-import { UNSUPPORTED_VERSION } from '../schema/error-codes.ts';
-import { hasClientId } from '../schema/headers.ts';
-import { beginsLikeToken, findToken, MAX_SIGNATURE_BYTES } from '../schema/sasl-tokens.ts';
-import type { MessageSide, Schemas } from '../schema/schemas.ts';
-import { int16, int32 } from '../wire/bytes.ts';
+import { int16, int32 } from '../base/wire/bytes.ts';
+import { decodeFrame } from '../protocol/decode/decode-frame.ts';
+import { ForwardedDecoder } from '../protocol/decode/forwarded.ts';
+import { maskEchoedSecrets } from '../protocol/decode/secret-echoes.ts';
+import { secretEntries } from '../protocol/decode/secrets.ts';
+import { auxAt } from '../protocol/decode/walk.ts';
+import { API_VERSIONS, apiFacts, apiNames, ENVELOPE, PRODUCE, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../protocol/schema/api-keys.ts';
+import { UNSUPPORTED_VERSION } from '../protocol/schema/error-codes.ts';
+import { hasClientId } from '../protocol/schema/headers.ts';
+import { beginsLikeToken, findToken, MAX_SIGNATURE_BYTES } from '../protocol/schema/sasl-tokens.ts';
+import type { MessageSide, Schemas } from '../protocol/schema/schemas.ts';
 import { hasTrueSize, isWhole, type PastedFrame, SIZE_BYTES } from './pasted-frame.ts';
 
 /** What the user knows of the frames. */

@@ -1,6 +1,6 @@
-import type { Decoded } from '../decode/decoded.ts';
-import type { Forwarded } from '../decode/forwarded.ts';
-import type { MessageSide } from '../schema/schemas.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import type { Forwarded } from '../protocol/decode/forwarded.ts';
+import type { MessageSide } from '../protocol/schema/schemas.ts';
 
 export const SIZE_BYTES = 4;
 

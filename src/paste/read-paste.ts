@@ -1,6 +1,6 @@
-import { textOf } from '../capture/foreign-text.ts';
-import { sniff } from '../capture/sniff.ts';
-import { int32 } from '../wire/bytes.ts';
+import { int32 } from '../base/wire/bytes.ts';
+import { textOf } from '../pipeline/capture/foreign-text.ts';
+import { sniff } from '../pipeline/capture/sniff.ts';
 import { readBase64 } from './base64.ts';
 import { readHexDump } from './hex-dump.ts';
 import { flattenJsonAndLogfmt, withoutPrefixes } from './logs.ts';

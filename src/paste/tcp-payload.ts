@@ -1,4 +1,4 @@
-import { uint16 } from '../wire/bytes.ts';
+import { uint16 } from '../base/wire/bytes.ts';
 
 /** A dump doesn't name its link type: none, BSD loopback, Ethernet, Linux cooked, Ethernet with a VLAN tag, Linux cooked v2. */
 const LINK_HEADER_BYTES = [0, 4, 14, 16, 18, 20];

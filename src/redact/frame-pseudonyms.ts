@@ -1,7 +1,7 @@
-import { textAt } from '../decode/content.ts';
-import type { Decoded } from '../decode/decoded.ts';
-import { auxAt, memberEntry, NO_ENTRY, nodeAt } from '../decode/walk.ts';
-import { Kind, type PlanNode } from '../schema/plan.ts';
+import { textAt } from '../protocol/decode/content.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import { auxAt, memberEntry, NO_ENTRY, nodeAt } from '../protocol/decode/walk.ts';
+import { Kind, type PlanNode } from '../protocol/schema/plan.ts';
 import { keptFields, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 

@@ -1,4 +1,4 @@
-import { GROUP, TOPIC } from '../schema/enums.ts';
+import { GROUP, TOPIC } from '../protocol/schema/enums.ts';
 /** Fields of messages whose texts say nothing of whose cluster it is. A config's key, the `name` beside a `value`, is another. */
 export const keptFields: ReadonlySet<string> = new Set([
   ...['configurationKeys', 'documentation', 'mechanism', 'mechanisms', 'protocolType', 'protocolName'],

@@ -1,7 +1,7 @@
-import { textAt } from '../decode/content.ts';
-import type { Decoded } from '../decode/decoded.ts';
-import { auxAt, memberEntry, nodeAt } from '../decode/walk.ts';
-import { apiKeysOf } from '../schema/api-keys.ts';
+import { textAt } from '../protocol/decode/content.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import { auxAt, memberEntry, nodeAt } from '../protocol/decode/walk.ts';
+import { apiKeysOf } from '../protocol/schema/api-keys.ts';
 import { type Holder, pseudonymAt } from './frame-pseudonyms.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 

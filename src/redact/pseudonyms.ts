@@ -1,4 +1,4 @@
-import { createHmac, randomBytes } from '../platform/node.ts';
+import { createHmac, randomBytes } from '../base/platform/node.ts';
 
 /** Hexadecimal digits of a pseudonym: two of a million texts share one in one of 500 cases. */
 const DIGITS = 12;

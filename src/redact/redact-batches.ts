@@ -1,6 +1,7 @@
-import { BatchHeaders } from '../decode/records/batch-headers.ts';
-import { BatchSplit } from '../decode/records/batch-split.ts';
-import { crc32 } from '../platform/zlib.ts';
+import { crc32 } from '../base/platform/zlib.ts';
+import { crc32c } from '../base/wire/crc32c.ts';
+import { BatchHeaders } from '../protocol/decode/records/batch-headers.ts';
+import { BatchSplit } from '../protocol/decode/records/batch-split.ts';
 import {
   Attribute,
   BATCH_HEADER_BYTES,
@@ -10,9 +11,8 @@ import {
   MESSAGE_ATTRIBUTES_OFFSET,
   MESSAGE_HEADER_BYTES,
   REDACTED_MARK,
-} from '../schema/batch-layout.ts';
-import { MAGIC } from '../schema/record-batch.ts';
-import { crc32c } from '../wire/crc32c.ts';
+} from '../protocol/schema/batch-layout.ts';
+import { MAGIC } from '../protocol/schema/record-batch.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
 const CRC_OFFSET = MAGIC_OFFSET + 1;

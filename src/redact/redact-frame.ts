@@ -1,8 +1,8 @@
-import { type Decoded, ENTRY_WORDS, Word } from '../decode/decoded.ts';
-import type { MessageContext } from '../decode/message-context.ts';
-import { nextAt, nodeAt } from '../decode/walk.ts';
-import { FETCH_SNAPSHOT } from '../schema/api-keys.ts';
-import { Kind } from '../schema/plan.ts';
+import { type Decoded, ENTRY_WORDS, Word } from '../protocol/decode/decoded.ts';
+import type { MessageContext } from '../protocol/decode/message-context.ts';
+import { nextAt, nodeAt } from '../protocol/decode/walk.ts';
+import { FETCH_SNAPSHOT } from '../protocol/schema/api-keys.ts';
+import { Kind } from '../protocol/schema/plan.ts';
 import { type Holder, pseudonymAt } from './frame-pseudonyms.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 import { redactBatches } from './redact-batches.ts';

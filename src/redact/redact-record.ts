@@ -1,6 +1,6 @@
-import { messageOf, messageText, type TypedValue, type ValueKind } from '../printed/message.ts';
-import { resourceTypes } from '../schema/enums.ts';
-import { argumentsOf, commandOf, redactedCommand } from '../text/filter-words.ts';
+import { argumentsOf, commandOf, redactedCommand } from '../base/text/filter-words.ts';
+import { messageOf, messageText, type TypedValue, type ValueKind } from '../contract/message.ts';
+import { resourceTypes } from '../protocol/schema/enums.ts';
 import { keptMembers, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 

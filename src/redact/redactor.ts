@@ -1,9 +1,9 @@
-import type { Decoded } from '../decode/decoded.ts';
-import type { Forwarded } from '../decode/forwarded.ts';
+import type { ValueKind } from '../contract/message.ts';
 import type { Diagnostic } from '../diagnostics.ts';
-import type { DecodedExchange } from '../kafka/decoded-exchange.ts';
-import type { Frame, KafkaConnection } from '../kafka/exchange.ts';
-import type { ValueKind } from '../printed/message.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import type { Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import type { Forwarded } from '../protocol/decode/forwarded.ts';
 import { pseudonymAt } from './frame-pseudonyms.ts';
 import { linkedPseudonymAt } from './linked-names.ts';
 import type { Pseudonyms } from './pseudonyms.ts';

@@ -1,5 +1,5 @@
-import type { EncodableStruct } from '../../src/encode/encode.ts';
-import { apiKeyNamed } from '../../src/schema/api-keys.ts';
+import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
+import { apiKeyNamed } from '../../src/protocol/schema/api-keys.ts';
 import { metadata, type Said, type Talk } from './lab.ts';
 import { idOf } from './traffic-lab.ts';
 

@@ -1,4 +1,4 @@
-import type { EncodableStruct } from '../../src/encode/encode.ts';
+import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
 import { metadata, type Said, type Talk } from './lab.ts';
 import { idOf } from './traffic-lab.ts';
 

@@ -1,8 +1,8 @@
 import test from 'ava';
 import { Cluster } from '../../src/analysis/model/cluster.ts';
 import { Server } from '../../src/analysis/model/server.ts';
-import { noBatches } from '../../src/decode/records/batch-headers.ts';
 import { MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS, MAX_PRODUCERS } from '../../src/limits.ts';
+import { noBatches } from '../../src/protocol/decode/records/batch-headers.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
 const client = new Cluster().clients.of('worker', '10.0.0.9');

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { findingCodes } from '../../src/contract/findings.ts';
 import { summary } from '../../src/index.ts';
-import { findingCodes } from '../../src/printed/findings.ts';
 
 const FOLDER = 'test/data/findings';
 const [table = '', withoutRecording = ''] = readFileSync(join(FOLDER, 'README.md'), 'utf8').split('## Without a recording');

@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import type { EncodableStruct } from '../../src/encode/encode.ts';
+import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
 import { recordBatch } from '../helpers/record-batch.ts';
 import { metadata, type Said } from './lab.ts';
 

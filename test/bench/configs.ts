@@ -1,4 +1,4 @@
-import type { StructValue } from '../../src/decode/values.ts';
+import type { StructValue } from '../../src/protocol/decode/values.ts';
 import { Random } from './random.ts';
 
 /** A resource whose configs are described. */

@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
-import { noPosition } from '../../src/capture/packet.ts';
-import type { StreamSink } from '../../src/tcp/stream-sink.ts';
+import { noPosition } from '../../src/pipeline/capture/packet.ts';
+import type { StreamSink } from '../../src/pipeline/tcp/stream-sink.ts';
 import { decryptor } from '../helpers/decrypt.ts';
 import { recordTls } from '../helpers/tls-recording.ts';
 import { median } from './measure.ts';

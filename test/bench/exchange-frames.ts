@@ -1,8 +1,8 @@
-import type { StructValue } from '../../src/decode/values.ts';
-import { encodeFrame } from '../../src/encode/encode.ts';
-import { WireWriter } from '../../src/encode/wire-writer.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import type { StructValue } from '../../src/protocol/decode/values.ts';
+import { encodeFrame } from '../../src/protocol/encode/encode.ts';
+import { WireWriter } from '../../src/protocol/encode/wire-writer.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { configsOf, type Described } from './configs.ts';
 import type { Random } from './random.ts';
 

@@ -1,5 +1,5 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
-import { foldInternetSum, internetSum } from '../../src/wire/checksum.ts';
+import { foldInternetSum, internetSum } from '../../src/base/wire/checksum.ts';
 
 /** One end of a connection: IPv4 address as an unsigned 32-bit number, and port. */
 export interface Endpoint {

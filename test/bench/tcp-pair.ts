@@ -1,4 +1,4 @@
-import { TcpFlag } from '../../src/net/segment.ts';
+import { TcpFlag } from '../../src/pipeline/net/segment.ts';
 import type { Endpoint, PacketFile, WrittenSegment } from './packet-file.ts';
 
 /** Work that goes on later: each value is how many microseconds to wait before the next step. */

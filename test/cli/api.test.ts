@@ -1,8 +1,8 @@
 import test from 'ava';
-import { type EncodableStruct, encodeFrame } from '../../src/encode/encode.ts';
-import type { ExchangeRecord } from '../../src/printed/records.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import type { ExchangeRecord } from '../../src/contract/records.ts';
+import { type EncodableStruct, encodeFrame } from '../../src/protocol/encode/encode.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { type Conversation, pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import type { ExchangeRecord } from '../../src/printed/records.ts';
+import type { ExchangeRecord } from '../../src/contract/records.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { ExchangeDetailRecord } from '../../src/printed/exchange-detail.ts';
+import type { ExchangeDetailRecord } from '../../src/contract/exchange-detail.ts';
 import { runCli } from '../helpers/run-cli.ts';
 
 const CAPTURE = 'captures/incident-orders-retention.pcap.gz';

@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
-import { apiNames, topicNameApis } from '../../src/schema/api-keys.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import type { PlanNode } from '../../src/schema/plan.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { apiNames, topicNameApis } from '../../src/protocol/schema/api-keys.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import type { PlanNode } from '../../src/protocol/schema/plan.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { changed, range } from '../analysis/group-lab.ts';
 import { captureOf, type Said } from '../analysis/lab.ts';
 import { batch, fetch, idOf, produce, topicNames } from '../analysis/traffic-lab.ts';

@@ -3,10 +3,10 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { openCapture } from '../../src/capture/open-capture.ts';
-import { Step } from '../../src/capture/packet.ts';
-import { PacketDecoder } from '../../src/net/packet-decoder.ts';
-import { Checksum } from '../../src/net/segment.ts';
+import { openCapture } from '../../src/pipeline/capture/open-capture.ts';
+import { Step } from '../../src/pipeline/capture/packet.ts';
+import { PacketDecoder } from '../../src/pipeline/net/packet-decoder.ts';
+import { Checksum } from '../../src/pipeline/net/segment.ts';
 import { concat, ethernet, hex, ipv4, ipv6, ipv6FragmentHeader, pcapFile, tcp, tcpConversation, udp } from '../helpers/packets.ts';
 
 const hasTshark = spawnSync('tshark', ['-v']).status === 0;

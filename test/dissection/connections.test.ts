@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { MAX_CONNECTIONS } from '../../src/limits.ts';
-import { TcpFlag } from '../../src/net/segment.ts';
+import { TcpFlag } from '../../src/pipeline/net/segment.ts';
 import { readPackets, segmentsOf } from '../helpers/dissect-packets.ts';
 import { describe, described, frame, request, response, string } from '../helpers/kafka-script.ts';
 import { type Conversation, concat, pcapFile, tcpConversation } from '../helpers/packets.ts';

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { emptyPacket } from '../../src/capture/packet.ts';
 import { Window } from '../../src/dissection/window.ts';
 import { TimeWindow } from '../../src/filters/time-window.ts';
 import { LATE_NANOS, LATE_PACKETS } from '../../src/limits.ts';
+import { emptyPacket } from '../../src/pipeline/capture/packet.ts';
 
 const UNTIL = '2026-11-29T17:05:00Z';
 const SECOND = 1_000_000_000;

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { decodeFrame } from '../../src/decode/decode-frame.ts';
-import type { Decoded } from '../../src/decode/decoded.ts';
 import { TokenOwners } from '../../src/dissection/token-owners.ts';
 import { MAX_DELEGATION_TOKENS } from '../../src/limits.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import type { Decoded } from '../../src/protocol/decode/decoded.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { frame } from '../analysis/lab.ts';
 import { planOf } from '../helpers/messages.ts';
 

@@ -1,15 +1,15 @@
 import { createReadStream } from 'node:fs';
 import test from 'ava';
+import { captureInputs } from '../../src/base/platform/given-capture.ts';
+import { inputName } from '../../src/base/platform/open-source.ts';
+import { diagnosticRecord } from '../../src/contract/diagnostic-record.ts';
+import { exchangeRecord } from '../../src/contract/exchange-record.ts';
 import { DiagnosticLog } from '../../src/dissection/diagnostic-log.ts';
 import { Dissection } from '../../src/dissection/dissection.ts';
 import { summaryRecord } from '../../src/dissection/summary-record.ts';
 import { Filter } from '../../src/filters/filter.ts';
 import type { DiagnosticRecord, ExchangeRecord, FilterOptions, SummaryRecord } from '../../src/index.ts';
 import { MAX_FRAME_BYTES } from '../../src/limits.ts';
-import { captureInputs } from '../../src/platform/given-capture.ts';
-import { inputName } from '../../src/platform/open-source.ts';
-import { diagnosticRecord } from '../../src/printed/diagnostic-record.ts';
-import { exchangeRecord } from '../../src/printed/exchange-record.ts';
 import { sameValue } from '../helpers/same-value.ts';
 
 /** Reading may end wherever more bytes are needed: small reads make many such places. */

@@ -1,7 +1,7 @@
 import { rules } from '../../src/analysis/rules/index.ts';
 import { type CodeDocs, errorDocs } from '../../src/output/explain/code-docs.ts';
 import { diagnosticDocs } from '../../src/output/explain/diagnostic-docs.ts';
-import { errorNames } from '../../src/schema/error-codes.ts';
+import { errorNames } from '../../src/protocol/schema/error-codes.ts';
 
 /** The pages of the manual that are made of the texts of `explain CODE`, by path. */
 export const codePages: Readonly<Record<string, string>> = {

@@ -1,14 +1,14 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { hostOf } from '../../src/contract/address.ts';
+import { exchangeRecord } from '../../src/contract/exchange-record.ts';
+import type { ExchangeRecord } from '../../src/contract/records.ts';
 import { Dissection } from '../../src/dissection/dissection.ts';
 import { PcapngWriter } from '../../src/extract/pcapng-writer.ts';
 import { RedactedPackets } from '../../src/extract/redacted-packets.ts';
-import type { DecodedExchange } from '../../src/kafka/decoded-exchange.ts';
 import { MAX_FRAME_BYTES } from '../../src/limits.ts';
-import { hostOf } from '../../src/printed/address.ts';
-import { exchangeRecord } from '../../src/printed/exchange-record.ts';
-import type { ExchangeRecord } from '../../src/printed/records.ts';
+import type { DecodedExchange } from '../../src/pipeline/kafka/decoded-exchange.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { Redactor } from '../../src/redact/redactor.ts';
 import { addressBytes } from '../helpers/packets.ts';

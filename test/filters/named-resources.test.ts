@@ -1,10 +1,10 @@
 import test from 'ava';
-import { decodeFrame } from '../../src/decode/decode-frame.ts';
-import { MessageContext } from '../../src/decode/message-context.ts';
-import type { EncodableStruct } from '../../src/encode/encode.ts';
 import { namedResources } from '../../src/filters/named-resources.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { type MessageSide, Schemas } from '../../src/schema/schemas.ts';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import { MessageContext } from '../../src/protocol/decode/message-context.ts';
+import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 import { frame } from '../analysis/lab.ts';
 import { configRecord, recordBatch } from '../helpers/record-batch.ts';
 

@@ -1,8 +1,8 @@
-import { readCapture } from '../../src/capture/open-capture.ts';
-import { type Packet, Step } from '../../src/capture/packet.ts';
-import type { CaptureReader } from '../../src/capture/record-reader.ts';
+import type { ByteSource } from '../../src/base/platform/byte-source.ts';
 import type { Diagnostic } from '../../src/diagnostics.ts';
-import type { ByteSource } from '../../src/platform/byte-source.ts';
+import { readCapture } from '../../src/pipeline/capture/open-capture.ts';
+import { type Packet, Step } from '../../src/pipeline/capture/packet.ts';
+import type { CaptureReader } from '../../src/pipeline/capture/record-reader.ts';
 
 /** A packet as it was read, on its own: its captured bytes in hexadecimal. */
 export type ReadPacket = Omit<Packet, 'bytes' | 'buffer' | 'start' | 'end' | 'extract' | 'hasOtherTap'> & { data: string };

@@ -1,8 +1,8 @@
-import type { Packet } from '../../src/capture/packet.ts';
 import type { Diagnostic } from '../../src/diagnostics.ts';
-import { hostPort } from '../../src/net/address.ts';
-import { PacketDecoder } from '../../src/net/packet-decoder.ts';
-import { type Checksum, Checksum as ChecksumStates, type Segment } from '../../src/net/segment.ts';
+import type { Packet } from '../../src/pipeline/capture/packet.ts';
+import { hostPort } from '../../src/pipeline/net/address.ts';
+import { PacketDecoder } from '../../src/pipeline/net/packet-decoder.ts';
+import { type Checksum, Checksum as ChecksumStates, type Segment } from '../../src/pipeline/net/segment.ts';
 import { packetOf } from './packets.ts';
 
 /** What a test keeps of a segment. */

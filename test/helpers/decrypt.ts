@@ -1,9 +1,9 @@
-import { noPosition } from '../../src/capture/packet.ts';
-import type { Direction, StreamSink, TcpConnection } from '../../src/tcp/stream-sink.ts';
-import { KeyLog } from '../../src/tls/key-log.ts';
-import { SecretStore } from '../../src/tls/secret-store.ts';
-import type { TlsFacts, TlsSink } from '../../src/tls/tls-facts.ts';
-import { TlsStage } from '../../src/tls/tls-stage.ts';
+import { noPosition } from '../../src/pipeline/capture/packet.ts';
+import type { Direction, StreamSink, TcpConnection } from '../../src/pipeline/tcp/stream-sink.ts';
+import { KeyLog } from '../../src/pipeline/tls/key-log.ts';
+import { SecretStore } from '../../src/pipeline/tls/secret-store.ts';
+import type { TlsFacts, TlsSink } from '../../src/pipeline/tls/tls-facts.ts';
+import { TlsStage } from '../../src/pipeline/tls/tls-stage.ts';
 
 /** A piece of one direction of a connection: bytes, or how many are missing. */
 export type Piece =

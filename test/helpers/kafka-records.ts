@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { decodeFrame } from '../../src/decode/decode-frame.ts';
-import { MessageContext } from '../../src/decode/message-context.ts';
-import type { RecordsShown } from '../../src/decode/records/record-values.ts';
-import { bodyValue, type StructValue, type Value } from '../../src/decode/values.ts';
 import { ByteBuffer } from '../../src/output/byte-buffer.ts';
 import { JsonBody } from '../../src/output/ndjson/json-body.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { type MessageSide, Schemas } from '../../src/schema/schemas.ts';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import { MessageContext } from '../../src/protocol/decode/message-context.ts';
+import type { RecordsShown } from '../../src/protocol/decode/records/record-values.ts';
+import { bodyValue, type StructValue, type Value } from '../../src/protocol/decode/values.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 
 /** A frame that Kafka's own classes wrote, and what they read in it; bytes are in base64. */
 export interface KafkaFrame {

@@ -1,4 +1,4 @@
-import type { Direction } from '../../src/tcp/stream-sink.ts';
+import type { Direction } from '../../src/pipeline/tcp/stream-sink.ts';
 import { Flag } from './packets.ts';
 import { PcapngWriter } from './pcapng.ts';
 

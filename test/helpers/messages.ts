@@ -1,10 +1,10 @@
 import fc from 'fast-check';
-import { decodeFrame } from '../../src/decode/decode-frame.ts';
-import { type Decoded, ENTRY_WORDS, Word } from '../../src/decode/decoded.ts';
-import type { Value } from '../../src/decode/values.ts';
-import { type EncodableStruct, type RawTag, rawTags } from '../../src/encode/encode.ts';
-import { Kind, type MessagePlan, type PlanNode } from '../../src/schema/plan.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import { type Decoded, ENTRY_WORDS, Word } from '../../src/protocol/decode/decoded.ts';
+import type { Value } from '../../src/protocol/decode/values.ts';
+import { type EncodableStruct, type RawTag, rawTags } from '../../src/protocol/encode/encode.ts';
+import { Kind, type MessagePlan, type PlanNode } from '../../src/protocol/schema/plan.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 
 /** The plan of a message that has one; throws otherwise. */
 export function planOf(apiKey: number, version: number, side: MessagePlan['side'], schemas = new Schemas()): MessagePlan {

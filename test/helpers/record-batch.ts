@@ -1,4 +1,4 @@
-import { crc32c } from '../../src/wire/crc32c.ts';
+import { crc32c } from '../../src/base/wire/crc32c.ts';
 
 /** A record of a batch; both may be null. */
 export interface PlainRecord {

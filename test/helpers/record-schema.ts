@@ -1,5 +1,5 @@
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { recordSchema } from '../../src/printed/json-schema/record-schema.ts';
+import { recordSchema } from '../../src/contract/json-schema/record-schema.ts';
 
 /** As the schema writes times: years may have six digits. */
 const isDateTime = (text: string) => !Number.isNaN(Date.parse(text));

@@ -1,9 +1,9 @@
+import { internetSum } from '../../src/base/wire/checksum.ts';
 import type { Diagnostic } from '../../src/diagnostics.ts';
-import { Checksum, type Segment, TcpFlag } from '../../src/net/segment.ts';
-import type { TcpAnalyzer } from '../../src/tcp/account/tcp-analyzer.ts';
-import { Reassembler, type ReassemblerLimits } from '../../src/tcp/reassembler.ts';
-import type { StreamSink, TcpConnection } from '../../src/tcp/stream-sink.ts';
-import { internetSum } from '../../src/wire/checksum.ts';
+import { Checksum, type Segment, TcpFlag } from '../../src/pipeline/net/segment.ts';
+import type { TcpAnalyzer } from '../../src/pipeline/tcp/analyzer/tcp-analyzer.ts';
+import { Reassembler, type ReassemblerLimits } from '../../src/pipeline/tcp/reassembler.ts';
+import type { StreamSink, TcpConnection } from '../../src/pipeline/tcp/stream-sink.ts';
 import { packetOf } from './packets.ts';
 
 /** Initial sequence numbers of the two sides; rows count from them. */

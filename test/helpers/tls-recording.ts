@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, TLSSocket as ServerSocket, type TLSSocket, type TLSSocketOptions } from 'node:tls';
-import type { Direction } from '../../src/tcp/stream-sink.ts';
+import type { Direction } from '../../src/pipeline/tcp/stream-sink.ts';
 
 // Made for these tests: `openssl req -x509 -newkey rsa:2048 -nodes -days 36500 -subj /C=CH/O=Example/CN=broker.example`, and for the client `ec`.
 const pem = (name: string) => readFileSync(`test/data/tls/${name}.pem`, 'utf8');

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { FrameMemo } from '../../src/decode/frame-memo.ts';
 import { MAX_MEMO_BYTES, MAX_REPEAT_BYTES } from '../../src/limits.ts';
 import { Repeats } from '../../src/output/exchanges/repeats.ts';
+import { FrameMemo } from '../../src/protocol/decode/frame-memo.ts';
 import { planOf } from '../helpers/messages.ts';
 import { exchangeOf, responseFrame } from '../output/exchanges.ts';
 

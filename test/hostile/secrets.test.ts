@@ -1,7 +1,7 @@
 import test from 'ava';
-import { encodeFrame } from '../../src/encode/encode.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { encodeFrame } from '../../src/protocol/encode/encode.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { captureOf, metadata } from '../analysis/lab.ts';
 import { planOf } from '../helpers/messages.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';

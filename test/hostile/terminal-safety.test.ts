@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { encodeFrame } from '../../src/encode/encode.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { encodeFrame } from '../../src/protocol/encode/encode.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { planOf, withRawTags } from '../helpers/messages.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { runCli } from '../helpers/run-cli.ts';

@@ -1,6 +1,6 @@
 import { closeSync, openSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import { TcpFlag } from '../../src/net/segment.ts';
+import { TcpFlag } from '../../src/pipeline/net/segment.ts';
 import { type Endpoint, PacketFile } from '../bench/packet-file.ts';
 import { ethernet, ipv4 } from '../helpers/packets.ts';
 import { PcapngWriter } from '../helpers/pcapng.ts';

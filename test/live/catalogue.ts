@@ -1,9 +1,9 @@
 import type { ExecutionContext } from 'ava';
 import { fallbackKeys } from '../../src/analysis/model/configs/synonyms.ts';
-import type { Bodies } from '../../src/decode/views.ts';
-import { DESCRIBE_CONFIGS } from '../../src/schema/api-keys.ts';
-import { configKey, configKeys, type KeyRevision } from '../../src/schema/config-keys.ts';
-import { BROKER, configTypes, DEFAULT_CONFIG, TOPIC } from '../../src/schema/enums.ts';
+import type { Bodies } from '../../src/protocol/decode/views.ts';
+import { DESCRIBE_CONFIGS } from '../../src/protocol/schema/api-keys.ts';
+import { configKey, configKeys, type KeyRevision } from '../../src/protocol/schema/config-keys.ts';
+import { BROKER, configTypes, DEFAULT_CONFIG, TOPIC } from '../../src/protocol/schema/enums.ts';
 import { frame } from '../analysis/lab.ts';
 import { NODE_ID } from './broker.ts';
 import { TOPICS } from './clients.ts';

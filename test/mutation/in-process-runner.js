@@ -12,7 +12,7 @@ import { Assertions } from '../../node_modules/ava/lib/assert.js';
 import { takeDeclared } from './tests.js';
 
 /** Folders of `dist/test` whose tests say what the mutated code should do. */
-const TEST_FOLDERS = ['wire', 'decode', 'tcp', 'kafka', 'redact', 'encode'];
+const TEST_FOLDERS = ['base/wire', 'protocol/decode', 'pipeline/tcp', 'pipeline/kafka', 'redact', 'protocol/encode'];
 
 /** Tests whose id holds one of these take too long to run them for every mutant. A mutant that only they would find counts as not found. */
 const LEFT_OUT = [

@@ -1,14 +1,14 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
 import fc from 'fast-check';
-import { FrameMemo } from '../../src/decode/frame-memo.ts';
-import { secretEntries } from '../../src/decode/secrets.ts';
-import { bodyValue } from '../../src/decode/values.ts';
-import { bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../../src/decode/walk.ts';
 import { MAX_MEMO_BYTES } from '../../src/limits.ts';
 import { JsonBody } from '../../src/output/ndjson/json-body.ts';
 import { createTheme } from '../../src/output/theme.ts';
 import { TreePrinter } from '../../src/output/tree/tree.ts';
+import { FrameMemo } from '../../src/protocol/decode/frame-memo.ts';
+import { secretEntries } from '../../src/protocol/decode/secrets.ts';
+import { bodyValue } from '../../src/protocol/decode/values.ts';
+import { bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../../src/protocol/decode/walk.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactDecoded } from '../../src/redact/redact-frame.ts';
 import { sameValue } from '../helpers/same-value.ts';

@@ -1,10 +1,10 @@
 import { stripVTControlCharacters } from 'node:util';
 import test from 'ava';
 import { Chalk } from 'chalk';
-import type { DecodedExchange } from '../../src/kafka/decoded-exchange.ts';
 import { ByteBuffer } from '../../src/output/byte-buffer.ts';
 import { ConfigsPrinter } from '../../src/output/line/config-lines.ts';
 import { createTheme } from '../../src/output/theme.ts';
+import type { DecodedExchange } from '../../src/pipeline/kafka/decoded-exchange.ts';
 import { exchangeOf, responseFrame } from './exchanges.ts';
 
 function printed(exchange: DecodedExchange, { showSecrets = false, level = 0 as 0 | 1 } = {}): string {

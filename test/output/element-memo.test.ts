@@ -1,11 +1,11 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { decodeFrame } from '../../src/decode/decode-frame.ts';
-import { bodyValue } from '../../src/decode/values.ts';
-import { type EncodableStruct, encodeFrame } from '../../src/encode/encode.ts';
 import { MAX_MEMO_BYTES } from '../../src/limits.ts';
 import { JsonBody } from '../../src/output/ndjson/json-body.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import { bodyValue } from '../../src/protocol/decode/values.ts';
+import { type EncodableStruct, encodeFrame } from '../../src/protocol/encode/encode.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { planOf } from '../helpers/messages.ts';
 import { sameValue } from '../helpers/same-value.ts';
 import { collector } from './collector.ts';

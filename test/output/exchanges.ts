@@ -1,10 +1,10 @@
-import type { PacketPosition } from '../../src/capture/packet.ts';
-import { decodeFrame } from '../../src/decode/decode-frame.ts';
-import { type EncodableStruct, encodeFrame } from '../../src/encode/encode.ts';
-import type { DecodedExchange } from '../../src/kafka/decoded-exchange.ts';
-import type { Frame, Reason, Status } from '../../src/kafka/exchange.ts';
-import type { MessagePlan } from '../../src/schema/plan.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import type { PacketPosition } from '../../src/pipeline/capture/packet.ts';
+import type { DecodedExchange } from '../../src/pipeline/kafka/decoded-exchange.ts';
+import type { Frame, Reason, Status } from '../../src/pipeline/kafka/exchange.ts';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import { type EncodableStruct, encodeFrame } from '../../src/protocol/encode/encode.ts';
+import type { MessagePlan } from '../../src/protocol/schema/plan.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 
 const DESCRIBE_CONFIGS = 32;
 const NEWEST_VERSION = 4;

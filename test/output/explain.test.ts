@@ -3,8 +3,8 @@ import test from 'ava';
 import { Chalk } from 'chalk';
 import { explainPage, newestVersion } from '../../src/output/explain/explain.ts';
 import { createTheme } from '../../src/output/theme.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { matchesGolden } from './golden.ts';
 
 const DESCRIBE_CONFIGS = 32;

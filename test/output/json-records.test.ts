@@ -1,10 +1,10 @@
 import test from 'ava';
-import { encodeFrame } from '../../src/encode/encode.ts';
 import { ByteBuffer } from '../../src/output/byte-buffer.ts';
 import { appendJson } from '../../src/output/ndjson/value-json.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import type { MessagePlan } from '../../src/schema/plan.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { encodeFrame } from '../../src/protocol/encode/encode.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import type { MessagePlan } from '../../src/protocol/schema/plan.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { kafkaFrames, printedRecords } from '../helpers/kafka-records.ts';
 import { recordBatch } from '../helpers/record-batch.ts';
 

@@ -5,9 +5,9 @@ import { Chalk } from 'chalk';
 import { configPage } from '../../src/output/explain/config-docs.ts';
 import { describeKey, keyDocsByOwner } from '../../src/output/explain/key-docs/index.ts';
 import { createTheme } from '../../src/output/theme.ts';
-import { listenerConfig } from '../../src/schema/broker-configs.ts';
-import { configKeys } from '../../src/schema/config-keys.ts';
-import { errorNames } from '../../src/schema/error-codes.ts';
+import { listenerConfig } from '../../src/protocol/schema/broker-configs.ts';
+import { configKeys } from '../../src/protocol/schema/config-keys.ts';
+import { errorNames } from '../../src/protocol/schema/error-codes.ts';
 
 const keys = [...configKeys().values()].flat();
 const written = Object.entries(keyDocsByOwner).flatMap(([owner, table]) =>

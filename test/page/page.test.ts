@@ -55,7 +55,7 @@ async function textOf(element: Locator): Promise<string> {
   return (await element.textContent()) ?? '';
 }
 
-const inPage = ['node_modules/fzstd/umd/index.js', 'dist/src/text/base85.js', 'test/page/in-page.js']
+const inPage = ['node_modules/fzstd/umd/index.js', 'dist/src/base/text/base85.js', 'test/page/in-page.js']
   .map((path) => readFileSync(path, 'utf8').replaceAll(/^export /gm, ''))
   .join(';\n');
 

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { inspect } from 'node:util';
 import test from 'ava';
 import fc from 'fast-check';
-import { describeForeign } from '../../src/capture/foreign-format.ts';
 import { MAX_PASTE_BYTES } from '../../src/limits.ts';
 import { PasteError } from '../../src/paste/paste.ts';
 import { readPaste } from '../../src/paste/read-paste.ts';
+import { describeForeign } from '../../src/pipeline/capture/foreign-format.ts';
 
 const HEX = '0000001900200000000000010003' + '61646d' + '0000000102000174ffffffff';
 const FRAME = Buffer.from(HEX, 'hex');

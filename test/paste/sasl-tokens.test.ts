@@ -1,9 +1,9 @@
 import test from 'ava';
 import { FrameReader, type Told } from '../../src/paste/frame-reader.ts';
-import { apiFacts, apiNames, SASL_AUTHENTICATE } from '../../src/schema/api-keys.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { findToken } from '../../src/schema/sasl-tokens.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
+import { apiFacts, apiNames, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { findToken } from '../../src/protocol/schema/sasl-tokens.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { captureOf, metadata } from '../analysis/lab.ts';
 import { goldenFrames } from '../helpers/golden-frames.ts';
 import { runCli } from '../helpers/run-cli.ts';

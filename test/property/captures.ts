@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import type { Segment } from '../../src/net/segment.ts';
+import type { Segment } from '../../src/pipeline/net/segment.ts';
 import { readPackets, segmentsOf } from '../helpers/dissect-packets.ts';
 
 /** Captures that hold what their properties are about: whole, in plain text, and small. */

@@ -1,4 +1,4 @@
-import type { Segment } from '../../src/net/segment.ts';
+import type { Segment } from '../../src/pipeline/net/segment.ts';
 import { type Captures, inputOf } from '../analysis/rules/scene.ts';
 import { readPackets, segmentsOf } from '../helpers/dissect-packets.ts';
 import { internetChecksum, pcapFile, pseudoHeaderChecksum } from '../helpers/packets.ts';

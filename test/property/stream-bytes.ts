@@ -1,5 +1,5 @@
-import { hostPort } from '../../src/net/address.ts';
-import { type Segment, TcpFlag } from '../../src/net/segment.ts';
+import { hostPort } from '../../src/pipeline/net/address.ts';
+import { type Segment, TcpFlag } from '../../src/pipeline/net/segment.ts';
 
 /** What a whole capture, with its handshakes, says of one direction of one connection: the truth that a lossy copy of it is held against. */
 export class StreamBytes {

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { hostOf, portOf } from '../../src/printed/address.ts';
-import { METADATA } from '../../src/schema/api-keys.ts';
+import { hostOf, portOf } from '../../src/contract/address.ts';
+import { METADATA } from '../../src/protocol/schema/api-keys.ts';
 import { metadata, type Raw, type Said, type Talk } from '../analysis/lab.ts';
 import { type Captures, findingsIn } from '../analysis/rules/scene.ts';
 import { scenes } from '../analysis/rules/scenes.ts';

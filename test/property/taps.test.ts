@@ -1,7 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { type Segment, TcpFlag } from '../../src/net/segment.ts';
-import type { ExchangeRecord } from '../../src/printed/records.ts';
+import type { ExchangeRecord } from '../../src/contract/records.ts';
+import { type Segment, TcpFlag } from '../../src/pipeline/net/segment.ts';
 import { dissectSegments } from '../helpers/dissect-packets.ts';
 import { smallCaptures } from './captures.ts';
 

@@ -5,8 +5,8 @@ import thorough from '../thorough.config.js';
 // `npm test` loads its test files into three processes: with one for each, starting and compiling cost more than the tests.
 
 const folders = {
-  packets: ['capture', 'dissection', 'kafka', 'net', 'proxy', 'tcp', 'tls', 'wire'],
-  messages: ['decode', 'encode', 'output', 'printed', 'redact', 'schema'],
+  packets: ['base', 'dissection', 'pipeline'],
+  messages: ['contract', 'output', 'protocol', 'redact'],
 };
 
 const groupOf = (path) => Object.keys(folders).find((group) => folders[group].includes(path.split('/')[2])) ?? 'commands';

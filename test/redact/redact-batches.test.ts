@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import fc from 'fast-check';
-import { BatchHeaders } from '../../src/decode/records/batch-headers.ts';
+import { crc32 } from '../../src/base/platform/zlib.ts';
+import { crc32c } from '../../src/base/wire/crc32c.ts';
 import { summary } from '../../src/index.ts';
-import { crc32 } from '../../src/platform/zlib.ts';
+import { BatchHeaders } from '../../src/protocol/decode/records/batch-headers.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactBatches } from '../../src/redact/redact-batches.ts';
-import { crc32c } from '../../src/wire/crc32c.ts';
 import { captureOf } from '../analysis/lab.ts';
 import { batch, legacyMessage, produce } from '../analysis/traffic-lab.ts';
 import { runCli } from '../helpers/run-cli.ts';

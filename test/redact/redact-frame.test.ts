@@ -1,13 +1,13 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { decodeFrame } from '../../src/decode/decode-frame.ts';
-import type { Decoded } from '../../src/decode/decoded.ts';
-import { bodyValue, type Value } from '../../src/decode/values.ts';
-import { encodeFrame } from '../../src/encode/encode.ts';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import type { Decoded } from '../../src/protocol/decode/decoded.ts';
+import { bodyValue, type Value } from '../../src/protocol/decode/values.ts';
+import { encodeFrame } from '../../src/protocol/encode/encode.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactDecoded } from '../../src/redact/redact-frame.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
 import { arbitraryRawTags, arbitraryStruct, planOf, spanProblem, withRawTags } from '../helpers/messages.ts';
 
 const header = { correlationId: 7, clientId: 'billing-service' };

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { message, typed, withMessages } from '../../src/printed/message.ts';
+import { message, typed, withMessages } from '../../src/contract/message.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactMessage, redactRow } from '../../src/redact/redact-record.ts';
 

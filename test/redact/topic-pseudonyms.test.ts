@@ -1,14 +1,14 @@
 import test from 'ava';
-import { decodeFrame } from '../../src/decode/decode-frame.ts';
-import type { Value } from '../../src/decode/values.ts';
-import { encodeFrame } from '../../src/encode/encode.ts';
 import { namedResources } from '../../src/filters/named-resources.ts';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import type { Value } from '../../src/protocol/decode/values.ts';
+import { encodeFrame } from '../../src/protocol/encode/encode.ts';
+import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { Kind, type PlanNode } from '../../src/protocol/schema/plan.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
+import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactDecoded } from '../../src/redact/redact-frame.ts';
-import { messages } from '../../src/schema/messages/messages.ts';
-import { Kind, type PlanNode } from '../../src/schema/plan.ts';
-import { Schemas } from '../../src/schema/schemas.ts';
-import { parseVersions } from '../../src/schema/versions.ts';
 
 const schemas = new Schemas();
 schemas.add(messages);

@@ -1,6 +1,6 @@
-import { indexed } from '../../printed/grouped.ts';
-import { type Access, type Acl, type AclFilter, coversResource, filterSelectsAcl, WILDCARD } from '../../schema/acls.ts';
-import { filterSelectsEntity, type Quota, type QuotaFilter, type QuotaTarget, quotaId } from '../../schema/quotas.ts';
+import { indexed } from '../../base/collections.ts';
+import { type Access, type Acl, type AclFilter, coversResource, filterSelectsAcl, WILDCARD } from '../../protocol/schema/acls.ts';
+import { filterSelectsEntity, type Quota, type QuotaFilter, type QuotaTarget, quotaId } from '../../protocol/schema/quotas.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';

@@ -1,7 +1,7 @@
-import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../printed/address.ts';
-import { indexed, sumOf } from '../../printed/grouped.ts';
-import type { Losses } from '../../printed/records.ts';
-import type { ConnectionFacts, Side, Stall as StallFacts } from '../../tcp/connection-facts.ts';
+import { indexed, sumOf } from '../../base/collections.ts';
+import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../contract/address.ts';
+import type { Losses } from '../../contract/records.ts';
+import type { ConnectionFacts, Side, Stall as StallFacts } from '../../pipeline/tcp/connection-facts.ts';
 import { isAfter } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';

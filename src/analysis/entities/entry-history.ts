@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { indexed } from '../../printed/grouped.ts';
+import { indexed } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Listing } from '../model/listings.ts';

@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { indexed, type NonEmpty } from '../../printed/grouped.ts';
+import { indexed, type NonEmpty } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, spanOf } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';

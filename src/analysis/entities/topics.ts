@@ -1,4 +1,4 @@
-import { indexed, unique } from '../../printed/grouped.ts';
+import { indexed, unique } from '../../base/collections.ts';
 import { elapsed } from '../instants.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Failure } from '../model/errors.ts';

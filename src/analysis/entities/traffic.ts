@@ -1,4 +1,4 @@
-import { compressionTypes } from '../../schema/enums.ts';
+import { compressionTypes } from '../../protocol/schema/enums.ts';
 import { isAfter } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';

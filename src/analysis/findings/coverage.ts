@@ -1,7 +1,7 @@
-import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
-import { indexed } from '../../printed/grouped.ts';
-import { message } from '../../printed/message.ts';
-import type { Instant } from '../../printed/time.ts';
+import { indexed } from '../../base/collections.ts';
+import { message } from '../../contract/message.ts';
+import type { Instant } from '../../contract/time.ts';
+import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import { captureLosses, pathFacts, tcpConnections } from '../entities/connections.ts';
 import { elapsed, spanOf } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';

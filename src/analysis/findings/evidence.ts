@@ -1,5 +1,5 @@
-import type { Instant } from '../../printed/time.ts';
-import { apiKeysOf } from '../../schema/api-keys.ts';
+import type { Instant } from '../../contract/time.ts';
+import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Topic } from '../entities/topics.ts';
 import type { Client, Origin } from '../model/clients.ts';

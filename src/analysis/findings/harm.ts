@@ -1,4 +1,4 @@
-import type { Message } from '../../printed/message.ts';
+import type { Message } from '../../contract/message.ts';
 import { elapsed, spanOf } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 

@@ -1,4 +1,4 @@
-import type { PacketTime } from '../../capture/packet.ts';
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
 
 /** Seconds since 1970, with both ends. An end may be infinite. */
 export type Interval = readonly [from: number, to: number];

@@ -1,6 +1,6 @@
-import { indexed, type NonEmpty, unique } from '../../printed/grouped.ts';
-import { type Message, message, messageText, plain } from '../../printed/message.ts';
-import type { Software } from '../../printed/profile-row.ts';
+import { indexed, type NonEmpty, unique } from '../../base/collections.ts';
+import { type Message, message, messageText, plain } from '../../contract/message.ts';
+import type { Software } from '../../contract/profile-row.ts';
 import { isAfter, type Span, spanOf } from '../instants.ts';
 import type { Client, Origin } from '../model/clients.ts';
 import { type Cluster, derived } from '../model/cluster.ts';

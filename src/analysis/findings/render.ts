@@ -1,4 +1,4 @@
-import type { Message } from '../../printed/message.ts';
+import type { Message } from '../../contract/message.ts';
 import type { Linked } from './link.ts';
 import { joined } from './say.ts';
 

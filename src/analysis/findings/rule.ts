@@ -1,8 +1,8 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import type { FindingCode } from '../../printed/findings.ts';
-import type { Message } from '../../printed/message.ts';
-import type { FindingRow } from '../../printed/rows.ts';
-import type { Instant } from '../../printed/time.ts';
+import type { FindingCode } from '../../contract/findings.ts';
+import type { Message } from '../../contract/message.ts';
+import type { FindingRow } from '../../contract/rows.ts';
+import type { Instant } from '../../contract/time.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Broker } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Topic } from '../entities/topics.ts';

@@ -1,10 +1,10 @@
-import { hostOf } from '../../printed/address.ts';
-import { indexed, unique } from '../../printed/grouped.ts';
-import { type Message, message, messageText, omitted, plain, term, typed } from '../../printed/message.ts';
-import { apiNames } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import { errorNames } from '../../schema/error-codes.ts';
-import * as quantities from '../../text/quantities.ts';
+import { indexed, unique } from '../../base/collections.ts';
+import * as quantities from '../../base/text/quantities.ts';
+import { hostOf } from '../../contract/address.ts';
+import { type Message, message, messageText, omitted, plain, term, typed } from '../../contract/message.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Partition, Topic } from '../entities/topics.ts';

@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_CHART_SERIES } from '../../limits.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Counter, Resolution } from './series.ts';
 import type { Server } from './server.ts';

@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT, MAX_SUMMARY_ROWS } from '../../limits.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { Lookups } from './lookups.ts';

@@ -1,6 +1,6 @@
-import type { PacketTime } from '../../capture/packet.ts';
-import type { Resource } from '../../decode/resources.ts';
 import { MAX_STORE_TEXT } from '../../limits.ts';
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
 
 /** The members by which an entry of any store says whose it is. */
 export interface Owned {

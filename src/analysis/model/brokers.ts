@@ -1,6 +1,6 @@
+import { isIP } from '../../base/platform/node.ts';
+import { hostOf, portOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
-import { isIP } from '../../platform/node.ts';
-import { hostOf, portOf } from '../../printed/address.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import type { Server } from './server.ts';
 

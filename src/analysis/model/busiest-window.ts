@@ -1,4 +1,4 @@
-import type { PacketPosition } from '../../capture/packet.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 
 const MICROS_PER_SECOND = 1e6;
 /** Events may come that much too late and still be counted in all their windows: longer than a hole in a connection is waited for. */

@@ -1,5 +1,5 @@
-import type { Closing } from '../../kafka/exchange.ts';
-import { apiKeysOf, FETCH } from '../../schema/api-keys.ts';
+import type { Closing } from '../../pipeline/kafka/exchange.ts';
+import { apiKeysOf, FETCH } from '../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Origin } from './clients.ts';
 

@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_CLIENTS } from '../../limits.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import type { Server } from './server.ts';
 

@@ -1,5 +1,5 @@
-import type { SummaryRecord } from '../../printed/records.ts';
-import type { Instant } from '../../printed/time.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
+import type { Instant } from '../../contract/time.ts';
 import { Bootstraps } from './bootstraps.ts';
 import { Limits } from './bounded.ts';
 import { Brokers } from './brokers.ts';

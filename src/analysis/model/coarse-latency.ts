@@ -1,4 +1,4 @@
-import type { Percentiles } from '../../printed/rows.ts';
+import type { Percentiles } from '../../contract/rows.ts';
 
 /** So that a percentile is at most 4.4 % too high. */
 const STEPS_PER_DOUBLING = 16;

@@ -1,11 +1,11 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import type { SecretField } from '../../decode/secret-fields.ts';
-import type { Reason } from '../../kafka/exchange.ts';
+import { hostOf } from '../../contract/address.ts';
+import type { NotKafkaRow } from '../../contract/rows.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { hostOf } from '../../printed/address.ts';
-import type { NotKafkaRow } from '../../printed/rows.ts';
-import type { WatchedConnections } from '../../tcp/connection-facts.ts';
-import type { TlsFacts } from '../../tls/tls-facts.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Reason } from '../../pipeline/kafka/exchange.ts';
+import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
+import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
+import type { SecretField } from '../../protocol/decode/secret-fields.ts';
 import { isAfter } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';

@@ -1,5 +1,5 @@
-import { type Attempt, Resends } from '../../decode/records/resends.ts';
 import { MAX_PRODUCERS } from '../../limits.ts';
+import { type Attempt, Resends } from '../../protocol/decode/records/resends.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 import { secondsOf } from './series.ts';

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import type { SaslFacts } from '../../kafka/decoded-exchange.ts';
+import type { Software } from '../../contract/profile-row.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
-import type { Software } from '../../printed/profile-row.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';

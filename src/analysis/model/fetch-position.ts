@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { OFFSET_OUT_OF_RANGE } from '../../schema/error-codes.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { OFFSET_OUT_OF_RANGE } from '../../protocol/schema/error-codes.ts';
 import { elapsed } from '../instants.ts';
 import type { Origin } from './clients.ts';
 import { Gauge, type Resolution } from './series.ts';

@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_FETCH_POSITIONS } from '../../limits.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';

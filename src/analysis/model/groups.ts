@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { isAfter } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';

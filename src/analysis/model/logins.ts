@@ -1,6 +1,6 @@
-import type { PacketPosition } from '../../capture/packet.ts';
+import type { Software } from '../../contract/profile-row.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
-import type { Software } from '../../printed/profile-row.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BoundedMap, Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 

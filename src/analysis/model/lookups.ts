@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { Recent } from '../../decode/records/recent.ts';
+import { isIP } from '../../base/platform/node.ts';
 import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { isIP } from '../../platform/node.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { Recent } from '../../protocol/decode/records/recent.ts';
 import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';

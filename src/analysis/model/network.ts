@@ -1,7 +1,7 @@
-import type { PacketTime } from '../../capture/packet.ts';
+import { hostOf } from '../../contract/address.ts';
 import { MAX_LISTED_PER_CLIENT, MAX_PATHS, MAX_STORE_TEXT, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
-import { hostOf } from '../../printed/address.ts';
-import type { ByteMeter } from '../../tcp/connection-facts.ts';
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
+import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
 import { BoundedMap, Limits, textLength } from './bounded.ts';
 import type { Client, Origin } from './clients.ts';
 import { Counter, Resolution, secondsOf } from './series.ts';

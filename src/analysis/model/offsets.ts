@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_COMMITTED_OFFSETS } from '../../limits.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import type { Client, Origin } from './clients.ts';
 import type { Member } from './members.ts';

@@ -1,6 +1,6 @@
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
-import type { Acl, AclFilter } from '../../schema/acls.ts';
-import type { Quota, QuotaEntity, QuotaFilter } from '../../schema/quotas.ts';
+import type { Acl, AclFilter } from '../../protocol/schema/acls.ts';
+import type { Quota, QuotaEntity, QuotaFilter } from '../../protocol/schema/quotas.ts';
 import { compareTimes, elapsed } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';

@@ -1,4 +1,4 @@
-import type { PacketPosition } from '../../capture/packet.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../instants.ts';
 import type { Origin } from './clients.ts';
 

@@ -1,5 +1,5 @@
+import { sumOf } from '../../base/collections.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import { sumOf } from '../../printed/grouped.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 import type { Member } from './members.ts';

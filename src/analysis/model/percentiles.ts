@@ -1,4 +1,4 @@
-import type { Percentiles } from '../../printed/rows.ts';
+import type { Percentiles } from '../../contract/rows.ts';
 
 /** Steps in each doubling, so that times are told apart to 0.1 %. */
 const STEP_BITS = 10;

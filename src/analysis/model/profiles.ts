@@ -1,6 +1,6 @@
-import type { Closing } from '../../kafka/exchange.ts';
+import type { Software } from '../../contract/profile-row.ts';
 import { MAX_PROFILE_ENTRIES, MAX_PROFILES } from '../../limits.ts';
-import type { Software } from '../../printed/profile-row.ts';
+import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import { type Limits, textLength } from './bounded.ts';
 import { ClientRuns } from './client-runs.ts';
 import type { Client, Origin } from './clients.ts';

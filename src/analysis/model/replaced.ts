@@ -1,5 +1,5 @@
+import { indexed, maxOf } from '../../base/collections.ts';
 import { REPLACED_CONNECTION_SECONDS } from '../../limits.ts';
-import { indexed, maxOf } from '../../printed/grouped.ts';
 import type { Origin } from './clients.ts';
 import { secondsOf } from './series.ts';
 

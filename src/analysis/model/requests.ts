@@ -1,4 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
+import type { Software } from '../../contract/profile-row.ts';
+import type { UnsupportedRow } from '../../contract/rows.ts';
 import {
   MAX_LISTED_PER_CLIENT,
   MAX_MEASURED_APIS,
@@ -7,8 +8,7 @@ import {
   MAX_SUMMARY_ROWS,
   MAX_WINDOW_REQUESTS,
 } from '../../limits.ts';
-import type { Software } from '../../printed/profile-row.ts';
-import type { UnsupportedRow } from '../../printed/rows.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 import { BusiestWindow } from './busiest-window.ts';
 import { type Origin, originText } from './clients.ts';

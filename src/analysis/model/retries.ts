@@ -1,4 +1,4 @@
-import { Recent } from '../../decode/records/recent.ts';
+import { Recent } from '../../protocol/decode/records/recent.ts';
 import type { Batches, Produced } from './traffic-events.ts';
 
 /** A broker recognises a retry among a producer's last five batches (`ProducerStateEntry.NUM_BATCHES_TO_RETAIN`). */

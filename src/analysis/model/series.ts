@@ -1,6 +1,6 @@
-import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
+import type { Instant } from '../../contract/time.ts';
 import { MAX_SERIES_POINTS } from '../../limits.ts';
-import type { Instant } from '../../printed/time.ts';
+import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 
 // Methods are `private` here: a #method costs each of several 100,000 instances a word.
 

@@ -1,5 +1,5 @@
+import { hostOf, isLoopback, portOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
-import { hostOf, isLoopback, portOf } from '../../printed/address.ts';
 import { BoundedMap, Limits } from './bounded.ts';
 
 /**

@@ -1,6 +1,6 @@
-import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
-import { PRODUCE } from '../../schema/api-keys.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { elapsed } from '../instants.ts';
 import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import type { Origin } from './clients.ts';

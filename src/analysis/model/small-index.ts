@@ -1,4 +1,4 @@
-import { indexed } from '../../printed/grouped.ts';
+import { indexed } from '../../base/collections.ts';
 
 /** Up to so many items are searched one by one. */
 export const MOST_LISTED = 8;

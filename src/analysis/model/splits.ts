@@ -1,4 +1,4 @@
-import { Recent } from '../../decode/records/recent.ts';
+import { Recent } from '../../protocol/decode/records/recent.ts';
 import { isAfter } from '../instants.ts';
 import type { Produced } from './traffic-events.ts';
 

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../capture/packet.ts';
+import { indexed, type NonEmpty } from '../../base/collections.ts';
+import { millisBetween } from '../../contract/time.ts';
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_STATES, MAX_TOPIC_NAMES } from '../../limits.ts';
-import { indexed, type NonEmpty } from '../../printed/grouped.ts';
-import { millisBetween } from '../../printed/time.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BatchNames } from './batch-names.ts';
 import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';

@@ -1,4 +1,4 @@
-import type { Batches } from '../../decode/records/batch-headers.ts';
+import type { Batches } from '../../protocol/decode/records/batch-headers.ts';
 import type { Origin } from './clients.ts';
 
 export type { Batches };

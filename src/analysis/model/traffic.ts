@@ -1,8 +1,8 @@
-import type { PacketPosition } from '../../capture/packet.ts';
 import { MAX_FLOWS, MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
-import { PRODUCE } from '../../schema/api-keys.ts';
-import { errorFacts } from '../../schema/error-table.ts';
-import { type Outcome, outcomeOf } from '../../schema/produce-outcome.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { errorFacts } from '../../protocol/schema/error-table.ts';
+import { type Outcome, outcomeOf } from '../../protocol/schema/produce-outcome.ts';
 import { isAfter } from '../instants.ts';
 import { Capacity, type Limits, type Owned } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';

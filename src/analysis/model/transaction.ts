@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { sumOf } from '../../printed/grouped.ts';
+import { sumOf } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Client, Origin } from './clients.ts';
 import type { Flow, PartitionLog } from './traffic.ts';

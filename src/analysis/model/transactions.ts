@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import type { Marker } from '../../decode/records/skipped-batches.ts';
 import { MAX_PRODUCERS, MAX_TRANSACTION_WRITES } from '../../limits.ts';
-import { errorCodesOf } from '../../schema/error-codes.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Marker } from '../../protocol/decode/records/skipped-batches.ts';
+import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import { isAfter } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';

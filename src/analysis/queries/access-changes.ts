@@ -1,10 +1,10 @@
-import type { AccessChangeMembers, AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../printed/access-rows.ts';
-import { indexed } from '../../printed/grouped.ts';
-import { isoTime } from '../../printed/time.ts';
-import { type Acl, ANY_PRINCIPAL, isForAnyResource, WILDCARD } from '../../schema/acls.ts';
-import { apiNames } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import type { Quota, QuotaTarget } from '../../schema/quotas.ts';
+import { indexed } from '../../base/collections.ts';
+import type { AccessChangeMembers, AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../contract/access-rows.ts';
+import { isoTime } from '../../contract/time.ts';
+import { type Acl, ANY_PRINCIPAL, isForAnyResource, WILDCARD } from '../../protocol/schema/acls.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
+import type { Quota, QuotaTarget } from '../../protocol/schema/quotas.ts';
 import { accessControlAt } from '../entities/access.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import type { EntryHistory, Period } from '../entities/entry-history.ts';

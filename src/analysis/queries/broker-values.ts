@@ -1,8 +1,8 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { grouped } from '../../printed/grouped.ts';
-import { type ChangeRow, METADATA_LOG, type SourcedValue, type ValueRow } from '../../printed/rows.ts';
-import { isoTime } from '../../printed/time.ts';
-import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../schema/enums.ts';
+import { grouped } from '../../base/collections.ts';
+import { type ChangeRow, METADATA_LOG, type SourcedValue, type ValueRow } from '../../contract/rows.ts';
+import { isoTime } from '../../contract/time.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
 import { compareTimes, isAfter } from '../instants.ts';
 import type { BrokerIdentity } from '../model/brokers.ts';
 import type { Cluster } from '../model/cluster.ts';

@@ -1,9 +1,9 @@
-import { redactedText } from '../../decode/content.ts';
-import type { Resource } from '../../decode/resources.ts';
-import { isSecretKey, mayHoldSecret } from '../../decode/secret-keys.ts';
-import type { CauseMembers, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../printed/rows.ts';
-import { apiNames } from '../../schema/api-keys.ts';
-import { codeName, configSources, resourceTypes } from '../../schema/enums.ts';
+import type { CauseMembers, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../contract/rows.ts';
+import { redactedText } from '../../protocol/decode/content.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { isSecretKey, mayHoldSecret } from '../../protocol/decode/secret-keys.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName, configSources, resourceTypes } from '../../protocol/schema/enums.ts';
 import type { PacketNames } from '../instants.ts';
 import type { ConfigEntry } from '../model/configs/config-set.ts';
 import type { Cause } from '../model/configs/facts.ts';

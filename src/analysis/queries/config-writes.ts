@@ -1,9 +1,9 @@
-import { indexed } from '../../printed/grouped.ts';
-import type { AlterationRow, CreatedRow } from '../../printed/rows.ts';
-import { isoTime } from '../../printed/time.ts';
-import { apiNames } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import { errorNames } from '../../schema/error-codes.ts';
+import { indexed } from '../../base/collections.ts';
+import type { AlterationRow, CreatedRow } from '../../contract/rows.ts';
+import { isoTime } from '../../contract/time.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { countUntil, isAccepted, isCreation } from '../model/configs/causes.ts';
 import { type ConfigWrite, LOOK_BACK } from '../model/configs/facts.ts';

@@ -1,10 +1,10 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import type { Resource } from '../../decode/resources.ts';
+import { grouped, unique } from '../../base/collections.ts';
+import type { DifferenceRow } from '../../contract/rows.ts';
+import { isoTime } from '../../contract/time.ts';
 import { nanosSince } from '../../filters/moment.ts';
-import { grouped, unique } from '../../printed/grouped.ts';
-import type { DifferenceRow } from '../../printed/rows.ts';
-import { isoTime } from '../../printed/time.ts';
-import { BROKER, DEFAULT_CONFIG, TOPIC } from '../../schema/enums.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { BROKER, DEFAULT_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { serverAt } from '../entities/servers.ts';
 import { compareTimes } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';

@@ -1,7 +1,7 @@
-import { messageText, withMessages } from '../../printed/message.ts';
-import type { FindingRow } from '../../printed/rows.ts';
-import { isoTime } from '../../printed/time.ts';
-import { argumentsOf, withCommand } from '../../text/filter-words.ts';
+import { argumentsOf, withCommand } from '../../base/text/filter-words.ts';
+import { messageText, withMessages } from '../../contract/message.ts';
+import type { FindingRow } from '../../contract/rows.ts';
+import { isoTime } from '../../contract/time.ts';
 import { type Linked, link } from '../findings/link.ts';
 import { render, type Wording } from '../findings/render.ts';
 import type { Finding } from '../findings/rule.ts';

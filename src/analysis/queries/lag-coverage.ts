@@ -1,4 +1,4 @@
-import { indexed, maxOf } from '../../printed/grouped.ts';
+import { indexed, maxOf } from '../../base/collections.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import { groupAt } from '../entities/groups.ts';
 import { type CommittedOffset, flowsOf, lagSums, lagsOf } from '../entities/traffic.ts';

@@ -1,4 +1,4 @@
-import type { FindingRow } from '../../printed/rows.ts';
+import type { FindingRow } from '../../contract/rows.ts';
 import { PacketNames } from '../instants.ts';
 import type { Scope } from '../scope/scope.ts';
 import { findingRows } from './findings.ts';

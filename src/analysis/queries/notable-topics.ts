@@ -1,4 +1,4 @@
-import type { NotableTopicsRow } from '../../printed/notable-topics-row.ts';
+import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { rules } from '../rules/index.ts';
 

@@ -1,4 +1,4 @@
-import { TIME_PARTS } from '../../printed/traffic-rows.ts';
+import { TIME_PARTS } from '../../contract/traffic-rows.ts';
 import { type Counter, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 

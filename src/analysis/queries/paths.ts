@@ -1,5 +1,5 @@
-import { indexed, unique } from '../../printed/grouped.ts';
-import type { PathDirectionMembers, PathRow } from '../../printed/path-row.ts';
+import { indexed, unique } from '../../base/collections.ts';
+import type { PathDirectionMembers, PathRow } from '../../contract/path-row.ts';
 import { tcpConnections } from '../entities/connections.ts';
 import { faultKinds, pathFaults } from '../rules/network/shared/path-faults.ts';
 import { bothWays, type Path, type PathDirection, pathKey, paths } from '../rules/network/shared/paths.ts';

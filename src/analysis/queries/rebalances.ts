@@ -1,6 +1,6 @@
-import type { RebalanceMember, RebalanceRow } from '../../printed/rebalance-row.ts';
-import { isoTime } from '../../printed/time.ts';
-import { GROUP, TOPIC } from '../../schema/enums.ts';
+import type { RebalanceMember, RebalanceRow } from '../../contract/rebalance-row.ts';
+import { isoTime } from '../../contract/time.ts';
+import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { elapsed, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { grouped } from '../../printed/grouped.ts';
-import type { SynonymRow } from '../../printed/synonym-row.ts';
-import { BROKER, DEFAULT_CONFIG, TOPIC } from '../../schema/enums.ts';
+import { grouped } from '../../base/collections.ts';
+import type { SynonymRow } from '../../contract/synonym-row.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { BROKER, DEFAULT_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { compareTimes, elapsed } from '../instants.ts';
 import { allDescriptions } from '../model/configs/causes.ts';
 import type { Synonym } from '../model/configs/config-set.ts';

@@ -1,6 +1,6 @@
-import type { HistoryRow, TimelineRow } from '../../printed/rows.ts';
-import { isoTime } from '../../printed/time.ts';
-import { DEFAULT_CONFIG } from '../../schema/enums.ts';
+import type { HistoryRow, TimelineRow } from '../../contract/rows.ts';
+import { isoTime } from '../../contract/time.ts';
+import { DEFAULT_CONFIG } from '../../protocol/schema/enums.ts';
 import { compareTimes, isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ConfigChange } from '../model/configs/facts.ts';

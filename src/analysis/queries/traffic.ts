@@ -1,5 +1,5 @@
-import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../printed/grouped.ts';
-import { isoTime } from '../../printed/time.ts';
+import { grouped, indexed, maxOf, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { isoTime } from '../../contract/time.ts';
 import {
   type FlowRow,
   type GroupRow,
@@ -10,9 +10,9 @@ import {
   type TopicMembers,
   type TopicRow,
   type TrafficRow,
-} from '../../printed/traffic-rows.ts';
-import { codeName, GROUP, TOPIC } from '../../schema/enums.ts';
-import { errorNames } from '../../schema/error-codes.ts';
+} from '../../contract/traffic-rows.ts';
+import { codeName, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import {
   type CommittedOffset,

@@ -1,5 +1,5 @@
-import type { UnseenRow } from '../../printed/rows.ts';
-import { countedWere } from '../../text/quantities.ts';
+import { countedWere } from '../../base/text/quantities.ts';
+import type { UnseenRow } from '../../contract/rows.ts';
 import { allDescriptions } from '../model/configs/causes.ts';
 import type { Scope } from '../scope/scope.ts';
 

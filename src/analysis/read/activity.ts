@@ -1,7 +1,7 @@
-import { nanosBetween } from '../../capture/packet.ts';
-import { firstError } from '../../decode/first-error.ts';
-import { apiKeysOf } from '../../schema/api-keys.ts';
-import { isRoutineError } from '../../schema/error-table.ts';
+import { nanosBetween } from '../../pipeline/capture/packet.ts';
+import { firstError } from '../../protocol/decode/first-error.ts';
+import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
+import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import { isAfter } from '../instants.ts';
 import type { Activity } from '../model/activity.ts';
 import { secondsOf } from '../model/series.ts';

@@ -1,6 +1,6 @@
-import type { Bodies } from '../../decode/views.ts';
-import type { Acl } from '../../schema/acls.ts';
-import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, electionTypes, patternTypes } from '../../schema/enums.ts';
+import type { Bodies } from '../../protocol/decode/views.ts';
+import type { Acl } from '../../protocol/schema/acls.ts';
+import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, electionTypes, patternTypes } from '../../protocol/schema/enums.ts';
 import type { Action } from '../model/operations.ts';
 import { type Api, forwardedTo, type Read, type Reader } from './reader.ts';
 

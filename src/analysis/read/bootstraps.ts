@@ -1,8 +1,8 @@
-import { isIP } from '../../platform/node.ts';
-import { hostOf, isLoopback, portOf } from '../../printed/address.ts';
-import { grouped } from '../../printed/grouped.ts';
-import { apiNames, METADATA } from '../../schema/api-keys.ts';
-import { BROKER } from '../../schema/enums.ts';
+import { grouped } from '../../base/collections.ts';
+import { isIP } from '../../base/platform/node.ts';
+import { hostOf, isLoopback, portOf } from '../../contract/address.ts';
+import { apiNames, METADATA } from '../../protocol/schema/api-keys.ts';
+import { BROKER } from '../../protocol/schema/enums.ts';
 import type { Bootstrap } from '../model/bootstraps.ts';
 import { endpointOf } from '../model/brokers.ts';
 import type { Origin } from '../model/clients.ts';

@@ -1,6 +1,6 @@
-import { copyPosition } from '../../capture/packet.ts';
-import type { Call, Reason } from '../../kafka/exchange.ts';
-import { apiFacts, apiKeysOf, FETCH, PRODUCE } from '../../schema/api-keys.ts';
+import { copyPosition } from '../../pipeline/capture/packet.ts';
+import type { Call, Reason } from '../../pipeline/kafka/exchange.ts';
+import { apiFacts, apiKeysOf, FETCH, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { AllowedWait } from '../model/connections.ts';

@@ -1,6 +1,6 @@
-import { copyPosition } from '../../capture/packet.ts';
-import { decodeQuestion } from '../../platform/dns.ts';
-import { uint16 } from '../../wire/bytes.ts';
+import { decodeQuestion } from '../../base/platform/dns.ts';
+import { uint16 } from '../../base/wire/bytes.ts';
+import { copyPosition } from '../../pipeline/capture/packet.ts';
 import type { Reader } from './reader.ts';
 
 // RFC 1035, section 4.1.1.

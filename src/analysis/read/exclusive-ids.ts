@@ -1,6 +1,6 @@
-import { firstError } from '../../decode/first-error.ts';
-import type { Bodies } from '../../decode/views.ts';
-import { auxAt, NO_ENTRY } from '../../decode/walk.ts';
+import { firstError } from '../../protocol/decode/first-error.ts';
+import type { Bodies } from '../../protocol/decode/views.ts';
+import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import type { Api, Read, Reader } from './reader.ts';
 
 /** INVALID_PRODUCER_EPOCH and PRODUCER_FENCED. */

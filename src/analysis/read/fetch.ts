@@ -1,6 +1,6 @@
-import type { PartitionOutline, TopicOutline } from '../../decode/outline.ts';
-import { skippedBatchesOf } from '../../decode/records/skipped-batches.ts';
-import { NO_ENTRY } from '../../decode/walk.ts';
+import type { PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
+import { skippedBatchesOf } from '../../protocol/decode/records/skipped-batches.ts';
+import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { isSampled } from '../model/batch-names.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Flow } from '../model/traffic.ts';

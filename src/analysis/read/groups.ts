@@ -1,5 +1,5 @@
-import { ConsumerProtocol } from '../../decode/records/own-records.ts';
-import { viewOf } from '../../decode/views.ts';
+import { ConsumerProtocol } from '../../protocol/decode/records/own-records.ts';
+import { viewOf } from '../../protocol/decode/views.ts';
 import { elapsed } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';

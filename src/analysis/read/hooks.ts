@@ -1,4 +1,4 @@
-import { apiNames } from '../../schema/api-keys.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isMisfit, type Read, ReadExchange, type Reader, readOf } from './reader.ts';
 

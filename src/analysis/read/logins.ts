@@ -1,4 +1,4 @@
-import { handshakeMechanism, isLastToken, scramNonce } from '../../decode/sasl.ts';
+import { handshakeMechanism, isLastToken, scramNonce } from '../../protocol/decode/sasl.ts';
 import type { Reader } from './reader.ts';
 
 /** Who is on a connection: its software and its principal. */

@@ -1,7 +1,7 @@
 import type { Filter } from '../../filters/filter.ts';
 import { namedResources } from '../../filters/named-resources.ts';
-import type { Call, Exchange } from '../../kafka/exchange.ts';
-import { GROUP, TOPIC } from '../../schema/enums.ts';
+import type { Call, Exchange } from '../../pipeline/kafka/exchange.ts';
+import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Scope } from '../scope/scope.ts';
 import { Hooks } from './hooks.ts';
 import { type ReadExchange, type Reader, SIZE_PREFIX_BYTES } from './reader.ts';

@@ -1,6 +1,6 @@
-import type { Bodies } from '../../decode/views.ts';
-import { partialViewOf } from '../../decode/views.ts';
-import { BROKER } from '../../schema/enums.ts';
+import type { Bodies } from '../../protocol/decode/views.ts';
+import { partialViewOf } from '../../protocol/decode/views.ts';
+import { BROKER } from '../../protocol/schema/enums.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ReadExchange, Reader } from './reader.ts';

@@ -1,4 +1,4 @@
-import { PRODUCE } from '../../schema/api-keys.ts';
+import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { elapsed } from '../instants.ts';
 import type { Reader } from './reader.ts';
 

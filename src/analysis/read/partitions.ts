@@ -1,9 +1,9 @@
-import { nanosBetween } from '../../capture/packet.ts';
-import type { PartitionOutline, TopicOutline } from '../../decode/outline.ts';
-import { type Batches, batchesAt } from '../../decode/records/batch-headers.ts';
-import { NO_ENTRY } from '../../decode/walk.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import type { MessageSide } from '../../schema/schemas.ts';
+import { nanosBetween } from '../../pipeline/capture/packet.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
+import { type Batches, batchesAt } from '../../protocol/decode/records/batch-headers.ts';
+import { NO_ENTRY } from '../../protocol/decode/walk.ts';
+import type { MessageSide } from '../../protocol/schema/schemas.ts';
 
 /** The totals of the batches in a partition of a Produce request or a Fetch response. */
 export function batchesOf(decoded: DecodedExchange, side: MessageSide, { records }: PartitionOutline): Batches {

@@ -1,4 +1,4 @@
-import type { Outline, PartitionOutline, TopicOutline } from '../../decode/outline.ts';
+import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import { isSampled } from '../model/batch-names.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { Reader } from './reader.ts';

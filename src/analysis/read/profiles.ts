@@ -1,4 +1,4 @@
-import { FETCH } from '../../schema/api-keys.ts';
+import { FETCH } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type ConnectionPace, Pace } from '../model/pace.ts';
 import type { Profile, ProfiledConnection } from '../model/profiles.ts';

@@ -1,4 +1,4 @@
-import type { Outline } from '../../decode/outline.ts';
+import type { Outline } from '../../protocol/decode/outline.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { AnnouncementKind } from '../model/servers.ts';

@@ -1,8 +1,8 @@
-import { copyPosition, isLater, nanosBetween } from '../../capture/packet.ts';
-import type { Call } from '../../kafka/exchange.ts';
-import { hostOf } from '../../printed/address.ts';
-import { apiFacts, DESCRIBE_CONFIGS, PRODUCE } from '../../schema/api-keys.ts';
-import { utf8Text } from '../../wire/text.ts';
+import { utf8Text } from '../../base/wire/text.ts';
+import { hostOf } from '../../contract/address.ts';
+import { copyPosition, isLater, nanosBetween } from '../../pipeline/capture/packet.ts';
+import type { Call } from '../../pipeline/kafka/exchange.ts';
+import { apiFacts, DESCRIBE_CONFIGS, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isClosed } from '../model/connections.ts';
 import { type RequestCounts, versionKey } from '../model/requests.ts';

@@ -1,4 +1,4 @@
-import { apiNames } from '../../schema/api-keys.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Tracer } from '../trace/tracer.ts';
 import { connections } from './connections.ts';
 import { produces } from './produce.ts';

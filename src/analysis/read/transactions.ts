@@ -1,6 +1,6 @@
-import { firstError } from '../../decode/first-error.ts';
-import { auxAt, NO_ENTRY } from '../../decode/walk.ts';
-import { errorCodesOf } from '../../schema/error-codes.ts';
+import { firstError } from '../../protocol/decode/first-error.ts';
+import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ProducerOfId } from '../model/transaction.ts';
 import type { Api, ReadExchange, Reader } from './reader.ts';

@@ -1,7 +1,7 @@
-import type { PacketTime } from '../../capture/packet.ts';
+import { hostOf } from '../../contract/address.ts';
 import type { Filter } from '../../filters/filter.ts';
-import { hostOf } from '../../printed/address.ts';
-import { BROKER, GROUP, TOPIC } from '../../schema/enums.ts';
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
+import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import { serverAt } from '../entities/servers.ts';
 import { flowsOf, groupOfFlow } from '../entities/traffic.ts';

@@ -1,6 +1,6 @@
-import type { PacketTime } from '../../capture/packet.ts';
-import type { KafkaConnection } from '../../kafka/exchange.ts';
 import { MAX_CLIENTS, MAX_TOPIC_NAMES } from '../../limits.ts';
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
+import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { BoundedMap, type Limits } from '../model/bounded.ts';
 import type { Client } from '../model/clients.ts';
 import type { Server } from '../model/server.ts';

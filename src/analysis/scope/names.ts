@@ -1,5 +1,5 @@
-import type { Resource } from '../../decode/resources.ts';
-import { BROKER, GROUP, resourceTypes, TOPIC } from '../../schema/enums.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { BROKER, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Finding, Subject } from '../findings/rule.ts';

@@ -1,7 +1,7 @@
-import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
-import type { Resource } from '../../decode/resources.ts';
 import type { Filter } from '../../filters/filter.ts';
-import { BROKER, GROUP, TOPIC } from '../../schema/enums.ts';
+import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { elapsed } from '../instants.ts';
 import type { Owned, Priority } from '../model/bounded.ts';
 import type { Origin } from '../model/clients.ts';

@@ -1,10 +1,10 @@
-import type { PacketTime } from '../../capture/packet.ts';
-import { exactPattern } from '../../printed/exact-pattern.ts';
-import { isoTime } from '../../printed/time.ts';
-import { apiKeysOf, apiNames, PRODUCE } from '../../schema/api-keys.ts';
-import { TOPIC } from '../../schema/enums.ts';
-import { errorNames } from '../../schema/error-codes.ts';
-import { type Command, filterWords, type OptionWords, withoutOptions } from '../../text/filter-words.ts';
+import { type Command, filterWords, type OptionWords, withoutOptions } from '../../base/text/filter-words.ts';
+import { exactPattern } from '../../contract/exact-pattern.ts';
+import { isoTime } from '../../contract/time.ts';
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
+import { apiKeysOf, apiNames, PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { TOPIC } from '../../protocol/schema/enums.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Evidence } from '../findings/evidence.ts';

@@ -1,5 +1,5 @@
-import { joined } from '../../describe/words.ts';
-import { durationText, many } from '../../text/quantities.ts';
+import { durationText, many } from '../../base/text/quantities.ts';
+import { joined } from '../../phrases/words.ts';
 import type { Transaction } from '../model/transaction.ts';
 
 /** The transactions that the requests of a step aborted, or found aborted. */

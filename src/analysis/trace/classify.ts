@@ -1,15 +1,15 @@
-import { firstError } from '../../decode/first-error.ts';
-import { auxAt, NO_ENTRY } from '../../decode/walk.ts';
-import type { Describer } from '../../describe/describer.ts';
-import { type Description, phraseText } from '../../describe/description.ts';
-import { NO_TOPICS } from '../../describe/metadata.ts';
-import { LOGGED_IN } from '../../describe/sessions.ts';
-import type { Outlines, Transfer } from '../../describe/transfer.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import type { Reason } from '../../kafka/exchange.ts';
-import { latencyMillis } from '../../printed/envelope.ts';
-import { apiKeysOf, apiNames, INIT_PRODUCER_ID, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../schema/api-keys.ts';
-import { isRoutineError } from '../../schema/error-table.ts';
+import { latencyMillis } from '../../contract/envelope.ts';
+import type { Describer } from '../../phrases/describer.ts';
+import { type Description, phraseText } from '../../phrases/description.ts';
+import { NO_TOPICS } from '../../phrases/metadata.ts';
+import { LOGGED_IN } from '../../phrases/sessions.ts';
+import type { Outlines, Transfer } from '../../phrases/transfer.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { Reason } from '../../pipeline/kafka/exchange.ts';
+import { firstError } from '../../protocol/decode/first-error.ts';
+import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { apiKeysOf, apiNames, INIT_PRODUCER_ID, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
+import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import { isClosed } from '../model/connections.ts';
 import { type Entry, type Folding, foldings } from './step.ts';
 

@@ -1,9 +1,9 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { joined, listed } from '../../describe/words.ts';
-import type { Closing, Exchange, KafkaConnection } from '../../kafka/exchange.ts';
-import { API_VERSIONS, apiNames, FIND_COORDINATOR } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import { countText, durationText, many } from '../../text/quantities.ts';
+import { countText, durationText, many } from '../../base/text/quantities.ts';
+import { joined, listed } from '../../phrases/words.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Closing, Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import { API_VERSIONS, apiNames, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
 import type { Connection } from '../entities/connections.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';

@@ -1,8 +1,8 @@
-import type { PacketPosition, PacketTime } from '../../capture/packet.ts';
-import { viewOf } from '../../decode/views.ts';
-import { Recent } from '../../describe/recent.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import { apiKeysOf, JOIN_GROUP, LEAVE_GROUP } from '../../schema/api-keys.ts';
+import { Recent } from '../../phrases/recent.ts';
+import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { viewOf } from '../../protocol/decode/views.ts';
+import { apiKeysOf, JOIN_GROUP, LEAVE_GROUP } from '../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import type { Presence } from './presence.ts';
 

@@ -1,10 +1,10 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { clauses, joined } from '../../describe/words.ts';
-import { STALL_LABEL } from '../../printed/step-words.ts';
-import { portPacketsFilter } from '../../printed/wireshark-filter.ts';
-import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../tcp/connection-facts.ts';
-import { bytesText, durationText, many } from '../../text/quantities.ts';
-import type { TlsAlert } from '../../tls/tls-facts.ts';
+import { bytesText, durationText, many } from '../../base/text/quantities.ts';
+import { STALL_LABEL } from '../../contract/step-words.ts';
+import { portPacketsFilter } from '../../contract/wireshark-filter.ts';
+import { clauses, joined } from '../../phrases/words.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
+import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
 import { carriesKafka, isForKafka, isIgnored, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
 import { elapsed, inOrder, type PacketNames } from '../instants.ts';

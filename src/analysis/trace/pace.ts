@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import type { Transfer } from '../../describe/transfer.ts';
-import { clauses } from '../../describe/words.ts';
-import { durationText } from '../../text/quantities.ts';
+import { durationText } from '../../base/text/quantities.ts';
+import type { Transfer } from '../../phrases/transfer.ts';
+import { clauses } from '../../phrases/words.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../instants.ts';
 import { Median } from './median.ts';
 

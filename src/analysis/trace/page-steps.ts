@@ -1,8 +1,8 @@
+import { indexed } from '../../base/collections.ts';
+import type { PageSteps, StepRow } from '../../contract/step-row.ts';
+import { clientKey } from '../../contract/step-words.ts';
+import { isoTime } from '../../contract/time.ts';
 import { MAX_PAGE_STEP_TEXT } from '../../limits.ts';
-import { indexed } from '../../printed/grouped.ts';
-import type { PageSteps, StepRow } from '../../printed/step-row.ts';
-import { clientKey } from '../../printed/step-words.ts';
-import { isoTime } from '../../printed/time.ts';
 import { PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { stepRows } from './rows.ts';

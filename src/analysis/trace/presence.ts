@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import type { Closing } from '../../kafka/exchange.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import { elapsed } from '../instants.ts';
 
 /** A client that comes back sooner after a bootstrap, admin requests or an abandoned request only replaces its connection. */

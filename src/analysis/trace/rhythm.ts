@@ -1,4 +1,4 @@
-import type { PacketPosition } from '../../capture/packet.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../instants.ts';
 
 /** Above the 5 s at which consumers commit and send heartbeats by default. */

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import { type Description, phraseText } from '../../describe/description.ts';
-import { addTransfer } from '../../describe/transfer.ts';
-import { hasRecords } from '../../describe/transfer-text.ts';
+import { type Description, phraseText } from '../../phrases/description.ts';
+import { addTransfer } from '../../phrases/transfer.ts';
+import { hasRecords } from '../../phrases/transfer-text.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { addAborts } from './aborts.ts';
 import { Pace } from './pace.ts';

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../capture/packet.ts';
-import type { Description } from '../../describe/description.ts';
-import type { Transfer } from '../../describe/transfer.ts';
-import type { StepRow } from '../../printed/step-row.ts';
+import type { StepRow } from '../../contract/step-row.ts';
+import type { Description } from '../../phrases/description.ts';
+import type { Transfer } from '../../phrases/transfer.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Aborts } from './aborts.ts';
 import type { Membership } from './memberships.ts';
 import type { Pace } from './pace.ts';

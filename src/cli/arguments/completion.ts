@@ -1,6 +1,6 @@
-import { apiNames } from '../../schema/api-keys.ts';
-import { resourceTypes } from '../../schema/enums.ts';
-import { errorNames } from '../../schema/error-codes.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { resourceTypes } from '../../protocol/schema/enums.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
 import type { Command, Option } from './command.ts';
 import { commandNamed, DEFAULT_COMMAND, NAMED_COMMANDS } from './commands.ts';
 import { type Shell, shells } from './completion-scripts.ts';

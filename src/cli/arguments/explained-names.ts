@@ -1,8 +1,8 @@
+import { findingCodes } from '../../contract/findings.ts';
 import { diagnosticCodes } from '../../diagnostics.ts';
-import { findingCodes } from '../../printed/findings.ts';
-import { apiNames } from '../../schema/api-keys.ts';
-import { errorNames } from '../../schema/error-codes.ts';
-import { quotaKeys } from '../../schema/quotas.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
+import { quotaKeys } from '../../protocol/schema/quotas.ts';
 
 /** Everything that `explain` takes by name. */
 export function explainedNames(): string[] {

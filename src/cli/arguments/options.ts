@@ -1,6 +1,6 @@
-import type { SummaryRow } from '../../printed/rows.ts';
-import type { TrafficRow } from '../../printed/traffic-rows.ts';
-import { apiKeyNamed } from '../../schema/api-keys.ts';
+import type { SummaryRow } from '../../contract/rows.ts';
+import type { TrafficRow } from '../../contract/traffic-rows.ts';
+import { apiKeyNamed } from '../../protocol/schema/api-keys.ts';
 import { UsageError } from '../usage-error.ts';
 import { parseByteSize } from './byte-size.ts';
 import type { OptionGroup } from './command.ts';

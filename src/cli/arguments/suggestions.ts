@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { nearest } from '../../text/nearest.ts';
+import { nearest } from '../../base/text/nearest.ts';
 import type { Command } from './command.ts';
 import { COMMANDS, NAMED_COMMANDS } from './commands.ts';
 

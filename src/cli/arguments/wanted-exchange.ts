@@ -1,8 +1,8 @@
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import type { Frame } from '../../kafka/exchange.ts';
-import { exchangeId } from '../../printed/exchange-id.ts';
+import { countedWere } from '../../base/text/quantities.ts';
+import { exchangeId } from '../../contract/exchange-id.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { Frame } from '../../pipeline/kafka/exchange.ts';
 import type { Redactor } from '../../redact/redactor.ts';
-import { countedWere } from '../../text/quantities.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** Which exchange to show, as it was asked for. */

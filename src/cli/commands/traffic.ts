@@ -1,6 +1,6 @@
+import type { TrafficRow } from '../../contract/traffic-rows.ts';
 import { type TrafficAnswer, trafficAnswer } from '../../library/traffic.ts';
 import { candidateRows, LOSSES_IN_HEADING, showAllTraffic, showTraffic } from '../../output/tables/flow-tables.ts';
-import type { TrafficRow } from '../../printed/traffic-rows.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { trafficOptions } from '../arguments/options.ts';
 import type { ExitCode } from '../exit-code.ts';

@@ -15,8 +15,8 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import type { SummaryRecord } from '../../contract/records.ts';
 import { MAX_LEADING_TEXT_BYTES } from '../../limits.ts';
-import type { SummaryRecord } from '../../printed/records.ts';
 import { UsageError } from '../usage-error.ts';
 import { beginningOf } from './file-beginning.ts';
 import { StdoutWriter } from './stdout-writer.ts';

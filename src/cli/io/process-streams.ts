@@ -1,5 +1,5 @@
 import { fstatSync } from 'node:fs';
-import { isPipe } from '../../platform/is-pipe.ts';
+import { isPipe } from '../../base/platform/is-pipe.ts';
 import { Pager } from './pager.ts';
 import type { Streams } from './streams.ts';
 import { OutputError, writeAll } from './write-all.ts';

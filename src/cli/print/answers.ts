@@ -1,10 +1,10 @@
 import type { Scope } from '../../analysis/scope/scope.ts';
+import { isoTime } from '../../contract/time.ts';
 import { type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import { safeJson } from '../../output/safe-text.ts';
 import { Cells } from '../../output/tables/cells.ts';
 import type { TimeSpan } from '../../output/tables/row-times.ts';
 import type { TablePrinter } from '../../output/tables/table.ts';
-import { isoTime } from '../../printed/time.ts';
 import type { Parsed } from '../arguments/command.ts';
 import type { answerOptions } from '../arguments/options.ts';
 import type { Streams } from '../io/streams.ts';

@@ -1,13 +1,13 @@
+import { withOptions } from '../../base/text/filter-words.ts';
+import { unwrapped } from '../../base/text/no-break.ts';
+import { countText, many } from '../../base/text/quantities.ts';
+import { commandText } from '../../base/text/shell.ts';
+import { isoTime } from '../../contract/time.ts';
 import type { Filter } from '../../filters/filter.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import { wrapText } from '../../output/wrap.ts';
-import { isoTime } from '../../printed/time.ts';
-import { apiNames, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import { withOptions } from '../../text/filter-words.ts';
-import { unwrapped } from '../../text/no-break.ts';
-import { countText, many } from '../../text/quantities.ts';
-import { commandText } from '../../text/shell.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
 import type { Run, RunPass } from '../run/run.ts';
 import { filterHints, filterText, shownOptions } from './filter-notes.ts';
 

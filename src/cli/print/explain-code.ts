@@ -5,8 +5,8 @@ import { configPage } from '../../output/explain/config-docs.ts';
 import { diagnosticDocs } from '../../output/explain/diagnostic-docs.ts';
 import { quotaPage } from '../../output/explain/quota-docs.ts';
 import type { Theme } from '../../output/theme.ts';
-import { errorNames } from '../../schema/error-codes.ts';
-import { errorCodeNamed } from '../../schema/error-names.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
+import { errorCodeNamed } from '../../protocol/schema/error-names.ts';
 
 /** The page about a finding, diagnostic, Kafka error, quota or config key; null for other names. A code may be both finding and diagnostic. */
 export function explainCode(name: string, width: number | null, theme: Theme): string | null {

@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
+import { counted } from '../../base/text/quantities.ts';
 import { ExtractedPackets } from '../../extract/extracted-packets.ts';
 import { PcapngWriter } from '../../extract/pcapng-writer.ts';
 import { RedactedPackets } from '../../extract/redacted-packets.ts';
 import { writeExtract } from '../../extract/write-extract.ts';
 import type { Pass } from '../../library/reading.ts';
-import { counted } from '../../text/quantities.ts';
 import { ExitCode } from '../exit-code.ts';
 import { OutputFile } from '../io/output-file.ts';
 import type { StdoutWriter } from '../io/stdout-writer.ts';

@@ -1,10 +1,10 @@
 import type { Scope } from '../../analysis/scope/scope.ts';
+import { filterWords, type OptionWords, withOptions, withPlaceholders } from '../../base/text/filter-words.ts';
+import { unwrapped } from '../../base/text/no-break.ts';
+import { counted } from '../../base/text/quantities.ts';
+import { commandText } from '../../base/text/shell.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { RowTimes, type TimeSpan } from '../../output/tables/row-times.ts';
-import { filterWords, type OptionWords, withOptions, withPlaceholders } from '../../text/filter-words.ts';
-import { unwrapped } from '../../text/no-break.ts';
-import { counted } from '../../text/quantities.ts';
-import { commandText } from '../../text/shell.ts';
 import type { Run } from '../run/run.ts';
 
 /** The options of a filter as output may show them. */

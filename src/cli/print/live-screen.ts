@@ -1,4 +1,4 @@
-import type { SummaryRecord } from '../../printed/records.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
 import { print, type Streams } from '../io/streams.ts';
 import type { LiveDisplay } from '../run/run.ts';
 

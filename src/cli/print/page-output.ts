@@ -1,5 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import type { Scope } from '../../analysis/scope/scope.ts';
+import { many } from '../../base/text/quantities.ts';
 import type { Filter } from '../../filters/filter.ts';
 import type { Pass } from '../../library/reading.ts';
 import { readReport } from '../../library/report.ts';
@@ -7,7 +8,6 @@ import { MAX_PAGE_BYTES } from '../../limits.ts';
 import { ExchangeSample } from '../../output/page/exchange-sample.ts';
 import { pageData } from '../../output/page/page-data.ts';
 import type { PageData } from '../../output/page/report.ts';
-import { many } from '../../text/quantities.ts';
 import { emptyPage, fillPage } from '../empty-page.ts';
 import type { OutputFile } from '../io/output-file.ts';
 import type { Run } from '../run/run.ts';

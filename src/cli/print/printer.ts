@@ -1,8 +1,8 @@
+import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
 import type { TreeOptions } from '../../output/tree/tree.ts';
-import type { SummaryRecord } from '../../printed/records.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Parsed } from '../arguments/command.ts';
 import type { dissectOptions } from '../arguments/options.ts';
 import type { Streams } from '../io/streams.ts';

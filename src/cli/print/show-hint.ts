@@ -1,8 +1,8 @@
+import { commandText } from '../../base/text/shell.ts';
 import { safeText } from '../../output/safe-text.ts';
 import { paint } from '../../output/theme.ts';
 import { wrapCommand } from '../../output/wrap.ts';
-import { apiNames, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
-import { commandText } from '../../text/shell.ts';
+import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import type { Parsed } from '../arguments/command.ts';
 import type { dissectOptions } from '../arguments/options.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';

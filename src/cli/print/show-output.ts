@@ -1,13 +1,13 @@
+import type { ExchangeDetail, FramePacket } from '../../contract/exchange-detail.ts';
+import { exchangeDetailRecord } from '../../contract/exchange-detail-record.ts';
+import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import { findFramePackets, type WantedFrame } from '../../dissection/frame-packets.ts';
 import { RoundTrips } from '../../dissection/round-trips.ts';
 import type { Filter } from '../../filters/filter.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import type { Exchange } from '../../kafka/exchange.ts';
 import { ShowPrinter } from '../../output/exchanges/show-printer.ts';
 import { safeJson } from '../../output/safe-text.ts';
-import type { ExchangeDetail, FramePacket } from '../../printed/exchange-detail.ts';
-import { exchangeDetailRecord } from '../../printed/exchange-detail-record.ts';
-import { exchangeTiming } from '../../printed/exchange-timing.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { Exchange } from '../../pipeline/kafka/exchange.ts';
 import { filterOf } from '../arguments/filter-options.ts';
 import type { WantedExchange } from '../arguments/wanted-exchange.ts';
 import type { Run } from '../run/run.ts';

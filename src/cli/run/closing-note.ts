@@ -1,7 +1,7 @@
+import { countText, many } from '../../base/text/quantities.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
 import { lossTexts } from '../../output/losses.ts';
-import type { SummaryRecord } from '../../printed/records.ts';
-import { countText, many } from '../../text/quantities.ts';
 
 /** Collects how the passes of a run went, for the brief note that replaces warnings and the closing summary on a terminal. */
 export class ClosingNote {

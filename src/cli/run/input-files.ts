@@ -1,9 +1,9 @@
 import { readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { countText, many } from '../../base/text/quantities.ts';
 import { DESCRIBED_BYTES, isKeyLog, mayBeCapture } from '../../dissection/file-content.ts';
 import { textTest } from '../../filters/pattern.ts';
 import { MAX_FOLDER_ENTRIES } from '../../limits.ts';
-import { countText, many } from '../../text/quantities.ts';
 import { beginningOf } from '../io/file-beginning.ts';
 import { InputError } from './input-error.ts';
 

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { counted } from '../../base/text/quantities.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
-import type { CaptureInput } from '../../dissection/contract.ts';
-import { counted } from '../../text/quantities.ts';
+import type { CaptureInput } from '../../dissection/interfaces.ts';
 import { InputError } from './input-error.ts';
 import { FLUSH_WAIT_MILLIS } from './stop-signals.ts';
 

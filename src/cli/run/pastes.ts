@@ -1,11 +1,11 @@
+import { SourceError } from '../../base/platform/byte-source.ts';
+import { openSource } from '../../base/platform/open-source.ts';
+import { many, sizeText } from '../../base/text/quantities.ts';
 import { CaptureError } from '../../errors.ts';
 import { MAX_PASTE_BYTES } from '../../limits.ts';
 import { PasteError } from '../../paste/paste.ts';
 import { readPaste } from '../../paste/read-paste.ts';
-import { SourceError } from '../../platform/byte-source.ts';
-import { openSource } from '../../platform/open-source.ts';
-import { findToken } from '../../schema/sasl-tokens.ts';
-import { many, sizeText } from '../../text/quantities.ts';
+import { findToken } from '../../protocol/schema/sasl-tokens.ts';
 import type { Streams } from '../io/streams.ts';
 import { type Input, inputNamed, matches } from './input-files.ts';
 

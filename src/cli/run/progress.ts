@@ -1,8 +1,8 @@
 import type { WriteStream } from 'node:tty';
 import type { MultiBar, SingleBar } from 'cli-progress';
-import type { Totals } from '../../dissection/contract.ts';
+import { bytesText, durationText, many } from '../../base/text/quantities.ts';
+import type { Totals } from '../../dissection/interfaces.ts';
 import { READ_BYTES } from '../../limits.ts';
-import { bytesText, durationText, many } from '../../text/quantities.ts';
 import type { Streams } from '../io/streams.ts';
 import type { Inputs } from './inputs.ts';
 

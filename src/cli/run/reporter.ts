@@ -1,7 +1,7 @@
+import { captureName } from '../../contract/capture-name.ts';
 import { type Diagnostic, type DiagnosticCode, type DiagnosticSink, diagnosticCodes } from '../../diagnostics.ts';
 import { DIAGNOSTICS_SHOWN_PER_CODE } from '../../limits.ts';
 import { safeText } from '../../output/safe-text.ts';
-import { captureName } from '../../printed/capture-name.ts';
 import type { ClosingNote } from './closing-note.ts';
 
 /** What the inputs turned out to be, which nobody should learn of only after a long run. */

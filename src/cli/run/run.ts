@@ -1,9 +1,9 @@
+import type { SummaryRecord } from '../../contract/records.ts';
 import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
-import type { Totals } from '../../dissection/contract.ts';
+import type { Totals } from '../../dissection/interfaces.ts';
 import { type Pass, Reading } from '../../library/reading.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { summaryLines } from '../../output/closing-lines.ts';
-import type { SummaryRecord } from '../../printed/records.ts';
 import type { Redactor } from '../../redact/redactor.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { captureOptions } from '../arguments/options.ts';

@@ -1,10 +1,10 @@
-import { Describer } from '../../describe/describer.ts';
-import { phraseText } from '../../describe/description.ts';
-import { joined } from '../../describe/words.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import { indexed } from '../../printed/grouped.ts';
-import { DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
-import { countText, many, plural } from '../../text/quantities.ts';
+import { indexed } from '../../base/collections.ts';
+import { countText, many, plural } from '../../base/text/quantities.ts';
+import { Describer } from '../../phrases/describer.ts';
+import { phraseText } from '../../phrases/description.ts';
+import { joined } from '../../phrases/words.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { askedKeys, type ShownConfig, type ShownResource, shownResources } from '../shown-configs.ts';
 import { configRow, differenceRow, originOf } from './config-rows.ts';
 import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.ts';

@@ -1,6 +1,6 @@
-import { meaningOf, sourceText } from '../../text/config-values.ts';
-import { together } from '../../text/no-break.ts';
-import { countText } from '../../text/quantities.ts';
+import { meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { together } from '../../base/text/no-break.ts';
+import { countText } from '../../base/text/quantities.ts';
 import type { ShownConfig } from '../shown-configs.ts';
 import { quoteText } from '../text.ts';
 import type { ConfigRow } from './config-table.ts';

@@ -1,4 +1,4 @@
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { answerLines } from './answer.ts';
 import { headingLines } from './heading.ts';

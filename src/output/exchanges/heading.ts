@@ -1,10 +1,10 @@
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import { exchangeTiming } from '../../printed/exchange-timing.ts';
-import { statusText } from '../../printed/reasons.ts';
-import { apiNames } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import { together } from '../../text/no-break.ts';
-import { millisText } from '../../text/quantities.ts';
+import { together } from '../../base/text/no-break.ts';
+import { millisText } from '../../base/text/quantities.ts';
+import { exchangeTiming } from '../../contract/exchange-timing.ts';
+import { statusText } from '../../contract/reasons.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
 import { waitOf } from '../latency.ts';
 import { readableTime } from '../time.ts';
 import { clientIdText, saslText } from '../tree/headline.ts';

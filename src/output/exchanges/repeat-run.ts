@@ -1,6 +1,6 @@
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import { latencyMillis } from '../../printed/envelope.ts';
-import { many, millisText } from '../../text/quantities.ts';
+import { many, millisText } from '../../base/text/quantities.ts';
+import { latencyMillis } from '../../contract/envelope.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
 import { clockTime } from '../time.ts';

@@ -1,13 +1,13 @@
-import { configEntries } from '../../decode/configs.ts';
-import { type Decoded, Word } from '../../decode/decoded.ts';
-import { firstError } from '../../decode/first-error.ts';
-import { resourceEntries } from '../../decode/resources.ts';
-import { bodyEntry, NO_ENTRY } from '../../decode/walk.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import { sha256 } from '../../base/platform/digest.ts';
+import { utf8Text } from '../../base/wire/text.ts';
 import { MAX_REPEAT_BYTES } from '../../limits.ts';
-import { sha256 } from '../../platform/digest.ts';
-import { apiNames, DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
-import { utf8Text } from '../../wire/text.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { configEntries } from '../../protocol/decode/configs.ts';
+import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
+import { firstError } from '../../protocol/decode/first-error.ts';
+import { resourceEntries } from '../../protocol/decode/resources.ts';
+import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { askedKeys, type ShownConfig, shownResources } from '../shown-configs.ts';
 import { hasManyConfigs } from '../tree/folded-configs.ts';
 

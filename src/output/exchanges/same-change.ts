@@ -1,6 +1,6 @@
-import { firstError } from '../../decode/first-error.ts';
-import { NO_ENTRY } from '../../decode/walk.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { firstError } from '../../protocol/decode/first-error.ts';
+import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import type { ConfigDifference } from './repeats.ts';
 import { INDENT, textLines, type View } from './view.ts';
 

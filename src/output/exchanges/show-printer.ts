@@ -1,5 +1,5 @@
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import type { ExchangeDetail } from '../../printed/exchange-detail.ts';
+import type { ExchangeDetail } from '../../contract/exchange-detail.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { type TreeOptions, TreePrinter } from '../tree/tree.ts';
 import { answerLines } from './answer.ts';

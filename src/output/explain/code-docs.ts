@@ -1,8 +1,8 @@
-import { apiNames } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import { errorNames } from '../../schema/error-codes.ts';
-import { type ErrorFacts, errorFacts } from '../../schema/error-table.ts';
-import { requiredAcl } from '../../schema/required-acls.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
+import { type ErrorFacts, errorFacts } from '../../protocol/schema/error-table.ts';
+import { requiredAcl } from '../../protocol/schema/required-acls.ts';
 import { paint, type Theme } from '../theme.ts';
 import { wrapText } from '../wrap.ts';
 

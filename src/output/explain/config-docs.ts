@@ -1,5 +1,6 @@
-import { grouped } from '../../printed/grouped.ts';
-import { listenerConfig } from '../../schema/broker-configs.ts';
+import { grouped } from '../../base/collections.ts';
+import { meaningOf } from '../../base/text/config-values.ts';
+import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import {
   brokerBounds,
   type ConfigKey,
@@ -8,10 +9,9 @@ import {
   isClientKey,
   type KeyRevision,
   overridingKeys,
-} from '../../schema/config-keys.ts';
-import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../schema/configs/key-table.ts';
-import { BROKER } from '../../schema/enums.ts';
-import { meaningOf } from '../../text/config-values.ts';
+} from '../../protocol/schema/config-keys.ts';
+import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../protocol/schema/configs/key-table.ts';
+import { BROKER } from '../../protocol/schema/enums.ts';
 import { paint, type Theme } from '../theme.ts';
 import { wrapText } from '../wrap.ts';
 import { MAX_COLUMNS } from './code-docs.ts';

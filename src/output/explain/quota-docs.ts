@@ -1,4 +1,4 @@
-import { quotaEntitiesOf, quotaKeys } from '../../schema/quotas.ts';
+import { quotaEntitiesOf, quotaKeys } from '../../protocol/schema/quotas.ts';
 import type { Theme } from '../theme.ts';
 import { sectionsPage } from './code-docs.ts';
 

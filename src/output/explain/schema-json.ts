@@ -1,5 +1,5 @@
-import type { FieldDefinition, MessageDefinition, StructDefinition } from '../../schema/definition.ts';
-import { hasVersion, parseVersions } from '../../schema/versions.ts';
+import type { FieldDefinition, MessageDefinition, StructDefinition } from '../../protocol/schema/definition.ts';
+import { hasVersion, parseVersions } from '../../protocol/schema/versions.ts';
 
 const INDENT = '  ';
 /** Members of a field's first line, in Kafka's order. */

@@ -1,4 +1,4 @@
-import { askedText, type Description, phraseText } from '../../describe/description.ts';
+import { askedText, type Description, phraseText } from '../../phrases/description.ts';
 import { type AlignedCell, alignedLine } from '../aligned-line.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';

@@ -1,4 +1,4 @@
-import type { Tape } from '../../decode/decoded.ts';
+import type { Tape } from '../../protocol/decode/decoded.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 
 /**

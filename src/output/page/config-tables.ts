@@ -1,4 +1,4 @@
-import type { Decoded } from '../../decode/decoded.ts';
+import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { configRow } from '../exchanges/config-rows.ts';
 import type { ConfigRow } from '../exchanges/config-table.ts';
 import { safeText } from '../safe-text.ts';

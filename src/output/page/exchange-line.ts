@@ -1,12 +1,12 @@
-import { type Description, phraseText } from '../../describe/description.ts';
-import { joined } from '../../describe/words.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import { latencyMillis } from '../../printed/envelope.ts';
-import { exchangeId } from '../../printed/exchange-id.ts';
-import { isoTime } from '../../printed/time.ts';
-import { apiNames } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import { utf8Text } from '../../wire/text.ts';
+import { utf8Text } from '../../base/wire/text.ts';
+import { latencyMillis } from '../../contract/envelope.ts';
+import { exchangeId } from '../../contract/exchange-id.ts';
+import { isoTime } from '../../contract/time.ts';
+import { type Description, phraseText } from '../../phrases/description.ts';
+import { joined } from '../../phrases/words.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
 import type { ExchangeLine } from './report.ts';
 
 /** More than a row of the list can show; the tree has the rest. */

@@ -1,5 +1,5 @@
-import type { Overview } from '../../printed/overview.ts';
-import type { PageSteps } from '../../printed/step-row.ts';
+import type { Overview } from '../../contract/overview.ts';
+import type { PageSteps } from '../../contract/step-row.ts';
 import { safeText } from '../safe-text.ts';
 import type { ExchangeSample } from './exchange-sample.ts';
 import { type PooledFrame, unpooled } from './frame-pool.ts';

@@ -1,7 +1,7 @@
-import type { DecodeError } from '../../decode/decoded.ts';
-import type { Overview, PacketId } from '../../printed/overview.ts';
-import type { SummaryRecord } from '../../printed/records.ts';
-import type { PageSteps } from '../../printed/step-row.ts';
+import type { Overview, PacketId } from '../../contract/overview.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
+import type { PageSteps } from '../../contract/step-row.ts';
+import type { DecodeError } from '../../protocol/decode/decoded.ts';
 
 /** All that a page shows. Its strings have no control characters. */
 export interface Report extends Overview, PageSteps {

@@ -1,14 +1,14 @@
-import { decodeFrame } from '../../decode/decode-frame.ts';
-import { type Decoded, Word } from '../../decode/decoded.ts';
-import { isHugeDescription } from '../../decode/folded.ts';
-import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../decode/secrets.ts';
-import { auxAt } from '../../decode/walk.ts';
-import type { DecodedExchange } from '../../kafka/decoded-exchange.ts';
-import type { Frame } from '../../kafka/exchange.ts';
+import { reasonText } from '../../contract/reasons.ts';
 import { MAX_PAGE_FRAME_BYTES } from '../../limits.ts';
-import { reasonText } from '../../printed/reasons.ts';
-import { recordApis } from '../../schema/api-keys.ts';
-import type { MessageSide } from '../../schema/schemas.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { Frame } from '../../pipeline/kafka/exchange.ts';
+import { decodeFrame } from '../../protocol/decode/decode-frame.ts';
+import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
+import { isHugeDescription } from '../../protocol/decode/folded.ts';
+import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../protocol/decode/secrets.ts';
+import { auxAt } from '../../protocol/decode/walk.ts';
+import { recordApis } from '../../protocol/schema/api-keys.ts';
+import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { decodedRegions } from '../tree/regions.ts';
 import type { ByteRange, FrameFacts } from './report.ts';
 

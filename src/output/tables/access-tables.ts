@@ -1,6 +1,6 @@
-import type { AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../printed/access-rows.ts';
-import { quotaKeys } from '../../schema/quotas.ts';
-import { together } from '../../text/no-break.ts';
+import { together } from '../../base/text/no-break.ts';
+import type { AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../contract/access-rows.ts';
+import { quotaKeys } from '../../protocol/schema/quotas.ts';
 import type { Cells } from './cells.ts';
 import { actorText } from './row-words.ts';
 import type { Table } from './table.ts';

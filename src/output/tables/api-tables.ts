@@ -1,5 +1,5 @@
-import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../printed/rows.ts';
-import { bytesText, countText, many, millisText } from '../../text/quantities.ts';
+import { bytesText, countText, many, millisText } from '../../base/text/quantities.ts';
+import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../contract/rows.ts';
 import { edgeBytes, lossTexts } from '../losses.ts';
 import { safeText } from '../safe-text.ts';
 import type { Cells } from './cells.ts';

@@ -1,6 +1,6 @@
-import { hostOf } from '../../printed/address.ts';
-import { grouped, indexed, type NonEmpty } from '../../printed/grouped.ts';
-import type { HistoryRow } from '../../printed/rows.ts';
+import { grouped, indexed, type NonEmpty } from '../../base/collections.ts';
+import { hostOf } from '../../contract/address.ts';
+import type { HistoryRow } from '../../contract/rows.ts';
 
 /** The changes of one key, for all resources that went through the same values by the same requests. */
 export interface ConfigHistory {

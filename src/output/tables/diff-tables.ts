@@ -1,8 +1,8 @@
-import { exactPattern } from '../../printed/exact-pattern.ts';
-import { grouped } from '../../printed/grouped.ts';
-import { resourceText } from '../../printed/resource-text.ts';
-import type { DifferenceRow, SideValue, UnseenRow } from '../../printed/rows.ts';
-import { meaningOf, sourceText } from '../../text/config-values.ts';
+import { grouped } from '../../base/collections.ts';
+import { meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { exactPattern } from '../../contract/exact-pattern.ts';
+import { resourceText } from '../../contract/resource-text.ts';
+import type { DifferenceRow, SideValue, UnseenRow } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
 import { listText } from './row-words.ts';
 import type { Cell, Column, TablePrinter } from './table.ts';

@@ -1,5 +1,6 @@
-import { grouped, type NonEmpty } from '../../printed/grouped.ts';
-import type { SummaryRecord } from '../../printed/records.ts';
+import { grouped, type NonEmpty } from '../../base/collections.ts';
+import { bytesText, countText, durationText, many, millisText } from '../../base/text/quantities.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
 import type {
   FlowRow,
   GroupRow,
@@ -9,8 +10,7 @@ import type {
   TopicMembers,
   TopicRow,
   TrafficRow,
-} from '../../printed/traffic-rows.ts';
-import { bytesText, countText, durationText, many, millisText } from '../../text/quantities.ts';
+} from '../../contract/traffic-rows.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';

@@ -1,7 +1,7 @@
-import type { SummaryRecord } from '../../printed/records.ts';
-import type { FindingRow } from '../../printed/rows.ts';
-import type { FlowRow, GroupRow } from '../../printed/traffic-rows.ts';
-import { bytesText, countText, many } from '../../text/quantities.ts';
+import { bytesText, countText, many } from '../../base/text/quantities.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
+import type { FindingRow } from '../../contract/rows.ts';
+import type { FlowRow, GroupRow } from '../../contract/traffic-rows.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
 import { clientText, groupTable, lossWarnings } from './flow-tables.ts';

@@ -1,4 +1,4 @@
-import { unwrapped } from '../../text/no-break.ts';
+import { unwrapped } from '../../base/text/no-break.ts';
 import { safeText } from '../safe-text.ts';
 import { type Cell, type Table, TablePrinter } from './table.ts';
 

@@ -1,6 +1,6 @@
-import { sumOf } from '../../printed/grouped.ts';
-import { faultNames, type PathRow, unacknowledgedKinds } from '../../printed/path-row.ts';
-import { bytesText, countText, many, millisText } from '../../text/quantities.ts';
+import { sumOf } from '../../base/collections.ts';
+import { bytesText, countText, many, millisText } from '../../base/text/quantities.ts';
+import { faultNames, type PathRow, unacknowledgedKinds } from '../../contract/path-row.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
 import type { Cell, Table } from './table.ts';

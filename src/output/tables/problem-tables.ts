@@ -1,8 +1,8 @@
-import { hostOf } from '../../printed/address.ts';
-import { grouped, unique } from '../../printed/grouped.ts';
-import { resourceText } from '../../printed/resource-text.ts';
-import type { BelowKafka4Row, ExposureRow, NotKafkaRow, RefusalRow, UnsupportedRow } from '../../printed/rows.ts';
-import { countText } from '../../text/quantities.ts';
+import { grouped, unique } from '../../base/collections.ts';
+import { countText } from '../../base/text/quantities.ts';
+import { hostOf } from '../../contract/address.ts';
+import { resourceText } from '../../contract/resource-text.ts';
+import type { BelowKafka4Row, ExposureRow, NotKafkaRow, RefusalRow, UnsupportedRow } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
 import { listText, senderText } from './row-words.ts';
 import type { Cell, Table } from './table.ts';

@@ -1,9 +1,9 @@
-import { exactPattern } from '../../printed/exact-pattern.ts';
-import { sumOf } from '../../printed/grouped.ts';
-import type { ProfileRow } from '../../printed/profile-row.ts';
-import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../printed/profile-words.ts';
-import type { SummaryRow } from '../../printed/rows.ts';
-import { countText, many, plural } from '../../text/quantities.ts';
+import { sumOf } from '../../base/collections.ts';
+import { countText, many, plural } from '../../base/text/quantities.ts';
+import { exactPattern } from '../../contract/exact-pattern.ts';
+import type { ProfileRow } from '../../contract/profile-row.ts';
+import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../contract/profile-words.ts';
+import type { SummaryRow } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
 import type { ProfileSample } from './profile-sample.ts';
 import type { TablePrinter } from './table.ts';

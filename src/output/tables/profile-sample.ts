@@ -1,5 +1,5 @@
-import type { ProfileRow } from '../../printed/profile-row.ts';
-import { unusualFirst } from '../../printed/profile-words.ts';
+import type { ProfileRow } from '../../contract/profile-row.ts';
+import { unusualFirst } from '../../contract/profile-words.ts';
 
 /** Profiles that `summary` shows in a pipe. A terminal has room for fewer. */
 const MOST_PROFILES = 10;

@@ -1,5 +1,5 @@
-import type { RebalanceMember, RebalanceRow } from '../../printed/rebalance-row.ts';
-import { countText, durationText } from '../../text/quantities.ts';
+import { countText, durationText } from '../../base/text/quantities.ts';
+import type { RebalanceMember, RebalanceRow } from '../../contract/rebalance-row.ts';
 import type { Cells } from './cells.ts';
 import type { Table } from './table.ts';
 import { tableOf } from './table-of.ts';

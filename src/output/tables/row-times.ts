@@ -1,4 +1,4 @@
-import { parseIsoTime } from '../../printed/time.ts';
+import { parseIsoTime } from '../../contract/time.ts';
 import { type TimeStyle, timeText } from '../time.ts';
 
 const YEAR_LENGTH = '2026-'.length;

@@ -1,4 +1,4 @@
-import { resourceText } from '../../printed/resource-text.ts';
+import { resourceText } from '../../contract/resource-text.ts';
 
 /** Who sent something, as far as it is known. */
 export interface Sender {

@@ -1,7 +1,7 @@
-import { resourceText } from '../../printed/resource-text.ts';
-import type { SynonymRow } from '../../printed/synonym-row.ts';
-import { configKey, isForeignDefault } from '../../schema/config-keys.ts';
-import { meaningOf, sourceText } from '../../text/config-values.ts';
+import { meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { resourceText } from '../../contract/resource-text.ts';
+import type { SynonymRow } from '../../contract/synonym-row.ts';
+import { configKey, isForeignDefault } from '../../protocol/schema/config-keys.ts';
 import type { Cells } from './cells.ts';
 import type { ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';

@@ -1,6 +1,6 @@
-import type { TlsRow } from '../../printed/rows.ts';
-import { tlsReasonText } from '../../printed/tls-words.ts';
-import { countText } from '../../text/quantities.ts';
+import { countText } from '../../base/text/quantities.ts';
+import type { TlsRow } from '../../contract/rows.ts';
+import { tlsReasonText } from '../../contract/tls-words.ts';
 import type { Cells } from './cells.ts';
 import type { Table } from './table.ts';
 

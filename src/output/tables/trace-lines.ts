@@ -1,7 +1,7 @@
-import { maxOf, sumOf } from '../../printed/grouped.ts';
-import type { StepRow } from '../../printed/step-row.ts';
-import { brokersText, clientHost, clientKey, clientNames, spanText, withoutSetup } from '../../printed/step-words.ts';
-import { many } from '../../text/quantities.ts';
+import { maxOf, sumOf } from '../../base/collections.ts';
+import { many } from '../../base/text/quantities.ts';
+import type { StepRow } from '../../contract/step-row.ts';
+import { brokersText, clientHost, clientKey, clientNames, spanText, withoutSetup } from '../../contract/step-words.ts';
 import { safeText } from '../safe-text.ts';
 import { ShortNames } from '../short-names.ts';
 import { columnsOf, fitText } from '../text.ts';

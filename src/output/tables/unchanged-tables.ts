@@ -1,7 +1,7 @@
-import { grouped } from '../../printed/grouped.ts';
-import { resourceText } from '../../printed/resource-text.ts';
-import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../printed/rows.ts';
-import { meaningOf, sourceText } from '../../text/config-values.ts';
+import { grouped } from '../../base/collections.ts';
+import { meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { resourceText } from '../../contract/resource-text.ts';
+import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
 import { listText, type ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';

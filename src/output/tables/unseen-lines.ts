@@ -1,4 +1,4 @@
-import type { UnseenRow } from '../../printed/rows.ts';
+import type { UnseenRow } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
 import type { TablePrinter } from './table.ts';
 

@@ -1,10 +1,10 @@
-import { hostOf } from '../../printed/address.ts';
-import { indexed, unique } from '../../printed/grouped.ts';
-import { resourceText } from '../../printed/resource-text.ts';
-import type { AlterationRow, ChangeMembers, CreatedRow, TopicDeletion } from '../../printed/rows.ts';
-import { configText } from '../../text/config-values.ts';
-import { together } from '../../text/no-break.ts';
-import { many } from '../../text/quantities.ts';
+import { indexed, unique } from '../../base/collections.ts';
+import { configText } from '../../base/text/config-values.ts';
+import { together } from '../../base/text/no-break.ts';
+import { many } from '../../base/text/quantities.ts';
+import { hostOf } from '../../contract/address.ts';
+import { resourceText } from '../../contract/resource-text.ts';
+import type { AlterationRow, ChangeMembers, CreatedRow, TopicDeletion } from '../../contract/rows.ts';
 import type { Cells } from './cells.ts';
 import { NAMED_DELETES } from './config-history.ts';
 import { actorText, listText, senderText } from './row-words.ts';

@@ -1,8 +1,8 @@
-import { type Decoded, Word } from '../../decode/decoded.ts';
-import { resourceEntries } from '../../decode/resources.ts';
-import { auxAt, memberEntry, NO_ENTRY } from '../../decode/walk.ts';
-import { DESCRIBE_CONFIGS } from '../../schema/api-keys.ts';
-import type { PlanNode } from '../../schema/plan.ts';
+import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
+import { resourceEntries } from '../../protocol/decode/resources.ts';
+import { auxAt, memberEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import type { PlanNode } from '../../protocol/schema/plan.ts';
 
 /** A config takes ten lines of a tree, and five more for each synonym: more configs than this fill a large screen. */
 const FEW_CONFIGS = 4;

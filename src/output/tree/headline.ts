@@ -1,10 +1,10 @@
-import type { Forwarded } from '../../decode/forwarded.ts';
-import type { DecodedExchange, SaslFacts } from '../../kafka/decoded-exchange.ts';
-import { addressOf } from '../../printed/address.ts';
-import { statusText } from '../../printed/reasons.ts';
-import { apiNames } from '../../schema/api-keys.ts';
-import { codeName } from '../../schema/enums.ts';
-import { together } from '../../text/no-break.ts';
+import { together } from '../../base/text/no-break.ts';
+import { addressOf } from '../../contract/address.ts';
+import { statusText } from '../../contract/reasons.ts';
+import type { DecodedExchange, SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { Forwarded } from '../../protocol/decode/forwarded.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
 import { latencyText, waitText } from '../latency.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf, quoteText, quoteUtf8Within } from '../text.ts';

@@ -1,5 +1,5 @@
-import { type Decoded, Word } from '../../decode/decoded.ts';
-import { counted } from '../../text/quantities.ts';
+import { counted } from '../../base/text/quantities.ts';
+import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { hexByte } from '../text.ts';
 import { paint, type Region, type Theme } from '../theme.ts';
 import { decodedRegions, regionNames, regionOrder, undecodedRegions } from './regions.ts';

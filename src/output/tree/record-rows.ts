@@ -1,12 +1,12 @@
-import { type Decoded, ENTRY_WORDS, Word } from '../../decode/decoded.ts';
-import type { MessageContext } from '../../decode/message-context.ts';
-import type { Meaning } from '../../decode/records/own-records.ts';
-import type { RecordBatch } from '../../decode/records/record-batch.ts';
-import type { RecordsShown } from '../../decode/records/record-values.ts';
-import type { RecordsField } from '../../decode/records/records-field.ts';
-import { auxAt, bodyEntry, nodeAt } from '../../decode/walk.ts';
-import { Kind } from '../../schema/plan.ts';
-import { counted } from '../../text/quantities.ts';
+import { counted } from '../../base/text/quantities.ts';
+import { type Decoded, ENTRY_WORDS, Word } from '../../protocol/decode/decoded.ts';
+import type { MessageContext } from '../../protocol/decode/message-context.ts';
+import type { Meaning } from '../../protocol/decode/records/own-records.ts';
+import type { RecordBatch } from '../../protocol/decode/records/record-batch.ts';
+import type { RecordsShown } from '../../protocol/decode/records/record-values.ts';
+import type { RecordsField } from '../../protocol/decode/records/records-field.ts';
+import { auxAt, bodyEntry, nodeAt } from '../../protocol/decode/walk.ts';
+import { Kind } from '../../protocol/schema/plan.ts';
 import { safeText } from '../safe-text.ts';
 import { type TreeField, TreeRow, treeField } from './tree-row.ts';
 

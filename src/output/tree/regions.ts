@@ -1,10 +1,10 @@
-import { type Decoded, ENTRY_WORDS, Word } from '../../decode/decoded.ts';
-import { BatchSplit } from '../../decode/records/batch-split.ts';
-import { secretTagsOffset } from '../../decode/secrets.ts';
-import { tagContent } from '../../decode/unknown-tags.ts';
-import { auxAt, childEntries, nodeAt } from '../../decode/walk.ts';
-import { BATCH_HEADER_BYTES, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
-import { Kind, type PlanNode } from '../../schema/plan.ts';
+import { type Decoded, ENTRY_WORDS, Word } from '../../protocol/decode/decoded.ts';
+import { BatchSplit } from '../../protocol/decode/records/batch-split.ts';
+import { secretTagsOffset } from '../../protocol/decode/secrets.ts';
+import { tagContent } from '../../protocol/decode/unknown-tags.ts';
+import { auxAt, childEntries, nodeAt } from '../../protocol/decode/walk.ts';
+import { BATCH_HEADER_BYTES, MAGIC_OFFSET } from '../../protocol/schema/batch-layout.ts';
+import { Kind, type PlanNode } from '../../protocol/schema/plan.ts';
 import type { Region } from '../theme.ts';
 
 /** Consecutive bytes of a frame that belong to one region: from the end of the run before to `end`. */

@@ -1,7 +1,7 @@
-import { type Decoded, Word } from '../../decode/decoded.ts';
-import { isRememberedSize, WireMemo } from '../../decode/wire-memo.ts';
 import { MAX_MEMO_BYTES } from '../../limits.ts';
-import type { PlanNode } from '../../schema/plan.ts';
+import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
+import { isRememberedSize, WireMemo } from '../../protocol/decode/wire-memo.ts';
+import type { PlanNode } from '../../protocol/schema/plan.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { offsetDigits, type TreeLine, writeOffset } from './tree-line.ts';
 

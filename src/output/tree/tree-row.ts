@@ -1,5 +1,5 @@
-import { errorNames } from '../../schema/error-codes.ts';
-import { Kind, type MessagePlan, type PlanNode } from '../../schema/plan.ts';
+import { errorNames } from '../../protocol/schema/error-codes.ts';
+import { Kind, type MessagePlan, type PlanNode } from '../../protocol/schema/plan.ts';
 
 /** What all rows of one field have in common. */
 export interface TreeField {

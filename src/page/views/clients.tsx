@@ -1,5 +1,5 @@
-import type { ClientProfile } from '../../printed/overview.ts';
-import { many } from '../../text/quantities.ts';
+import { many } from '../../base/text/quantities.ts';
+import type { ClientProfile } from '../../contract/overview.ts';
 import { usePage } from '../context.ts';
 
 /** Further ones are folded. */

@@ -1,5 +1,5 @@
+import { countText, many } from '../../base/text/quantities.ts';
 import type { ConfigTable } from '../../output/page/config-tables.ts';
-import { countText, many } from '../../text/quantities.ts';
 import { usePage } from '../context.ts';
 import { matcher } from '../format.ts';
 import { Checkbox, Search } from './controls.tsx';

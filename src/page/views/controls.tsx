@@ -1,5 +1,5 @@
+import type { Claim, Series, TimeSpan } from '../../contract/overview.ts';
 import { packetKey } from '../../output/page/report.ts';
-import type { Claim, Series, TimeSpan } from '../../printed/overview.ts';
 import { usePage } from '../context.ts';
 import { spanText } from '../format.ts';
 import { fragmentOf, type View } from '../view.ts';

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
+import { exactMillisText, many } from '../../base/text/quantities.ts';
+import { endpointsFilter } from '../../contract/wireshark-filter.ts';
 import type { MessageView } from '../../output/page/message-view.ts';
 import type { ListedExchange, Report } from '../../output/page/report.ts';
-import { endpointsFilter } from '../../printed/wireshark-filter.ts';
-import { exactMillisText, many } from '../../text/quantities.ts';
 import { usePage } from '../context.ts';
 import { clock, commandOf } from '../format.ts';
 import { Configs } from './config-table.tsx';

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
+import { countText, many, millisText } from '../../base/text/quantities.ts';
 import type { ListedExchange } from '../../output/page/report.ts';
-import { countText, many, millisText } from '../../text/quantities.ts';
 import { isSelected, usePage } from '../context.ts';
 import { clock, matcher } from '../format.ts';
 import { Checkbox, Search, SelectedTime } from './controls.tsx';

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
+import { many } from '../../base/text/quantities.ts';
+import type { OverviewFinding } from '../../contract/overview.ts';
 import { lossTexts } from '../../output/losses.ts';
-import type { OverviewFinding } from '../../printed/overview.ts';
-import { many } from '../../text/quantities.ts';
 import { usePage, withSymptoms } from '../context.ts';
 import { commandOf, spanText } from '../format.ts';
 import { fragmentOf } from '../view.ts';

@@ -1,7 +1,7 @@
 import { useMemo } from 'preact/hooks';
+import { bytesText, durationText, many } from '../../base/text/quantities.ts';
 import { lossTexts } from '../../output/losses.ts';
 import type { Report } from '../../output/page/report.ts';
-import { bytesText, durationText, many } from '../../text/quantities.ts';
 import { PageContext, type PageState, usePage, withSymptoms } from '../context.ts';
 import { day, spanText, titleOf } from '../format.ts';
 import { TimeAxis } from '../time-axis.ts';

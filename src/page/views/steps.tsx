@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks';
-import { indexed } from '../../printed/grouped.ts';
-import type { StepRow } from '../../printed/step-row.ts';
-import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../printed/step-words.ts';
-import { many } from '../../text/quantities.ts';
+import { indexed } from '../../base/collections.ts';
+import { many } from '../../base/text/quantities.ts';
+import type { StepRow } from '../../contract/step-row.ts';
+import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../contract/step-words.ts';
 import { usePage } from '../context.ts';
 import { clock } from '../format.ts';
 import { Checkbox, ExchangeLink, SelectedTime } from './controls.tsx';

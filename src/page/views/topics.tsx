@@ -1,5 +1,5 @@
-import type { Series, TimeSpan, TopicTraffic } from '../../printed/overview.ts';
-import { bytesText, countText, many } from '../../text/quantities.ts';
+import { bytesText, countText, many } from '../../base/text/quantities.ts';
+import type { Series, TimeSpan, TopicTraffic } from '../../contract/overview.ts';
 import { usePage } from '../context.ts';
 import { amount, matcher } from '../format.ts';
 import type { TimeAxis } from '../time-axis.ts';

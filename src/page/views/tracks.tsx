@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { Lane, Mark, TimeSpan } from '../../printed/overview.ts';
+import type { Lane, Mark, TimeSpan } from '../../contract/overview.ts';
 import { usePage } from '../context.ts';
 import { clock, spanText } from '../format.ts';
 import type { TimeAxis } from '../time-axis.ts';

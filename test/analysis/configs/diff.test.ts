@@ -1,12 +1,12 @@
 import test from 'ava';
 import type { Comparison } from '../../../src/analysis/queries/diff.ts';
 import { parseSide } from '../../../src/analysis/queries/diff-side.ts';
+import { captureInputs } from '../../../src/base/platform/given-capture.ts';
 import type { FilterOptions } from '../../../src/filters/filter-options.ts';
 import { Difference, type DiffSettings } from '../../../src/library/diff.ts';
 import { observe } from '../../../src/library/reading.ts';
-import { captureInputs } from '../../../src/platform/given-capture.ts';
-import { keysOfEveryRelease } from '../../../src/schema/config-keys.ts';
-import { BROKER } from '../../../src/schema/enums.ts';
+import { keysOfEveryRelease } from '../../../src/protocol/schema/config-keys.ts';
+import { BROKER } from '../../../src/protocol/schema/enums.ts';
 import { type Config, captureOf, describe, describeAll, metadata, type Talk, timeAt } from '../lab.ts';
 
 interface Options {

@@ -1,6 +1,6 @@
 import test from 'ava';
+import type { ChangeRow } from '../../../src/contract/rows.ts';
 import { timeline } from '../../../src/index.ts';
-import type { ChangeRow } from '../../../src/printed/rows.ts';
 import { configRecord, type PlainRecord, recordBatch } from '../../helpers/record-batch.ts';
 import { alter, captureOf, describe, replaceAll, type Said, type Talk, timeAt } from '../lab.ts';
 

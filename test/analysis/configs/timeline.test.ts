@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import test from 'ava';
+import type { ChangeRow, TimelineRow, ValueRow } from '../../../src/contract/rows.ts';
 import type { FilterOptions } from '../../../src/filters/filter-options.ts';
 import { timeline } from '../../../src/index.ts';
-import type { ChangeRow, TimelineRow, ValueRow } from '../../../src/printed/rows.ts';
 import { alter, captureOf, describe, envelope, metadata, replaceAll, type Talk, timeAt } from '../lab.ts';
 
 interface Options {

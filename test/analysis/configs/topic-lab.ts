@@ -1,4 +1,4 @@
-import type { EncodableStruct } from '../../../src/encode/encode.ts';
+import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
 import type { Said } from '../lab.ts';
 
 const TOPIC = { name: 'orders', numPartitions: -1, replicationFactor: -1 };

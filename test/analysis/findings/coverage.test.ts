@@ -1,6 +1,6 @@
 import test from 'ava';
-import type { Packet } from '../../../src/capture/packet.ts';
 import { summary, trace } from '../../../src/index.ts';
+import type { Packet } from '../../../src/pipeline/capture/packet.ts';
 import { readPackets, segmentsOf } from '../../helpers/dissect-packets.ts';
 import { pcapFile } from '../../helpers/packets.ts';
 import { from, orders, unanswered } from '../cluster-lab.ts';

@@ -1,6 +1,6 @@
 import test from 'ava';
-import type { EncodableStruct } from '../../../src/encode/encode.ts';
 import { summary } from '../../../src/index.ts';
+import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
 import { exchange, from, orders } from '../cluster-lab.ts';
 import { captureOf, describe, metadata, type Said, type Talk } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';

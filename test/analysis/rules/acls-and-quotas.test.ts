@@ -1,7 +1,7 @@
 import test from 'ava';
-import type { EncodableStruct } from '../../../src/encode/encode.ts';
 import { MAX_LISTINGS } from '../../../src/limits.ts';
-import { quotaKeys } from '../../../src/schema/quotas.ts';
+import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
+import { quotaKeys } from '../../../src/protocol/schema/quotas.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { aclChange, exchange, from, OK, quota } from '../cluster-lab.ts';

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
-import type { FindingCode } from '../../../src/printed/findings.ts';
-import type { FindingRow } from '../../../src/printed/rows.ts';
+import type { FindingCode } from '../../../src/contract/findings.ts';
+import type { FindingRow } from '../../../src/contract/rows.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { inputOf } from './scene.ts';

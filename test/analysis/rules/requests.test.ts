@@ -1,6 +1,6 @@
 import test from 'ava';
+import type { FindingCode } from '../../../src/contract/findings.ts';
 import { summary } from '../../../src/index.ts';
-import type { FindingCode } from '../../../src/printed/findings.ts';
 import { aclChange, createTopic, deleteTopic, exchange, from, orders, quota } from '../cluster-lab.ts';
 import { range } from '../group-lab.ts';
 import { alter, describe, envelope, metadata, type Said, type Talk } from '../lab.ts';

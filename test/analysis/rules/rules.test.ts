@@ -1,7 +1,7 @@
 import test from 'ava';
 import { rules } from '../../../src/analysis/rules/index.ts';
-import type { FindingCode } from '../../../src/printed/findings.ts';
-import { findingCodes } from '../../../src/printed/findings.ts';
+import type { FindingCode } from '../../../src/contract/findings.ts';
+import { findingCodes } from '../../../src/contract/findings.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
 import { analysed, findingsIn } from './scene.ts';

@@ -1,11 +1,11 @@
 import { PacketNames } from '../../../src/analysis/instants.ts';
 import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts';
+import { captureInputs } from '../../../src/base/platform/given-capture.ts';
+import type { FindingCode } from '../../../src/contract/findings.ts';
+import type { FindingRow } from '../../../src/contract/rows.ts';
 import { summary } from '../../../src/index.ts';
 import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
-import { captureInputs } from '../../../src/platform/given-capture.ts';
-import type { FindingCode } from '../../../src/printed/findings.ts';
-import type { FindingRow } from '../../../src/printed/rows.ts';
 import { captureOf, type Talk } from '../lab.ts';
 
 /** Connections of the lab, the bytes of a capture, or its path. */

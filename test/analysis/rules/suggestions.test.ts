@@ -1,8 +1,8 @@
 import test from 'ava';
 import fc from 'fast-check';
+import { exactPattern } from '../../../src/contract/exact-pattern.ts';
 import { parseTexts } from '../../../src/filters/pattern.ts';
 import { parseResources } from '../../../src/filters/resource-pattern.ts';
-import { exactPattern } from '../../../src/printed/exact-pattern.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { exchange, from, OK, orders } from '../cluster-lab.ts';

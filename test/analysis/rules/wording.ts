@@ -1,9 +1,9 @@
 import type { Found } from '../../../src/analysis/queries/findings.ts';
 import { statedNames } from '../../../src/analysis/scope/names.ts';
-import type { FindingRow } from '../../../src/printed/rows.ts';
-import { codeNamed } from '../../../src/schema/codes.ts';
-import { GROUP, TOPIC } from '../../../src/schema/enums.ts';
-import { errorNames } from '../../../src/schema/error-codes.ts';
+import type { FindingRow } from '../../../src/contract/rows.ts';
+import { codeNamed } from '../../../src/protocol/schema/codes.ts';
+import { GROUP, TOPIC } from '../../../src/protocol/schema/enums.ts';
+import { errorNames } from '../../../src/protocol/schema/error-codes.ts';
 
 const MAX_TITLE_WORDS = 16;
 const MAX_SENTENCE_WORDS = 30;

@@ -5,7 +5,7 @@ import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { Filter } from '../../../src/filters/filter.ts';
 import { summary } from '../../../src/index.ts';
 import { MAX_CONFIG_TEXT, MAX_FLOWS, MAX_SUMMARY_ROWS } from '../../../src/limits.ts';
-import { TOPIC } from '../../../src/schema/enums.ts';
+import { TOPIC } from '../../../src/protocol/schema/enums.ts';
 import { from } from '../cluster-lab.ts';
 import { captureOf, describe } from '../lab.ts';
 

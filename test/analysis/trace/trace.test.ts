@@ -1,15 +1,15 @@
 import test from 'ava';
+import { sumOf } from '../../../src/base/collections.ts';
 import { dissect, type TraceSettings, trace } from '../../../src/index.ts';
 import { observe, type Pass } from '../../../src/library/reading.ts';
 import { readReport } from '../../../src/library/report.ts';
 import { MAX_PAGE_STEP_TEXT, MAX_PAGE_TRACE_BYTES, MAX_TRACE_BYTES } from '../../../src/limits.ts';
 import { columnsOf } from '../../../src/output/text.ts';
-import { sumOf } from '../../../src/printed/grouped.ts';
-import { said } from '../../describe/any-message.ts';
 import { firstMistake } from '../../helpers/record-schema.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { scripted } from '../../helpers/tcp-script.ts';
+import { said } from '../../phrases/any-message.ts';
 import { by, heartbeat, join, leave, range, sync } from '../group-lab.ts';
 import { captureOf, describe, frame, type Raw, type Talk } from '../lab.ts';
 import { batch, commit, fetch, produce } from '../traffic-lab.ts';

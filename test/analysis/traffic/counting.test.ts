@@ -1,6 +1,6 @@
 import test from 'ava';
+import { sumOf } from '../../../src/base/collections.ts';
 import { dissect, type FilterOptions, type TrafficRow, traffic } from '../../../src/index.ts';
-import { sumOf } from '../../../src/printed/grouped.ts';
 import { recordBatch } from '../../helpers/record-batch.ts';
 import { captureOf, frame, metadata, type Said, type Talk, timeAt } from '../lab.ts';
 import { batch, commit, fetch, idOf, legacyMessage, type Places, produce, topicNames, topicsOf } from '../traffic-lab.ts';

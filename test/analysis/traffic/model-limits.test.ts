@@ -4,7 +4,7 @@ import { Cluster } from '../../../src/analysis/model/cluster.ts';
 import { Retries } from '../../../src/analysis/model/retries.ts';
 import { Counter, Gauge, Resolution } from '../../../src/analysis/model/series.ts';
 import { Server } from '../../../src/analysis/model/server.ts';
-import { noBatches } from '../../../src/decode/records/batch-headers.ts';
+import { sumOf } from '../../../src/base/collections.ts';
 import {
   MAX_COMMITTED_OFFSETS,
   MAX_FETCH_POSITIONS,
@@ -14,7 +14,7 @@ import {
   MAX_TRAFFIC_PARTITIONS,
   REPLACED_CONNECTION_SECONDS,
 } from '../../../src/limits.ts';
-import { sumOf } from '../../../src/printed/grouped.ts';
+import { noBatches } from '../../../src/protocol/decode/records/batch-headers.ts';
 
 const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
 const origin: Origin = {

@@ -1,8 +1,8 @@
 import test from 'ava';
+import { captureInputs } from '../../../src/base/platform/given-capture.ts';
 import { type FilterOptions, trace, traffic } from '../../../src/index.ts';
 import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
-import { captureInputs } from '../../../src/platform/given-capture.ts';
 import { by, range } from '../group-lab.ts';
 import { captureOf, type Talk } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import type { Resource } from '../../../decode/resources.ts';
-import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../../schema/api-keys.ts';
-import { BROKER, BROKER_LOGGER, TOPIC } from '../../../schema/enums.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
+import { BROKER, BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { compareTimes, elapsed, inOrder, isAfter } from '../../instants.ts';
 import type { Brokers } from '../brokers.ts';
 import type { Server } from '../server.ts';

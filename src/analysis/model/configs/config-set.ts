@@ -1,5 +1,5 @@
-import type { Resource } from '../../../decode/resources.ts';
-import { BROKER } from '../../../schema/enums.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { BROKER } from '../../../protocol/schema/enums.ts';
 import { fallbackKeys } from './synonyms.ts';
 import { type ConfigValue, reported } from './values.ts';
 

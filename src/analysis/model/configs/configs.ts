@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import type { Resource } from '../../../decode/resources.ts';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_TEXT } from '../../../limits.ts';
-import { BROKER } from '../../../schema/enums.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { BROKER } from '../../../protocol/schema/enums.ts';
 import { elapsed, inOrder, isAfter } from '../../instants.ts';
 import { Capacity, type Limits, type Priority, textLength } from '../bounded.ts';
 import type { Brokers } from '../brokers.ts';

@@ -1,6 +1,12 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import type { Resource } from '../../../decode/resources.ts';
-import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../schema/enums.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import {
+  BROKER,
+  DYNAMIC_BROKER_CONFIG,
+  DYNAMIC_DEFAULT_BROKER_CONFIG,
+  DYNAMIC_TOPIC_CONFIG,
+  TOPIC,
+} from '../../../protocol/schema/enums.ts';
 import { isAfter } from '../../instants.ts';
 import { countUntil, isAccepted, isAliasOf, leftOut, replacesAll } from './causes.ts';
 import { type Cause, type ConfigResource, type Description, LOOK_BACK } from './facts.ts';

@@ -1,6 +1,6 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import type { Resource } from '../../../decode/resources.ts';
-import type { ConfigEffect, ConfigEvidence } from '../../../printed/rows.ts';
+import type { ConfigEffect, ConfigEvidence } from '../../../contract/rows.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
 import type { Origin } from '../clients.ts';
 import type { Server } from '../server.ts';
 import type { ConfigSet } from './config-set.ts';

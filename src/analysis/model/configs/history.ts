@@ -1,9 +1,9 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import type { Resource } from '../../../decode/resources.ts';
-import { grouped } from '../../../printed/grouped.ts';
-import type { ConfigEffect } from '../../../printed/rows.ts';
-import { isMisplaced } from '../../../schema/config-keys.ts';
-import { BROKER, DYNAMIC_BROKER_CONFIG } from '../../../schema/enums.ts';
+import { grouped } from '../../../base/collections.ts';
+import type { ConfigEffect } from '../../../contract/rows.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { isMisplaced } from '../../../protocol/schema/config-keys.ts';
+import { BROKER, DYNAMIC_BROKER_CONFIG } from '../../../protocol/schema/enums.ts';
 import { compareTimes, elapsed, isAfter } from '../../instants.ts';
 import type { Brokers } from '../brokers.ts';
 import type { Server } from '../server.ts';

@@ -1,6 +1,6 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import type { ConfigEvidence } from '../../../printed/rows.ts';
-import { DYNAMIC_BROKER_CONFIG, TOPIC } from '../../../schema/enums.ts';
+import type { ConfigEvidence } from '../../../contract/rows.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { DYNAMIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import type { Server } from '../server.ts';

@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import { BROKER, DEFAULT_CONFIG, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../../schema/enums.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { BROKER, DEFAULT_CONFIG, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../../protocol/schema/enums.ts';
 import { compareTimes } from '../../instants.ts';
 import type { Server } from '../server.ts';
 import { type Causes, isAccepted, isCreation, leftOut, replacesAll } from './causes.ts';

@@ -1,4 +1,4 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes } from '../../instants.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import { isSameEntry } from './config-set.ts';

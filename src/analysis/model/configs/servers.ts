@@ -1,4 +1,4 @@
-import { grouped, sumOf } from '../../../printed/grouped.ts';
+import { grouped, sumOf } from '../../../base/collections.ts';
 import type { BrokerIdentity, Brokers } from '../brokers.ts';
 import type { Server } from '../server.ts';
 import { isCreation } from './causes.ts';

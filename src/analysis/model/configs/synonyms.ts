@@ -1,6 +1,6 @@
-import { listenerConfig } from '../../../schema/broker-configs.ts';
-import { configKey } from '../../../schema/config-keys.ts';
-import { BROKER, BROKER_LOGGER, TOPIC } from '../../../schema/enums.ts';
+import { listenerConfig } from '../../../protocol/schema/broker-configs.ts';
+import { configKey } from '../../../protocol/schema/config-keys.ts';
+import { BROKER, BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 
 const ROOT_LOGGER = 'root';
 

@@ -1,6 +1,6 @@
-import type { Resource } from '../../../decode/resources.ts';
-import type { ChangeMembers } from '../../../printed/rows.ts';
-import * as codes from '../../../schema/enums.ts';
+import type { ChangeMembers } from '../../../contract/rows.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import * as codes from '../../../protocol/schema/enums.ts';
 
 /** What the capture shows of a config at one moment; null is unknown. */
 export interface ConfigValue {

@@ -1,5 +1,5 @@
-import type { PacketTime } from '../../../capture/packet.ts';
-import { MAX_SECONDS } from '../../../printed/time.ts';
+import { MAX_SECONDS } from '../../../contract/time.ts';
+import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { AXIS_INTERVALS } from '../../model/activity.ts';
 import type { CaptureState } from '../../model/cluster.ts';
 import type { Counter } from '../../model/series.ts';

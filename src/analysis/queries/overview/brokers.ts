@@ -1,5 +1,5 @@
-import { grouped, maxOf } from '../../../printed/grouped.ts';
-import type { Chart, Lane } from '../../../printed/overview.ts';
+import { grouped, maxOf } from '../../../base/collections.ts';
+import type { Chart, Lane } from '../../../contract/overview.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
 import type { Server } from '../../model/server.ts';

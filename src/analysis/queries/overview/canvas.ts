@@ -1,5 +1,5 @@
-import { type Message, typed } from '../../../printed/message.ts';
-import type { Chart, Series, SubjectKey, Values } from '../../../printed/overview.ts';
+import { type Message, typed } from '../../../contract/message.ts';
+import type { Chart, Series, SubjectKey, Values } from '../../../contract/overview.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';

@@ -1,9 +1,9 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
+import { grouped } from '../../../base/collections.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import type { Band, Lane, Mark, OverviewFinding } from '../../../contract/overview.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
-import { grouped } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
-import type { Band, Lane, Mark, OverviewFinding } from '../../../printed/overview.ts';
-import { TOPIC } from '../../../schema/enums.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { brokerWithId } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
 import { compareTimes, isAfter } from '../../instants.ts';

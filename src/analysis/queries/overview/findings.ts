@@ -1,7 +1,7 @@
+import { hostOf } from '../../../contract/address.ts';
+import type { OverviewFinding, SubjectKey } from '../../../contract/overview.ts';
+import { isoTime } from '../../../contract/time.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
-import { hostOf } from '../../../printed/address.ts';
-import type { OverviewFinding, SubjectKey } from '../../../printed/overview.ts';
-import { isoTime } from '../../../printed/time.ts';
 import type { Linked } from '../../findings/link.ts';
 import type { About } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

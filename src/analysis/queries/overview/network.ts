@@ -1,7 +1,7 @@
-import { grouped, sumOf } from '../../../printed/grouped.ts';
-import type { Chart, Lane } from '../../../printed/overview.ts';
-import { faultNames } from '../../../printed/path-row.ts';
-import { many } from '../../../text/quantities.ts';
+import { grouped, sumOf } from '../../../base/collections.ts';
+import { many } from '../../../base/text/quantities.ts';
+import type { Chart, Lane } from '../../../contract/overview.ts';
+import { faultNames } from '../../../contract/path-row.ts';
 import type { Subject } from '../../findings/rule.ts';
 import { serverSilences } from '../../rules/brokers/shared/silent-servers.ts';
 import { faultKinds, type PathFault, pathFaults } from '../../rules/network/shared/path-faults.ts';

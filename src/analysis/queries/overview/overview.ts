@@ -1,10 +1,10 @@
+import { sumOf } from '../../../base/collections.ts';
+import { plain } from '../../../contract/message.ts';
+import type { Chart, ClientProfile, Overview } from '../../../contract/overview.ts';
+import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../../contract/profile-words.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
-import { sumOf } from '../../../printed/grouped.ts';
-import { plain } from '../../../printed/message.ts';
-import type { Chart, ClientProfile, Overview } from '../../../printed/overview.ts';
-import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../../printed/profile-words.ts';
-import { codeName } from '../../../schema/enums.ts';
-import { errorNames } from '../../../schema/error-codes.ts';
+import { codeName } from '../../../protocol/schema/enums.ts';
+import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import { PacketNames } from '../../instants.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { Cluster } from '../../model/cluster.ts';

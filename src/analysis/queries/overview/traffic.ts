@@ -1,6 +1,6 @@
+import { grouped, indexed, maxOf, sumOf } from '../../../base/collections.ts';
+import type { Chart, TopicTraffic, Values } from '../../../contract/overview.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
-import { grouped, indexed, maxOf, sumOf } from '../../../printed/grouped.ts';
-import type { Chart, TopicTraffic, Values } from '../../../printed/overview.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/traffic.ts';
 import type { Flow } from '../../model/traffic.ts';
 import { knownLagSums } from '../lag-coverage.ts';

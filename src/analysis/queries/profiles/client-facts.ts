@@ -1,7 +1,7 @@
-import { indexed, sumOf } from '../../../printed/grouped.ts';
-import type { Stage } from '../../../printed/profile-row.ts';
-import { METADATA, SYNC_GROUP } from '../../../schema/api-keys.ts';
-import { isRoutineError } from '../../../schema/error-table.ts';
+import { indexed, sumOf } from '../../../base/collections.ts';
+import type { Stage } from '../../../contract/profile-row.ts';
+import { METADATA, SYNC_GROUP } from '../../../protocol/schema/api-keys.ts';
+import { isRoutineError } from '../../../protocol/schema/error-table.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { flowsOf, groupOfFlow, lagsOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';

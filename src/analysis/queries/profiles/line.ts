@@ -1,5 +1,5 @@
-import type { Message } from '../../../printed/message.ts';
-import type { Trait } from '../../../printed/profile-row.ts';
+import type { Message } from '../../../contract/message.ts';
+import type { Trait } from '../../../contract/profile-row.ts';
 
 /** One sentence of a profile. */
 export interface Line {

@@ -1,7 +1,7 @@
-import { sumOf } from '../../../printed/grouped.ts';
-import { type Message, messageText, plain, typed, withMessages } from '../../../printed/message.ts';
-import { type ProfileRow, type TopicWrites, traits } from '../../../printed/profile-row.ts';
-import { isoTime } from '../../../printed/time.ts';
+import { sumOf } from '../../../base/collections.ts';
+import { type Message, messageText, plain, typed, withMessages } from '../../../contract/message.ts';
+import { type ProfileRow, type TopicWrites, traits } from '../../../contract/profile-row.ts';
+import { isoTime } from '../../../contract/time.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import { sentence } from '../../findings/render.ts';
 import * as say from '../../findings/say.ts';

@@ -1,7 +1,15 @@
-import { isLoopback } from '../../../printed/address.ts';
-import { grouped, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
-import { FETCH, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, SASL_HANDSHAKE, SHARE_FETCH } from '../../../schema/api-keys.ts';
+import { grouped, sumOf } from '../../../base/collections.ts';
+import { isLoopback } from '../../../contract/address.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import {
+  FETCH,
+  FIND_COORDINATOR,
+  INIT_PRODUCER_ID,
+  METADATA,
+  PRODUCE,
+  SASL_HANDSHAKE,
+  SHARE_FETCH,
+} from '../../../protocol/schema/api-keys.ts';
 import { brokerAt, brokerCount } from '../../entities/brokers.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../findings/coverage.ts';
 import * as say from '../../findings/say.ts';

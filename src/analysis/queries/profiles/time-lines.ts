@@ -1,9 +1,9 @@
-import { sumOf } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
-import type { RequestTiming } from '../../../printed/profile-row.ts';
-import { apiNames, PRODUCE } from '../../../schema/api-keys.ts';
-import { codeName } from '../../../schema/enums.ts';
-import { millisText } from '../../../text/quantities.ts';
+import { sumOf } from '../../../base/collections.ts';
+import { millisText } from '../../../base/text/quantities.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import type { RequestTiming } from '../../../contract/profile-row.ts';
+import { apiNames, PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { codeName } from '../../../protocol/schema/enums.ts';
 import * as say from '../../findings/say.ts';
 import type { Pace } from '../../model/pace.ts';
 import type { Profile } from '../../model/profiles.ts';

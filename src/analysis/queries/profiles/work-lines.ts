@@ -1,6 +1,6 @@
-import { indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
-import { apiKeysOf } from '../../../schema/api-keys.ts';
+import { indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';

@@ -1,5 +1,5 @@
-import { message } from '../../../printed/message.ts';
-import { FETCH } from '../../../schema/api-keys.ts';
+import { message } from '../../../contract/message.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

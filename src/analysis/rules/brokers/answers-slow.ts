@@ -1,6 +1,6 @@
-import type { NonEmpty } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { apiKeysOf } from '../../../schema/api-keys.ts';
+import type { NonEmpty } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
 import type { Evidence } from '../../findings/evidence.ts';

@@ -1,5 +1,5 @@
-import { type Message, message } from '../../../printed/message.ts';
-import { apiKeysOf, FETCH, PRODUCE } from '../../../schema/api-keys.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { apiKeysOf, FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { brokerCount } from '../../entities/brokers.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';

@@ -1,5 +1,5 @@
-import { grouped, maxOf, type NonEmpty, unique } from '../../../printed/grouped.ts';
-import { type Message, message } from '../../../printed/message.ts';
+import { grouped, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Stall } from '../../entities/connections.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';

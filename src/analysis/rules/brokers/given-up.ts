@@ -1,4 +1,4 @@
-import { message } from '../../../printed/message.ts';
+import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 import { unansweredWaits } from './shared/wait-finding.ts';

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { apiKeysOf } from '../../../schema/api-keys.ts';
+import { grouped, indexed, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';

@@ -1,7 +1,7 @@
-import { isSecretConfig } from '../../../decode/secret-keys.ts';
-import { grouped, indexed } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../../schema/enums.ts';
+import { grouped, indexed } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
+import { DEFAULT_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { brokerAt, clusterIdOf, isOneCluster } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';

@@ -1,4 +1,4 @@
-import { type Message, message, plain } from '../../../printed/message.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import type { Changes } from './shared/batches.ts';
 import { changeFinding } from './shared/change-finding.ts';

@@ -1,7 +1,7 @@
-import { grouped } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
-import { configKey, misplacedText } from '../../../schema/config-keys.ts';
-import { BROKER_LOGGER, TOPIC } from '../../../schema/enums.ts';
+import { grouped } from '../../../base/collections.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { configKey, misplacedText } from '../../../protocol/schema/config-keys.ts';
+import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { isOneCluster } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,4 +1,4 @@
-import { type Message, message, plain } from '../../../printed/message.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';

@@ -1,7 +1,7 @@
-import { grouped, unique } from '../../../printed/grouped.ts';
-import { message, plain } from '../../../printed/message.ts';
-import { topicKeyOf } from '../../../schema/config-keys.ts';
-import { BROKER, TOPIC } from '../../../schema/enums.ts';
+import { grouped, unique } from '../../../base/collections.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,6 +1,6 @@
+import { message, plain } from '../../../contract/message.ts';
 import { MAX_LISTED_PER_CLIENT } from '../../../limits.ts';
-import { message, plain } from '../../../printed/message.ts';
-import { DESCRIBE_CONFIGS } from '../../../schema/api-keys.ts';
+import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';

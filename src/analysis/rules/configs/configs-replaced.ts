@@ -1,6 +1,6 @@
-import { grouped } from '../../../printed/grouped.ts';
-import { message, plain } from '../../../printed/message.ts';
-import { ALTER_CONFIGS } from '../../../schema/api-keys.ts';
+import { grouped } from '../../../base/collections.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,4 +1,4 @@
-import { message, plain } from '../../../printed/message.ts';
+import { message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';

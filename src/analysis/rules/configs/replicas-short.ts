@@ -1,6 +1,6 @@
-import { grouped, unique } from '../../../printed/grouped.ts';
-import { message, plain } from '../../../printed/message.ts';
-import { TOPIC } from '../../../schema/enums.ts';
+import { grouped, unique } from '../../../base/collections.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { aboutResource } from '../../findings/rule.ts';

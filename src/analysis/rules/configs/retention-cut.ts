@@ -1,5 +1,5 @@
-import { type Message, message, plain } from '../../../printed/message.ts';
-import { TOPIC } from '../../../schema/enums.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { type Batch, batches } from './shared/batches.ts';

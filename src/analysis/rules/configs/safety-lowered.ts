@@ -1,5 +1,5 @@
-import { indexed } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { indexed } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { blamedChanges } from '../requests/shared/blame.ts';
 import { batches } from './shared/batches.ts';

@@ -1,8 +1,8 @@
-import { isSecretConfig } from '../../../decode/secret-keys.ts';
-import { grouped, unique } from '../../../printed/grouped.ts';
-import { type Message, message, messageText, plain } from '../../../printed/message.ts';
-import { TOPIC } from '../../../schema/enums.ts';
-import { errorCodesOf } from '../../../schema/error-codes.ts';
+import { grouped, unique } from '../../../base/collections.ts';
+import { type Message, message, messageText, plain } from '../../../contract/message.ts';
+import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { topicAt } from '../../entities/topics.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';

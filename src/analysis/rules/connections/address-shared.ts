@@ -1,7 +1,7 @@
-import { sumOf, unique } from '../../../printed/grouped.ts';
-import { message, typed } from '../../../printed/message.ts';
-import { DESCRIBE_CONFIGS, METADATA } from '../../../schema/api-keys.ts';
-import { errorCodesOf } from '../../../schema/error-codes.ts';
+import { sumOf, unique } from '../../../base/collections.ts';
+import { message, typed } from '../../../contract/message.ts';
+import { DESCRIBE_CONFIGS, METADATA } from '../../../protocol/schema/api-keys.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { brokerWithId } from '../../entities/brokers.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { blockedDuring } from '../../findings/harm.ts';

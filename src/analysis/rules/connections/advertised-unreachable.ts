@@ -1,6 +1,6 @@
-import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../printed/grouped.ts';
-import { message, plain } from '../../../printed/message.ts';
-import { METADATA } from '../../../schema/api-keys.ts';
+import { grouped, indexed, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { message, plain } from '../../../contract/message.ts';
+import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/traffic.ts';

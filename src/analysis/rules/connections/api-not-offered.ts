@@ -1,5 +1,5 @@
-import { message } from '../../../printed/message.ts';
-import { ALTER_CONFIGS, API_VERSIONS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS, METADATA } from '../../../schema/api-keys.ts';
+import { message } from '../../../contract/message.ts';
+import { ALTER_CONFIGS, API_VERSIONS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS, METADATA } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

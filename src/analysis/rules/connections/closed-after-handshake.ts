@@ -1,5 +1,5 @@
-import { maxOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { maxOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { comparedConnections } from './shared/connection-peers.ts';

@@ -1,5 +1,5 @@
-import { message, typed } from '../../../printed/message.ts';
-import { METADATA } from '../../../schema/api-keys.ts';
+import { message, typed } from '../../../contract/message.ts';
+import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';

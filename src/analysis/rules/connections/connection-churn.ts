@@ -1,5 +1,5 @@
-import { grouped, maxOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { grouped, maxOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { type Connection, hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,5 +1,5 @@
-import type { NonEmpty } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import type { NonEmpty } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
 import { type Connection, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { serverAt } from '../../entities/servers.ts';

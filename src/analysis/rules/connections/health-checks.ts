@@ -1,5 +1,5 @@
-import { grouped } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { grouped } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { isForKafka, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,5 +1,5 @@
-import { grouped, sumOf, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { grouped, sumOf, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

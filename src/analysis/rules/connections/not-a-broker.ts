@@ -1,7 +1,7 @@
-import { indexed } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { API_VERSIONS, apiNames } from '../../../schema/api-keys.ts';
-import { int16, int32 } from '../../../wire/bytes.ts';
+import { indexed } from '../../../base/collections.ts';
+import { int16, int32 } from '../../../base/wire/bytes.ts';
+import { message } from '../../../contract/message.ts';
+import { API_VERSIONS, apiNames } from '../../../protocol/schema/api-keys.ts';
 import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import type { Rule } from '../../findings/rule.ts';

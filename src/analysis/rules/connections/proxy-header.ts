@@ -1,5 +1,5 @@
-import { unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { closedAt, isProxyHeader, peerHost, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,5 +1,5 @@
-import { grouped, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { grouped, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';

@@ -1,6 +1,6 @@
-import { isSecretKey } from '../../../decode/secret-keys.ts';
-import { unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { isSecretKey } from '../../../protocol/decode/secret-keys.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';

@@ -1,5 +1,5 @@
-import { sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
 import { isForKafka, isIgnored, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';

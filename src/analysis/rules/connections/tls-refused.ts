@@ -1,4 +1,4 @@
-import { message, plain } from '../../../printed/message.ts';
+import { message, plain } from '../../../contract/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { carriesKafka, closedAt, hasForeignPort, isTls, resolved, tcpConnections } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';

@@ -1,6 +1,6 @@
-import { grouped, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { DESCRIBE_CONFIGS } from '../../../schema/api-keys.ts';
+import { grouped, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import type { Rule } from '../../findings/rule.ts';

@@ -1,6 +1,6 @@
-import { grouped, type NonEmpty } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { apiKeysOf } from '../../../schema/api-keys.ts';
+import { grouped, type NonEmpty } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { partitionOf } from '../../entities/traffic.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

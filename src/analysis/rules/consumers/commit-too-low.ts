@@ -1,5 +1,5 @@
-import { indexed, sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { indexed, sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, logOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';

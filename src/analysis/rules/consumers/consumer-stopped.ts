@@ -1,7 +1,7 @@
-import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message } from '../../../printed/message.ts';
-import type { Instant } from '../../../printed/time.ts';
-import { apiKeysOf } from '../../../schema/api-keys.ts';
+import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import type { Instant } from '../../../contract/time.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { groupOfMember, membersOf } from '../../entities/memberships.ts';
 import { knownSince, logOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';

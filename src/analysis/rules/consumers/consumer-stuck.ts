@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../../capture/packet.ts';
-import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { FETCH } from '../../../schema/api-keys.ts';
+import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, logOf, partitionOf } from '../../entities/traffic.ts';

@@ -1,6 +1,6 @@
-import { grouped, maxOf, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
-import { FETCH } from '../../../schema/api-keys.ts';
+import { grouped, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';

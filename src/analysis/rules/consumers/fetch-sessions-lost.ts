@@ -1,6 +1,6 @@
-import { indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message } from '../../../printed/message.ts';
-import { FETCH } from '../../../schema/api-keys.ts';
+import { indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,6 +1,6 @@
-import { grouped, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { FETCH } from '../../../schema/api-keys.ts';
+import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { partitionOf } from '../../entities/traffic.ts';

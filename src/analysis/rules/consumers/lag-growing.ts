@@ -1,6 +1,6 @@
-import { grouped, groupedWithin, maxOf, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { FETCH } from '../../../schema/api-keys.ts';
+import { grouped, groupedWithin, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { likelyName, topicAt } from '../../entities/topics.ts';

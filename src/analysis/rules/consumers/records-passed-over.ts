@@ -1,7 +1,7 @@
-import { grouped, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { apiKeysOf } from '../../../schema/api-keys.ts';
-import { OFFSET_OUT_OF_RANGE } from '../../../schema/error-codes.ts';
+import { grouped, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { OFFSET_OUT_OF_RANGE } from '../../../protocol/schema/error-codes.ts';
 import { likelyTopicAt } from '../../entities/topics.ts';
 import { partitionOf } from '../../entities/traffic.ts';
 import { type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';

@@ -1,6 +1,6 @@
-import { grouped, indexed, type NonEmpty, sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { apiKeysOf, FETCH } from '../../../schema/api-keys.ts';
+import { grouped, indexed, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { guessByTopic } from '../../entities/topics.ts';
 import { partitionOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';

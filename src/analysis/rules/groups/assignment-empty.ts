@@ -1,5 +1,5 @@
-import { indexed, sumOf, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { indexed, sumOf, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';

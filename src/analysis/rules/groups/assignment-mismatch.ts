@@ -1,5 +1,5 @@
-import { unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { type Partition, type Topic, topicAt } from '../../entities/topics.ts';

@@ -1,4 +1,4 @@
-import { type Message, message } from '../../../printed/message.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';

@@ -1,5 +1,5 @@
-import { indexed, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
+import { indexed, sumOf } from '../../../base/collections.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
 import { wouldShow } from '../../findings/coverage.ts';

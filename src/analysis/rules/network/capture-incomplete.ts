@@ -1,7 +1,7 @@
-import { sumOf } from '../../../printed/grouped.ts';
-import { message, plain } from '../../../printed/message.ts';
-import type { SummaryRecord } from '../../../printed/records.ts';
-import { bytesText } from '../../../text/quantities.ts';
+import { sumOf } from '../../../base/collections.ts';
+import { bytesText } from '../../../base/text/quantities.ts';
+import { message, plain } from '../../../contract/message.ts';
+import type { SummaryRecord } from '../../../contract/records.ts';
 import { captureLosses } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

@@ -1,5 +1,5 @@
-import { sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { faultFields, fromAndTo, partiesOf } from './shared/fault-finding.ts';

@@ -1,6 +1,6 @@
-import { maxOf, sumOf, unique } from '../../../printed/grouped.ts';
-import { type Message, message } from '../../../printed/message.ts';
-import { unacknowledgedKinds } from '../../../printed/path-row.ts';
+import { maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { unacknowledgedKinds } from '../../../contract/path-row.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Harm } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';

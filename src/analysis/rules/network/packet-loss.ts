@@ -1,5 +1,5 @@
-import { maxOf, sumOf } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { maxOf, sumOf } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';

@@ -1,7 +1,7 @@
-import { maxOf, sumOf } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
-import type { Side } from '../../../tcp/connection-facts.ts';
-import { bytesText } from '../../../text/quantities.ts';
+import { maxOf, sumOf } from '../../../base/collections.ts';
+import { bytesText } from '../../../base/text/quantities.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import type { Side } from '../../../pipeline/tcp/connection-facts.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

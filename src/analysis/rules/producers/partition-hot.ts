@@ -1,5 +1,5 @@
-import { indexed, maxOf, sumOf, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { indexed, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import { type Partition, type Topic, topicAt } from '../../entities/topics.ts';
 import { flowsOf, partitionsOf } from '../../entities/traffic.ts';

@@ -1,6 +1,6 @@
-import { grouped, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { PRODUCE } from '../../../schema/api-keys.ts';
+import { grouped, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { riseOf } from '../../findings/trend.ts';

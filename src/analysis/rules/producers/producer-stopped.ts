@@ -1,7 +1,7 @@
-import { grouped, indexed, maxOf, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { PRODUCE } from '../../../schema/api-keys.ts';
-import { errorFacts } from '../../../schema/error-table.ts';
+import { grouped, indexed, maxOf, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { topicAt } from '../../entities/topics.ts';
 import { flowsOf } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';

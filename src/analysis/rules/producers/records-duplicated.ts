@@ -1,5 +1,5 @@
-import { grouped, sumOf, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { grouped, sumOf, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { topicAt } from '../../entities/topics.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';

@@ -1,5 +1,5 @@
-import { sumOf, unique } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { sumOf, unique } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { topicAt } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

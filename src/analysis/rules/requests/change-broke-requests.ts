@@ -1,6 +1,6 @@
-import { indexed } from '../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../printed/message.ts';
-import { codeName, resourceTypes } from '../../../schema/enums.ts';
+import { indexed } from '../../../base/collections.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { type About, aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

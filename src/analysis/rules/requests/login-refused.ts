@@ -1,5 +1,5 @@
-import { unique } from '../../../printed/grouped.ts';
-import { message, plain, typed } from '../../../printed/message.ts';
+import { unique } from '../../../base/collections.ts';
+import { message, plain, typed } from '../../../contract/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

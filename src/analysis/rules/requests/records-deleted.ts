@@ -1,5 +1,5 @@
-import { indexed } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
+import { indexed } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { elapsed } from '../../instants.ts';

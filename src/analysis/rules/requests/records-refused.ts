@@ -1,6 +1,6 @@
-import { grouped, type NonEmpty, unique } from '../../../printed/grouped.ts';
-import { type Message, message } from '../../../printed/message.ts';
-import { errorCodesOf } from '../../../schema/error-codes.ts';
+import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';

@@ -1,5 +1,5 @@
-import { message } from '../../../printed/message.ts';
-import { apiKeysOf, DESCRIBE_CONFIGS } from '../../../schema/api-keys.ts';
+import { message } from '../../../contract/message.ts';
+import { apiKeysOf, DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { topicOfFailure } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';

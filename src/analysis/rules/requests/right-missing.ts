@@ -1,5 +1,5 @@
-import { grouped, type NonEmpty, unique } from '../../../printed/grouped.ts';
-import { type Message, message } from '../../../printed/message.ts';
+import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';

@@ -1,4 +1,4 @@
-import { message } from '../../../printed/message.ts';
+import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { effectSentence, errorFinding, summarize } from './shared/error-findings.ts';

@@ -1,7 +1,7 @@
-import { grouped, indexed, type NonEmpty } from '../../../printed/grouped.ts';
-import { message } from '../../../printed/message.ts';
-import { METADATA } from '../../../schema/api-keys.ts';
-import { UNKNOWN_TOPIC } from '../../../schema/error-codes.ts';
+import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { message } from '../../../contract/message.ts';
+import { METADATA } from '../../../protocol/schema/api-keys.ts';
+import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Topic, topicOfFailure } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';

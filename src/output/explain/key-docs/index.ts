@@ -1,4 +1,4 @@
-import { brokerBounds, type ConfigKey, configKeys, type KeyOwner, overridingKeys } from '../../../schema/config-keys.ts';
+import { brokerBounds, type ConfigKey, configKeys, type KeyOwner, overridingKeys } from '../../../protocol/schema/config-keys.ts';
 import { brokerKeyDocs } from './broker.ts';
 import { clientMetricsKeyDocs } from './client-metrics.ts';
 import { adminKeyDocs, clientKeyDocs, consumerKeyDocs, producerKeyDocs } from './clients.ts';

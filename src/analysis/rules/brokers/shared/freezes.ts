@@ -1,6 +1,6 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed, lastWhere, unique } from '../../../../printed/grouped.ts';
-import { FETCH } from '../../../../schema/api-keys.ts';
+import { indexed, lastWhere, unique } from '../../../../base/collections.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { wouldShow, wouldShowClosing, wouldShowResponse } from '../../../findings/coverage.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';

@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import type { Instant } from '../../../../printed/time.ts';
+import type { Instant } from '../../../../contract/time.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { brokerAt, mayBeOneCluster } from '../../../entities/brokers.ts';
 import { type Partition, topicAt } from '../../../entities/topics.ts';
 import { type Interval, Intervals, interval } from '../../../findings/intervals.ts';

@@ -1,6 +1,6 @@
-import { unique } from '../../../../printed/grouped.ts';
-import { message } from '../../../../printed/message.ts';
-import { PRODUCE } from '../../../../schema/api-keys.ts';
+import { unique } from '../../../../base/collections.ts';
+import { message } from '../../../../contract/message.ts';
+import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import { lagsOf } from '../../../entities/traffic.ts';
 import { capturedUntil } from '../../../findings/coverage.ts';

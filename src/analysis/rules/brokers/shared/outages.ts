@@ -1,6 +1,6 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed, lastWhere } from '../../../../printed/grouped.ts';
-import type { Instant } from '../../../../printed/time.ts';
+import { indexed, lastWhere } from '../../../../base/collections.ts';
+import type { Instant } from '../../../../contract/time.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../../entities/brokers.ts';
 import { connectionOf } from '../../../entities/connections.ts';
 import { topicAt } from '../../../entities/topics.ts';

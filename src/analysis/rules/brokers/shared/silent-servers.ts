@@ -1,4 +1,4 @@
-import { indexed, type NonEmpty } from '../../../../printed/grouped.ts';
+import { indexed, type NonEmpty } from '../../../../base/collections.ts';
 import { isTls, type Stall, tcpConnections } from '../../../entities/connections.ts';
 import { derived } from '../../../model/cluster.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';

@@ -1,6 +1,6 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed, lastWhere } from '../../../../printed/grouped.ts';
-import { recordApis } from '../../../../schema/api-keys.ts';
+import { indexed, lastWhere } from '../../../../base/collections.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { recordApis } from '../../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import type { Connection } from '../../../entities/connections.ts';
 import { connectionOf, isForKafka, isIgnored, tcpConnections } from '../../../entities/connections.ts';

@@ -1,5 +1,5 @@
-import { maxOf, type NonEmpty, unique } from '../../../../printed/grouped.ts';
-import { message } from '../../../../printed/message.ts';
+import { maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { message } from '../../../../contract/message.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { sentBy } from '../../../findings/rule.ts';

@@ -1,5 +1,5 @@
-import { indexed, maxOf, type NonEmpty } from '../../../../printed/grouped.ts';
-import type { Instant } from '../../../../printed/time.ts';
+import { indexed, maxOf, type NonEmpty } from '../../../../base/collections.ts';
+import type { Instant } from '../../../../contract/time.ts';
 import { connectionOf } from '../../../entities/connections.ts';
 import { capturedUntil } from '../../../findings/coverage.ts';
 import { compareTimes, elapsed } from '../../../instants.ts';

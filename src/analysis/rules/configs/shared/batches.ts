@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty } from '../../../../base/collections.ts';
 import { elapsed } from '../../../instants.ts';
 import type { ConfigChange } from '../../../model/configs/facts.ts';
 

@@ -1,5 +1,5 @@
-import { unique } from '../../../../printed/grouped.ts';
-import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../../../schema/enums.ts';
+import { unique } from '../../../../base/collections.ts';
+import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { brokerWithId } from '../../../entities/brokers.ts';
 import { groupAt } from '../../../entities/groups.ts';
 import { topicAt } from '../../../entities/topics.ts';

@@ -1,8 +1,8 @@
-import type { Resource } from '../../../../decode/resources.ts';
-import { unique } from '../../../../printed/grouped.ts';
-import { type Message, message, plain, typed } from '../../../../printed/message.ts';
-import { codeName, resourceTypes, TOPIC } from '../../../../schema/enums.ts';
-import { configQuantity } from '../../../../text/config-values.ts';
+import { unique } from '../../../../base/collections.ts';
+import { configQuantity } from '../../../../base/text/config-values.ts';
+import { type Message, message, plain, typed } from '../../../../contract/message.ts';
+import type { Resource } from '../../../../protocol/decode/resources.ts';
+import { codeName, resourceTypes, TOPIC } from '../../../../protocol/schema/enums.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { elapsed } from '../../../instants.ts';

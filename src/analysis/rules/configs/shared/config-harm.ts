@@ -1,7 +1,7 @@
-import { indexed } from '../../../../printed/grouped.ts';
-import { type Message, plain } from '../../../../printed/message.ts';
-import { configKey, topicKeyOf } from '../../../../schema/config-keys.ts';
-import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../../schema/enums.ts';
+import { indexed } from '../../../../base/collections.ts';
+import { type Message, plain } from '../../../../contract/message.ts';
+import { configKey, topicKeyOf } from '../../../../protocol/schema/config-keys.ts';
+import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import { likelyTopicAt, topicAt } from '../../../entities/topics.ts';
 import { flowsOf } from '../../../entities/traffic.ts';

@@ -1,10 +1,10 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import type { Resource } from '../../../../decode/resources.ts';
-import { grouped } from '../../../../printed/grouped.ts';
-import { type Message, message, messageText, plain } from '../../../../printed/message.ts';
-import { configKey, configKeys, isClientKey, isForeignDefault } from '../../../../schema/config-keys.ts';
-import { BROKER, codeName, configSources, TOPIC } from '../../../../schema/enums.ts';
-import { sourceText } from '../../../../text/config-values.ts';
+import { grouped } from '../../../../base/collections.ts';
+import { sourceText } from '../../../../base/text/config-values.ts';
+import { type Message, message, messageText, plain } from '../../../../contract/message.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../../protocol/decode/resources.ts';
+import { configKey, configKeys, isClientKey, isForeignDefault } from '../../../../protocol/schema/config-keys.ts';
+import { BROKER, codeName, configSources, TOPIC } from '../../../../protocol/schema/enums.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { elapsed, isAfter } from '../../../instants.ts';

@@ -1,6 +1,6 @@
-import { indexed } from '../../../../printed/grouped.ts';
-import { type Message, message } from '../../../../printed/message.ts';
-import { TOPIC } from '../../../../schema/enums.ts';
+import { indexed } from '../../../../base/collections.ts';
+import { type Message, message } from '../../../../contract/message.ts';
+import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import * as say from '../../../findings/say.ts';
 import { isAfter } from '../../../instants.ts';

@@ -1,4 +1,4 @@
-import { grouped } from '../../../../printed/grouped.ts';
+import { grouped } from '../../../../base/collections.ts';
 import { isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { isAccepted, isCreation, replacesAll } from '../../../model/configs/causes.ts';

@@ -1,7 +1,7 @@
-import { indexed, lastWhere, type NonEmpty, unique } from '../../../../printed/grouped.ts';
-import { type Message, message } from '../../../../printed/message.ts';
-import { API_VERSIONS } from '../../../../schema/api-keys.ts';
-import { STALL_MILLIS } from '../../../../tcp/connection-facts.ts';
+import { indexed, lastWhere, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { type Message, message } from '../../../../contract/message.ts';
+import { STALL_MILLIS } from '../../../../pipeline/tcp/connection-facts.ts';
+import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import { type Connection, closedAt, connectionOf, isProxyHeader, isTls, peerHost } from '../../../entities/connections.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE, wouldShowResponse } from '../../../findings/coverage.ts';

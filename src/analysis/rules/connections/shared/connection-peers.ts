@@ -1,5 +1,5 @@
-import { indexed, type NonEmpty } from '../../../../printed/grouped.ts';
-import { message } from '../../../../printed/message.ts';
+import { indexed, type NonEmpty } from '../../../../base/collections.ts';
+import { message } from '../../../../contract/message.ts';
 import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
 import { type Connection, carriesKafka, isTls, tcpConnections } from '../../../entities/connections.ts';
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed } from '../../../findings/peers.ts';

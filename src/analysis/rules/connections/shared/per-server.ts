@@ -1,5 +1,5 @@
-import { indexed, type NonEmpty, unique } from '../../../../printed/grouped.ts';
-import { type Message, message } from '../../../../printed/message.ts';
+import { indexed, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { type Message, message } from '../../../../contract/message.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import type { Connection } from '../../../entities/connections.ts';
 import type { Finding } from '../../../findings/rule.ts';

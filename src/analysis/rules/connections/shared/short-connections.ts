@@ -1,6 +1,6 @@
-import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
-import { API_VERSIONS } from '../../../../schema/api-keys.ts';
-import { uint16 } from '../../../../wire/bytes.ts';
+import { grouped, indexed, type NonEmpty } from '../../../../base/collections.ts';
+import { uint16 } from '../../../../base/wire/bytes.ts';
+import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
 import type { Connection } from '../../../entities/connections.ts';
 import { carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../../entities/connections.ts';
 import { elapsed, isAfter } from '../../../instants.ts';

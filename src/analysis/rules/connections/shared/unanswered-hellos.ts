@@ -1,5 +1,5 @@
-import { indexed } from '../../../../printed/grouped.ts';
-import type { TlsReason } from '../../../../tls/tls-facts.ts';
+import { indexed } from '../../../../base/collections.ts';
+import type { TlsReason } from '../../../../pipeline/tls/tls-facts.ts';
 import { type Connection, closedAt, isForKafka, isTls, speaksPlaintextKafka, tcpConnections } from '../../../entities/connections.ts';
 import { derived } from '../../../model/cluster.ts';
 import { outageConnections } from '../../brokers/shared/outages.ts';

@@ -1,4 +1,4 @@
-import { indexed, lastWhere, type NonEmpty } from '../../../../printed/grouped.ts';
+import { indexed, lastWhere, type NonEmpty } from '../../../../base/collections.ts';
 import { connectionOf, tcpConnections } from '../../../entities/connections.ts';
 import { groupAt } from '../../../entities/groups.ts';
 import { topicAt } from '../../../entities/topics.ts';

@@ -1,4 +1,4 @@
-import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
+import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../base/collections.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
 import { isGone, memberships } from '../../../entities/memberships.ts';
 import { type CommittedOffset, firstWaiting, knownSince, logOf } from '../../../entities/traffic.ts';

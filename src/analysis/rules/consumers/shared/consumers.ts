@@ -1,5 +1,5 @@
-import { indexed } from '../../../../printed/grouped.ts';
-import { type Message, message } from '../../../../printed/message.ts';
+import { indexed } from '../../../../base/collections.ts';
+import { type Message, message } from '../../../../contract/message.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
 import { interned } from '../../../entities/interned.ts';
 import { memberships, membersOf } from '../../../entities/memberships.ts';

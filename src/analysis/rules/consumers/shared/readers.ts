@@ -1,4 +1,4 @@
-import { indexed, maxOf } from '../../../../printed/grouped.ts';
+import { indexed, maxOf } from '../../../../base/collections.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { likelyName } from '../../../entities/topics.ts';
 import { type CommittedOffset, lagsOf } from '../../../entities/traffic.ts';

@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed } from '../../../../printed/grouped.ts';
+import { indexed } from '../../../../base/collections.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
 import { compareTimes, isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';

@@ -1,4 +1,4 @@
-import { type Message, message } from '../../../../printed/message.ts';
+import { type Message, message } from '../../../../contract/message.ts';
 import type { Group } from '../../../entities/groups.ts';
 import type { Membership } from '../../../entities/memberships.ts';
 import type { Evidence } from '../../../findings/evidence.ts';

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed, maxOf, type NonEmpty } from '../../../../printed/grouped.ts';
-import type { Instant } from '../../../../printed/time.ts';
-import { JOIN_GROUP, SYNC_GROUP } from '../../../../schema/api-keys.ts';
+import { indexed, maxOf, type NonEmpty } from '../../../../base/collections.ts';
+import type { Instant } from '../../../../contract/time.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { JOIN_GROUP, SYNC_GROUP } from '../../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import type { Group } from '../../../entities/groups.ts';
 import { memberships } from '../../../entities/memberships.ts';

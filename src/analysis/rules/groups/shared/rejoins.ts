@@ -1,4 +1,4 @@
-import { grouped, lastWhere } from '../../../../printed/grouped.ts';
+import { grouped, lastWhere } from '../../../../base/collections.ts';
 import { isGone, type Membership, memberships } from '../../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, logOf } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';

@@ -1,4 +1,4 @@
-import { type Episode, FULL_SIZE_BYTES, STALL_MILLIS, type StallEvidence } from '../../../../tcp/connection-facts.ts';
+import { type Episode, FULL_SIZE_BYTES, STALL_MILLIS, type StallEvidence } from '../../../../pipeline/tcp/connection-facts.ts';
 import { elapsed } from '../../../instants.ts';
 import { bothWays, type Path } from './paths.ts';
 

@@ -1,6 +1,6 @@
-import { indexed, maxOf, sumOf, unique } from '../../../../printed/grouped.ts';
-import { type Message, message } from '../../../../printed/message.ts';
-import type { Side } from '../../../../tcp/connection-facts.ts';
+import { indexed, maxOf, sumOf, unique } from '../../../../base/collections.ts';
+import { type Message, message } from '../../../../contract/message.ts';
+import type { Side } from '../../../../pipeline/tcp/connection-facts.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import type { Stall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';

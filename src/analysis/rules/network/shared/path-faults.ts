@@ -1,8 +1,8 @@
-import type { PacketPosition, PacketTime } from '../../../../capture/packet.ts';
-import type { FindingCode } from '../../../../printed/findings.ts';
-import { grouped, indexed, lastWhere, maxOf, type NonEmpty } from '../../../../printed/grouped.ts';
-import { type PathFaultKind, unacknowledgedKinds } from '../../../../printed/path-row.ts';
-import { type Episode, type EpisodeEvent, STALL_MILLIS, type StallEvidence } from '../../../../tcp/connection-facts.ts';
+import { grouped, indexed, lastWhere, maxOf, type NonEmpty } from '../../../../base/collections.ts';
+import type { FindingCode } from '../../../../contract/findings.ts';
+import { type PathFaultKind, unacknowledgedKinds } from '../../../../contract/path-row.ts';
+import type { PacketPosition, PacketTime } from '../../../../pipeline/capture/packet.ts';
+import { type Episode, type EpisodeEvent, STALL_MILLIS, type StallEvidence } from '../../../../pipeline/tcp/connection-facts.ts';
 import { peerHost, type Resolved, resolved, type Stall } from '../../../entities/connections.ts';
 import { elapsed, inOrder } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';

@@ -1,6 +1,6 @@
-import type { PacketTime } from '../../../../capture/packet.ts';
-import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../printed/grouped.ts';
-import type { DirectionFacts, PathFacts } from '../../../../tcp/connection-facts.ts';
+import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import type { PacketTime } from '../../../../pipeline/capture/packet.ts';
+import type { DirectionFacts, PathFacts } from '../../../../pipeline/tcp/connection-facts.ts';
 import type { Stall } from '../../../entities/connections.ts';
 import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved } from '../../../entities/connections.ts';
 import { inOrder } from '../../../instants.ts';

@@ -1,4 +1,4 @@
-import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
+import { grouped, indexed, type NonEmpty } from '../../../../base/collections.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { compareTimes, isAfter } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';

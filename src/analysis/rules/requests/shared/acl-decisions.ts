@@ -1,5 +1,5 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import { type Access, type Acl, authorize, coversResource, filterSelectsAllOn, mismatchesOf } from '../../../../schema/acls.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { type Access, type Acl, authorize, coversResource, filterSelectsAllOn, mismatchesOf } from '../../../../protocol/schema/acls.ts';
 import { accessControlAt, principalOf } from '../../../entities/access.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';

@@ -1,4 +1,4 @@
-import { type Message, message, plain } from '../../../../printed/message.ts';
+import { type Message, message, plain } from '../../../../contract/message.ts';
 import {
   type Access,
   type Acl,
@@ -9,7 +9,7 @@ import {
   isForAnyResource,
   mismatchesOf,
   WILDCARD,
-} from '../../../../schema/acls.ts';
+} from '../../../../protocol/schema/acls.ts';
 import { accessControlAt } from '../../../entities/access.ts';
 import { isForUnnamedTopic } from '../../../entities/topics.ts';
 import type { Sentences } from '../../../findings/rule.ts';

@@ -1,6 +1,6 @@
-import { type Message, message, plain } from '../../../../printed/message.ts';
-import { UNKNOWN_TOPIC } from '../../../../schema/error-codes.ts';
-import { requiredAcl } from '../../../../schema/required-acls.ts';
+import { type Message, message, plain } from '../../../../contract/message.ts';
+import { UNKNOWN_TOPIC } from '../../../../protocol/schema/error-codes.ts';
+import { requiredAcl } from '../../../../protocol/schema/required-acls.ts';
 import { topicOfFailure } from '../../../entities/topics.ts';
 import * as say from '../../../findings/say.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';

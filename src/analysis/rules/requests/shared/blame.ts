@@ -1,8 +1,8 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
-import { topicKeyOf } from '../../../../schema/config-keys.ts';
-import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../../schema/enums.ts';
-import { errorCodesOf, isAuthorizationError } from '../../../../schema/error-codes.ts';
+import { grouped, indexed, type NonEmpty } from '../../../../base/collections.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { topicKeyOf } from '../../../../protocol/schema/config-keys.ts';
+import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../../protocol/schema/enums.ts';
+import { errorCodesOf, isAuthorizationError } from '../../../../protocol/schema/error-codes.ts';
 import { brokerAt, clusterIdOf, mayBeOneCluster } from '../../../entities/brokers.ts';
 import { isForUnnamedTopic, sameErrorsByName, topicAt, topicOfFailure } from '../../../entities/topics.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../instants.ts';

@@ -1,7 +1,7 @@
-import type { PacketPosition } from '../../../../capture/packet.ts';
-import { indexed } from '../../../../printed/grouped.ts';
-import type { Access } from '../../../../schema/acls.ts';
-import { BROKER, GROUP, TOPIC } from '../../../../schema/enums.ts';
+import { indexed } from '../../../../base/collections.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import type { Access } from '../../../../protocol/schema/acls.ts';
+import { BROKER, GROUP, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { mayBeOneCluster } from '../../../entities/brokers.ts';
 import { flowsOf, groupOfFlow, lagsOf } from '../../../entities/traffic.ts';
 import { isAfter } from '../../../instants.ts';

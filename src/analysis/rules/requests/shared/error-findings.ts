@@ -1,8 +1,8 @@
-import { maxOf, type NonEmpty, sumOf, unique } from '../../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../../printed/message.ts';
-import { PRODUCE, SASL_AUTHENTICATE } from '../../../../schema/api-keys.ts';
-import { errorCodesOf } from '../../../../schema/error-codes.ts';
-import { errorFacts } from '../../../../schema/error-table.ts';
+import { maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { type Message, message, plain } from '../../../../contract/message.ts';
+import { PRODUCE, SASL_AUTHENTICATE } from '../../../../protocol/schema/api-keys.ts';
+import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
+import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type About, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';

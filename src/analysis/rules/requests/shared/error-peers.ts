@@ -1,8 +1,8 @@
-import { indexed, type NonEmpty } from '../../../../printed/grouped.ts';
-import { message } from '../../../../printed/message.ts';
-import { apiKeysOf, PRODUCE } from '../../../../schema/api-keys.ts';
-import { errorCodesOf } from '../../../../schema/error-codes.ts';
-import { errorFacts } from '../../../../schema/error-table.ts';
+import { indexed, type NonEmpty } from '../../../../base/collections.ts';
+import { message } from '../../../../contract/message.ts';
+import { apiKeysOf, PRODUCE } from '../../../../protocol/schema/api-keys.ts';
+import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
+import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { isOneCluster } from '../../../entities/brokers.ts';
 import { groupAt } from '../../../entities/groups.ts';
 import { membersOf } from '../../../entities/memberships.ts';

@@ -1,5 +1,5 @@
-import { unique } from '../../../../printed/grouped.ts';
-import { type Message, message } from '../../../../printed/message.ts';
+import { unique } from '../../../../base/collections.ts';
+import { type Message, message } from '../../../../contract/message.ts';
 import { groupAt } from '../../../entities/groups.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import type { About } from '../../../findings/rule.ts';

@@ -1,5 +1,5 @@
-import { grouped, type NonEmpty } from '../../../../printed/grouped.ts';
-import { type Message, message, plain } from '../../../../printed/message.ts';
+import { grouped, type NonEmpty } from '../../../../base/collections.ts';
+import { type Message, message, plain } from '../../../../contract/message.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import { requestsLike } from '../../../findings/evidence.ts';

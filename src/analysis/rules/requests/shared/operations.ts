@@ -1,4 +1,4 @@
-import { grouped, indexed } from '../../../../printed/grouped.ts';
+import { grouped, indexed } from '../../../../base/collections.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { groupAt } from '../../../entities/groups.ts';
 import { membersOf } from '../../../entities/memberships.ts';

@@ -1,6 +1,6 @@
-import { PRODUCE } from '../../../../schema/api-keys.ts';
-import { errorCodesOf } from '../../../../schema/error-codes.ts';
-import { type Quota, type QuotaClient, quotaEntitiesOf, quotaId, quotaKeysOf, quotasInOrder } from '../../../../schema/quotas.ts';
+import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
+import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
+import { type Quota, type QuotaClient, quotaEntitiesOf, quotaId, quotaKeysOf, quotasInOrder } from '../../../../protocol/schema/quotas.ts';
 import { accessControlAt, principalOf } from '../../../entities/access.ts';
 import type { Moment } from '../../../entities/entry-history.ts';
 import { flowsOf } from '../../../entities/traffic.ts';

@@ -1,5 +1,5 @@
-import { type Message, message, plain, typed } from '../../../../printed/message.ts';
-import { type Quota, type QuotaClient, type QuotaEntity, quotaKeys, quotaKeysOf } from '../../../../schema/quotas.ts';
+import { type Message, message, plain, typed } from '../../../../contract/message.ts';
+import { type Quota, type QuotaClient, type QuotaEntity, quotaKeys, quotaKeysOf } from '../../../../protocol/schema/quotas.ts';
 import { accessControlAt } from '../../../entities/access.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';

@@ -1,6 +1,6 @@
-import { indexed } from '../../../../printed/grouped.ts';
-import { type Message, message } from '../../../../printed/message.ts';
-import { apiKeysOf } from '../../../../schema/api-keys.ts';
+import { indexed } from '../../../../base/collections.ts';
+import { type Message, message } from '../../../../contract/message.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { type Topic, topicAt } from '../../../entities/topics.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';

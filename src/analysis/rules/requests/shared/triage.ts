@@ -1,8 +1,16 @@
-import { grouped, indexed, type NonEmpty } from '../../../../printed/grouped.ts';
-import { apiKeysOf, DESCRIBE_CONFIGS, FETCH, PRODUCE, recordApis, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../../../schema/api-keys.ts';
-import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, isAuthorizationError } from '../../../../schema/error-codes.ts';
-import { errorFacts } from '../../../../schema/error-table.ts';
-import { requiredAcl } from '../../../../schema/required-acls.ts';
+import { grouped, indexed, type NonEmpty } from '../../../../base/collections.ts';
+import {
+  apiKeysOf,
+  DESCRIBE_CONFIGS,
+  FETCH,
+  PRODUCE,
+  recordApis,
+  SASL_AUTHENTICATE,
+  SASL_HANDSHAKE,
+} from '../../../../protocol/schema/api-keys.ts';
+import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, isAuthorizationError } from '../../../../protocol/schema/error-codes.ts';
+import { errorFacts } from '../../../../protocol/schema/error-table.ts';
+import { requiredAcl } from '../../../../protocol/schema/required-acls.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { inOrder } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';

@@ -1,0 +1,118 @@
+import { close, constants, fstat, open, readlinkSync, type Stats, stat } from 'node:fs';
+import type { Readable } from 'node:stream';
+import { promisify } from 'node:util';
+import type { CaptureProblem } from '../../diagnostics.ts';
+import { CaptureError } from '../../errors.ts';
+import { spellsBytes } from '../text/byte-text.ts';
+import type { ByteSource } from './byte-source.ts';
+import { DescriptorSource } from './descriptor-source.ts';
+import { isPipe } from './is-pipe.ts';
+import { StreamSource } from './stream-source.ts';
+
+/** A capture to read: a path, `-` for standard input, or a stream of capture bytes with the name to call it by. */
+export type CaptureInput = string | { readonly name: string; readonly stream: Readable };
+
+const STANDARD_INPUT = 0;
+const openFile = promisify(open);
+const closeDescriptor = promisify(close);
+const statDescriptor = promisify(fstat);
+const statFile = promisify(stat);
+
+/** The name to call a capture by. */
+export function inputName(input: CaptureInput): string {
+  return typeof input === 'string' ? input : input.name;
+}
+
+/** Closes a stream, also one that was never opened as a source. */
+export function release(input: CaptureInput): void {
+  if (typeof input !== 'string') input.stream.destroy();
+}
+
+/** Opens a capture's bytes, whatever they hold. Throws a {@link CaptureError} where there are none to be had. */
+export async function openSource(input: CaptureInput): Promise<ByteSource> {
+  if (typeof input !== 'string') return new StreamSource(input.stream);
+  let descriptor = STANDARD_INPUT;
+  try {
+    // Not blocking: a FIFO without a writer would hold a thread, and with it the end of the process.
+    if (input !== '-') descriptor = await openFile(input, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+    return await sourceOf(input, descriptor, await statDescriptor(descriptor));
+  } catch (error) {
+    if (descriptor !== STANDARD_INPUT) await closeDescriptor(descriptor);
+    throw error instanceof CaptureError
+      ? error
+      : new CaptureError(input, openFailure(error as NodeJS.ErrnoException, input), openProblem(error));
+  }
+}
+
+async function sourceOf(name: string, descriptor: number, stats: Stats): Promise<ByteSource> {
+  if (stats.isFile()) return new DescriptorSource(descriptor, stats.size);
+  if (stats.isDirectory()) throw new CaptureError(name, 'this is a directory; name the captures in it');
+  if (isPipe(stats) || stats.isSocket()) {
+    const { Socket } = await import('node:net');
+    return new StreamSource(new Socket({ fd: descriptor, readable: true, writable: false }));
+  }
+  const { isatty } = await import('node:tty');
+  if (isatty(descriptor))
+    throw new CaptureError(
+      name,
+      'this is a terminal; pipe a capture into it, as in tcpdump -U --immediate-mode -B 32768 -w - | kafka-dissect -',
+    );
+  return new DescriptorSource(descriptor, undefined);
+}
+
+function openProblem(error: unknown): { readonly cause: unknown; readonly problem: CaptureProblem } {
+  const { code = '' } = error as NodeJS.ErrnoException;
+  return { cause: error, problem: ['ENOENT', 'ENOTDIR'].includes(code) ? 'missing' : 'unreadable' };
+}
+
+/** What somebody may name in place of a file, and what gets what is there. */
+const ELSEWHERE: readonly (readonly [address: RegExp, fetched: string])[] = [
+  [/^https?:\/\//i, 'curl -fsSL URL'],
+  [/^s3:\/\//i, 'aws s3 cp URL -'],
+  [/^gs:\/\//i, 'gcloud storage cat URL'],
+  [/^[\w.@-]{2,}:[/~](?!\/)/, 'ssh HOST cat FILE'],
+];
+
+function openFailure(error: NodeJS.ErrnoException, input: string): string {
+  const isNoFile = error.code === 'ENOENT' || error.code === 'ENAMETOOLONG';
+  if (isNoFile && spellsBytes(input) && !/\.\w+$/.test(input))
+    return 'no such file; kafka-dissect decode TEXT prints a frame that is given as text';
+  switch (error.code) {
+    case 'ENOENT':
+    case 'ENOTDIR':
+      return whyMissing(input);
+    case 'ELOOP':
+      return 'this symbolic link is part of a loop of links';
+    case 'EACCES':
+    case 'EPERM':
+      return 'no permission to read it';
+    case 'ENXIO':
+      return 'this is a socket or a device without a driver';
+    default:
+      return `it can't be opened: ${error.message}`;
+  }
+}
+
+function whyMissing(path: string): string {
+  const target = linkTarget(path);
+  if (target !== null) return `this is a symbolic link to ${target}, which does not exist`;
+  // Node decodes file names as UTF-8, and replaces invalid bytes with U+FFFD.
+  if (path.includes('\ufffd')) return "it can't be opened because its name is not valid UTF-8; rename it";
+  const elsewhere = ELSEWHERE.find(([address]) => address.test(path));
+  return elsewhere === undefined ? 'no such file' : `no such file here; ${elsewhere[1]} gets it, into a file or a pipe`;
+}
+
+/** Null unless the path is a symbolic link. */
+function linkTarget(path: string): string | null {
+  try {
+    return readlinkSync(path);
+  } catch {
+    return null;
+  }
+}
+
+/** A file by its name can be opened a second time, a pipe can't. */
+export async function isFile(input: CaptureInput): Promise<boolean> {
+  if (typeof input !== 'string' || input === '-') return false;
+  return (await statFile(input).catch(() => null))?.isFile() ?? false;
+}

@@ -1,0 +1,29 @@
+import { int32 } from '../base/wire/bytes.ts';
+import { addressText, ipv4Text, isKafkaPort } from '../pipeline/net/address.ts';
+
+/** An IPv4 or IPv6 address as text, from its 4 or 16 bytes. */
+export function addressOf(bytes: Uint8Array): string {
+  if (bytes.length === 4) return ipv4Text(int32(bytes, 0));
+  return addressText(6, int32(bytes, 0), int32(bytes, 4), int32(bytes, 8), int32(bytes, 12));
+}
+
+/** The address of `192.0.2.1:51234` or `[2001:db8::1]:9092`, without port and brackets; one that stands alone stays as it is. */
+export function hostOf(endpoint: string): string {
+  const colon = endpoint.indexOf(':');
+  const isAlone = colon < 0 || (endpoint[0] !== '[' && endpoint.includes(':', colon + 1));
+  return isAlone ? endpoint : endpoint.slice(0, endpoint.lastIndexOf(':')).replace(/^\[|\]$/g, '');
+}
+
+/** The port of `192.0.2.1:51234` or `[2001:db8::1]:9092`. */
+export function portOf(endpoint: string): string {
+  return endpoint.slice(endpoint.lastIndexOf(':') + 1);
+}
+
+/** Whether an address, with or without a port, leads to the host that uses it. */
+export function isLoopback(address: string): boolean {
+  return /^(localhost|127\.[\d.]+|::1)$/.test(hostOf(address));
+}
+
+export function hasKafkaPort(endpoint: string): boolean {
+  return isKafkaPort(Number(portOf(endpoint)));
+}

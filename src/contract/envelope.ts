@@ -1,0 +1,139 @@
+import { utf8Text } from '../base/wire/text.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import type { Exchange, Frame, Waited } from '../pipeline/kafka/exchange.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import type { Forwarded } from '../protocol/decode/forwarded.ts';
+import { secretTagsOffset } from '../protocol/decode/secrets.ts';
+import { apiNames } from '../protocol/schema/api-keys.ts';
+import { codeName } from '../protocol/schema/enums.ts';
+import { addressOf } from './address.ts';
+import { captureName } from './capture-name.ts';
+import { exchangeId } from './exchange-id.ts';
+import {
+  type ErrorRecord,
+  type ExchangeRecord,
+  type ForwardedRecord,
+  type FrameRecord,
+  SCHEMA_VERSION,
+  type UnknownTagRecord,
+  type WaitedRecord,
+} from './records.ts';
+import { isoTime, millisBetween } from './time.ts';
+
+/** Optional members may be undefined instead of absent: V8 builds an object literal without spreads many times faster. */
+export type Sparse<T> = { [Name in keyof T]: undefined extends T[Name] ? T[Name] | undefined : T[Name] };
+
+/** The members of a record before its bodies, in order. `captures` are the names of the captures, by index. */
+export function recordHead(
+  decoded: DecodedExchange,
+  captures: readonly string[],
+): Sparse<Omit<ExchangeRecord, 'request' | 'response' | 'error' | 'unknownTags'>> {
+  const { exchange, reason } = decoded;
+  const { connection, request, response } = exchange;
+  const requestFrame = frameRecord(request, decoded.captureName, captures);
+  return {
+    type: 'exchange',
+    schemaVersion: SCHEMA_VERSION,
+    status: decoded.status,
+    reason: reason ?? undefined,
+    number: decoded.number,
+    id: exchangeId(exchange),
+    capture: decoded.captureName,
+    time: requestFrame.time,
+    latencyMs: latencyMillis(exchange),
+    waited: exchange.waited ? waitedRecord(exchange.waited) : undefined,
+    stream: connection.stream,
+    client: connection.client,
+    server: connection.server,
+    proxiedFor: connection.proxiedFor,
+    tls: connection.tls,
+    apiKey: exchange.apiKey,
+    apiName: codeName(apiNames, exchange.apiKey),
+    apiVersion: exchange.apiVersion,
+    correlationId: exchange.correlationId,
+    clientId: exchange.clientId && utf8Text(exchange.clientId),
+    requestFrame,
+    responseFrame: response && frameRecord(response, decoded.captureName, captures),
+  };
+}
+
+/** The members of a record after its bodies, in order. */
+export function recordTail({
+  request,
+  response,
+  sasl,
+  leftOut,
+}: Pick<DecodedExchange, 'request' | 'response' | 'sasl' | 'leftOut'>): Pick<
+  ExchangeRecord,
+  'sasl' | 'configsLeftOut' | 'error' | 'unknownTags'
+> {
+  const error = errorRecord(request) ?? errorRecord(response);
+  const unknownTags = [...unknownTagRecords(request), ...unknownTagRecords(response)];
+  return {
+    ...(sasl === null ? {} : { sasl }),
+    ...(leftOut === null ? {} : { configsLeftOut: leftOut.count }),
+    ...(error === null ? {} : { error }),
+    ...(unknownTags.length === 0 ? {} : { unknownTags }),
+  };
+}
+
+/** The members of a forwarded request's record before its bodies, in order. */
+export function forwardedHead(forwarded: Forwarded): Omit<ForwardedRecord, 'request' | 'response'> {
+  const { apiKey, apiVersion, correlationId, clientId, principal, clientAddress } = forwarded;
+  return {
+    apiKey,
+    apiName: codeName(apiNames, apiKey),
+    apiVersion,
+    correlationId,
+    clientId: clientId && utf8Text(clientId),
+    principal,
+    clientAddress: clientAddress && addressOf(clientAddress),
+  };
+}
+
+/**
+ * From the request's last byte to the response's last byte; null where either isn't there or has no time, negative where they were recorded
+ * in the wrong order.
+ */
+export function latencyMillis({ request, response }: Exchange): number | null {
+  return millisBetween(request.last, response?.last ?? null);
+}
+
+function waitedRecord({ nanos, behind, mutedNanos }: Waited): WaitedRecord {
+  return { ms: nanos / 1e6, behind: codeName(apiNames, behind), ...(mutedNanos === 0 ? {} : { mutedMs: mutedNanos / 1e6 }) };
+}
+
+function frameRecord(frame: Frame, recordCapture: string, captures: readonly string[]): FrameRecord {
+  const { first, last } = frame;
+  const capture = captureName(captures, first.capture);
+  const lastCapture = last === null ? capture : captureName(captures, last.capture);
+  return {
+    packet: first.number,
+    lastPacket: last?.number ?? null,
+    time: isoTime(first),
+    bytes: frame.size,
+    streamOffset: frame.streamOffset,
+    ...(capture === recordCapture ? {} : { capture }),
+    ...(lastCapture === capture ? {} : { lastCapture }),
+  };
+}
+
+function errorRecord(decoded: Decoded | null): ErrorRecord | null {
+  if (decoded === null || decoded.error === null) return null;
+  const { code, message, offset, path } = decoded.error;
+  return { side: decoded.plan.side, code, message, offset, path };
+}
+
+function unknownTagRecords(decoded: Decoded | null): UnknownTagRecord[] {
+  if (decoded === null) return [];
+  const { bytes, origin, plan, unknownTags } = decoded;
+  if (unknownTags.length === 0) return [];
+  const hiddenFrom = secretTagsOffset(decoded);
+  const shown = unknownTags.filter(({ start }) => start < hiddenFrom);
+  return shown.map(({ path, tag, start, end }) => ({
+    side: plan.side,
+    path,
+    tag,
+    hex: Buffer.from(bytes.buffer, bytes.byteOffset + origin + start, end - start).toString('hex'),
+  }));
+}

@@ -1,0 +1,59 @@
+import type { PacketPosition } from '../pipeline/capture/packet.ts';
+import { portOf } from './address.ts';
+import { captureName } from './capture-name.ts';
+import type { ExchangeDetail, ExchangeDetailRecord, FramePacket, FramePacketRecord } from './exchange-detail.ts';
+import { isoTime } from './time.ts';
+import { endpointsFilter, packetsFilter, streamFilter } from './wireshark-filter.ts';
+
+/** The record of all that is known of an exchange beside its own. */
+export function exchangeDetailRecord(detail: ExchangeDetail): ExchangeDetailRecord {
+  const { requestFirst, requestLast, responseFirst, responseLast, ...millis } = detail.timing;
+  return {
+    type: 'exchange-detail',
+    number: detail.number,
+    times: {
+      requestFirst: isoTime(requestFirst),
+      requestLast: requestLast && isoTime(requestLast),
+      responseFirst: responseFirst && isoTime(responseFirst),
+      responseLast: responseLast && isoTime(responseLast),
+    },
+    ...millis,
+    requestPackets: packetRecords(detail.requestPackets, detail.captures),
+    responsePackets: packetRecords(detail.responsePackets, detail.captures),
+    wireshark: {
+      displayFilter: displayFilter(detail),
+      frameFilter: frameFilter(detail),
+      decodeAs: `tcp.port==${portOf(detail.exchange.redirected?.[0] ?? detail.exchange.connection.server)},kafka`,
+    },
+    ...detail.roundTrip,
+  };
+}
+
+function packetRecords(packets: readonly FramePacket[] | null, captures: readonly string[]): FramePacketRecord[] | null {
+  if (packets === null) return null;
+  return packets.map(({ at, bytes, isRepeat }) => ({
+    packet: at.number,
+    ...(captures.length > 1 ? { capture: captureName(captures, at.capture) } : {}),
+    time: isoTime(at),
+    bytes,
+    isRepeat,
+  }));
+}
+
+function displayFilter({ exchange: { connection, correlationId }, captures }: ExchangeDetail): string {
+  return captures.length > 1 ? endpointsFilter(connection, correlationId) : streamFilter(connection.stream, correlationId);
+}
+
+/** The packets by their numbers: those found, or else the first and the last of each frame. */
+function frameFilter({ exchange, requestPackets, responsePackets }: ExchangeDetail): string {
+  const { request, response } = exchange;
+  const numbers = [
+    ...(requestPackets?.map(({ at }) => at.number) ?? endsOf(request.first, request.last)),
+    ...(responsePackets?.map(({ at }) => at.number) ?? (response === null ? [] : endsOf(response.first, response.last))),
+  ];
+  return packetsFilter(numbers);
+}
+
+function endsOf(first: PacketPosition, last: PacketPosition | null): number[] {
+  return last === null ? [first.number] : [first.number, last.number];
+}

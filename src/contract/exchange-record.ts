@@ -1,0 +1,51 @@
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import type { MessageContext } from '../protocol/decode/message-context.ts';
+import { secretEntries } from '../protocol/decode/secrets.ts';
+import { bodyValue, type StructValue } from '../protocol/decode/values.ts';
+import { forwardedHead, recordHead, recordTail, type Sparse } from './envelope.ts';
+import type { ExchangeRecord } from './records.ts';
+
+/** What a record needs to know beside its exchange. */
+export interface RecordOptions {
+  /** Names of the captures, by index. */
+  readonly captures: readonly string[];
+  /** Give sensitive values. */
+  readonly showSecrets: boolean;
+  /** Give keys, values and headers of records. */
+  readonly showRecords?: boolean;
+}
+
+/** The exchange as a plain object that owns all it holds: what a line of NDJSON parses to. */
+export function exchangeRecord(decoded: DecodedExchange, options: RecordOptions): ExchangeRecord {
+  return {
+    ...withoutUndefined(recordHead(decoded, options.captures)),
+    request: bodyOf(decoded.request, decoded.leftOut?.request ?? null, decoded.context, options),
+    response: bodyOf(decoded.response, decoded.leftOut?.response ?? null, decoded.context, options),
+    ...forwardedPart(decoded, options),
+    ...recordTail(decoded),
+  };
+}
+
+function withoutUndefined<T>(sparse: Sparse<T>): T {
+  const defined: Partial<Sparse<T>> = {};
+  for (const name in sparse) if (sparse[name] !== undefined) defined[name] = sparse[name];
+  return defined as T;
+}
+
+function bodyOf(
+  decoded: Decoded | null,
+  leftOut: ReadonlySet<number> | null,
+  context: MessageContext | null,
+  { showSecrets, showRecords = false }: RecordOptions,
+): StructValue | null {
+  const beside = context && ((message: Decoded, index: number) => context.membersBeside(message, index, { showRecords, showSecrets }));
+  return decoded && bodyValue(decoded, secretEntries(decoded, showSecrets), leftOut, beside);
+}
+
+function forwardedPart({ forwarded, context }: DecodedExchange, options: RecordOptions): Pick<ExchangeRecord, 'forwarded'> {
+  if (forwarded === null) return {};
+  const request = bodyOf(forwarded.request, null, context, options);
+  const response = bodyOf(forwarded.response, null, context, options);
+  return { forwarded: { ...forwardedHead(forwarded), request, response } };
+}

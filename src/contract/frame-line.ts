@@ -1,0 +1,53 @@
+import { utf8Text } from '../base/wire/text.ts';
+import type { PastedFrame } from '../paste/pasted-frame.ts';
+import type { StructValue } from '../protocol/decode/values.ts';
+import { apiNames } from '../protocol/schema/api-keys.ts';
+import { codeName } from '../protocol/schema/enums.ts';
+import { recordTail } from './envelope.ts';
+import type { ErrorRecord, ForwardedRecord, UnknownTagRecord } from './records.ts';
+import type { Count, Integer } from './scalars.ts';
+
+/** One frame that `decode` was given. Offsets count from its first byte, also where it has no size prefix. */
+export interface FrameLine {
+  readonly type: 'frame';
+  readonly side: 'request' | 'response';
+  readonly apiKey: Integer;
+  readonly apiName: string;
+  /** The version in which the body was decoded. */
+  readonly apiVersion: Integer;
+  /** Of a response without its request or `--api-version`: the versions in which it decodes to its last byte. */
+  readonly fittingVersions?: readonly Integer[];
+  /** Null for a response body that was given without its header. */
+  readonly correlationId: Integer | null;
+  /** Of a response, that of its request. */
+  readonly clientId: string | null;
+  /** What its size prefix says; null where it has none. */
+  readonly size: Integer | null;
+  /** As `request` or `response` of an exchange. Null where none of it was decoded, as in a version without a schema. */
+  readonly body: StructValue | null;
+  /** What an Envelope forwards. */
+  readonly forwarded?: ForwardedRecord;
+  /** Where decoding stopped. */
+  readonly error?: ErrorRecord;
+  readonly unknownTags?: readonly UnknownTagRecord[];
+  /** Bytes after the end of the body. */
+  readonly trailingBytes?: Count;
+}
+
+/** All members but the bodies. */
+export function frameHead(frame: PastedFrame): Omit<FrameLine, 'body' | 'forwarded'> {
+  const { side, apiKey, apiVersion, fittingVersions, correlationId, clientId, size, decoded } = frame;
+  return {
+    type: 'frame',
+    side,
+    apiKey,
+    apiName: codeName(apiNames, apiKey),
+    apiVersion,
+    ...(fittingVersions && { fittingVersions }),
+    correlationId,
+    clientId: clientId && utf8Text(clientId),
+    size,
+    ...recordTail({ request: null, response: null, [side]: decoded, sasl: null, leftOut: null }),
+    ...(decoded?.trailingBytes ? { trailingBytes: decoded.trailingBytes } : {}),
+  };
+}

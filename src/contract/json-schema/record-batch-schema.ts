@@ -1,0 +1,51 @@
+import { legacyMessage, recordBatch } from '../../protocol/schema/record-batch.ts';
+import { bodySchema, meaningSchema } from './body-schema.ts';
+import type { JsonSchema } from './json-schema.ts';
+
+const flag: JsonSchema = { type: 'boolean' };
+const text: JsonSchema = { type: 'string' };
+
+/** Keys, values and headers: a length alone without `--show-records`, base64 where they aren't UTF-8. */
+const bytesMembers = (name: string) => ({
+  [name]: { type: ['string', 'null'] },
+  [`${name}Redacted`]: { const: true },
+  [`${name}Encoding`]: { const: 'base64' },
+});
+
+const record = {
+  type: 'object',
+  properties: {
+    offset: { type: 'integer' },
+    timestamp: { type: 'integer' },
+    ...bytesMembers('key'),
+    ...bytesMembers('value'),
+    headers: {
+      type: 'array',
+      items: { type: 'object', properties: { ...bytesMembers('key'), ...bytesMembers('value') }, additionalProperties: false },
+    },
+    keyDecoded: meaningSchema,
+    valueDecoded: meaningSchema,
+  },
+  additionalProperties: false,
+};
+
+/** The schema of a batch of records, or of a message of the time before batches. */
+export function recordBatchSchema(): JsonSchema {
+  const { key: _, value: __, ...legacy } = bodySchema(legacyMessage)['properties'] as Readonly<Record<string, JsonSchema>>;
+  return {
+    type: 'object',
+    properties: {
+      ...legacy,
+      ...(bodySchema(recordBatch)['properties'] as object),
+      crcIsValid: flag,
+      compression: text,
+      timestampType: text,
+      isTransactional: flag,
+      isControlBatch: flag,
+      deleteHorizonMs: { type: ['integer', 'null'] },
+      records: { type: 'array', items: record },
+      recordsError: text,
+    },
+    additionalProperties: false,
+  };
+}

@@ -1,0 +1,61 @@
+import { indexed, unique } from '../base/collections.ts';
+import { durationText, plural } from '../base/text/quantities.ts';
+import { hostOf } from './address.ts';
+import type { StepRow } from './step-row.ts';
+
+// How the terminal and the page present steps.
+
+const LISTED_BROKERS = 5;
+/** Shorter times are left out. */
+const NOTABLE_MILLIS = 100;
+const MANY_CONNECTIONS = 10;
+/** In the text of each step that states how long a connection stalled. */
+export const STALL_LABEL = 'stall:';
+
+export function clientHost(step: Pick<StepRow, 'client' | 'clientHost'>): string {
+  return step.clientHost ?? hostOf(step.client);
+}
+
+export function clientKey(step: Pick<StepRow, 'clientId' | 'client' | 'clientHost'>): string {
+  return `${clientHost(step)} ${step.clientId ?? ''}`;
+}
+
+/** By {@link clientKey}: the client id, with the host where the id doesn't tell clients apart. */
+export function clientNames(steps: readonly StepRow[]): Map<string, string> {
+  const clients = [...indexed(steps, clientKey).values()].map(([first]) => first);
+  const byId = indexed(clients, ({ clientId }) => clientId);
+  const nameOf = (step: StepRow) => {
+    const { clientId } = step;
+    if (!clientId) return clientHost(step);
+    return byId.get(clientId)?.length === 1 ? clientId : `${clientId}@${clientHost(step)}`;
+  };
+  return new Map(clients.map((step) => [clientKey(step), nameOf(step)]));
+}
+
+/** Setup is left out, except for a client that got no further. */
+export function withoutSetup(steps: readonly StepRow[]): StepRow[] {
+  const working = new Set(steps.filter(({ kind, apiName }) => kind !== 'setup' && apiName !== null).map(clientKey));
+  return steps.filter((step) => step.kind !== 'setup' || !working.has(clientKey(step)));
+}
+
+/** `broker 1`, `brokers 1,2,3`, `10.0.0.2:9092` */
+export function brokersText(steps: readonly StepRow[]): string {
+  const all = unique(
+    steps.flatMap(({ brokers }) => brokers),
+    (broker) => broker,
+  );
+  if (all.some((broker) => broker.includes(':')))
+    return all.length <= 2 ? all.map((each) => (each.includes(':') ? each : `broker ${each}`)).join(', ') : `${all.length} servers`;
+  return all.length > LISTED_BROKERS
+    ? `${all.length} brokers`
+    : `${plural(all.length, 'broker')} ${all.sort((a, b) => Number(a) - Number(b))}`;
+}
+
+/** From the first request to the last response. Beside a few connects it would read as the time that connecting took. */
+export function spanText({ kind, count, apiName, text, firstTime, lastTime }: StepRow): string {
+  // A stall has its duration in its text; the time of its packets would be a second one.
+  if (apiName === null && text.includes(STALL_LABEL)) return '';
+  if (kind === 'connection' && count < MANY_CONNECTIONS) return '';
+  const millis = Date.parse(lastTime ?? '') - Date.parse(firstTime ?? '');
+  return millis >= NOTABLE_MILLIS ? durationText(millis) : '';
+}

@@ -1,0 +1,48 @@
+import { nanosBetween, type PacketPosition, type PacketTime } from '../pipeline/capture/packet.ts';
+
+/** Furthest second from 1970 in either direction that a Date can hold (ECMA-262, Time Values and Time Range). */
+export const MAX_SECONDS = 8.64e12;
+const NANOS_PER_MILLI = 1e6;
+
+/**
+ * UTC as ISO 8601, with 9 decimals where the packet's interface has a resolution finer than a microsecond, else 6:
+ * `2026-11-29T17:05:00.123456Z`. Null where the capture has no time for the packet, or one that no calendar goes to.
+ */
+export function isoTime(at: Instant): string | null {
+  if (!(Math.abs(at.seconds) <= MAX_SECONDS)) return null;
+  return `${calendarTime(at.seconds, at)}Z`;
+}
+
+/** When a packet was captured, apart from which one it is. */
+export type Instant = Pick<PacketPosition, 'seconds' | 'nanos' | 'fine'>;
+
+/** What {@link isoTime} wrote. */
+export function parseIsoTime(text: string): Instant {
+  const [second = '', decimals = ''] = text.slice(0, -'Z'.length).split('.');
+  return { seconds: Date.parse(`${second}Z`) / 1000, nanos: Number(decimals.padEnd(9, '0')), fine: decimals.length > 6 };
+}
+
+/** What was formatted last: a Date is slow, and exchanges come nearly in order. */
+const last = { minute: Number.NaN, minuteText: '', seconds: Number.NaN, text: '' };
+
+/** Date and time of day of seconds from 1970, with the packet's decimals: `2026-11-29T17:05:00.123456`. */
+export function calendarTime(seconds: number, { nanos, fine }: Instant): string {
+  if (seconds !== last.seconds) {
+    const minute = Math.floor(seconds / 60);
+    if (minute !== last.minute) last.minuteText = new Date(minute * 60_000).toISOString().slice(0, -'00.000Z'.length);
+    last.text = `${last.minuteText}${String(Math.floor(seconds - minute * 60)).padStart(2, '0')}.`;
+    last.minute = minute;
+    last.seconds = seconds;
+  }
+  return last.text + (fine ? String(nanos).padStart(9, '0') : String(Math.floor(nanos / 1000)).padStart(6, '0'));
+}
+
+/**
+ * Milliseconds from one packet to another; null where either isn't there or has no time. Exact: the quotient is the double nearest to the
+ * true value, and prints with the decimals that the captures had.
+ */
+export function millisBetween(from: PacketTime | null, to: PacketTime | null): number | null {
+  if (from === null || to === null) return null;
+  const nanos = nanosBetween(from, to);
+  return Number.isNaN(nanos) ? null : nanos / NANOS_PER_MILLI;
+}

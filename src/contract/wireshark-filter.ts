@@ -1,0 +1,39 @@
+import { isIP } from '../base/platform/node.ts';
+import { hostOf, portOf } from './address.ts';
+
+/** Finds an exchange in a capture that was read alone. */
+export function streamFilter(stream: number, correlationId: number): string {
+  return `tcp.stream eq ${stream} and kafka.correlation_id == ${correlationId}`;
+}
+
+/** Finds an exchange in whichever file holds it: Wireshark counts streams in each file, and we over all files. */
+export function endpointsFilter({ client, server }: { readonly client: string; readonly server: string }, correlationId: number): string {
+  return `${endpointFilter(client)} and ${endpointFilter(server)} and kafka.correlation_id == ${correlationId}`;
+}
+
+/** Where a pseudonym stands for the address, the port has to do. */
+function endpointFilter(endpoint: string): string {
+  const address = hostOf(endpoint);
+  const port = `tcp.port == ${portOf(endpoint)}`;
+  return isIP(address) === 0 ? port : `${address.includes(':') ? 'ipv6' : 'ip'}.addr == ${address} and ${port}`;
+}
+
+export function packetsFilter(numbers: readonly number[]): string {
+  return `frame.number in {${ranges([...new Set(numbers)].sort((a, b) => a - b)).join(', ')}}`;
+}
+
+/** The packets of a client's connection from `first` to `last`, or to the end of the file. It names no address, so it needs no redaction. */
+export function portPacketsFilter(client: string, first: number, last: number | null): string {
+  const packets = last === null ? `>= ${first}` : last <= first ? `== ${first}` : `in {${first}..${last}}`;
+  return `tcp.port == ${portOf(client)} and frame.number ${packets}`;
+}
+
+function ranges(numbers: readonly number[]): string[] {
+  const found: { first: number; last: number }[] = [];
+  for (const number of numbers) {
+    const range = found.at(-1);
+    if (range?.last === number - 1) range.last = number;
+    else found.push({ first: number, last: number });
+  }
+  return found.map(({ first, last }) => (first === last ? String(first) : `${first}..${last}`));
+}

@@ -1,0 +1,137 @@
+import { many } from '../base/text/quantities.ts';
+import { type Bodies, viewOf } from '../protocol/decode/views.ts';
+import { ANY_PRINCIPAL, WILDCARD } from '../protocol/schema/acls.ts';
+import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, patternTypes, TOPIC } from '../protocol/schema/enums.ts';
+import { writtenText } from './configs.ts';
+import type { Context, Phrases } from './description.ts';
+import { fieldsText, subjectText } from './fields.ts';
+import { clauses, joined, listed, type Say, term } from './words.ts';
+
+type Grant = Pick<Bodies['CreateAclsRequest']['creations'][number], 'operation' | 'permissionType'> & {
+  principal: string | null;
+  host: string | null;
+};
+
+const QUOTA_KINDS = new Map<string, 'user' | 'client' | 'host'>([
+  ['user', 'user'],
+  ['client-id', 'client'],
+  ['ip', 'host'],
+]);
+/** `DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED` */
+const MATCH_ANY = 2;
+
+/** Topics, ACLs and quotas. */
+export const adminPhrases: Phrases = {
+  CreateTopicsRequest({ topics }, context) {
+    const texts = topics.map(({ name, numPartitions, replicationFactor, assignments, configs }) => {
+      const shape = shapeText(assignments.length || numPartitions, assignments[0]?.brokerIds.length ?? replicationFactor);
+      return joined(': ', `topic ${context.say.topic(name)}`, clauses(shape, writtenText(TOPIC, configs, context)));
+    });
+    return listed(texts, String, '; ');
+  },
+  CreateTopicsResponse({ topics: [first, second] }, context) {
+    const asked = viewOf<'CreateTopicsRequest'>(requestOf(context))?.topics[0];
+    const isByDefault = second === undefined && (asked?.numPartitions === -1 || asked?.replicationFactor === -1);
+    return { text: done('created', context), detail: isByDefault ? shapeText(first?.numPartitions, first?.replicationFactor) : '' };
+  },
+  CreatePartitionsRequest: ({ topics }, { say }) =>
+    listed(topics, ({ name, count }) => `topic ${say.topic(name)} to ${many(count, 'partition')}`),
+  CreatePartitionsResponse: (_, context) => done('done', context),
+  ListPartitionReassignmentsResponse: ({ topics }, context) => (topics.length === 0 ? 'none in progress' : fieldsText(context)),
+  DeleteTopicsRequest: (_, context) => subjectText(context),
+  DeleteTopicsResponse: () => 'deleted',
+  AlterConfigsResponse: (_, context) => done('done', context),
+  IncrementalAlterConfigsResponse: (_, context) => done('done', context),
+
+  CreateAclsRequest: ({ creations }, { say }) =>
+    listed(creations, (acl) => aclText(acl, acl.resourceType, acl.resourceName, acl.resourcePatternType, say), '; '),
+  CreateAclsResponse: () => 'created',
+  DeleteAclsRequest: ({ filters }, context) => listed(filters, (filter) => aclFilterText(filter, context), '; '),
+  DeleteAclsResponse({ filterResults }, { say }) {
+    const acls = filterResults.flatMap(({ matchingAcls }) => matchingAcls);
+    const detail = listed(acls, (acl) => aclText(acl, acl.resourceType, acl.resourceName, acl.patternType, say), '; ');
+    return { text: `deleted ${many(acls.length, 'ACL')}`, detail };
+  },
+  DescribeAclsRequest: aclFilterText,
+  DescribeAclsResponse({ resources }, { say }) {
+    const acls = resources.flatMap((on) => on.acls.map((acl) => ({ acl, on })));
+    const detail = listed(acls, ({ acl, on }) => aclText(acl, on.resourceType, on.resourceName, on.patternType, say), '; ');
+    return { text: many(acls.length, 'ACL'), detail };
+  },
+
+  AlterClientQuotasRequest: ({ entries }, { say }) => listed(entries, ({ entity, ops }) => quotaText(entity, ops, say), '; '),
+  AlterClientQuotasResponse: (_, context) => done('done', context),
+  DescribeClientQuotasRequest: ({ components }, { say }) =>
+    listed(components, ({ entityType, matchType, match }) =>
+      matchType === MATCH_ANY ? `any ${term(entityType)}` : entityText(entityType, match, say),
+    ) || 'all quotas',
+  DescribeClientQuotasResponse: ({ entries }, { say }) =>
+    listed(entries ?? [], ({ entity, values }) => quotaText(entity, values, say), '; ') || 'no quotas',
+};
+
+function requestOf({ decoded }: Context) {
+  return decoded.forwarded?.request ?? decoded.request;
+}
+
+function done(verb: string, context: Context): string {
+  const request = viewOf<'CreateTopicsRequest'>(requestOf(context));
+  return request === null ? 'no error' : request.validateOnly ? 'valid, not applied (validateOnly)' : verb;
+}
+
+/** -1 leaves the choice to the broker (KIP-464). */
+function shapeText(partitions = -1, replicas = -1): string {
+  return clauses(partitions !== -1 && many(partitions, 'partition'), replicas !== -1 && many(replicas, 'replica'));
+}
+
+function aclFilterText(filter: Bodies['DescribeAclsRequest'], { say }: Context): string {
+  const { principalFilter: principal, hostFilter: host, operation, permissionType } = filter;
+  return aclText(
+    { principal, host, operation, permissionType },
+    filter.resourceTypeFilter,
+    filter.resourceNameFilter,
+    filter.patternTypeFilter,
+    say,
+    true,
+  );
+}
+
+/** `ALLOW User:bob READ on topic orders`. In a filter, null and ANY match everything. */
+function aclText(
+  { principal, host, operation, permissionType }: Grant,
+  type: number,
+  name: string | null,
+  pattern: number | undefined,
+  say: Say,
+  isFilter = false,
+): string {
+  const specific = (names: ReadonlyMap<number, string>, code: number) => names.get(code) !== 'ANY' && codeName(names, code);
+  const typeName = specific(aclResourceTypes, type) || 'RESOURCE';
+  const patternName = patternTypes.get(pattern ?? 0);
+  const anyResource = `any ${typeName.toLowerCase().replace('_', ' ')}`;
+  // In a filter, a wildcard matches only the ACLs that have that wildcard, so it is shown as it is.
+  const isAnyName = name === null || (!isFilter && name === WILDCARD && patternName !== 'PREFIXED');
+  const isAnyPrincipal = principal === null || (!isFilter && principal === ANY_PRINCIPAL);
+  return joined(
+    ' ',
+    specific(aclPermissionTypes, permissionType),
+    isAnyPrincipal ? 'any principal' : say.value('principal', principal),
+    specific(aclOperations, operation),
+    'on',
+    patternName === 'PREFIXED' && 'prefixed',
+    isAnyName ? anyResource : say.entity({ typeName, name }),
+    host && host !== WILDCARD && `from ${say.value('host', host)}`,
+  );
+}
+
+function quotaText(
+  entity: readonly { entityType: string; entityName: string | null }[],
+  values: readonly { key: string; value: number; remove?: boolean }[],
+  say: Say,
+): string {
+  const who = listed(entity, ({ entityType, entityName }) => entityText(entityType, entityName, say));
+  return `${who}: ${listed(values, ({ key, value, remove }) => (remove ? `remove ${term(key)}` : `${term(key)}=${value}`))}`;
+}
+
+function entityText(type: string, name: string | null, say: Say): string {
+  return name === null ? `default ${term(type)}` : `${term(type)} ${say.value(QUOTA_KINDS.get(type) ?? 'text', name)}`;
+}

@@ -1,0 +1,113 @@
+import { utf8Text } from '../base/wire/text.ts';
+import { hostOf } from '../contract/address.ts';
+import { missingReason, reasonText } from '../contract/reasons.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import type { Exchange, KafkaConnection } from '../pipeline/kafka/exchange.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import { type Bodies, viewOf } from '../protocol/decode/views.ts';
+import { apiNames, DESCRIBE_CONFIGS, SASL_HANDSHAKE } from '../protocol/schema/api-keys.ts';
+import { codeName } from '../protocol/schema/enums.ts';
+import { adminPhrases } from './admin.ts';
+import { askedConfigsPhrase, configPhrases, describedConfigsPhrase } from './configs.ts';
+import type { Context, Description, Phrase, Phrases, TopicState } from './description.ts';
+import { errorsPhrase, fieldsText } from './fields.ts';
+import { groupPhrases } from './groups.ts';
+import { metadataPhrases } from './metadata.ts';
+import { offsetPhrases } from './offsets.ts';
+import { Recent } from './recent.ts';
+import { type Peer, Repeats } from './repeats.ts';
+import { sessionPhrases } from './sessions.ts';
+import { type Outlines, type Transfer, transferOf } from './transfer.ts';
+import { transferPhrase, transferRequest } from './transfer-text.ts';
+import { clauses, Say, type Show, term } from './words.ts';
+
+const phrases: Phrases = { ...adminPhrases, ...configPhrases, ...groupPhrases, ...metadataPhrases, ...offsetPhrases, ...sessionPhrases };
+
+export interface DescriberOptions {
+  readonly showSecrets?: boolean | undefined;
+  readonly show?: Show | undefined;
+}
+
+/** Puts exchanges into a few words, for lines, steps and the page. It says what changed, so it takes each exchange once, in order. */
+export class Describer {
+  readonly #say: Say;
+  readonly #showSecrets: boolean;
+  readonly #peers = new WeakMap<KafkaConnection, Peer>();
+  readonly #repeats = new Repeats();
+  readonly #topicStates = new Recent<TopicState>(1);
+  readonly #writtenKeys = new Recent<true>();
+
+  constructor({ showSecrets = false, show }: DescriberOptions = {}) {
+    this.#say = new Say(show);
+    this.#showSecrets = showSecrets;
+  }
+
+  /** The part of {@link describe} that makes no text. */
+  transfer(decoded: DecodedExchange, outlines?: Outlines): Transfer | null {
+    this.#say.topicNames = decoded.context?.topics;
+    const transfer = transferOf(decoded, this.#say, outlines);
+    if (transfer === null) return null;
+    const repeat = this.#repeats.markOf(transfer, decoded, this.#peerOf(decoded.exchange));
+    if (repeat !== '') transfer.mark = clauses(repeat, transfer.mark);
+    if (decoded.response?.hasErrorCode) transfer.errors = errorsPhrase(this.#context(decoded, decoded.response));
+    return transfer;
+  }
+
+  describe(decoded: DecodedExchange, transfer = this.transfer(decoded)): Description {
+    const { exchange, forwarded, reason } = decoded;
+    const api = forwarded === null ? codeName(apiNames, exchange.apiKey) : `Envelope: ${codeName(apiNames, forwarded.apiKey)}`;
+    const asked = (forwarded ?? decoded).request;
+    const request = transfer ? transferRequest(transfer) : asked ? phraseOf(this.#context(decoded, asked)) : { text: 'not decoded' };
+    const answered = forwarded?.response ?? decoded.response;
+    if (answered === null) {
+      const shortfall = missingText(decoded);
+      const response = { text: clauses(transfer?.mark, shortfall) };
+      return { api, request, response, shortfall, isBad: reason !== 'no-answer-asked' };
+    }
+    const context = this.#context(decoded, answered);
+    const errors = transfer ? transfer.errors : errorsPhrase(context);
+    let response = transfer ? transferPhrase(transfer) : (errors ?? phraseOf(context));
+    if (errors !== null && exchange.apiKey === SASL_HANDSHAKE) response = { ...errors, detail: phraseOf(context).text };
+    const shortfall = reason === null ? '' : `partial: ${reasonText(reason)}`;
+    if (reason !== null) response = { text: clauses(response.text, shortfall) };
+    return { api, request, response, shortfall, isBad: errors !== null || reason !== null };
+  }
+
+  #context(decoded: DecodedExchange, message: Decoded): Context {
+    const { client } = this.#peerOf(decoded.exchange);
+    return {
+      decoded,
+      message,
+      client,
+      say: this.#say,
+      showSecrets: this.#showSecrets,
+      topicStates: this.#topicStates,
+      writtenKeys: this.#writtenKeys,
+    };
+  }
+
+  #peerOf({ connection, clientId, request: { first } }: Exchange): Peer {
+    let peer = this.#peers.get(connection);
+    if (peer === undefined || peer.clientId !== clientId) {
+      const client = `${hostOf(connection.proxiedFor ?? connection.client)} ${clientId && term(utf8Text(clientId))}`;
+      peer = { client, clientId, firstRequest: first, lastRequest: first };
+      this.#peers.set(connection, peer);
+    }
+    peer.lastRequest = first;
+    return peer;
+  }
+}
+
+function phraseOf(context: Context): Phrase {
+  const { plan, error } = context.message;
+  if (plan.apiKey === DESCRIBE_CONFIGS) return plan.side === 'request' ? askedConfigsPhrase(context) : describedConfigsPhrase(context);
+  const own = phrases[plan.name as keyof Bodies] as ((body: unknown, context: Context) => Phrase | string) | undefined;
+  const phrase = own === undefined || error !== null ? fieldsText(context) : own(viewOf(context.message), context);
+  return typeof phrase === 'string' ? { text: phrase } : phrase;
+}
+
+function missingText({ exchange, reason }: DecodedExchange): string {
+  if (reason === 'no-answer-asked') return 'acks=0';
+  if (exchange.response === null) return `no response${missingReason(reason)}`;
+  return reason === null ? 'not decoded' : `not decoded: ${reasonText(reason)}`;
+}

@@ -1,0 +1,116 @@
+import { durationText, many } from '../base/text/quantities.ts';
+import { type Bodies, entryOf, viewOf } from '../protocol/decode/views.ts';
+import type { Context, Phrase, Phrases } from './description.ts';
+import { clauses, joined, listed, partitionsText, term } from './words.ts';
+
+/** The assignors that ship with Kafka and its clients. The name of any other may tell whose application it is. */
+const STOCK_ASSIGNOR = /^(range|roundrobin|RoundRobinAssigner|sticky|cooperative-sticky|stream|uniform|default|compatible|sessioned)$/;
+const UUID_SUFFIX = /-([\da-f]{4})[\da-f]{4}(-[\da-f]{4}){3}-[\da-f]{12}$/;
+
+type HeartbeatRequest = Pick<Bodies['ConsumerGroupHeartbeatRequest'], 'groupId' | 'memberEpoch'> &
+  Partial<Bodies['ConsumerGroupHeartbeatRequest']>;
+
+export const groupPhrases: Phrases = {
+  JoinGroupRequest({ groupId, protocols, protocolType, sessionTimeoutMs, groupInstanceId, reason }, context) {
+    const { say } = context;
+    const topics = protocols[0] && embedded<'ConsumerProtocolSubscription'>(entryOf(protocols[0], 'metadata'), context)?.topics;
+    return {
+      text: clauses(say.group(groupId), topics && `subscribes to ${say.topics(topics) || 'nothing'}`),
+      detail: clauses(
+        protocolType !== 'consumer' && `protocol ${term(protocolType)}`,
+        listed(protocols, ({ name }) => assignorText(name, context), ' or '),
+        `session timeout ${durationText(sessionTimeoutMs)}`,
+        groupInstanceId && `instance ${say.value('text', groupInstanceId)}`,
+        reason && !reason.startsWith('need to re-join with the given member-id') && `reason: ${say.value('text', reason)}`,
+      ),
+    };
+  },
+  JoinGroupResponse: ({ generationId, leader, memberId, members, protocolName }, context) => ({
+    text: `generation ${generationId}, ${leader === memberId ? `leader of ${many(members.length, 'member')}` : 'follower'}`,
+    detail: viewOf<'JoinGroupRequest'>(context.decoded.request)?.protocols.length === 1 ? '' : assignorText(protocolName ?? '', context),
+  }),
+  SyncGroupRequest({ groupId, assignments }, context) {
+    const share = (each: (typeof assignments)[number]) => `${assignmentText(each, context)} to ${memberText(each.memberId, context)}`;
+    return { text: context.say.group(groupId), detail: assignments.length > 1 ? `assigns ${listed(assignments, share, '; ')}` : '' };
+  },
+  SyncGroupResponse: (body, context) => `assigned ${assignmentText(body, context)}`,
+  HeartbeatRequest: ({ groupId, generationId }, { say }) => `${say.group(groupId)}, generation ${generationId}`,
+  HeartbeatResponse: () => 'no error',
+  LeaveGroupRequest: ({ groupId, members = [] }, { say }) => ({
+    text: clauses(say.group(groupId), members.length > 1 && many(members.length, 'member')),
+    detail: say.value('text', members[0]?.reason ?? ''),
+  }),
+  LeaveGroupResponse: () => 'left',
+  ConsumerGroupHeartbeatRequest: heartbeatPhrase,
+  ShareGroupHeartbeatRequest: heartbeatPhrase,
+  StreamsGroupHeartbeatRequest: heartbeatPhrase,
+  ConsumerGroupHeartbeatResponse: epochPhrase,
+  ShareGroupHeartbeatResponse: epochPhrase,
+  StreamsGroupHeartbeatResponse({ memberEpoch, activeTasks, status }, { say }) {
+    const tasks = activeTasks && listed(activeTasks, (task) => partitionsText(say.value('text', task.subtopologyId), task.partitions));
+    return {
+      text: clauses(`epoch ${memberEpoch}`, tasks !== null && `assigned ${tasks ? `tasks ${tasks}` : 'nothing'}`),
+      detail: listed(status ?? [], ({ statusDetail }) => say.value('text', statusDetail)),
+      isChange: tasks !== null,
+    };
+  },
+  DescribeGroupsResponse: statesText,
+  ConsumerGroupDescribeResponse: statesText,
+  ShareGroupDescribeResponse: statesText,
+  StreamsGroupDescribeResponse: statesText,
+  ListGroupsResponse: ({ groups }) => many(groups.length, 'group'),
+  DeleteGroupsResponse: () => 'deleted',
+};
+
+/** Undefined for another protocol than that of consumers, and for redacted bytes. */
+function embedded<Name extends keyof Bodies>(entry: number, { decoded, message }: Context): Bodies[Name] | undefined {
+  return viewOf<Name>(decoded.context?.consumerData(message, entry)?.data ?? null) ?? undefined;
+}
+
+function assignmentText(holder: { assignment: Buffer }, context: Context): string {
+  const topics = embedded<'ConsumerProtocolAssignment'>(entryOf(holder, 'assignment'), context)?.assignedPartitions;
+  if (topics === undefined && holder.assignment.length > 0) return `<${many(holder.assignment.length, 'byte')}>`;
+  const filled = topics?.filter(({ partitions }) => partitions.length > 0) ?? [];
+  return listed(filled, ({ topic, partitions }) => partitionsText(context.say.topic(topic), partitions)) || 'nothing';
+}
+
+function assignorText(name: string, { say }: Context): string {
+  return STOCK_ASSIGNOR.test(name) ? name : say.value('text', name);
+}
+
+/** A member id is the client id and a UUID, of which the start is enough to tell members apart. */
+function memberText(id: string, { say }: Context): string {
+  return say.value('text', id).replace(UUID_SUFFIX, '-$1…');
+}
+
+/** Epoch 0 joins, a negative one leaves, and a field is null while it is unchanged (KIP-848). */
+function heartbeatPhrase(body: HeartbeatRequest, context: Context): Phrase {
+  const { groupId, memberEpoch, subscribedTopicNames, subscribedTopicRegex, serverAssignor, topicPartitions } = body;
+  const { say } = context;
+  const topics = clauses(say.topics(subscribedTopicNames ?? []), subscribedTopicRegex && `/${say.value('text', subscribedTopicRegex)}/`);
+  return {
+    text: clauses(say.group(groupId), memberEpoch <= 0 && (memberEpoch === 0 ? 'joins' : 'leaves'), topics && `subscribes to ${topics}`),
+    detail: clauses(
+      serverAssignor && assignorText(serverAssignor, context),
+      memberEpoch > 0 && topicPartitions && `owns ${ownedText(topicPartitions, context)}`,
+    ),
+    isChange: memberEpoch <= 0,
+  };
+}
+
+function epochPhrase({ memberEpoch, assignment }: Bodies['ShareGroupHeartbeatResponse'], context: Context): Phrase {
+  if (memberEpoch < 0) return { text: 'left' };
+  const assigned = assignment && `assigned ${ownedText(assignment.topicPartitions, context)}`;
+  return { text: clauses(`epoch ${memberEpoch}`, assigned), isChange: assigned !== null };
+}
+
+function ownedText(topics: readonly { topicId: string; partitions: number[] }[], { say }: Context): string {
+  const filled = topics.filter(({ partitions }) => partitions.length > 0);
+  return listed(filled, ({ topicId, partitions }) => partitionsText(say.topic(topicId, true), partitions)) || 'nothing';
+}
+
+function statesText({ groups }: { groups: { groupId: string; groupState: string; members: unknown[] }[] }, { say }: Context): string {
+  const stateText = ({ groupId, groupState, members }: (typeof groups)[number]) =>
+    joined(': ', groups.length > 1 && say.value('group', groupId), `${term(groupState)}, ${many(members.length, 'member')}`);
+  return listed(groups.map(stateText).sort(), String, '; ') || 'no groups';
+}

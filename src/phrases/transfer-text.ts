@@ -1,0 +1,142 @@
+import { type NonEmpty, sumOf } from '../base/collections.ts';
+import { bytesText, countText, durationText, many } from '../base/text/quantities.ts';
+import type { Phrase } from './description.ts';
+import type { PartitionTransfer, Transfer } from './transfer.ts';
+import { clauses, dateText, joined, LISTED, listed, partitionsText } from './words.ts';
+
+const DAY_MILLIS = 86_400_000;
+export const PARTLY_AGAIN = 'partly fetched again';
+
+/** `orders-0: 5 records`, `group billing orders-0 @125`. A run of fetches that got records leaves the offsets to its result. */
+export function transferRequest(
+  { kind, group, settings, age, newSessions, batching, partitions: { all } }: Transfer,
+  isRun = false,
+): Phrase {
+  const parts = partsOf(all, isRun);
+  if (kind === 'produce') {
+    const bytes = sumOf(all, (each) => each.bytes);
+    return {
+      text: listedParts(parts, (part) => `${nameOf(part)}: ${recordsText(part)}`),
+      detail: clauses(
+        bytes > 0 && bytesText(bytes),
+        isRun && batching?.sizeText(1),
+        batching?.codecText(),
+        settings,
+        age && ageText(age, isRun),
+      ),
+    };
+  }
+  const detail = clauses(settings, newSessions > (isRun ? 1 : 0) && `asks for ${many(newSessions, 'new session')}`);
+  const hasOffsets = !(isRun && all.some(hasRecords));
+  const partText = (part: Part) =>
+    joined(' ', nameOf(part), hasOffsets && offsetsText(part, ({ offset }) => (offset < 0 ? '' : `${offset}`)));
+  return { text: joined(' ', group, listedParts(parts, partText)), detail };
+}
+
+function ageText({ millis, timestamp }: NonNullable<Transfer['age']>, isRun: boolean): string {
+  if (Math.abs(millis) > DAY_MILLIS) return `timestamps ${isRun ? 'as far off as' : 'of'} ${dateText(timestamp).split('T')[0]}`;
+  return `timestamps ${isRun ? 'up to ' : ''}${durationText(Math.abs(millis))} ${millis < 0 ? 'ahead' : 'old'}`;
+}
+
+/** The result of a transfer or of a run of them, after the errors of some of its partitions. */
+export function transferPhrase(transfer: Transfer, isRun = false): Phrase {
+  const { kind, throttleMillis, partitions, errors, isConfirmed, refetched, batching } = transfer;
+  const hasResult = (errors === null && isConfirmed) || (kind === 'fetch' && partitions.all.some(hasRecords));
+  const throttle = throttleMillis > 0 && `throttled ${durationText(throttleMillis)}`;
+  const mark = refetched > 0 ? transfer.mark.replace(PARTLY_AGAIN, refetchedText(transfer)) : transfer.mark;
+  // A consumer has no say in the size of batches, so single records are not worth a mention.
+  const batches = kind === 'fetch' && clauses(isRun && batching?.sizeText(2), batching?.codecText());
+  const result = hasResult && joined(' ', transferResult(transfer, isRun), batches && `(${batches})`);
+  return { text: clauses(errors?.text, result, mark, throttle), detail: errors?.detail ?? '' };
+}
+
+function refetchedText({ refetched, partitions }: Transfer): string {
+  return `${countText(refetched)} of ${countText(sumOf(partitions.all, ({ records }) => records))} fetched again`;
+}
+
+/** `offset 120`, `orders-0: 5 records @120-124`, of the partitions that didn't fail. */
+function transferResult({ kind, partitions: { all } }: Transfer, isRun: boolean): string {
+  if (kind === 'commit') return 'committed';
+  // It takes effect only if the transaction commits.
+  if (kind === 'txn-commit') return 'accepted';
+  const parts = partsOf(all.filter(kind === 'produce' ? ({ first }) => first >= 0 : hasRecords), isRun);
+  const isNamed = parts[0]?.length !== all.length;
+  if (kind === 'fetch') {
+    return (
+      listedParts(parts, (part) =>
+        joined(' ', isNamed && `${nameOf(part)}:`, recordsText(part), abortedText(part), offsetsText(part, rangeText)),
+      ) || 'no records'
+    );
+  }
+  const [part] = parts;
+  if (part === undefined || sumOf(parts, ({ length }) => length) > LISTED) return 'written';
+  if (isNamed) return listedParts(parts, (each) => `${nameOf(each)} ${offsetsText(each, rangeText)}`);
+  return `${part.length > 1 || part[0].next > part[0].first + 1 ? 'offsets' : 'offset'} ${listed(part, rangeText)}`;
+}
+
+export function hasRecords({ bytes, isUncounted }: PartitionTransfer): boolean {
+  return bytes > 0 || isUncounted;
+}
+
+/** Partitions of one topic, in ascending order. */
+type Part = NonEmpty<PartitionTransfer>;
+
+/** The few partitions of one exchange stand alone; all others by topic. */
+function partsOf(all: readonly PartitionTransfer[], isRun: boolean): Part[] {
+  const isByTopic = isRun || all.length > LISTED;
+  const parts: Part[] = [];
+  let part: Part | null = null;
+  for (const moved of all.length < 2 ? all : all.toSorted(compare)) {
+    if (isByTopic && part !== null && part[0].topic === moved.topic) part.push(moved);
+    else {
+      part = [moved];
+      parts.push(part);
+    }
+  }
+  return parts;
+}
+
+function compare(one: PartitionTransfer, other: PartitionTransfer): number {
+  if (one.topic === other.topic) return one.partition - other.partition;
+  return one.topic < other.topic ? -1 : 1;
+}
+
+function listedParts(parts: readonly Part[], textOf: (part: Part) => string): string {
+  return listed(parts, textOf, parts.some(({ length }) => length > 1) ? '; ' : ', ');
+}
+
+function nameOf(part: Part): string {
+  if (part.length === 1) return `${part[0].topic}-${part[0].partition}`;
+  return partitionsText(
+    part[0].topic,
+    part.map(({ partition }) => partition),
+  );
+}
+
+/** `@5, 7` in the order of the partitions; empty for many, or if one is unknown. */
+function offsetsText(part: Part, textOf: (moved: PartitionTransfer) => string): string {
+  if (part.length > LISTED) return '';
+  let all = '';
+  for (const moved of part) {
+    const text = textOf(moved);
+    if (text === '') return '';
+    all += (all === '' ? '@' : ', ') + text;
+  }
+  return all;
+}
+
+function recordsText(part: Part): string {
+  const records = sumOf(part, (each) => each.records);
+  if (part.some(({ isUncounted }) => isUncounted)) return records === 0 ? 'uncounted records' : `at least ${many(records, 'record')}`;
+  return records === 0 && part[0].bytes > 0 ? 'control batch' : many(records, 'record');
+}
+
+function abortedText(part: Part): string {
+  const aborted = sumOf(part, (each) => each.abortedRecords);
+  return aborted === 0 ? '' : `(${countText(aborted)} aborted)`;
+}
+
+function rangeText({ first, next }: PartitionTransfer): string {
+  if (first < 0) return '';
+  return next > first + 1 ? `${first}-${next - 1}` : `${first}`;
+}

@@ -1,0 +1,88 @@
+import { spellsBytes } from '../../base/text/byte-text.ts';
+import { uint16 } from '../../base/wire/bytes.ts';
+import { isTextByte, quoted } from './debris.ts';
+import { formatOfMagic } from './file-header.ts';
+
+/** Advice to somebody who has text. */
+export const WITH_W = 'tcpdump, tshark and dumpcap write a capture with -w FILE';
+export const WITH_DECODE = 'kafka-dissect decode FILE prints Kafka frames without a capture';
+const THROUGH_TEXT =
+  'bytes were lost and it can not be repaired: write it on the other machine, with tcpdump -w FILE, and copy it, or use cmd or PowerShell 7.4';
+
+/** How a line of a key log begins: RFC 9850, section 2, and what extract-tls-secrets writes of TLS 1.2. */
+const KEY_LOG = /^(?:(?:CLIENT_RANDOM|[A-Z_]+_TRAFFIC_SECRET(?:_0)?|EXPORTER_SECRET) +|RSA Session-ID:)[\da-f]+ /im;
+
+/** What texts people take for captures, or were given for one. */
+const TEXTS: readonly (readonly [pattern: RegExp, what: string])[] = [
+  [/^\s*<(?:!doctype html|html)/i, 'a web page, saved in place of the file itself: a login page, most likely; download it again'],
+  [/^\s*<\?xml.*<pdml/s, `PDML, which is XML output of tshark, without the packets; ${WITH_W}`],
+  [/^\s*<\?xml/, `XML; ${WITH_W}`],
+  [/^\s*\{"type":"(?:exchange|diagnostic|summary)"/, 'what kafka-dissect printed; give it the capture itself'],
+  [/^\s*[[{].*"_index"\s*:\s*"packets-/s, `JSON output of tshark, without the packets; ${WITH_W}`],
+  [/^\s*[[{]\s*["{\]](?!byte|uint8)/, `JSON; ${WITH_W}`],
+  [/^(?:Return-Path|Received|Delivered-To|MIME-Version|Message-ID|From|Date|Subject): /i, 'an e-mail; save what is attached to it'],
+  [/^begin(?:-base64)? [0-7]{3} /, 'a uuencoded file; uudecode -o OUT IN decodes it'],
+  [/^-----BEGIN PGP MESSAGE/, 'a file encrypted by gpg; gpg -d FILE | kafka-dissect - reads what is in it'],
+  [/^version https:\/\/git-lfs/, 'a Git LFS pointer; git lfs pull gets the file itself'],
+  [KEY_LOG, 'a key log; give it beside the capture, with --keylog FILE'],
+  [/^0+: ?d4c3 b2a1|^0+: ?a1b2 |^0+: ?0a0d 0d0a/, 'a capture printed by xxd; xxd -r IN OUT converts it back'],
+  [/^(?:d4c3b2a1|4d3cb2a1|a1b2c3d4|a1b23c4d|0a0d0d0a)/i, 'a capture in hexadecimal; xxd -r -p IN OUT converts it back'],
+  [
+    /^0+ +(?:d4 c3 b2 a1|4d 3c b2 a1|a1 b2 c3 d4|a1 b2 3c 4d|0a 0d 0d 0a|c3d4 a1b2|3c4d a1b2|0d0a 0a0d)/,
+    'a capture printed by hexdump or od, which leave out lines that repeat; send the file itself, or its base64 encoding',
+  ],
+  [
+    /^(?:\d\d:\d\d:\d\d\.\d{6}|\d{10}\.\d{6}|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6}|IP6? \S+ > \S+:) /m,
+    `what tcpdump printed, without the packets; ${WITH_W}`,
+  ],
+  [/^"?No\."?[, ]\s*"?Time|^ *\d+\s+\d+\.\d+\s+\S+\s+(?:→|->)\s|^Frame 1: /m, `a list of packets, without the packets; ${WITH_W}`],
+  [/^0{3,8}:?\s+(?:[0-9a-f]{2}\s+){8}/im, `a hex dump; text2pcap IN OUT converts packets to a capture, and ${WITH_DECODE}`],
+];
+
+/** Says what a text is, and what would help; null where the bytes are none. */
+export function describeText(bytes: Uint8Array): string | null {
+  const wide = wideText(bytes);
+  if (wide?.includes('\0')) return `this is a capture that Windows PowerShell took for text and wrote as UTF-16; ${THROUGH_TEXT}`;
+  if (wide === null && wasText(bytes)) return `this is a capture that a program took for text and wrote as UTF-8; ${THROUGH_TEXT}`;
+  const text = textOf(bytes);
+  if (text === null) return null;
+  const known = TEXTS.find(([pattern]) => pattern.test(text));
+  if (known !== undefined) return `this is ${known[1]}`;
+  if (isBase64(text)) return 'this is a capture in base64; base64 -d FILE | kafka-dissect - reads it';
+  if (spellsBytes(text)) return `this is a text that spells out bytes; ${WITH_DECODE}`;
+  return `this is a text file, which begins with ${quoted(Buffer.from(text))}; ${WITH_W}`;
+}
+
+/** Whether a file that begins with these bytes is a TLS key log. */
+export function isKeyLog(bytes: Uint8Array): boolean {
+  return KEY_LOG.test(textOf(bytes) ?? '');
+}
+
+/** Null where the bytes are no text. */
+export function textOf(bytes: Uint8Array): string | null {
+  return wideText(bytes) ?? (bytes.every(isTextByte) ? new TextDecoder().decode(bytes) : null);
+}
+
+/** UTF-16 with a byte-order mark, as Windows PowerShell redirects; null where it is none. */
+function wideText(bytes: Uint8Array): string | null {
+  const mark = uint16(bytes, 0);
+  if (mark !== 0xfffe && mark !== 0xfeff) return null;
+  return new TextDecoder(mark === 0xfffe ? 'utf-16le' : 'utf-16be').decode(bytes);
+}
+
+/**
+ * A little-endian magic number of pcap, read in UTF-8, Latin-1 or the code page of consoles (437), and written in UTF-8; or the line ends that the one of pcapng
+ * is made of, and its byte-order magic.
+ */
+function wasText(bytes: Uint8Array): boolean {
+  const start = Buffer.from(bytes.subarray(0, 32)).toString('hex');
+  return /^(?:efbbbf)?(?:efbfbdc3b2efbfbd|c394c383c2b2c2a1|e29598e2949ce29693c3ad|(?:0d0a|0a){3}(?:..){4,12}4d3c2b1a)/.test(start);
+}
+
+function isBase64(text: string): boolean {
+  const first = /^(?:data:[^,]*,)?([\w+/]{8})[\w+/=\s]*$/.exec(text)?.[1];
+  if (first === undefined) return false;
+  const { buffer, byteOffset, length } = Buffer.from(first, 'base64');
+  const view = new DataView(buffer, byteOffset, length);
+  return formatOfMagic(view, 0) !== null || view.getUint16(0) === 0x1f8b;
+}

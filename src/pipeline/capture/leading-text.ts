@@ -1,0 +1,20 @@
+import { MAX_LEADING_TEXT_BYTES } from '../../limits.ts';
+import { isTextByte } from './debris.ts';
+import { FILE_HEADER_BYTES, fileHeaderAt } from './file-header.ts';
+import type { SlidingWindow } from './sliding-window.ts';
+import { isPrintedSection } from './terminal.ts';
+
+/**
+ * Looks for a capture that begins behind text: what tcpdump said to the same terminal or file, or the greeting of a login. Gives how many bytes
+ * stand before it, or null where none begins within {@link MAX_LEADING_TEXT_BYTES}.
+ */
+export async function findCapture(window: SlidingWindow): Promise<number | null> {
+  for (let before = 0; before < MAX_LEADING_TEXT_BYTES; before++) {
+    const needed = before + FILE_HEADER_BYTES;
+    if (window.end - window.start < needed && !(await window.require(needed))) return null;
+    const at = window.start + before;
+    if (fileHeaderAt(window.buffer.view, at, window.end) !== null || isPrintedSection(window.bytes, at)) return before;
+    if (!isTextByte(window.bytes[at] as number)) return null;
+  }
+  return null;
+}

@@ -1,0 +1,171 @@
+import { WAIT_NANOS_ALONE } from '../../limits.ts';
+import type { MergedCapture } from './merged-capture.ts';
+import { emptyPacket, nanosBetween, type Packet, Step } from './packet.ts';
+import type { CaptureReader } from './record-reader.ts';
+
+/** Opens a capture's reader; one that can't be opened any more is reported, and null. */
+export type CaptureOpener = (one: MergedCapture) => Promise<CaptureReader | null>;
+
+/** Reads several captures as one: always the one whose next packet is the earliest, and each one in its own order. */
+export class MergedReader implements CaptureReader {
+  readonly packet: Packet;
+  readonly inputBytes: number | undefined;
+  readonly goesBack: boolean;
+  readonly #open: CaptureOpener;
+  /** The one that gives packets; null while none is chosen. */
+  #current: MergedCapture | null = null;
+  /** The others, the latest first, so that the next one is taken from the end. */
+  readonly #waiting: MergedCapture[] = [];
+  /** Readers at their end, to be closed at the next chance to wait for it. */
+  #finished: CaptureReader[] = [];
+  /** Of all captures but the current one: they are asked for after every read, and thousands may be open. */
+  #otherBytesRead = 0;
+  #otherInputBytesRead = 0;
+  /** The latest capture of each tap. */
+  readonly #taps: MergedCapture[] = [];
+
+  constructor(merged: readonly MergedCapture[], inputBytes: number | undefined, open: CaptureOpener) {
+    this.inputBytes = inputBytes;
+    this.goesBack = merged.some((one) => one.goesBack);
+    this.#open = open;
+    for (const one of merged) this.#wait(one);
+    this.packet = emptyPacket();
+  }
+
+  next(): Step {
+    for (;;) {
+      const one = this.#current ?? this.#takeNext();
+      if (one === undefined) return Step.ended;
+      const reader = one.reader;
+      if (reader === null) return Step.starved;
+      if (one.ready) {
+        one.ready = false;
+        copyPacket(reader.packet, this.packet);
+        this.packet.tap = one.tap ?? this.#assignTap(one);
+        const other = this.#waiting.at(-1);
+        this.packet.hasOtherTap = reader.packet.hasOtherTap || (other !== undefined && nanosBetween(one, other) < WAIT_NANOS_ALONE);
+        return Step.packet;
+      }
+      const step = this.nextOf(reader);
+      if (step === Step.starved) return step;
+      if (step === Step.ended) this.#retire(one, reader);
+      else this.#advance(one, reader.packet);
+    }
+  }
+
+  async fill(): Promise<void> {
+    await this.#closeFinished();
+    const one = this.#current;
+    if (one === null) return;
+    if (one.reader !== null) return one.reader.fill();
+    one.reader = await this.#open(one);
+    if (one.reader === null) this.#current = null;
+  }
+
+  async close(): Promise<void> {
+    for (const reader of this.#openReaders()) this.#finished.push(reader);
+    this.#countAsOther(this.#current?.reader ?? null, 1);
+    this.#current = null;
+    this.#waiting.length = 0;
+    await this.#closeFinished();
+  }
+
+  get bytesRead(): number {
+    return this.#otherBytesRead + (this.#current?.reader?.bytesRead ?? 0);
+  }
+
+  get inputBytesRead(): number {
+    return this.#otherInputBytesRead + (this.#current?.reader?.inputBytesRead ?? 0);
+  }
+
+  /** Whether another capture may be opened beside those that are. */
+  protected mayOpenAnother(): boolean {
+    return true;
+  }
+
+  /** A capture continues one that has ended: the nearest by name, since a tap's rotated files are named together. */
+  #assignTap(one: MergedCapture): number {
+    const distance = ({ capture }: MergedCapture) => Math.abs(one.capture - 1 - capture);
+    const [before] = this.#taps.filter(({ reader }) => reader === null).sort((a, b) => distance(a) - distance(b));
+    one.tap = before?.tap ?? this.#taps.length;
+    this.#taps[one.tap] = one;
+    return one.tap;
+  }
+
+  /** Makes the earliest capture the current one, or the earliest open one where no other may be opened. */
+  #takeNext(): MergedCapture | undefined {
+    const waiting = this.#waiting;
+    const open = waiting.at(-1)?.reader === null && !this.mayOpenAnother() ? waiting.findLastIndex(({ reader }) => reader !== null) : -1;
+    const one = open < 0 ? waiting.pop() : waiting.splice(open, 1)[0];
+    this.#current = one ?? null;
+    this.#countAsOther(one?.reader ?? null, -1);
+    return one;
+  }
+
+  #countAsOther(reader: CaptureReader | null, sign: 1 | -1): void {
+    this.#otherBytesRead += sign * (reader?.bytesRead ?? 0);
+    this.#otherInputBytesRead += sign * (reader?.inputBytesRead ?? 0);
+  }
+
+  protected nextOf(reader: CaptureReader): Step {
+    return reader.next();
+  }
+
+  #advance(one: MergedCapture, packet: Packet): void {
+    one.ready = true;
+    one.setTime(packet);
+    const earliest = this.#waiting.at(-1);
+    if (earliest === undefined || !one.isAfter(earliest)) return;
+    this.#wait(one);
+    this.#current = null;
+  }
+
+  /** Puts a capture where its time belongs. */
+  #wait(one: MergedCapture): void {
+    const waiting = this.#waiting;
+    let low = 0;
+    let high = waiting.length;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((waiting[middle] as MergedCapture).isAfter(one)) low = middle + 1;
+      else high = middle;
+    }
+    waiting.splice(low, 0, one);
+    this.#countAsOther(one.reader, 1);
+  }
+
+  #retire(one: MergedCapture, reader: CaptureReader): void {
+    this.#countAsOther(reader, 1);
+    this.#finished.push(reader);
+    one.reader = null;
+    this.#current = null;
+  }
+
+  async #closeFinished(): Promise<void> {
+    const finished = this.#finished;
+    this.#finished = [];
+    for (const reader of finished) await reader.close();
+  }
+
+  #openReaders(): CaptureReader[] {
+    const merged = this.#current === null ? this.#waiting : [this.#current, ...this.#waiting];
+    return merged.flatMap((one) => one.reader ?? []);
+  }
+}
+
+function copyPacket(from: Packet, to: Packet): void {
+  to.capture = from.capture;
+  to.number = from.number;
+  to.seconds = from.seconds;
+  to.nanos = from.nanos;
+  to.fine = from.fine;
+  to.bytes = from.bytes;
+  to.buffer = from.buffer;
+  to.start = from.start;
+  to.end = from.end;
+  to.originalLength = from.originalLength;
+  to.linkType = from.linkType;
+  to.fcsBytes = from.fcsBytes;
+  to.fileOffset = from.fileOffset;
+  to.extract = from.extract;
+}

@@ -1,0 +1,76 @@
+import type { ByteSource } from '../../base/platform/byte-source.ts';
+import { JoinedReader } from './joined-reader.ts';
+import { emptyPacket, Step } from './packet.ts';
+import { SlidingWindow } from './sliding-window.ts';
+import { TerminalSource } from './terminal-source.ts';
+
+const LF = 0x0a;
+const CR = 0x0d;
+/** Of compressed bytes one LF in 256 follows a CR by chance: so many of them never do. */
+const LEAST_LFS = 4;
+/** The type of a pcapng section header, 0a 0d 0d 0a, behind a terminal. */
+const SECTION_HEADER: readonly number[] = [CR, LF, CR, CR, CR, LF];
+
+/** Whether a pcapng capture that went through a terminal begins at `offset`: its first bytes alone tell. */
+export function isPrintedSection(bytes: Uint8Array, offset: number): boolean {
+  return SECTION_HEADER.every((byte, index) => bytes[offset + index] === byte);
+}
+
+/** Whether the compressed file at the window's start went through a terminal, by the bytes that are there. */
+export function isPackedPrinted({ bytes, start, end }: SlidingWindow): boolean {
+  let lines = 0;
+  for (let at = bytes.indexOf(LF, start); at >= 0 && at < end; at = bytes.indexOf(LF, at + 1)) {
+    if (bytes[at - 1] !== CR) return false;
+    lines++;
+  }
+  return lines >= LEAST_LFS;
+}
+
+/**
+ * Whether the capture at the window's start went through a terminal, by the bytes that are there: a CR stands before each LF, and without the CRs
+ * more of it is good. In any other capture the first LF or two say no.
+ */
+export async function isPrinted(window: SlidingWindow): Promise<boolean> {
+  const bytes = window.bytes.subarray(window.start, window.end);
+  if (isPrintedSection(bytes, 0)) return true;
+  const first = bytes.indexOf(LF);
+  for (let at = first; at >= 0; at = bytes.indexOf(LF, at + 1)) {
+    if (bytes[at - 1] !== CR) return false;
+  }
+  if (first < 0) return false;
+  const undone = new TerminalSource(new SlidingWindow(new MemorySource(bytes), bytes.length));
+  return (await goodPackets(undone, bytes.length)) > (await goodPackets(new MemorySource(bytes), bytes.length));
+}
+
+/** Packets that are read, less one for each damage: what looks like a packet behind it may be none. */
+async function goodPackets(source: ByteSource, length: number): Promise<number> {
+  let count = 0;
+  const sinks = { diagnostics: { report: () => void count-- } };
+  const reader = await JoinedReader.open(new SlidingWindow(source, length), emptyPacket(), sinks).catch(() => null);
+  if (reader === null) return Number.NEGATIVE_INFINITY;
+  for (let step = reader.next(); step !== Step.ended; step = reader.next()) {
+    if (step === Step.packet) count++;
+    else await reader.fill();
+  }
+  return count;
+}
+
+class MemorySource implements ByteSource {
+  inputBytesRead = 0;
+  readonly inputBytes: number;
+  readonly #bytes: Uint8Array;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+    this.inputBytes = bytes.length;
+  }
+
+  async read(target: Uint8Array, start: number, end: number): Promise<number> {
+    const piece = this.#bytes.subarray(this.inputBytesRead, this.inputBytesRead + end - start);
+    target.set(piece, start);
+    this.inputBytesRead += piece.length;
+    return piece.length;
+  }
+
+  async close(): Promise<void> {}
+}

@@ -1,0 +1,134 @@
+import { counted } from '../../base/text/quantities.ts';
+import type { Side } from '../../diagnostics.ts';
+import { MAX_FRAME_BYTES } from '../../limits.ts';
+import { copyPosition, isSamePacket, type PacketPosition } from '../capture/packet.ts';
+import type { Conversation } from './conversation.ts';
+import type { Frame, Reason } from './exchange.ts';
+import type { FrameFacts, FrameUse } from './frame-splitter.ts';
+import type { FramedDirection, FramedDirectionConsumer } from './framed-direction.ts';
+import type { PendingRequest } from './pending.ts';
+import type { ScanOrder } from './record-scan.ts';
+
+/** A frame up to this size is copied faster than it is scanned. */
+const UNSCANNED_BYTES = 2048;
+/** How a TLS record with an alert begins (RFC 8446, section 5.1): as a frame it would have 350 MB. */
+const TLS_ALERT = 0x1503;
+
+/** Takes the frames of one direction of a conversation. */
+export abstract class ConversationSide implements FramedDirectionConsumer {
+  /** Where the frames come from; set right after construction, since a framed needs its consumer. */
+  framed: FramedDirection | null = null;
+  protected readonly conversation: Conversation;
+  /** Largest frame that is believed. One larger than what is asked to be kept is counted down. */
+  protected readonly mostBytes: number;
+  readonly #side: Side;
+
+  constructor(conversation: Conversation, side: Side) {
+    this.conversation = conversation;
+    this.mostBytes = Math.max(MAX_FRAME_BYTES, conversation.options.maxFrameBytes);
+    this.#side = side;
+  }
+
+  abstract headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
+  abstract onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
+  abstract scanOrder(): ScanOrder | null;
+  abstract onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
+  abstract onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
+  abstract onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
+
+  onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
+    this.conversation.report(this.#side, frame.first, {
+      code: 'frame-size-invalid',
+      message: 'a frame size that no Kafka client or broker sends: looking for the next frame',
+      streamOffset: frame.offset,
+    });
+    this.framed?.lose(bytes, start, end, frame.first);
+  }
+
+  skipped(length: number, from: number, position: PacketPosition): void {
+    this.conversation.report(this.#side, position, {
+      code: 'frames-skipped',
+      message: `${counted(length, 'byte')} skipped to find the next frame`,
+      streamOffset: from,
+      bytes: length,
+      atEdge: from === 0 && length <= this.mostBytes && !this.conversation.connection.fromStart,
+    });
+  }
+
+  protected isWorthScanning(frame: FrameFacts): boolean {
+    return 4 + frame.size > UNSCANNED_BYTES || this.isTooLarge(frame);
+  }
+
+  /** How to scan this side's frame of an exchange; null if it is needed whole, or not at all. */
+  protected scanOrderOf(request: PendingRequest | null): ScanOrder | null {
+    if (!request?.isAsked) return null;
+    const { options, connection } = this.conversation;
+    const steps = options.scanSteps?.(request, this.#side === 'client' ? 'request' : 'response', connection);
+    return steps ? { steps, maxBytes: this.mostBytes } : null;
+  }
+
+  /** A frame that was asked for is larger than what is to be kept of one. */
+  protected isTooLarge(frame: FrameFacts): boolean {
+    return frame.size > this.conversation.options.maxFrameBytes;
+  }
+
+  protected reportTooLarge(frame: FrameFacts): void {
+    this.#report(
+      'frame-size-invalid',
+      frame,
+      4 + frame.size,
+      `a frame of ${frame.size} bytes, not decoded: at most ${this.conversation.options.maxFrameBytes} are kept`,
+    );
+  }
+
+  /** A frame ends with its connection or the capture; one with a gap is told by the gap. */
+  protected reportCut(frame: FrameFacts, cause: Reason): void {
+    if (cause === 'gap' || cause === 'snaplen') return;
+    const there = frame.streamOffset - frame.offset;
+    if (frame.size >>> 16 === TLS_ALERT) {
+      this.conversation.options.traffic?.tlsExpected?.(this.conversation.connection, frame.first);
+      this.#report('frame-incomplete', frame, there, "a TLS alert instead of a response: the listener uses TLS, and this client doesn't");
+      return;
+    }
+    const what = frame.size < 0 ? 'a frame' : `a frame of ${4 + frame.size} bytes`;
+    this.#report('frame-incomplete', frame, there, `${what} ends after ${there} (${cause})`, cause === 'capture-ended');
+  }
+
+  protected reportFrame(code: 'request-header-malformed' | 'response-without-request', frame: FrameFacts, message: string): void {
+    this.#report(code, frame, 4 + frame.size, message);
+  }
+
+  /** The side's own copy of a frame: `bytes[start, end)`. */
+  protected frameOf(
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    facts: FrameFacts,
+    last: PacketPosition | null,
+    damage: Reason | null,
+  ): Frame {
+    return this.frameAround(facts.ownsBytes ? bytes : new Uint8Array(bytes.subarray(start, end)), facts, last, damage);
+  }
+
+  /** A frame that refers to `bytes` without copying them. */
+  protected frameAround(bytes: Uint8Array, facts: FrameFacts, last: PacketPosition | null, damage: Reason | null): Frame {
+    const { size, first, offset, omittedBytes } = facts;
+    const { conversation } = this;
+    const seq = conversation.seqAt(this.#side, offset);
+    const start = last !== null && isSamePacket(first, last) ? last : copyPosition(first);
+    const frame: Frame = { bytes, omittedBytes, size, first: start, last, streamOffset: offset, seq, damage };
+    if (conversation.connection.tls === undefined || seq === null) return frame;
+    const lastSeq = conversation.seqAt(this.#side, offset + 4 + size - 1);
+    return lastSeq === null ? frame : { ...frame, encryptedBytes: (lastSeq + 1 - seq) | 0 };
+  }
+
+  #report(
+    code: 'frame-size-invalid' | 'frame-incomplete' | 'request-header-malformed' | 'response-without-request',
+    frame: FrameFacts,
+    bytes: number,
+    message: string,
+    atEdge = false,
+  ): void {
+    this.conversation.report(this.#side, frame.first, { code, message, streamOffset: frame.offset, bytes, atEdge });
+  }
+}

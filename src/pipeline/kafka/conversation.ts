@@ -1,0 +1,312 @@
+import type { Diagnostic, DiagnosticSink, Side } from '../../diagnostics.ts';
+import { MAX_KEPT_BYTES, MAX_PENDING_BYTES, MAX_PENDING_REQUESTS } from '../../limits.ts';
+import type { ScanStep } from '../../protocol/schema/scan-steps.ts';
+import type { MessageSide } from '../../protocol/schema/schemas.ts';
+import { copyPosition, nanosBetween, type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { type CloseCause, type Direction, opposite, type StreamSinkFactory, type TcpConnection } from '../tcp/stream-sink.ts';
+import type { Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
+import type { FrameOracle } from './frame-finder.ts';
+import type { FrameFacts } from './frame-splitter.ts';
+import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
+import { COUNTED_BYTES } from './memory-budget.ts';
+import { type PendingRequest, PendingRequests } from './pending.ts';
+import { QueueDelay } from './queue-delay.ts';
+
+/** What a run looks for in all its conversations. */
+export interface KafkaOptions {
+  /** The APIs whose exchanges are asked for. */
+  asksFor(apiKey: number): boolean;
+  /** Others that are asked for on some connections; none where not given. */
+  readonly asksOn?: (connection: KafkaConnection, apiKey: number) => boolean;
+  /** How to scan a frame whose records aren't needed; null, or not given, for one that is needed whole. */
+  readonly scanSteps?: (request: PendingRequest, side: MessageSide, connection: KafkaConnection) => readonly ScanStep[] | null;
+  /** Whether frames may be absent without a gap, as SASL tokens are from an extract. */
+  readonly hasOmissions?: () => boolean;
+  readonly maxFrameBytes: number;
+  readonly oracle: FrameOracle;
+  readonly exchanges: ExchangeSink;
+  /** Takes header-level facts of all traffic, for those who count it. */
+  readonly traffic: TrafficSink | null;
+  readonly diagnostics: DiagnosticSink;
+  /** Takes over the connections that turn out to be TLS; where there is none, they are only named. */
+  readonly encrypted?: StreamSinkFactory;
+}
+
+/** Frames seen over all connections. */
+export interface FrameCounts {
+  requests: number;
+  responses: number;
+}
+
+/** The shortest time that clients wait for an answer by default (`socketTimeoutMS` of some; `request.timeout.ms` is 30 s). */
+const CLIENT_TIMEOUT_NANOS = 5e9;
+/** What a frame takes beside its bytes, measured on Node 24. */
+const FRAME_BYTES = 256;
+
+/** What the two directions of a connection have in common: which requests wait for which answers, and what became of them. */
+export class Conversation implements BufferOwner {
+  readonly pending = new PendingRequests(MAX_PENDING_REQUESTS, MAX_PENDING_BYTES);
+  readonly queueDelay = new QueueDelay();
+  readonly options: KafkaOptions;
+  readonly counts: FrameCounts;
+  /** SaslHandshake 0 was sent: tokens follow, of any content and size, at least until the server has answered one. */
+  tokensFollow = false;
+  /** One was answered, or bytes may be missing: what looks like a request is one. */
+  tokenAnswered = false;
+  /** Gaps in the responses so far, and why the last one. */
+  responseGaps = 0;
+  #responseGapCause: Reason = 'gap';
+  /** Requests are missing: there may be answers to them. */
+  requestsLost = false;
+  /** Requests with the same id were under way at once: after a loss none can tell which answer is whose. */
+  idsAmbiguous = false;
+  readonly connection: KafkaConnection;
+  readonly #tcp: TcpConnection;
+  readonly #client: Direction;
+  readonly #diagnostics: DiagnosticSink;
+  readonly #budget: MemoryBudget;
+  /** What pending requests took when that was last counted. */
+  #counted = 0;
+
+  constructor(
+    tcp: TcpConnection,
+    client: Direction,
+    options: KafkaOptions,
+    counts: FrameCounts,
+    budget: MemoryBudget,
+    diagnostics: DiagnosticSink,
+    connection = connectionOf(tcp, client),
+  ) {
+    this.#tcp = tcp;
+    this.#client = client;
+    this.#budget = budget;
+    this.connection = connection;
+    this.options = options;
+    this.counts = counts;
+    this.#diagnostics = diagnostics;
+  }
+
+  /** After SaslHandshake 0; and GSSAPI clients of Kafka 0.9 send tokens without any handshake. */
+  expectTokens(): void {
+    this.tokensFollow = true;
+    this.tokenAnswered = !this.connection.fromStart;
+  }
+
+  /** The client's next frame is a token, whatever it looks like. */
+  get isTokenNext(): boolean {
+    return this.tokensFollow && !this.tokenAnswered && !this.options.hasOmissions?.();
+  }
+
+  /** TCP sequence number of the byte at that offset of what a side sends; null where the packets have no such numbers. */
+  seqAt(side: Side, streamOffset: number): number | null {
+    return this.#tcp.seqAt(side === 'client' ? this.#client : opposite(this.#client), streamOffset);
+  }
+
+  /** Reports a diagnostic about a direction, or about the connection. */
+  report(side: Side | null, position: PacketPosition, diagnostic: Diagnostic): void {
+    const { stream, client, server } = this.connection;
+    this.#diagnostics.report({
+      ...(position.number === 0 ? {} : packetNamed(position)),
+      stream,
+      connection: side === 'server' ? `${server} → ${client}` : `${client} → ${server}`,
+      ...(side === null ? {} : { side }),
+      ...diagnostic,
+    });
+  }
+
+  /** A request that will be answered. */
+  sent(request: PendingRequest): void {
+    const same = this.pending.newestWithId(request.correlationId);
+    if (same !== null && !request.isToken && same.gapsBefore === this.responseGaps) this.idsAmbiguous = true;
+    this.pending.add(request);
+    this.#makeRoom();
+  }
+
+  #makeRoom(): void {
+    for (let dropped = this.pending.takeExcess(); dropped !== null; dropped = this.pending.takeExcess()) {
+      if (dropped.isAsked) {
+        this.report('client', dropped.first, {
+          code: 'pending-dropped',
+          message: `more than ${MAX_PENDING_REQUESTS} requests or ${MAX_PENDING_BYTES} bytes of them await a response: the oldest is dropped`,
+        });
+      }
+      if (!dropped.isToken) this.unanswered(dropped, 'evicted');
+    }
+    this.#count();
+  }
+
+  /** The frame of an asked-for request ended, or was damaged. */
+  requestFrame(request: PendingRequest, frame: Frame): void {
+    request.frame = frame;
+    if (!request.expectsNoResponse && request.response === null) this.#keepFrame(request, frame);
+    if (request.response !== null) this.#emit(request, frame, request.response, null);
+  }
+
+  /**
+   * A response ended with the packet `last`, or was damaged, for that reason. `frame`: its bytes, where they were asked for.
+   */
+  answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
+    this.pending.answered(request);
+    const waited = this.queueDelay.answered(request, response.first, last);
+    if (this.options.traffic !== null) {
+      const first = frame?.first ?? copyPosition(response.first);
+      this.#call(request, { bytes: 4 + response.size, first, last: frame?.last ?? (last && copyPosition(last)) }, damage, waited);
+    }
+    if (frame === null) return;
+    this.#count();
+    if (request.frame === null) request.response = frame;
+    else this.#emit(request, request.frame, frame, null, waited);
+  }
+
+  get keptBytes(): number {
+    return this.pending.keptBytes;
+  }
+
+  /** Gives up the requests that wait, but for one whose frame is still coming. */
+  evict(): void {
+    const all = this.pending.drain();
+    const asked = all.filter(({ isAsked }) => isAsked);
+    const [first] = asked;
+    if (first !== undefined) {
+      this.report('client', first.first, {
+        code: 'pending-dropped',
+        message: `more than ${MAX_KEPT_BYTES} bytes are buffered for all connections: the pending requests of this one, the longest idle, are dropped`,
+        count: asked.length,
+      });
+    }
+    for (const request of all) {
+      if (request.frame === null && request.last === null && request.isAsked) this.pending.add(request);
+      else if (!request.isToken) this.unanswered(request, 'evicted');
+    }
+  }
+
+  #keepFrame(request: PendingRequest, frame: Frame): void {
+    this.pending.keep(request, FRAME_BYTES + frame.bytes.length);
+    this.#makeRoom();
+  }
+
+  #count(): void {
+    const { keptBytes } = this.pending;
+    if (Math.abs(keptBytes - this.#counted) < COUNTED_BYTES) return;
+    this.#counted = keptBytes;
+    this.#budget.update(this);
+  }
+
+  /** No answer comes, or none was asked for. */
+  unanswered(request: PendingRequest, reason: Reason): void {
+    this.#call(request, null, reason === 'no-answer-asked' ? null : reason);
+    if (request.frame !== null) this.#emit(request, request.frame, null, request.frame.damage ?? reason);
+  }
+
+  #emit(request: PendingRequest, frame: Frame, response: Frame | null, reason: Reason | null, waited: Waited | null = null): void {
+    const { apiKey, apiVersion, correlationId, clientId } = request;
+    const { redirected } = this.#tcp;
+    const exchange = {
+      connection: this.connection,
+      apiKey,
+      apiVersion,
+      correlationId,
+      clientId,
+      request: frame,
+      response,
+      waited,
+      reason: reason ?? response?.damage ?? frame.damage,
+    };
+    this.options.exchanges.exchange(redirected ? { ...exchange, redirected } : exchange);
+  }
+
+  #call(request: PendingRequest, response: Call['response'], reason: Reason | null, waited: Waited | null = null): void {
+    if (this.options.traffic === null) return;
+    const { apiKey, apiVersion, correlationId, clientId, bytes, first, last } = request;
+    const call: Call = {
+      connection: this.connection,
+      apiKey,
+      apiVersion,
+      correlationId,
+      clientId,
+      requestBytes: bytes,
+      first,
+      last,
+      response,
+      waited,
+      reason,
+    };
+    this.options.traffic.call(call);
+  }
+
+  /** Request bytes are missing: there may be answers to what they held, and a token among them. */
+  requestGap(): void {
+    this.requestsLost = true;
+    this.tokenAnswered = true;
+  }
+
+  /** Response bytes are missing: answers may be among them. */
+  responseGap(cause: Reason): void {
+    this.tokenAnswered = true;
+    this.responseGaps++;
+    this.#responseGapCause = cause;
+  }
+
+  /** Requests or answers are missing: which answers which isn't told by order any more. */
+  get hasLosses(): boolean {
+    return this.requestsLost || this.responseGaps > 0;
+  }
+
+  /** The answer to that request may have been lost. */
+  mayBeLost(request: PendingRequest): boolean {
+    return this.responseGaps > request.gapsBefore;
+  }
+
+  /** Whether a request waited for so long, until then, that its client has given it up. */
+  hasWaited(until: PacketPosition): boolean {
+    const { next } = this.pending;
+    return next !== null && nanosBetween(next.first, until) >= CLIENT_TIMEOUT_NANOS;
+  }
+
+  /** No more responses come: gives up all that wait. */
+  failPending(cause: CloseCause, serverSeen: boolean): void {
+    for (const request of this.pending.drain()) {
+      if (!request.isToken) this.unanswered(request, this.#whyUnanswered(request, cause, serverSeen));
+    }
+    this.#count();
+  }
+
+  #whyUnanswered(request: PendingRequest, cause: CloseCause, serverSeen: boolean): Reason {
+    if (!serverSeen) return 'no-server-packets';
+    if (this.mayBeLost(request)) return this.#responseGapCause;
+    if (this.pending.isPassedOver(request)) return 'not-answered-in-order';
+    return closeReason(cause);
+  }
+}
+
+/** What the end of a connection means for what it leaves open. */
+export function closeReason(cause: CloseCause): Reason {
+  switch (cause) {
+    case 'closed':
+      return 'connection-closed';
+    case 'reset':
+      return 'connection-reset';
+    default:
+      return cause;
+  }
+}
+
+/** What is known of a connection whose client sends that direction. */
+export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnection {
+  const { proxiedFor, headerBytes, natDuplicateOf: twin, tls, certificateName, serverName } = tcp;
+  // Not spread from parts, most of them empty: `npm run bench -- --only many`.
+  const connection: { -readonly [Fact in keyof KafkaConnection]: KafkaConnection[Fact] } = {
+    stream: tcp.stream,
+    client: tcp.endpoint(client),
+    server: tcp.endpoint(opposite(client)),
+    fromStart: tcp.opener !== null,
+  };
+  if (tcp.lifetime?.opened) connection.opened = tcp.lifetime.opened;
+  if (proxiedFor !== undefined) connection.proxiedFor = proxiedFor;
+  if (headerBytes !== undefined) connection.headerBytes = headerBytes;
+  if (twin) connection.twin = { stream: twin.stream, client: twin.endpoint(client), server: twin.endpoint(opposite(client)) };
+  if (tls !== undefined) connection.tls = tls;
+  if (certificateName !== undefined) connection.certificateName = certificateName;
+  if (serverName !== undefined) connection.serverName = serverName;
+  return connection;
+}

@@ -1,0 +1,234 @@
+import { copyBytes, int16, int32 } from '../../base/wire/bytes.ts';
+import {
+  batchProblem,
+  countedBytes,
+  LENGTH_OFFSET,
+  LOG_OVERHEAD,
+  MAGIC_OFFSET,
+  MESSAGE_HEADER_BYTES,
+  MISSING_LENGTH,
+} from '../../protocol/schema/batch-layout.ts';
+import { Follows, type ScanStep, VARINT } from '../../protocol/schema/scan-steps.ts';
+import type { SpareBuffers } from './spare-buffers.ts';
+
+/** What the bytes are that are being copied. */
+const Part = { step: 0, batchStart: 1, batchHeader: 2, rest: 3 } as const;
+type Part = (typeof Part)[keyof typeof Part];
+
+const BATCH_START = new Uint8Array(MAGIC_OFFSET + 1);
+const FIRST_BYTES = 1024;
+const MAX_VARINT_BYTES = 5;
+
+/** A frame that is to be scanned. */
+export interface ScanOrder {
+  readonly steps: readonly ScanStep[];
+  /** The scan stops where it has kept more. */
+  readonly maxBytes: number;
+}
+
+/**
+ * Copies a frame without its records as it streams past, over any segmentation. The copy is a frame of the same schema whose records
+ * fields hold batch headers only, so the ordinary decoder reads it, and finds whatever is malformed. A partial or malformed batch
+ * ends its field with fewer bytes than a header has.
+ *
+ * It is not faster than collecting the whole frame. It exists to bound memory, and to read on after a gap inside records.
+ */
+export class RecordScan {
+  /** The copy is `bytes[0, length)`, once {@link finish} was called. */
+  bytes: Uint8Array;
+  length = 0;
+  /** Bytes of the frame that were left out, or will be next. */
+  omittedBytes = 0;
+  /** Bytes to pass over, before `#wanted` are copied. */
+  unwanted = 0;
+  #wanted = 0;
+  #part: Part = Part.step;
+  #index = 0;
+  /** Elements left of each open array. */
+  readonly #counts: number[] = [];
+  /** Where in the copy the current step's number, the records field's content and the current batch begin. */
+  #numberAt = 0;
+  #fieldAt = 0;
+  #batchAt = 0;
+  /** Offset in the frame behind the records field. */
+  #fieldEnd = 0;
+  readonly #order: ScanOrder;
+  readonly #frameBytes: number;
+  readonly #spare: SpareBuffers;
+
+  /** `frameBytes` counts the size prefix too. */
+  constructor(order: ScanOrder, frameBytes: number, spare: SpareBuffers) {
+    this.#order = order;
+    this.#frameBytes = frameBytes;
+    this.#spare = spare;
+    this.bytes = spare.take(FIRST_BYTES);
+    this.#beginStep(0, 0);
+  }
+
+  get isTooLarge(): boolean {
+    return this.length > this.#order.maxBytes;
+  }
+
+  /** Takes the frame's next bytes. Borrowed. */
+  data(bytes: Uint8Array, start: number, end: number): void {
+    let at = start;
+    while (this.unwanted < end - at) {
+      at += this.unwanted;
+      this.unwanted = 0;
+      const until = Math.min(end, at + this.#wanted);
+      this.#copy(bytes, at, until);
+      this.#wanted -= until - at;
+      at = until;
+      while (this.#wanted === 0) this.#partCopied();
+    }
+    this.unwanted -= end - at;
+  }
+
+  /** The next bytes are missing. Returns whether the scan can go on: it can behind a records field, whose later batches are lost with a header. */
+  gap(length: number): boolean {
+    if (length > this.unwanted) {
+      if (!this.#isInField || length > this.unwanted + this.#fieldLeft) return false;
+      this.#loseField();
+    }
+    this.unwanted -= length;
+    return true;
+  }
+
+  /** The frame ended, or was cut: writes the lengths of the copy. */
+  finish(): void {
+    if (this.#isInField) this.#loseField();
+    this.#writeInt32(0, this.#frameBytes - 4 - this.omittedBytes);
+  }
+
+  get #isInField(): boolean {
+    return this.#part === Part.batchStart || this.#part === Part.batchHeader;
+  }
+
+  /** Offset in the frame of the next byte that is copied. */
+  get #offset(): number {
+    return this.length + this.omittedBytes;
+  }
+
+  get #fieldLeft(): number {
+    return this.#fieldEnd - this.#offset;
+  }
+
+  get #step(): ScanStep {
+    return this.#order.steps[this.#index] as ScanStep;
+  }
+
+  #partCopied(): void {
+    if (this.#part === Part.step) this.#stepCopied(this.#step);
+    else if (this.#part === Part.batchStart) this.#batchStarted();
+    else {
+      this.#omit(this.#batchAt + LOG_OVERHEAD + int32(this.bytes, this.#batchAt + LENGTH_OFFSET) - this.length);
+      this.#beginBatch();
+    }
+  }
+
+  #beginStep(index: number, contentBytes: number): void {
+    const step = this.#order.steps[index];
+    if (step === undefined) this.#want(Part.rest, this.#frameBytes);
+    else {
+      this.#index = index;
+      this.#numberAt = this.length + contentBytes + step.fixedBytes;
+      this.#want(Part.step, contentBytes + step.fixedBytes + step.numberBytes);
+    }
+  }
+
+  #stepCopied({ follows, numberBytes, bias, jump }: ScanStep): void {
+    const { bytes, length } = this;
+    const next = this.#index + 1;
+    if (numberBytes === VARINT && (bytes[length - 1] as number) > 0x7f && length - this.#numberAt < MAX_VARINT_BYTES) {
+      this.#wanted = 1;
+      return;
+    }
+    const number = follows === Follows.nextElement ? (this.#counts.pop() as number) - 1 : this.#number(numberBytes) - bias;
+    if (follows === Follows.nothing) this.#beginStep(next, 0);
+    else if (number <= 0) this.#beginStep(follows === Follows.elements ? jump : next, 0);
+    else if (number > this.#frameBytes - this.#offset) this.#want(Part.rest, this.#frameBytes);
+    else if (follows === Follows.content) this.#beginStep(next, number);
+    else if (follows === Follows.records) {
+      this.#fieldAt = length;
+      this.#fieldEnd = this.#offset + number;
+      this.#beginBatch();
+    } else {
+      this.#counts.push(number);
+      this.#beginStep(follows === Follows.elements ? next : jump, 0);
+    }
+  }
+
+  #number(numberBytes: number): number {
+    const { bytes } = this;
+    if (numberBytes !== VARINT) return numberBytes === 2 ? int16(bytes, this.#numberAt) : int32(bytes, this.#numberAt);
+    let number = 0;
+    for (let at = this.length - 1; at >= this.#numberAt; at--) number = number * 128 + ((bytes[at] as number) & 0x7f);
+    return number;
+  }
+
+  #beginBatch(): void {
+    this.#batchAt = this.length;
+    this.#want(Part.batchStart, Math.min(this.#fieldLeft, MESSAGE_HEADER_BYTES - 1));
+  }
+
+  #batchStarted(): void {
+    const { bytes } = this;
+    const copied = this.length - this.#batchAt;
+    const left = this.#fieldLeft;
+    const size = left === 0 ? 0 : int32(bytes, this.#batchAt + LENGTH_OFFSET);
+    const isPartial = left === 0 || LOG_OVERHEAD + size - copied > left;
+    if (isPartial || batchProblem(bytes[this.#batchAt + MAGIC_OFFSET] as number, size) !== null) this.#endField();
+    else this.#want(Part.batchHeader, countedBytes(bytes, this.#batchAt, LOG_OVERHEAD + size) - copied);
+  }
+
+  /** Marks the batch whose header is missing, so that it isn't taken for the partial one that may end a Fetch. */
+  #loseField(): void {
+    const lacking = Math.max(0, this.#batchAt + BATCH_START.length - this.length);
+    if (lacking <= this.#fieldLeft) {
+      this.#copy(BATCH_START, 0, lacking);
+      this.unwanted += lacking;
+      this.#writeInt32(this.#batchAt + LENGTH_OFFSET, MISSING_LENGTH);
+    }
+    this.#endField();
+  }
+
+  /** Omits the rest of the records field. Its new length takes the old one's place: a varint may be longer than it needs to be. */
+  #endField(): void {
+    this.#omit(this.#fieldLeft);
+    const { numberBytes, bias } = this.#step;
+    let number = this.length - this.#fieldAt + bias;
+    if (numberBytes !== VARINT) this.#writeInt32(this.#numberAt, number);
+    else {
+      for (let at = this.#numberAt; at < this.#fieldAt; at++, number >>>= 7) {
+        this.bytes[at] = ((this.bytes[at] as number) & 0x80) | (number & 0x7f);
+      }
+    }
+    this.#beginStep(this.#index + 1, 0);
+  }
+
+  #want(part: Part, bytes: number): void {
+    this.#part = part;
+    this.#wanted = bytes;
+  }
+
+  #omit(bytes: number): void {
+    this.unwanted += bytes;
+    this.omittedBytes += bytes;
+  }
+
+  #writeInt32(at: number, value: number): void {
+    for (let i = 0; i < 4; i++) this.bytes[at + i] = value >>> (24 - 8 * i);
+  }
+
+  #copy(source: Uint8Array, start: number, end: number): void {
+    let { bytes, length } = this;
+    this.length += end - start;
+    if (this.length > bytes.length) {
+      this.bytes = this.#spare.take(Math.min(2 * this.length, this.#frameBytes));
+      this.bytes.set(bytes);
+      this.#spare.give(bytes);
+      bytes = this.bytes;
+    }
+    copyBytes(source, start, end, bytes, length);
+  }
+}

@@ -1,0 +1,244 @@
+import { int16 } from '../../base/wire/bytes.ts';
+import { apiFacts, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
+import { copyPosition, isSamePacket, type PacketPosition } from '../capture/packet.ts';
+import type { Conversation } from './conversation.ts';
+import { ConversationSide } from './conversation-side.ts';
+import type { Reason } from './exchange.ts';
+import type { RequestFinder } from './frame-finder.ts';
+import { type FrameFacts, FrameUse } from './frame-splitter.ts';
+import { notWaiting, type PendingRequest } from './pending.ts';
+import type { ScanOrder } from './record-scan.ts';
+import {
+  expectsNoResponse,
+  FIXED_HEAD_BYTES,
+  isPlausibleHead,
+  isPossibleHead,
+  isTokenHead,
+  PAIRING_HEAD_BYTES,
+  readRequestHead,
+  requestHeadBytes,
+} from './request-head.ts';
+
+/** The first byte of a GSSAPI token (RFC 2743, section 3.1), which clients of Kafka 0.9 sent without a handshake. */
+const GSSAPI_TOKEN = 0x60;
+/** A longer client id is not kept beyond its request, since there may be many connections. */
+const MAX_REMEMBERED_ID_BYTES = 512;
+
+/** Hears what the first bytes of a client are. */
+export interface FirstRequestListener {
+  /** A request: the connection is Kafka's. */
+  onFirstRequest(): void;
+  /** Something else: nothing of the connection is looked at any more. */
+  onNotKafka(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void;
+}
+
+/** Takes the frames that a client sends: its requests, and its SASL tokens without a header. */
+export class RequestSide extends ConversationSide {
+  readonly #finder: RequestFinder;
+  readonly #listener: FirstRequestListener;
+  /** The capture holds the connection's beginning: its first bytes are a request, or it isn't Kafka. */
+  readonly #fromStart: boolean;
+  #isKafka = false;
+  #isNotKafka = false;
+  #requests = 0;
+  /** The request whose frame is at work. */
+  #request: PendingRequest | null = null;
+  /** The frame at work is a token. */
+  #inToken = false;
+
+  constructor(conversation: Conversation, finder: RequestFinder, listener: FirstRequestListener, fromStart: boolean) {
+    super(conversation, 'client');
+    this.#finder = finder;
+    this.#listener = listener;
+    this.#fromStart = fromStart;
+  }
+
+  headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
+    const { tokensFollow, isTokenNext } = this.conversation;
+    if (size > this.mostBytes || size < 0 || (size === 0 && !tokensFollow)) return -1;
+    return isTokenNext ? 4 : requestHeadBytes(bytes, start, available, size);
+  }
+
+  onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
+    this.#request = null;
+    this.#inToken = false;
+    if (!this.#isKafka && !this.#isFirstRequest(bytes, start, available, frame)) return FrameUse.skip;
+    if (this.#isToken(bytes, start, available, frame.size)) return this.#token(frame);
+    const request = this.#begin(bytes, start, available, frame);
+    if (!request?.isAsked) return FrameUse.skip;
+    const scan = this.isWorthScanning(frame) ? this.scanOrder() : null;
+    if (scan !== null || !this.isTooLarge(frame)) return scan ?? FrameUse.collect;
+    this.reportTooLarge(frame);
+    this.conversation.requestFrame(request, this.frameOf(bytes, start, start + available, frame, null, 'frame-too-large'));
+    return FrameUse.skip;
+  }
+
+  scanOrder(): ScanOrder | null {
+    return this.scanOrderOf(this.#request);
+  }
+
+  #isFirstRequest(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): boolean {
+    if (this.#isNotKafka) return false;
+    if (available > 4 && bytes[start + 4] === GSSAPI_TOKEN) this.conversation.expectTokens();
+    else if (!isPossibleHead(bytes, start, available, frame.size)) {
+      if (this.conversation.requestsLost) return false;
+      this.#isNotKafka = true;
+      this.#listener.onNotKafka(bytes, start, start + available, frame.first);
+      return false;
+    }
+    this.#becomeKafka();
+    return true;
+  }
+
+  #becomeKafka(): void {
+    if (this.#isKafka) return;
+    this.#isKafka = true;
+    this.#listener.onFirstRequest();
+  }
+
+  #isToken(bytes: Uint8Array, start: number, available: number, size: number): boolean {
+    if (!this.conversation.tokensFollow) return false;
+    return this.conversation.isTokenNext || !isPlausibleHead(bytes, start, available, size);
+  }
+
+  #token(frame: FrameFacts): FrameUse {
+    this.#inToken = true;
+    this.conversation.sent({
+      ...tokenRequest,
+      bytes: 4 + frame.size,
+      first: copyPosition(frame.first),
+      gapsBefore: this.conversation.responseGaps,
+      ordinal: this.#requests++,
+    });
+    return this.conversation.options.traffic === null || this.isTooLarge(frame) ? FrameUse.skip : FrameUse.collect;
+  }
+
+  /** The request that begins; null if no header is that short, or its client id that long. */
+  #begin(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): PendingRequest | null {
+    this.conversation.tokensFollow = false;
+    this.conversation.counts.requests++;
+    if (frame.size < PAIRING_HEAD_BYTES - 4) {
+      this.reportFrame('request-header-malformed', frame, `a request of ${frame.size} bytes can't hold a header`);
+      return null;
+    }
+    if (isTokenHead(bytes, start, available)) {
+      this.reportFrame('request-header-malformed', frame, `a frame of ${frame.size} bytes has no request header: it may be a SASL token`);
+      return null;
+    }
+    const { apiKey, apiVersion, correlationId, clientIdLength } = readRequestHead(bytes, start, start + available);
+    if (clientIdLength < -1 || FIXED_HEAD_BYTES + clientIdLength > 4 + frame.size) {
+      this.reportFrame('request-header-malformed', frame, `client id length ${clientIdLength} exceeds the frame of ${frame.size} bytes`);
+      return null;
+    }
+    const { conversation } = this;
+    const clientId = this.#readClientId(bytes, start, available, clientIdLength);
+    const request: PendingRequest = {
+      correlationId,
+      isToken: false,
+      // `notWaiting`, spelled out: to spread it takes a hundred times as long.
+      isWaiting: false,
+      before: null,
+      after: null,
+      keptBytes: 0,
+      apiKey,
+      isAsked: conversation.options.asksFor(apiKey) || conversation.options.asksOn?.(conversation.connection, apiKey) === true,
+      ordinal: this.#requests++,
+      gapsBefore: conversation.responseGaps,
+      last: null,
+      first: copyPosition(frame.first),
+      apiVersion,
+      clientId,
+      bytes: 4 + frame.size,
+      frame: null,
+      response: null,
+      expectsNoResponse: expectsNoResponse(bytes, start, available),
+    };
+    this.#request = request;
+    conversation.options.traffic?.request(conversation.connection, request, frame.first);
+    if (!request.expectsNoResponse) conversation.sent(request);
+    if (apiKey === SASL_HANDSHAKE && apiVersion === 0) conversation.expectTokens();
+    return request;
+  }
+
+  /** Null if bytes of it are missing. Requests with the same client id as the one before them share its copy. */
+  #readClientId(bytes: Uint8Array, start: number, available: number, length: number): Uint8Array | null {
+    if (length < 0 || available < FIXED_HEAD_BYTES + length) return null;
+    const at = start + FIXED_HEAD_BYTES;
+    const last = this.#finder.clientId;
+    if (last?.length === length && isAt(bytes, at, last)) return last;
+    const clientId = new Uint8Array(bytes.subarray(at, at + length));
+    if (length <= MAX_REMEMBERED_ID_BYTES) this.#finder.clientId = clientId;
+    return clientId;
+  }
+
+  onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {
+    const { connection, options } = this.conversation;
+    if (this.#inToken) {
+      if (end > start) options.traffic?.token(connection, bytes, start + 4, end, frame.first);
+      return;
+    }
+    const request = this.#request;
+    this.#request = null;
+    if (request === null) return;
+    request.last = isSamePacket(request.first, position) ? request.first : copyPosition(position);
+    if (end > start) this.conversation.requestFrame(request, this.frameOf(bytes, start, end, frame, request.last, null));
+    this.#settleUnanswered(request);
+  }
+
+  onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
+    this.reportCut(frame, cause);
+    const request = this.#request;
+    this.#request = null;
+    if (request === null) return;
+    if (request.isAsked && request.frame === null) {
+      this.conversation.requestFrame(request, this.frameOf(bytes, start, end, frame, null, cause));
+    }
+    this.#settleUnanswered(request);
+  }
+
+  /** API, version and correlation id may be there although the head isn't whole. */
+  onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
+    this.#request = null;
+    this.#inToken = false;
+    const isReadable = end - start >= PAIRING_HEAD_BYTES && !this.conversation.tokensFollow && apiFacts(int16(bytes, start + 4)) !== null;
+    if (isReadable) {
+      this.#becomeKafka();
+      this.#begin(bytes, start, end - start, frame);
+    }
+    this.onDamagedFrame(bytes, start, end, frame, cause);
+  }
+
+  /** A Produce with acks 0 is over as soon as it was sent. */
+  #settleUnanswered(request: PendingRequest): void {
+    if (request.expectsNoResponse) this.conversation.unanswered(request, 'no-answer-asked');
+  }
+
+  override onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
+    if (this.#isKafka || !this.#fromStart || this.conversation.requestsLost) {
+      this.conversation.requestGap();
+      super.onDesync(bytes, start, end, frame);
+      return;
+    }
+    this.#isNotKafka = true;
+    this.#listener.onNotKafka(bytes, start, end, frame.first);
+  }
+}
+
+const tokenRequest = {
+  apiKey: -1,
+  apiVersion: -1,
+  correlationId: -1,
+  clientId: null,
+  isToken: true,
+  last: null,
+  frame: null,
+  response: null,
+  isAsked: false,
+  expectsNoResponse: false,
+  ...notWaiting,
+} as const;
+
+function isAt(bytes: Uint8Array, start: number, id: Uint8Array): boolean {
+  for (let i = 0; i < id.length; i++) if (bytes[start + i] !== id[i]) return false;
+  return true;
+}

@@ -1,0 +1,211 @@
+import { int16, int32 } from '../../base/wire/bytes.ts';
+import { API_VERSIONS, isFlexible, recordApis } from '../../protocol/schema/api-keys.ts';
+import { UNSUPPORTED_VERSION } from '../../protocol/schema/error-codes.ts';
+import { beginsWithThrottleTime } from '../../protocol/schema/throttle-time.ts';
+import { copyPosition, nanosBetween, type PacketPosition } from '../capture/packet.ts';
+import type { Conversation } from './conversation.ts';
+import { ConversationSide } from './conversation-side.ts';
+import type { Frame, Reason } from './exchange.ts';
+import { Fit } from './frame-finder.ts';
+import { type FrameFacts, FrameUse } from './frame-splitter.ts';
+import { NO_REQUESTS, type PendingRequest } from './pending.ts';
+import type { ScanOrder } from './record-scan.ts';
+
+/** Size prefix and correlation id. */
+const HEAD_BYTES = 8;
+/** ApiVersions responses larger than this aren't looked into: real ones have a kilobyte. */
+const MAX_API_VERSIONS_BYTES = 64 << 10;
+/** Requests with one id that a response is compared with: each costs a decoding. */
+const MAX_CANDIDATES = 64;
+/** The better one first. */
+const PLAUSIBLE: readonly Fit[] = [Fit.yes, Fit.unknown];
+
+/** Takes the frames that a broker sends, and finds for each the request that it answers. */
+export class ResponseSide extends ConversationSide {
+  /** The request that the response at work answers; null if its bytes are passed over. */
+  #answered: PendingRequest | null = null;
+  /** All with the same id that it may answer; empty where there is no doubt. */
+  #candidates: readonly PendingRequest[] = NO_REQUESTS;
+
+  constructor(conversation: Conversation) {
+    super(conversation, 'server');
+  }
+
+  headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
+    const { conversation } = this;
+    const { pending } = conversation;
+    // Too short for anything but the answer to a token.
+    if (size < 4) return size >= 0 && pending.token !== null ? 4 : -1;
+    const { next } = pending;
+    if (next?.isToken === true && !conversation.mayBeLost(next)) return size > this.mostBytes ? -1 : 4;
+    // A broker may send more than it takes, to one who asked for it.
+    const isHuge = size > this.mostBytes && available >= HEAD_BYTES && !pending.hasId(int32(bytes, start + 4));
+    return isHuge ? -1 : HEAD_BYTES;
+  }
+
+  onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
+    const { conversation } = this;
+    this.#answered = null;
+    this.#candidates = NO_REQUESTS;
+    const token = this.#answeredToken(bytes, start, frame.size);
+    if (token !== null) {
+      conversation.pending.answered(token);
+      conversation.tokenAnswered = true;
+      return FrameUse.skip;
+    }
+    conversation.counts.responses++;
+    const correlationId = int32(bytes, start + 4);
+    const candidates = conversation.hasLosses || conversation.idsAmbiguous ? this.#candidatesFor(correlationId) : NO_REQUESTS;
+    // Where a client waits for each response, those to its earlier requests with this id were lost.
+    const request = candidates.at(conversation.idsAmbiguous ? 0 : -1) ?? conversation.pending.oldestWithId(correlationId);
+    if (request === null) {
+      this.reportFrame('response-without-request', frame, `a response with correlation id ${correlationId} has no request`);
+      return FrameUse.skip;
+    }
+    this.#answered = request;
+    conversation.queueDelay.throttleMs = throttleMillis(bytes, start, available, request);
+    if (candidates.length > 1 || conversation.requestsLost) this.#candidates = candidates;
+    const use = this.#use(request, bytes, start, available, frame);
+    // What isn't collected can't speak for another.
+    if (use === FrameUse.skip) this.#candidates = NO_REQUESTS;
+    return use;
+  }
+
+  /** The token that a frame answers: the next in turn, unless its answer may be lost and this be that of a later request. */
+  #answeredToken(bytes: Uint8Array, start: number, size: number): PendingRequest | null {
+    const { pending } = this.conversation;
+    if (size < 4) return pending.token;
+    const { next } = pending;
+    if (next?.isToken !== true) return null;
+    return this.conversation.mayBeLost(next) && pending.hasId(int32(bytes, start + 4)) ? null : next;
+  }
+
+  /** The requests that a response with that id may answer, the likeliest first: brokers answer in order, so one that was passed over comes last. */
+  #candidatesFor(correlationId: number): readonly PendingRequest[] {
+    const { conversation } = this;
+    const all = conversation.pending.withId(correlationId);
+    if (all.length < 2) return all;
+    const next = all.findIndex((request) => !conversation.pending.isPassedOver(request));
+    if (next < 0) return all.slice(0, MAX_CANDIDATES);
+    if (!conversation.idsAmbiguous) return all.slice(Math.max(next, all.length - MAX_CANDIDATES));
+    const passedOver = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.mayBeLost(request));
+    return [...all.slice(next, next + MAX_CANDIDATES), ...passedOver];
+  }
+
+  scanOrder(): ScanOrder | null {
+    return this.#candidates.length > 1 ? null : this.scanOrderOf(this.#answered);
+  }
+
+  #use(request: PendingRequest, bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
+    const scan = this.isWorthScanning(frame) ? this.scanOrder() : null;
+    if (scan !== null) return scan;
+    const isAsked = request.isAsked || this.#candidates.some((each) => each.isAsked);
+    if (isAsked && this.isTooLarge(frame)) {
+      this.onDamagedFrame(bytes, start, start + available, frame, 'frame-too-large');
+      return FrameUse.skip;
+    }
+    const isVersions = request.apiKey === API_VERSIONS && frame.size <= MAX_API_VERSIONS_BYTES;
+    return isAsked || isVersions ? FrameUse.collect : FrameUse.skip;
+  }
+
+  onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {
+    const request = this.#take(bytes, start, end, frame);
+    const { conversation } = this;
+    if (request === null) {
+      conversation.queueDelay.forget();
+      return;
+    }
+    this.#noteOrder(request, frame);
+    if (request.apiKey === API_VERSIONS) this.#noteVersionFallback(request, bytes, start, end, position);
+    if (request.last !== null && nanosBetween(request.last, position) < 0) {
+      conversation.report('server', position, { code: 'response-before-request', message: 'a response was recorded before its request' });
+    }
+    const kept = request.isAsked ? this.#wholeFrame(request, bytes, start, end, frame, copyPosition(position)) : null;
+    conversation.answered(request, frame, position, kept, null);
+  }
+
+  /** Produce and Fetch are most of all traffic: their responses are copied only if they must wait for the end of their request. */
+  #wholeFrame(request: PendingRequest, bytes: Uint8Array, start: number, end: number, facts: FrameFacts, last: PacketPosition): Frame {
+    if (request.frame === null || !recordApis.has(request.apiKey)) return this.frameOf(bytes, start, end, facts, last, null);
+    return this.frameAround(bytes.subarray(start, end), facts, last, null);
+  }
+
+  onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
+    const request = this.#answered;
+    this.#answered = null;
+    this.#candidates = NO_REQUESTS;
+    if (cause === 'frame-too-large') this.reportTooLarge(frame);
+    else this.reportCut(frame, cause);
+    if (request === null) return;
+    const { conversation } = this;
+    this.#noteOrder(request, frame);
+    const kept = request.isAsked ? this.frameOf(bytes, start, end, frame, null, cause) : null;
+    conversation.answered(request, frame, null, kept, cause);
+  }
+
+  onDamagedHeader(_bytes: Uint8Array, _start: number, _end: number, frame: FrameFacts, cause: Reason): void {
+    this.#answered = null;
+    this.reportCut(frame, cause);
+  }
+
+  override onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
+    this.conversation.responseGap('malformed');
+    this.conversation.queueDelay.forget();
+    super.onDesync(bytes, start, end, frame);
+  }
+
+  /** The request that a whole response answers: where there is doubt, the one that it speaks of; null if that can't be told. */
+  #take(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): PendingRequest | null {
+    const likeliest = this.#answered;
+    const candidates = this.#candidates;
+    this.#answered = null;
+    this.#candidates = NO_REQUESTS;
+    return likeliest === null || candidates.length === 0
+      ? likeliest
+      : this.#bestFit(likeliest, candidates, bytes.subarray(start, end), frame);
+  }
+
+  #bestFit(likeliest: PendingRequest, candidates: readonly PendingRequest[], bytes: Uint8Array, frame: FrameFacts): PendingRequest | null {
+    const { conversation } = this;
+    const fitOf = (request: PendingRequest) => conversation.options.oracle.answers(bytes, 0, bytes.length, request);
+    if (!conversation.requestsLost && !candidates.some((request) => conversation.mayBeLost(request))) {
+      return candidates.find((request) => PLAUSIBLE.includes(fitOf(request))) ?? likeliest;
+    }
+    const fits = candidates.map(fitOf);
+    const best = [...PLAUSIBLE, Fit.malformed].find((fit) => fits.includes(fit));
+    const fitting = candidates.filter((_, i) => fits[i] === best);
+    if (fitting.length === 1 || (fitting.length > 1 && !conversation.idsAmbiguous)) return fitting.at(-1) ?? null;
+    const which = fitting.length === 0 ? 'matches no request' : `may match any of ${fitting.length} requests`;
+    this.reportFrame(
+      'response-without-request',
+      frame,
+      `a response ${which} with correlation id ${likeliest.correlationId}, after bytes were lost`,
+    );
+    return null;
+  }
+
+  #noteOrder(request: PendingRequest, frame: FrameFacts): void {
+    const { conversation } = this;
+    if (!conversation.pending.isPassedOver(request) || conversation.mayBeLost(request)) return;
+    conversation.report('server', frame.first, {
+      code: 'responses-reordered',
+      message: `the response with correlation id ${request.correlationId} came after that of a later request`,
+    });
+  }
+
+  /** KIP-511: a broker that doesn't know the version asked for answers in version 0, with the versions it knows. */
+  #noteVersionFallback(request: PendingRequest, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
+    if (request.apiVersion === 0 || end - start < 10 || int16(bytes, start + 8) !== UNSUPPORTED_VERSION) return;
+    this.conversation.report('server', position, {
+      code: 'api-versions-fallback',
+      message: `the broker doesn't know ApiVersions version ${request.apiVersion} and answered in version 0 (UNSUPPORTED_VERSION)`,
+    });
+  }
+}
+
+/** The throttle time that a response begins with; 0 where it doesn't, or that isn't among its first bytes. */
+function throttleMillis(bytes: Uint8Array, start: number, available: number, { apiKey, apiVersion }: PendingRequest): number {
+  if (!beginsWithThrottleTime(apiKey, apiVersion)) return 0;
+  const at = HEAD_BYTES + (isFlexible(apiKey, apiVersion) ? 1 : 0);
+  return available < at + 4 ? 0 : Math.max(0, int32(bytes, start + at));
+}

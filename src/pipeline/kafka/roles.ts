@@ -1,0 +1,91 @@
+import { int16, int32 } from '../../base/wire/bytes.ts';
+import { PRODUCE } from '../../protocol/schema/api-keys.ts';
+import type { Direction } from '../tcp/stream-sink.ts';
+import { type FrameOracle, RequestFinder } from './frame-finder.ts';
+import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead } from './request-head.ts';
+import type { SeekBuffer } from './seek-buffer.ts';
+
+/** A request without a client id; one that names a client, in text; decodes exactly; has its answer's id at a segment start of the other side. */
+const NAMELESS = 1;
+const NAMED = 2;
+const DECODES = 2;
+const PAIRED = 3;
+const ENOUGH = 2;
+/** Less than any usual timeout in milliseconds. */
+const FEW_PARTITIONS = 1000;
+
+/**
+ * Which direction holds the requests, by what parses as such and what pairs; null while nothing tells, or both do alike (an answer of
+ * version 1 can look like a Produce 3 request without a client id). `isFinal`: nothing more comes, so that the better guess by evidence wins.
+ */
+export function clientByContent(a: SeekBuffer, b: SeekBuffer, oracle: FrameOracle, isFinal: boolean): Direction | null {
+  const [asClient, bsClient] = [score(a, b, oracle), score(b, a, oracle)];
+  const better = asClient > bsClient ? 0 : 1;
+  if (Math.max(asClient, bsClient) >= ENOUGH) return asClient === bsClient ? null : better;
+  if (!isFinal) return null;
+  return clientBySearch(a, b, oracle) ?? (asClient === bsClient ? null : better);
+}
+
+/** Where no segment begins with what is surely a request: the one direction in which one that decodes is found anywhere. */
+function clientBySearch(a: SeekBuffer, b: SeekBuffer, oracle: FrameOracle): Direction | null {
+  const [inA, inB] = [a, b].map((buffer) => {
+    const found = new RequestFinder(oracle, buffer.length).find(buffer, true);
+    buffer.searchAgain();
+    const end = found + 4 + (found < 0 ? 0 : int32(buffer.bytes, found));
+    return found >= 0 && end <= buffer.end && oracle.isRequest(buffer.bytes, found, end) === true;
+  });
+  if (inA === inB) return null;
+  return inA ? 0 : 1;
+}
+
+function score(requests: SeekBuffer, responses: SeekBuffer, oracle: FrameOracle): number {
+  let best = 0;
+  const { bytes, marks } = requests;
+  for (const mark of marks.slice(requests.marksRuledOut)) {
+    const { offset } = mark;
+    const available = requests.end - offset;
+    if (available < FIXED_HEAD_BYTES) break;
+    if (offset < requests.start || !isLikelyHead(bytes, offset, available, int32(bytes, offset))) {
+      if (mark === marks[requests.marksRuledOut]) requests.marksRuledOut++;
+      continue;
+    }
+    const name =
+      hasTextClientId(bytes, offset, available) && !mayBeResponse(bytes, offset, available) ? nameScore(int16(bytes, offset + 12)) : 0;
+    const end = offset + 4 + int32(bytes, offset);
+    const decodes = end <= requests.end && oracle.isRequest(bytes, offset, end) === true ? DECODES : 0;
+    const paired = hasResponse(responses, int32(bytes, offset + 8)) ? PAIRED : 0;
+    best = Math.max(best, name + decodes + paired);
+  }
+  return best;
+}
+
+/**
+ * While its correlation id is small, a response has the head of a Produce request.
+ *
+ * - Most begin with a throttle time of 0, which reads as correlation id 0. In flexible versions an array length then reads as that of a client id.
+ * - Those to Produce before version 9 begin with a topic, which reads as the client id. But a partition count and a partition follow, where a
+ *   request has acks and a timeout.
+ */
+function mayBeResponse(bytes: Uint8Array, offset: number, available: number): boolean {
+  if (int16(bytes, offset + 4) !== PRODUCE) return false;
+  if (int32(bytes, offset + 8) === 0) return true;
+  const body = FIXED_HEAD_BYTES + Math.max(0, int16(bytes, offset + 12));
+  if (available < body + 8) return false;
+  const [count, partition] = [int32(bytes, offset + body), int32(bytes, offset + body + 4)];
+  return count > 0 && count < FEW_PARTITIONS && partition >= 0 && partition < FEW_PARTITIONS;
+}
+
+/** An empty client id says nothing: an answer has zeros there, and the look of a Produce request. */
+function nameScore(length: number): number {
+  if (length === 0) return 0;
+  return length < 0 ? NAMELESS : NAMED;
+}
+
+/** A segment begins with that id as an answer's; one of a byte or two begins with anything. */
+function hasResponse(responses: SeekBuffer, correlationId: number): boolean {
+  const { bytes, marks } = responses;
+  return marks.some(({ offset }, i) => {
+    const length = (marks[i + 1]?.offset ?? responses.end) - offset;
+    return offset >= responses.start && length >= 8 && int32(bytes, offset) >= 4 && int32(bytes, offset + 4) === correlationId;
+  });
+}

@@ -1,0 +1,220 @@
+import { uint16 } from '../../base/wire/bytes.ts';
+import type { DiagnosticSink } from '../../diagnostics.ts';
+import { MAX_HEADERS } from '../../limits.ts';
+import { type Packet, type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { addressText } from './address.ts';
+import { ExportedPdus } from './exported-pdus.ts';
+import { Fragments } from './fragments.ts';
+import { readPacketTooBig } from './icmp.ts';
+import { authentication, destinationOptions, hopByHop, ip, ipv4, ipv6, ipv6Fragment, routing } from './ip.ts';
+import { Carried, Layer } from './layer.ts';
+import * as link from './link.ts';
+import { OtherTraffic } from './other-traffic.ts';
+import { PeeledSegment } from './peeled-segment.ts';
+import * as pseudo from './pseudo-headers.ts';
+import type { IcmpSink, SegmentSink } from './segment.ts';
+import * as tag from './tags.ts';
+import { tcp } from './tcp-header.ts';
+import * as tunnel from './tunnels.ts';
+import { UnsupportedLinkTypes } from './unsupported-link-types.ts';
+
+const LINKTYPE_ETHERNET = 1;
+const DNS_PORT = 53;
+const UDP_HEADER_BYTES = 8;
+
+export interface DnsSink {
+  /** A datagram from port 53, and the address that it went to. `message` and `at` are borrowed. */
+  dnsResponse?(message: Uint8Array, host: string, at: PacketPosition): void;
+}
+
+/**
+ * The net stage: finds the TCP segment in each packet, below whatever tags, tunnels and fragments, and hands it to the sink, one reused object whose bytes
+ * are borrowed. Packets without TCP are passed over in silence; malformed ones, link types nobody knows and datagrams that stay incomplete
+ * are reported.
+ */
+export class PacketDecoder {
+  /** Set before the first packet by whoever judges the network. */
+  icmp: IcmpSink | null = null;
+  readonly #sink: SegmentSink;
+  readonly #diagnostics: DiagnosticSink;
+  readonly #dns: DnsSink | null;
+  readonly #segment = new PeeledSegment();
+  readonly #fragments: Fragments;
+  readonly #unsupported: UnsupportedLinkTypes;
+  readonly #exported = new ExportedPdus();
+  /** Null once there is TCP. */
+  #others: OtherTraffic | null;
+
+  constructor(sink: SegmentSink, diagnostics: DiagnosticSink, dns: DnsSink | null = null) {
+    this.#dns = dns;
+    this.#sink = sink;
+    this.#diagnostics = diagnostics;
+    this.#fragments = new Fragments(diagnostics);
+    this.#unsupported = new UnsupportedLinkTypes(diagnostics);
+    this.#others = new OtherTraffic(diagnostics);
+  }
+
+  /**
+   * Takes the next packet; the sink is called before this returns, at most once. Answers whether the packet is a fragment whose datagram
+   * isn't complete.
+   */
+  packet(packet: Packet): boolean {
+    let layer = packet.linkType === LINKTYPE_ETHERNET ? Layer.ethernet : link.layerOfLinkType(packet.linkType);
+    if (layer === Layer.ignored) {
+      this.#unsupported.count(packet);
+      return false;
+    }
+    const segment = this.#segment;
+    segment.load(packet);
+    // The usual stack goes straight ahead, which the compiler can inline: 60 ns a packet instead of 72 (Node 20).
+    if (layer === Layer.ethernet) layer = link.ethernet(segment);
+    if (layer === Layer.ipv4) layer = ipv4(segment);
+    if (layer === Layer.tcp) layer = tcp(segment);
+    let headers = 0;
+    let isKept = false;
+    while (layer > Layer.segment) {
+      if (headers === MAX_HEADERS) layer = segment.malformed(`more than ${MAX_HEADERS} headers inside one another`);
+      else if (layer === Layer.fragment) {
+        layer = this.#fragments.add(segment);
+        isKept = layer === Layer.ignored;
+      } else if (layer === Layer.exportedPdu) layer = this.#exported.pdu(segment);
+      else layer = parse(layer, segment);
+      headers++;
+    }
+    if (layer === Layer.segment) {
+      this.#others = null;
+      this.#sink.segment(segment);
+    } else if (layer === Layer.malformed) this.#reportMalformed(packet);
+    else this.#withoutTcp(segment);
+    return isKept;
+  }
+
+  /** Reports what is left over once the last packet has been given. */
+  end(): void {
+    this.#fragments.end();
+    this.#unsupported.end();
+    this.#others?.end();
+  }
+
+  #withoutTcp(segment: PeeledSegment): void {
+    this.#others?.count(segment);
+    if (segment.carried === Carried.udpPort) this.#readDns(segment);
+    else if (this.icmp !== null) {
+      const report = readPacketTooBig(segment);
+      if (report !== null) this.icmp.packetTooBig(report);
+    }
+  }
+
+  #readDns(segment: PeeledSegment): void {
+    const { bytes, start, end } = segment;
+    if (this.#dns === null || uint16(bytes, start) !== DNS_PORT) return;
+    const host = addressText(segment.ipVersion, segment.destination0, segment.destination1, segment.destination2, segment.destination3);
+    this.#dns.dnsResponse?.(bytes.subarray(start + UDP_HEADER_BYTES, end), host, segment.packet);
+  }
+
+  #reportMalformed(packet: Packet): void {
+    this.#diagnostics.report({
+      code: 'packet-malformed',
+      message: this.#segment.problem,
+      ...packetNamed(packet),
+      fileOffset: packet.fileOffset,
+      bytes: packet.end - packet.start,
+    });
+  }
+}
+
+/** Takes the header of `layer` off the front of the segment. */
+function parse(layer: Layer, segment: PeeledSegment): Layer {
+  switch (layer) {
+    case Layer.ethernet:
+      return link.ethernet(segment);
+    case Layer.ipv4:
+      return ipv4(segment);
+    case Layer.ipv6:
+      return ipv6(segment);
+    case Layer.tcp:
+      return tcp(segment);
+    case Layer.vlan:
+      return link.vlan(segment);
+    case Layer.llc:
+      return link.llc(segment);
+    case Layer.pppoe:
+      return link.pppoe(segment);
+    case Layer.ppp:
+      return link.ppp(segment);
+    case Layer.hdlc:
+      return link.hdlc(segment);
+    case Layer.pppWithDirection:
+      return link.pppWithDirection(segment);
+    case Layer.ciscoHdlc:
+      return link.ciscoHdlc(segment);
+    case Layer.mpls:
+      return link.mpls(segment);
+    case Layer.linuxCooked1:
+      return link.linuxCooked1(segment);
+    case Layer.linuxCooked2:
+      return link.linuxCooked2(segment);
+    case Layer.bsdNull:
+      return link.bsdNull(segment);
+    case Layer.bsdLoop:
+      return link.bsdLoop(segment);
+    case Layer.ip:
+      return ip(segment);
+    case Layer.hopByHop:
+      return hopByHop(segment);
+    case Layer.destinationOptions:
+      return destinationOptions(segment);
+    case Layer.routing:
+      return routing(segment);
+    case Layer.ipv6Fragment:
+      return ipv6Fragment(segment);
+    case Layer.authentication:
+      return authentication(segment);
+    case Layer.udp:
+      return tunnel.udp(segment);
+    case Layer.gre:
+      return tunnel.gre(segment);
+    case Layer.erspan2:
+      return tunnel.erspan2(segment);
+    case Layer.erspan3:
+      return tunnel.erspan3(segment);
+    case Layer.vxlan:
+      return tunnel.vxlan(segment);
+    case Layer.geneve:
+      return tunnel.geneve(segment);
+    case Layer.gtp:
+      return tunnel.gtp(segment);
+    case Layer.vxlanGpe:
+      return tunnel.vxlanGpe(segment);
+    case Layer.tzsp:
+      return tunnel.tzsp(segment);
+    case Layer.etherIp:
+      return tunnel.etherIp(segment);
+    case Layer.serviceHeader:
+      return tunnel.serviceHeader(segment);
+    case Layer.backboneTag:
+      return tag.backboneTag(segment);
+    case Layer.vnTag:
+      return tag.vnTag(segment);
+    case Layer.bridgeTag:
+      return tag.bridgeTag(segment);
+    case Layer.redundancyTag:
+      return tag.redundancyTag(segment);
+    case Layer.ciscoMetadata:
+      return tag.ciscoMetadata(segment);
+    case Layer.aristaTimestamp:
+      return tag.aristaTimestamp(segment);
+    case Layer.pktap:
+      return pseudo.pktap(segment);
+    case Layer.nflog:
+      return pseudo.nflog(segment);
+    case Layer.pflog:
+      return pseudo.pflog(segment);
+    case Layer.encapsulated:
+      return pseudo.encapsulated(segment);
+    case Layer.ipnet:
+      return pseudo.ipnet(segment);
+    default:
+      throw new Error(`no parser for layer ${layer}`);
+  }
+}

@@ -1,0 +1,206 @@
+import { uint16 } from '../../base/wire/bytes.ts';
+import { foldInternetSum } from '../../base/wire/checksum.ts';
+import { SummedBuffer } from '../../base/wire/summed-buffer.ts';
+import { MAX_RECORD_BYTES } from '../../limits.ts';
+import { emptyPacket, type Packet, type PacketPosition } from '../capture/packet.ts';
+import type { HeaderDetails } from './header-details.ts';
+import { Carried, Layer, layerOfEtherType, layerOfIpProtocol, layerOfNextHeader } from './layer.ts';
+import { Checksum, type Segment } from './segment.ts';
+
+const noPacket = emptyPacket();
+const NO_FRAGMENTS: readonly PacketPosition[] = [];
+
+const tcpProtocol = 6;
+const tcpChecksumOffset = 16;
+
+/**
+ * The net stage's one reused segment, which begins as a whole packet. Each parser peels its header off the front: what is left, `bytes[start, end)`
+ * as captured and `payloadLength` on the wire, is what that header carried; once the TCP header is gone it is the segment's payload. Inner
+ * headers overwrite what outer ones said, so that the addresses are those of the innermost IP header.
+ *
+ * A header is read only after `has` said that it is there, on the wire and in the capture.
+ */
+export class PeeledSegment implements Segment {
+  packet: Packet = noPacket;
+  ipVersion: 4 | 6 = 4;
+  source0 = 0;
+  source1 = 0;
+  source2 = 0;
+  source3 = 0;
+  destination0 = 0;
+  destination1 = 0;
+  destination2 = 0;
+  destination3 = 0;
+  sourcePort = 0;
+  destinationPort = 0;
+  seq = 0;
+  ack = 0;
+  flags = 0;
+  window = 0;
+  bytes = noPacket.bytes;
+  /** Around `bytes`. */
+  buffer = noPacket.buffer;
+  start = 0;
+  end = 0;
+  payloadLength = 0;
+  fragments: readonly PacketPosition[] = NO_FRAGMENTS;
+
+  /** Where the innermost IP header begins in the packet; -1 without one. */
+  ipStart = -1;
+  /** Where the TCP header begins in `bytes`, and how long header and payload were on the wire. */
+  tcpStart = 0;
+  tcpLength = 0;
+  /** A source route may put another destination into the pseudo-header than stands in the IP header. */
+  mayBeRerouted = false;
+  /** The IPv6 header leaves its payload's length to the jumbo payload option (RFC 2675) or, by offloading, to the frame. */
+  lengthIsOpen = false;
+
+  /** Of an IP fragment: its datagram's identification and protocol, its place in it, and whether it isn't the last. */
+  fragmentId = 0;
+  fragmentProtocol = 0;
+  fragmentOffset = 0;
+  moreFragments = false;
+
+  /** What a packet carries that can't hold TCP, and its number among those of its kind. */
+  carried: Carried = Carried.unknown;
+  carriedNumber = 0;
+
+  /** Why the packet is malformed, once a parser answered {@link Layer.malformed}. */
+  problem = '';
+  #payloadSum = -1;
+
+  /** Begins a packet. An original length that can't be right (below the captured length, or beyond any packet) gives way to the captured one. */
+  load(packet: Packet): void {
+    const captured = packet.end - packet.start;
+    const original = packet.originalLength;
+    this.packet = packet;
+    this.bytes = packet.bytes;
+    this.buffer = packet.buffer;
+    this.start = packet.start;
+    this.end = packet.end;
+    this.payloadLength = original > captured && original <= MAX_RECORD_BYTES ? original : captured;
+    this.mayBeRerouted = false;
+    this.carried = Carried.unknown;
+    this.#payloadSum = -1;
+    this.fragments = NO_FRAGMENTS;
+    if (packet.fcsBytes > 0) this.shortenTo(Math.max(0, this.payloadLength - packet.fcsBytes));
+  }
+
+  /** The next `count` bytes are captured, and so were on the wire. */
+  has(count: number): boolean {
+    return this.end - this.start >= count;
+  }
+
+  /** Takes `count` bytes off the front, which are there. */
+  peel(count: number): void {
+    this.start += count;
+    this.payloadLength -= count;
+  }
+
+  /** What is left has `wireBytes` on the wire, as a header says that is to be believed over the capture's lengths. */
+  resize(wireBytes: number): void {
+    this.payloadLength = wireBytes;
+    if (this.end - this.start > wireBytes) this.end = this.start + wireBytes;
+  }
+
+  /** What is left has at most `wireBytes` on the wire: cuts off padding and trailers. */
+  shortenTo(wireBytes: number): void {
+    if (wireBytes < this.payloadLength) this.resize(wireBytes);
+  }
+
+  /** Replaces what is left by a datagram put together from its fragments. */
+  replace(bytes: Uint8Array, end: number, wireBytes: number, fragments: readonly PacketPosition[]): void {
+    this.fragments = fragments;
+    this.bytes = bytes;
+    this.buffer = new SummedBuffer(bytes);
+    this.start = 0;
+    this.end = end;
+    this.payloadLength = wireBytes;
+  }
+
+  /** Answers that nothing here can hold TCP, and what it is instead. */
+  ignored(carried: Carried, number: number): Layer {
+    this.carried = carried;
+    this.carriedNumber = number;
+    return Layer.ignored;
+  }
+
+  layerOfEtherType(type: number): Layer {
+    return layerOfEtherType(type) || this.ignored(Carried.etherType, type);
+  }
+
+  layerOfIpProtocol(protocol: number): Layer {
+    return layerOfIpProtocol(protocol) || this.ignored(Carried.ipProtocol, protocol);
+  }
+
+  layerOfNextHeader(nextHeader: number): Layer {
+    return layerOfNextHeader(nextHeader) || this.ignored(Carried.ipProtocol, nextHeader);
+  }
+
+  malformed(problem: string): Layer {
+    this.problem = problem;
+    return Layer.malformed;
+  }
+
+  /** The answer of a parser whose header isn't there whole. */
+  short(header: string, neededBytes: number): Layer {
+    const captured = this.end - this.start;
+    if (this.payloadLength > captured) return this.malformed(`${header} needs ${neededBytes} bytes, ${captured} were captured`);
+    return this.malformed(`${header} needs ${neededBytes} bytes, ${captured} are left in the packet`);
+  }
+
+  /**
+   * See {@link Segment.checksum}. Offloading leaves the folded sum of the pseudo-header in the field, with the segment's length or (for segmentation
+   * by the network card) without it, or 0.
+   */
+  checksum(): Checksum {
+    if (this.end - this.tcpStart < this.tcpLength) return Checksum.unknown;
+    const addresses = this.#addressSum();
+    const length = (this.tcpLength >>> 16) + (this.tcpLength & 0xffff);
+    const sum = addresses + tcpProtocol + length + this.buffer.sum(this.tcpStart, this.start) + this.payloadSum();
+    if (foldInternetSum(sum) === 0xffff) return Checksum.right;
+    const field = uint16(this.bytes, this.tcpStart + tcpChecksumOffset);
+    if (field === 0) return Checksum.offloaded;
+    if (field === foldInternetSum(addresses + tcpProtocol + length)) return Checksum.offloaded;
+    if (field === foldInternetSum(addresses + tcpProtocol)) return Checksum.offloaded;
+    return this.mayBeRerouted ? Checksum.unknown : Checksum.wrong;
+  }
+
+  payloadSum(): number {
+    return this.#payloadSum < 0 ? this.#sumPayload() : this.#payloadSum;
+  }
+
+  readDetails(details: HeaderDetails): void {
+    const { ipStart } = this;
+    // A datagram that was put together from fragments has lost its IP header.
+    const hasHeader = ipStart >= 0 && this.bytes === this.packet.bytes;
+    const { view } = this.buffer;
+    details.ttl = hasHeader ? view.getUint8(ipStart + (this.ipVersion === 4 ? 8 : 7)) : 0;
+    details.ipId = hasHeader && this.ipVersion === 4 ? view.getUint16(ipStart + 4) : 0;
+    details.readOptions(view, this.tcpStart + 20, this.start);
+  }
+
+  #sumPayload(): number {
+    this.#payloadSum = this.buffer.sum(this.start, this.end);
+    return this.#payloadSum;
+  }
+
+  /** Sum of the addresses' 16-bit words. */
+  #addressSum(): number {
+    if (this.ipVersion === 4) return words(this.source3) + words(this.destination3);
+    return (
+      words(this.source0) +
+      words(this.source1) +
+      words(this.source2) +
+      words(this.source3) +
+      words(this.destination0) +
+      words(this.destination1) +
+      words(this.destination2) +
+      words(this.destination3)
+    );
+  }
+}
+
+function words(word: number): number {
+  return (word >>> 16) + (word & 0xffff);
+}

@@ -1,0 +1,50 @@
+import { uint16 } from '../../base/wire/bytes.ts';
+import { Layer } from './layer.ts';
+import type { PeeledSegment } from './peeled-segment.ts';
+
+/** What switches put between an Ethernet header and what that carries. Each tag but the first ends with the EtherType of what follows. */
+
+/** The service tag of provider backbone bridging (IEEE 802.1ah): the customer's whole frame follows. */
+export function backboneTag(segment: PeeledSegment): Layer {
+  if (!segment.has(4)) return segment.short('802.1ah tag', 4);
+  segment.peel(4);
+  return Layer.ethernet;
+}
+
+/** Cisco's VN-Tag, of virtual interfaces. */
+export function vnTag(segment: PeeledSegment): Layer {
+  return tag(segment, 'VN-Tag', 4);
+}
+
+/** The E-Tag of port extenders (IEEE 802.1BR). */
+export function bridgeTag(segment: PeeledSegment): Layer {
+  return tag(segment, '802.1BR tag', 6);
+}
+
+/** High-availability Seamless Redundancy (IEC 62439-3). */
+export function redundancyTag(segment: PeeledSegment): Layer {
+  return tag(segment, 'HSR tag', 4);
+}
+
+/** Cisco metadata, with the security group of TrustSec: a version, and the length of its options in words of 4 bytes. */
+export function ciscoMetadata(segment: PeeledSegment): Layer {
+  if (!segment.has(2)) return segment.short('Cisco metadata', 2);
+  return tag(segment, 'Cisco metadata', 2 + ((segment.bytes[segment.start + 1] as number) << 2));
+}
+
+const timestampSubtype = 1;
+const shortTimestamp = 0x20;
+
+/** Arista's timestamp: a subtype and a version, then 8 bytes, or in version 2 only 6 (tcpdump, print-arista.c). */
+export function aristaTimestamp(segment: PeeledSegment): Layer {
+  if (!segment.has(4)) return segment.short('Arista timestamp', 4);
+  if (uint16(segment.bytes, segment.start) !== timestampSubtype) return Layer.ignored;
+  return tag(segment, 'Arista timestamp', uint16(segment.bytes, segment.start + 2) === shortTimestamp ? 10 : 12);
+}
+
+function tag(segment: PeeledSegment, name: string, tagBytes: number): Layer {
+  if (!segment.has(tagBytes + 2)) return segment.short(name, tagBytes + 2);
+  const type = uint16(segment.bytes, segment.start + tagBytes);
+  segment.peel(tagBytes + 2);
+  return segment.layerOfEtherType(type);
+}

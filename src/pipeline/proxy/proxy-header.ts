@@ -1,0 +1,67 @@
+import { int32, uint16 } from '../../base/wire/bytes.ts';
+import { ipv4Text, ipv6Text } from '../net/address.ts';
+
+/** A header of the PROXY protocol (haproxy's proxy-protocol.txt), as a load balancer puts it before its client's bytes. */
+export interface ProxyHeader {
+  readonly length: number;
+  /** Whom the connection is made for: `203.0.113.24:51544`. Null where it doesn't say, as with a health check of the balancer's own. */
+  readonly source: string | null;
+}
+
+const VERSION_1_START = Buffer.from('PROXY ');
+const VERSION_2_START = Buffer.from('\r\n\r\n\0\r\nQUIT\n');
+/** With its line end (section 2.1). */
+const MAX_VERSION_1_BYTES = 107;
+const VERSION_2_HEAD_BYTES = 16;
+/** Version 2 with the command LOCAL or PROXY (section 2.2). */
+const [LOCAL, PROXY] = [0x20, 0x21];
+/** Address families, in the upper half of their byte. */
+const [INET, INET6] = [1, 2];
+const VERSION_1_LINE =
+  /^PROXY (?:UNKNOWN(?: .*)?|TCP4 ([\d.]{7,15}) [\d.]{7,15} (\d{1,5}) \d{1,5}|TCP6 ([\da-f:.]{2,39}) [\da-f:.]{2,39} (\d{1,5}) \d{1,5})$/i;
+
+/** The header that bytes begin with: `incomplete` where they may be the beginning of one, null where they are none. */
+export function readProxyHeader(bytes: Uint8Array, start: number, end: number): ProxyHeader | 'incomplete' | null {
+  if (beginsLike(bytes, start, end, VERSION_1_START)) return readVersion1(bytes, start, end);
+  if (beginsLike(bytes, start, end, VERSION_2_START)) return readVersion2(bytes, start, end);
+  return null;
+}
+
+/** Whether the bytes begin with `text`, as far as they go. */
+function beginsLike(bytes: Uint8Array, start: number, end: number, text: Uint8Array): boolean {
+  const length = Math.min(end - start, text.length);
+  for (let i = 0; i < length; i++) if (bytes[start + i] !== text[i]) return false;
+  return length > 0;
+}
+
+function readVersion1(bytes: Uint8Array, start: number, end: number): ProxyHeader | 'incomplete' | null {
+  const text = Buffer.from(bytes.subarray(start, Math.min(end, start + MAX_VERSION_1_BYTES))).toString('latin1');
+  const length = text.indexOf('\r\n');
+  if (length < 0) return text.length < MAX_VERSION_1_BYTES ? 'incomplete' : null;
+  const line = VERSION_1_LINE.exec(text.slice(0, length));
+  if (line === null) return null;
+  const [, ipv4, ipv4Port, ipv6, ipv6Port] = line;
+  const source = ipv4 !== undefined ? `${ipv4}:${ipv4Port}` : ipv6 !== undefined ? `[${ipv6.toLowerCase()}]:${ipv6Port}` : null;
+  return { length: length + 2, source };
+}
+
+function readVersion2(bytes: Uint8Array, start: number, end: number): ProxyHeader | 'incomplete' | null {
+  if (end - start < VERSION_2_HEAD_BYTES) return 'incomplete';
+  const command = bytes[start + 12] as number;
+  if (command !== LOCAL && command !== PROXY) return null;
+  const length = VERSION_2_HEAD_BYTES + uint16(bytes, start + 14);
+  if (end - start < length) return 'incomplete';
+  return { length, source: command === PROXY ? sourceOf(bytes, start, length) : null };
+}
+
+/** Source address, destination address, source port, destination port; what follows them doesn't matter here. */
+function sourceOf(bytes: Uint8Array, start: number, length: number): string | null {
+  const family = (bytes[start + 13] as number) >> 4;
+  const at = start + VERSION_2_HEAD_BYTES;
+  const word = (index: number) => int32(bytes, at + 4 * index);
+  if (family === INET && length >= VERSION_2_HEAD_BYTES + 12) return `${ipv4Text(word(0))}:${uint16(bytes, at + 8)}`;
+  if (family === INET6 && length >= VERSION_2_HEAD_BYTES + 36) {
+    return `[${ipv6Text(word(0), word(1), word(2), word(3))}]:${uint16(bytes, at + 32)}`;
+  }
+  return null;
+}

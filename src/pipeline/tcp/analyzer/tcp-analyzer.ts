@@ -1,0 +1,241 @@
+import type { DiagnosticSink } from '../../../diagnostics.ts';
+import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_WATCHED_CONNECTIONS } from '../../../limits.ts';
+import type { PacketPosition } from '../../capture/packet.ts';
+import { type IcmpSink, type PacketTooBig, type Segment, TcpFlag } from '../../net/segment.ts';
+import type { ClockOffset, ConnectionFacts, PathFacts, Stall, StallCore, Travel, WatchedConnections } from '../connection-facts.ts';
+import type { FlowEntry } from '../flow-entry.ts';
+import { FlowTable } from '../flow-table.ts';
+import type { Direction } from '../stream-sink.ts';
+import { Listener, type OpenEpisode, Path, type PathView } from './path.ts';
+import { Tap } from './tap.ts';
+import { type AnalysisOwner, type TapStall, TcpAnalysis } from './tcp-analysis.ts';
+import { Watchers } from './watchers.ts';
+
+/** The analyses of a run's connections, which outlive those of the reassembler, with their paths, stalls and episodes. */
+export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink {
+  dropped = 0;
+  openMeter: WatchedConnections['openMeter'] = null;
+  hasSeveralTaps = false;
+  readonly offsets = new Map<string, ClockOffset>();
+  #analyses: TcpAnalysis[] = [];
+  #stalls: TapStall[] = [];
+  #episodes: OpenEpisode[] = [];
+  /** Idle connections are evicted first, and are those that a firewall forgets. */
+  readonly #evicted = new FlowTable<TcpAnalysis>();
+  readonly #paths = new Map<string, Path>();
+  readonly #listeners = new Map<string, Listener>();
+  /** By address. */
+  readonly #hosts = new Map<string, Watchers>();
+  readonly #taps: (Tap | undefined)[] = [];
+  #firstSecond: number | null = null;
+  #hasExtract = false;
+  #droppedEvents = 0;
+  #pathless = 0;
+
+  /**
+   * The analysis of a connection that the reassembler opens or resumes; `before` had the same endpoints. Null for the second sight of a
+   * connection whose addresses or sequence numbers a host translates.
+   */
+  open(entry: FlowEntry, segment: Segment, before: TcpAnalysis | null): TcpAnalysis | null {
+    const { key, openedBefore } = entry;
+    const { flags, packet, seq } = segment;
+    const isSyn = (flags & TcpFlag.syn) !== 0;
+    const isOpening = isSyn && (flags & TcpFlag.ack) === 0;
+    const evicted = this.#evicted.find(segment);
+    if (evicted !== null) this.#evicted.remove(evicted);
+    const known = evicted ?? before;
+    if (known !== null && (isOpening ? known.isRetriedBy(segment) : known === evicted)) {
+      known.resume(key, segment);
+      known.follow(entry.connection.lifetime);
+      return known;
+    }
+    // Programs that write captures begin all connections with the same small number.
+    const isTranslated = openedBefore !== null && (openedBefore.key.sourcePort === key.sourcePort || Math.abs(seq) > 0xffff);
+    if ((isTranslated ? openedBefore.analysis : before)?.isOpeningAt(packet)) return null;
+    if (this.#analyses.length >= MAX_WATCHED_CONNECTIONS) this.#makeRoom();
+    const ends = [key.endpoint(0), key.endpoint(1)] as const;
+    const direction = isSyn ? (isOpening ? 0 : 1) : (this.#clientOf(ends) ?? key.likelyClient);
+    const path = this.#join(ends[direction], ends[1 - direction] as string);
+    path.listener.isCertain ||= isSyn;
+    const analysis = new TcpAnalysis(this, entry, direction, ends[direction], path, segment);
+    this.#analyses.push(analysis);
+    return analysis;
+  }
+
+  #clientOf(ends: readonly [string, string]): Direction | null {
+    return this.#listeners.get(ends[1])?.isCertain ? 0 : this.#listeners.get(ends[0])?.isCertain ? 1 : null;
+  }
+
+  #makeRoom(): void {
+    const [kept, dropped] = withoutQuarter(this.#analyses, ({ interest }) => interest);
+    for (const analysis of dropped) {
+      analysis.isKept = false;
+      this.#evicted.remove(analysis);
+    }
+    this.#analyses = kept;
+    this.dropped += dropped.size;
+  }
+
+  /** The path of one more connection. */
+  #join(client: string, server: string): Path {
+    const key = pathKey(client, server);
+    let path = this.#paths.get(key);
+    if (path === undefined) {
+      const hosts = { client: this.#watchersOf(client), server: this.#watchersOf(server) };
+      path = new Path(client, server, this.#listeners.get(server) ?? new Listener(), hosts, this.#keepEpisode);
+      if (this.#paths.size < MAX_PATHS) {
+        path.meters = this.openMeter && [this.openMeter(), this.openMeter()];
+        this.#paths.set(key, path);
+        this.#listeners.set(server, path.listener);
+      } else this.#pathless++;
+    }
+    path.connections++;
+    return path;
+  }
+
+  #watchersOf(endpoint: string): Watchers {
+    const host = addressOf(endpoint);
+    const watchers = this.#hosts.get(host) ?? new Watchers();
+    if (this.#paths.size < MAX_PATHS) this.#hosts.set(host, watchers);
+    return watchers;
+  }
+
+  packetTooBig({ source, destination, mtu, packet }: PacketTooBig): void {
+    this.#paths.get(pathKey(source, destination))?.packetTooBig('client', mtu, packet);
+    this.#paths.get(pathKey(destination, source))?.packetTooBig('server', mtu, packet);
+  }
+
+  /** The other half of a redirected connection showed the address by which it is known from now on. */
+  redirected(entry: FlowEntry, segment: Segment): void {
+    const { analysis } = entry;
+    if (analysis === null) return;
+    const { path, clientDirection } = analysis;
+    path.connections--;
+    analysis.client = entry.endpoint(clientDirection);
+    analysis.path = this.#join(analysis.client, entry.endpoint((1 - clientDirection) as Direction));
+    analysis.path.listener.isCertain ||= path.listener.isCertain;
+    analysis.resume(analysis.key, segment);
+  }
+
+  evicted({ analysis }: FlowEntry): void {
+    if (analysis?.isKept) this.#evicted.add(analysis);
+  }
+
+  /** The tap of a segment, set to its time and headers. */
+  read(segment: Segment): Tap {
+    const { packet } = segment;
+    const now = this.millisOf(packet);
+    const tap = this.#taps[packet.tap] ?? this.#addTap(packet.tap, now);
+    tap.now = now;
+    segment.readDetails(tap.details);
+    if (packet.extract !== null) {
+      this.#hasExtract = true;
+      // An extract omits packets on purpose, so its headers count as missing.
+      tap.details.ttl = 0;
+    }
+    return tap;
+  }
+
+  #addTap(index: number, now: number): Tap {
+    this.hasSeveralTaps = this.#taps.length > 0;
+    this.#taps[index] = new Tap(index, now);
+    return this.#taps[index];
+  }
+
+  millisOf({ seconds, nanos }: PacketPosition): number {
+    this.#firstSecond ??= seconds || 0;
+    return (seconds - this.#firstSecond) * 1000 + nanos * 1e-6;
+  }
+
+  keepStall(stall: TapStall): void {
+    this.#stalls = this.#withEvent(this.#stalls, stall, (each) => each.stall.millis);
+  }
+
+  readonly #keepEpisode = (episode: OpenEpisode): void => {
+    this.#episodes = this.#withEvent(this.#episodes, episode, ({ millis }) => millis);
+  };
+
+  #withEvent<Event>(events: Event[], event: Event, millisOf: (event: Event) => number): Event[] {
+    const [kept] = events.length < MAX_NETWORK_EVENTS ? [events] : withoutQuarter(events, millisOf);
+    this.#droppedEvents += events.length - kept.length;
+    kept.push(event);
+    return kept;
+  }
+
+  facts(): ConnectionFacts[] {
+    const outages = new Map<Path, StallCore[]>();
+    for (const { stall, analysis } of this.#allStalls) {
+      if (stall.kind !== 'unacknowledged') continue;
+      if (!outages.has(analysis.path)) outages.set(analysis.path, []);
+      outages.get(analysis.path)?.push(stall);
+    }
+    return this.#analyses.map((analysis) => analysis.facts(outages.get(analysis.path) ?? []));
+  }
+
+  get #allStalls(): TapStall[] {
+    return [...this.#stalls, ...this.#analyses.flatMap((analysis) => analysis.openStalls())];
+  }
+
+  paths(): PathFacts[] {
+    const episodes = new Map<PathView, OpenEpisode[]>(this.#episodes.map(({ view }) => [view, []]));
+    for (const episode of this.#episodes) episodes.get(episode.view)?.push(episode);
+    return [...this.#paths.values()].filter(({ connections }) => connections > 0).map((path) => path.facts(episodes));
+  }
+
+  stalls(): Stall[] {
+    const all = this.#allStalls;
+    // Of several taps, the one before the fault sees the retransmissions.
+    const keyOf = ({ analysis, sender, stall }: TapStall) => `${analysis.stream} ${sender} ${stall.kind}`;
+    const byEvidence = all.toSorted((one, other) => (one.stall.retransmissions ?? 0) - (other.stall.retransmissions ?? 0));
+    const bestTaps = new Map(byEvidence.map((each) => [keyOf(each), each.tap]));
+    const isLongPoll = ({ stall, analysis }: TapStall) =>
+      stall.kind === 'unanswered' && stall.millis < 1.1 * analysis.serverWait.longPollMillis;
+    return all
+      .filter(({ stall }) => stall.kind !== 'unanswered' || !this.#hasExtract)
+      .filter((each) => bestTaps.get(keyOf(each)) === each.tap && !isLongPoll(each))
+      .map(({ stall, sender, analysis: { stream, client, path } }) => ({
+        ...NO_DETAILS,
+        presumedMillis: stall.millis,
+        ...stall,
+        sender,
+        stream,
+        client,
+        server: path.server,
+      }));
+  }
+
+  travel(client: string, server: string): Travel | null {
+    return this.#paths.get(pathKey(client, server)) ?? null;
+  }
+
+  clockOffsets(): ClockOffset[] {
+    return [...this.offsets.values()];
+  }
+
+  /** Reports what was dropped at the limits. */
+  report(diagnostics: DiagnosticSink): void {
+    const limits = [
+      [this.dropped, `${MAX_WATCHED_CONNECTIONS} connections: findings about connecting and closing`, ', uneventful ones first'],
+      [this.#pathless, `${MAX_PATHS} network paths: their rows and findings`, ' connections'],
+      [this.#droppedEvents, `${MAX_NETWORK_EVENTS} stalls or episodes: findings about the network`, ', the shortest first'],
+    ] as const;
+    for (const [count, what, which] of limits)
+      if (count > 0) diagnostics.report({ code: 'answer-limited', message: `more than ${what} leave out ${count}${which}`, count });
+  }
+}
+
+function pathKey(client: string, server: string): string {
+  return `${addressOf(client)} ${server}`;
+}
+
+function addressOf(endpoint: string): string {
+  return endpoint.slice(0, endpoint.lastIndexOf(':'));
+}
+
+const NO_DETAILS = { retransmissions: 0, idleMillis: 0, evidence: null, ttls: null } as const;
+
+/** Splits off the quarter of the least worth, and of equal ones the first, so that one sort serves many. */
+function withoutQuarter<Item>(items: readonly Item[], worth: (item: Item) => number): [kept: Item[], dropped: Set<Item>] {
+  const dropped = new Set(items.toSorted((one, other) => worth(one) - worth(other)).slice(0, Math.ceil(items.length / 4)));
+  return [items.filter((item) => !dropped.has(item)), dropped];
+}

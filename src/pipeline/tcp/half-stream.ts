@@ -1,0 +1,310 @@
+import { MAX_HELD_BYTES } from '../../limits.ts';
+import type { PacketPosition } from '../capture/packet.ts';
+import { MAX_WINDOW_BYTES } from '../net/segment.ts';
+import { ChecksumTrust } from './checksum-trust.ts';
+import type { HeldSegment } from './held-segment.ts';
+import { RecentGaps } from './recent-gaps.ts';
+import { RecentSums } from './recent-sums.ts';
+import { seqAdd, seqDiff, seqGt, seqLe, seqLt, seqMax } from './seq.ts';
+
+/** What a held segment costs beside its bytes, measured on Node 20, so that many small ones count as what they are. */
+const HELD_OVERHEAD_BYTES = 384;
+/** Held segments on either side of a new one that are searched for an overlap. */
+const NEIGHBOURS_COMPARED = 4;
+/**
+ * A difference of sequence numbers changes its sign at 2 GiB. So a remembered number that falls more than a window behind is moved up to this
+ * distance, which is a little less than a window so that it happens only every 64 MiB.
+ */
+const HISTORY_BYTES = MAX_WINDOW_BYTES - (1 << 26);
+
+/** One direction of a connection: how far it was sent, acknowledged and delivered, and the segments that wait for earlier bytes. */
+export class HalfStream {
+  // What was delivered.
+  /** `next` is known: from a SYN, or from evidence of where the capture joined the stream. */
+  hasNextSeq = false;
+  /** Sequence number of the next byte to deliver. Changed by {@link advanceTo}. */
+  next = 0;
+  /** Its FIN was delivered. */
+  ended = false;
+  /** Sequence number of stream offset 0. */
+  first = 0;
+  /** The lowest number known to be part of the stream. In a long stream it trails `next`: see {@link isNearBeginning}. */
+  base = 0;
+  /** `base` is where the stream begins, not only where the capture joined it. */
+  beginsWhole = false;
+  /** Null until there is one. */
+  recentSums: RecentSums | null = null;
+  gaps: RecentGaps | null = null;
+
+  // What was sent.
+  /** The capture has packets of this direction, valid or not. */
+  hasPackets = false;
+  /** It has a valid one, and all of those lie in `[lowestSeen, highestSeen]`. */
+  seen = false;
+  lowestSeen = 0;
+  highestSeen = 0;
+  /** The same as `highestSeen`, or one less if only segments without data are that far: they follow a FIN. */
+  dataEnd = 0;
+  /** It has a SYN, and `synNext` is the number after that. */
+  synSeen = false;
+  synNext = 0;
+  /** The numbers of the last segment with data, until the capture is known to be in the order of time. */
+  lastData: { readonly seq: number; readonly ack: number } | null = null;
+  readonly checksums = new ChecksumTrust();
+
+  // What the other side acknowledged.
+  ackSeen = false;
+  /** The highest acknowledgment, the second highest, the lowest, and how many lower ones came after the highest. */
+  acked = 0;
+  ackedBefore = 0;
+  lowestAck = 0;
+  lowerAcks = 0;
+
+  // What waits.
+  /** Sorted by sequence number, then by arrival. */
+  readonly held: HeldSegment[] = [];
+  /** Memory that they take. */
+  heldBytes = 0;
+  /** The packet that acknowledged the hole before them, and its ordinal in the connection; null until one does. */
+  holeAcked: PacketPosition | null = null;
+  holeAckedArrival = 0;
+
+  /** Whether a segment that begins at `seq` can be delivered without looking at held ones. */
+  isNext(seq: number): boolean {
+    return seq === this.next && this.hasNextSeq && !this.ended && this.heldBytes === 0;
+  }
+
+  /** Whether all bytes before `seq` were delivered, or reported as missing. */
+  hasDelivered(seq: number): boolean {
+    return this.hasNextSeq && seqLe(seq, this.next);
+  }
+
+  /** A segment or an acknowledgment has shown its sequence numbers. */
+  get isKnown(): boolean {
+    return this.seen || this.ackSeen;
+  }
+
+  /** The sender's SND.NXT, as far as the capture shows it. Only if {@link isKnown}. */
+  get sendNext(): number {
+    if (!this.ackSeen) return this.highestSeen;
+    return this.seen ? seqMax(this.highestSeen, this.acked) : this.acked;
+  }
+
+  /** Notes that a packet of this direction with that sequence number, and data up to `end`, was seen. */
+  sawSeq(seq: number, end: number): void {
+    if (!this.seen || seqLt(seq, this.lowestSeen)) this.lowestSeen = seq;
+    if (!this.seen || seqGt(end, this.highestSeen)) this.#moveHighestSeen(seq, end);
+  }
+
+  #moveHighestSeen(seq: number, end: number): void {
+    const followsFin = this.seen && seq === end && seqDiff(end, this.highestSeen) === 1;
+    this.dataEnd = followsFin ? this.highestSeen : end;
+    this.highestSeen = end;
+    this.seen = true;
+  }
+
+  /**
+   * Whether a number can be none of this direction's: it lies well before its beginning, further ahead than `maxMissed` bytes, or behind its end if it
+   * `isOver`.
+   */
+  isOutside(seq: number, maxMissed: number, isOver: boolean): boolean {
+    if (!this.hasNextSeq && !this.ackSeen) return this.seen && this.distanceTo(seq) > maxMissed;
+    if (!this.hasNextSeq) return seqDiff(seq, this.lowestAck) < -MAX_HELD_BYTES || seqDiff(seq, this.acked) > maxMissed;
+    if (seqDiff(seq, this.base) < (this.beginsWhole ? -1 : -MAX_HELD_BYTES)) return true;
+    return seqDiff(seq, this.next) > (isOver ? 0 : maxMissed);
+  }
+
+  /** How far a number is from where this direction stands; -1 where that isn't known. */
+  distanceTo(seq: number): number {
+    if (!this.seen && !this.ackSeen) return -1;
+    return Math.abs(seqDiff(seq, this.seen ? this.highestSeen : this.acked));
+  }
+
+  /** Takes an acknowledgment of this direction; one of bytes that can't have been sent is ignored. */
+  sawAck(ack: number, packet: PacketPosition, arrival: number): void {
+    if (this.isBeyondWindow(ack)) return;
+    if (!this.ackSeen) {
+      this.ackSeen = true;
+      this.acked = ack;
+      this.ackedBefore = ack;
+      this.lowestAck = ack;
+    } else if (seqGt(ack, this.acked)) {
+      this.ackedBefore = this.acked;
+      this.acked = ack;
+      this.lowerAcks = 0;
+      if ((ack - this.lowestAck) >>> 0 > MAX_WINDOW_BYTES) this.lowestAck = seqAdd(ack, -HISTORY_BYTES);
+    } else {
+      if (seqGt(ack, this.ackedBefore)) this.ackedBefore = ack;
+      if (ack !== this.acked) this.lowerAcks++;
+      if (seqLt(ack, this.lowestAck)) this.lowestAck = ack;
+    }
+    if (this.heldBytes > 0 && this.holeAcked === null && this.hasNextSeq && this.isAcked) {
+      this.holeAcked = { ...packet };
+      this.holeAckedArrival = arrival;
+    }
+  }
+
+  /** {@link sawSeq} for an ignored connection. There `next` stands still, and a later connection without a SYN is not told apart. */
+  followSeq(seq: number, end: number): void {
+    if (!this.seen) this.lowestSeen = seq;
+    if (!this.seen || !isShortlyBefore(end, this.highestSeen)) this.#moveHighestSeen(seq, end);
+  }
+
+  /** {@link sawAck} for an ignored connection. */
+  followAck(ack: number): void {
+    if (this.ackSeen && isShortlyBefore(ack, this.acked)) return;
+    if (!this.ackSeen) this.lowestAck = ack;
+    this.ackedBefore = this.ackSeen ? this.acked : ack;
+    this.acked = ack;
+    this.ackSeen = true;
+  }
+
+  /** A sequence number that no window reaches. */
+  isBeyondWindow(seq: number): boolean {
+    return this.hasNextSeq && seqDiff(seq, this.next) > MAX_WINDOW_BYTES;
+  }
+
+  /** The next byte was acknowledged, and so received. */
+  get isAcked(): boolean {
+    return this.ackSeen && seqGt(this.acked, this.next);
+  }
+
+  startAt(seq: number, beginsWhole: boolean): void {
+    this.hasNextSeq = true;
+    this.first = seq;
+    this.base = seq;
+    this.next = seq;
+    this.beginsWhole = beginsWhole;
+  }
+
+  /** All before `seq` was delivered or reported as missing. */
+  advanceTo(seq: number): void {
+    this.next = seq;
+    if ((seq - this.base) >>> 0 > MAX_WINDOW_BYTES) this.#forgetBefore(seqAdd(seq, -HISTORY_BYTES));
+  }
+
+  /** `base` is still the first byte that was seen. */
+  get isNearBeginning(): boolean {
+    return (this.next - this.base) >>> 0 < HISTORY_BYTES;
+  }
+
+  #forgetBefore(oldest: number): void {
+    this.base = oldest;
+    this.lowestSeen = seqMax(this.lowestSeen, oldest);
+    // These stand still while the capture lacks one direction.
+    this.highestSeen = seqMax(this.highestSeen, oldest);
+    this.acked = seqMax(this.acked, oldest);
+    this.ackedBefore = seqMax(this.ackedBefore, oldest);
+    this.gaps?.forgetBefore(oldest);
+    this.recentSums?.forgetBefore(oldest);
+  }
+
+  /** Whether a number shows that the stream begins before the first delivered byte. One byte before may be a keep-alive. */
+  isBeforeBeginning(seq: number): boolean {
+    const bytes = seqDiff(this.base, seq);
+    return bytes > 1 && this.hasNextSeq && !this.beginsWhole && bytes <= MAX_HELD_BYTES && this.isNearBeginning;
+  }
+
+  /** Remembers the Internet sum of the `length` bytes that are delivered next. */
+  rememberSum(length: number, sum: number): void {
+    this.recentSums ??= new RecentSums();
+    this.recentSums.remember(this.next, length, sum);
+  }
+
+  rememberGap(from: number, until: number): void {
+    this.gaps ??= new RecentGaps();
+    this.gaps.add(from, until);
+  }
+
+  /** Keeps a segment, unless an intact one that is held covers it. Returns whether it differs from an intact one. */
+  hold(segment: HeldSegment): boolean {
+    const at = this.#placeFor(segment.seq);
+    let conflicts = false;
+    for (let i = Math.max(0, at - NEIGHBOURS_COMPARED); i < Math.min(this.held.length, at + NEIGHBOURS_COMPARED); i++) {
+      const other = this.held[i] as HeldSegment;
+      if (other.damaged || segment.damaged) continue;
+      conflicts ||= other.differs(segment);
+      if (other.covers(segment)) return conflicts;
+    }
+    this.held.splice(at, 0, segment);
+    this.heldBytes += segment.bytes.length + HELD_OVERHEAD_BYTES;
+    return conflicts;
+  }
+
+  /** Behind the held segments that begin there or before. */
+  #placeFor(seq: number): number {
+    let low = 0;
+    let high = this.held.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (seqGt((this.held[middle] as HeldSegment).seq, seq)) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  /** The copy to deliver next: an intact one, else a damaged one if allowed; with the next byte rather than without, the first to come. */
+  peekNext(damagedToo = false): HeldSegment | null {
+    let best: HeldSegment | null = null;
+    for (const segment of this.held) {
+      if (seqGt(segment.seq, this.next)) break;
+      if (this.isConsumed(segment) || (segment.damaged && !damagedToo)) continue;
+      if (best === null || this.#isBetter(segment, best)) best = segment;
+    }
+    return best;
+  }
+
+  #isBetter(segment: HeldSegment, best: HeldSegment): boolean {
+    if (segment.damaged !== best.damaged) return best.damaged;
+    const holds = segment.holds(this.next);
+    return holds === best.holds(this.next) ? segment.arrival < best.arrival : holds;
+  }
+
+  /** Nothing of it is left to deliver. */
+  isConsumed(segment: HeldSegment): boolean {
+    const left = seqDiff(segment.end, this.next);
+    return left < 0 || (left === 0 && !segment.rst && (!segment.fin || this.ended));
+  }
+
+  /** Takes out a segment of which nothing is left to deliver; null where there is none. */
+  dropConsumed(): HeldSegment | null {
+    for (let i = 0; i < this.held.length; i++) {
+      const segment = this.held[i] as HeldSegment;
+      if (seqGt(segment.seq, this.next)) return null;
+      if (this.isConsumed(segment)) return this.#dropAt(i);
+    }
+    return null;
+  }
+
+  discard(segment: HeldSegment): void {
+    const index = this.held.indexOf(segment);
+    if (index >= 0) this.#dropAt(index);
+  }
+
+  #dropAt(index: number): HeldSegment {
+    const segment = this.held[index] as HeldSegment;
+    // V8 removes the first element without moving the others, but only in `shift`.
+    if (index === 0) this.held.shift();
+    else this.held.splice(index, 1);
+    this.heldBytes -= segment.bytes.length + HELD_OVERHEAD_BYTES;
+    if (this.held.length === 0) this.holeAcked = null;
+    return segment;
+  }
+
+  dropHeld(): void {
+    this.held.length = 0;
+    this.heldBytes = 0;
+    this.holeAcked = null;
+  }
+
+  /** The first intact segment held behind `next`; null where there is none. */
+  get firstIntactAhead(): HeldSegment | null {
+    for (const segment of this.held) if (!segment.damaged && seqGt(segment.seq, this.next)) return segment;
+    return null;
+  }
+}
+
+/** Whether `seq` is where a retransmitted or reordered segment can be, rather than one of a later connection on the same ports. */
+function isShortlyBefore(seq: number, highest: number): boolean {
+  return seqLe(seq, highest) && seqDiff(highest, seq) <= MAX_HELD_BYTES;
+}

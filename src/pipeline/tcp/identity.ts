@@ -1,0 +1,109 @@
+import { MAX_HELD_BYTES } from '../../limits.ts';
+import type { PacketPosition } from '../capture/packet.ts';
+import { MAX_WINDOW_BYTES, type Segment, TcpFlag, UNSCALED_WINDOW_BYTES } from '../net/segment.ts';
+import type { Delivery } from './delivery.ts';
+import type { HalfStream } from './half-stream.ts';
+import { seqAdd, seqDiff, seqGe, seqGt, seqLt } from './seq.ts';
+import { type Direction, opposite } from './stream-sink.ts';
+
+// Whether a segment belongs to a connection between its endpoints, or to an earlier or later one. Nothing here changes a connection.
+
+const STATE_FLAGS = TcpFlag.syn | TcpFlag.fin | TcpFlag.rst | TcpFlag.ack;
+/**
+ * The same numbers are copies for this long after a connection's last data, because no new connection between the same endpoints may use
+ * them (twice the maximum segment lifetime, RFC 9293, section 3.6.1).
+ */
+const COPY_SECONDS = 240;
+/** After this much silence, one number outside the window is enough to tell another connection. */
+const SILENCE_SECONDS = 4;
+
+/** What these rules read of a `Connection`. */
+interface ConnectionState {
+  readonly delivery: Pick<Delivery, 'wasDissected' | 'isIgnored'>;
+  readonly closed: boolean;
+  readonly isOver: boolean;
+  readonly lastDataSeconds: number;
+  half(direction: Direction): HalfStream;
+}
+
+/** Whether a SYN or SYN-ACK belongs to this connection, rather than opening the next one between the same endpoints. */
+export function acceptsSyn(connection: ConnectionState, segment: Segment, direction: Direction): boolean {
+  const first = seqAdd(segment.seq, 1);
+  const half = connection.half(direction);
+  const other = connection.half(opposite(direction));
+  // A damaged one changes nothing, whatever its number.
+  if (half.checksums.isDamaged(segment)) return true;
+  const isSynAck = (segment.flags & TcpFlag.ack) !== 0;
+  if (half.synSeen) {
+    if (half.synNext !== first) return false;
+    if (isSynAck || !connection.isOver) return true;
+    // After the end of a connection with data, the same SYN is a copy from a tap whose clock is behind.
+    const { wasDissected, isIgnored } = connection.delivery;
+    return (wasDissected || isIgnored) && !isSilentFor(connection, COPY_SECONDS, segment.packet);
+  }
+  if (half.seen) return half.lowestSeen === first || (half.hasNextSeq && half.base === first) || (half.ackSeen && half.lowestAck === first);
+  if (isSynAck) return !other.synSeen || other.synNext === segment.ack || seqGe(other.next, segment.ack);
+  return !other.seen || !half.ackSeen || half.lowestAck === first;
+}
+
+/**
+ * Whether data belongs to a later connection between the same endpoints, whose handshake the capture lacks. The same connection looks
+ * like that too if the capture lacks so much of it that its numbers tell nothing any more.
+ */
+export function isPortReuse(connection: ConnectionState, segment: Segment, direction: Direction): boolean {
+  const half = connection.half(direction);
+  if (segment.seq === half.next && !connection.closed) return false;
+  // One byte may be a keep-alive.
+  if (segment.payloadLength < 2 || (segment.flags & STATE_FLAGS) !== TcpFlag.ack) return false;
+  if (connection.delivery.isIgnored || half.checksums.isDamaged(segment)) return false;
+  if (outOfWindowCount(connection, segment, direction, MAX_HELD_BYTES) === 2) return true;
+  if (!isSilent(connection, segment.packet)) return false;
+  if (outOfWindowCount(connection, segment, direction, MAX_WINDOW_BYTES) > 0) return true;
+  return half.hasNextSeq && seqLt(segment.seq, half.next) && isSilentFor(connection, COPY_SECONDS, segment.packet);
+}
+
+/**
+ * Whether data after a repeated handshake differs from what the ended connection had. It is then no copy but another connection, of a
+ * program that chooses fixed sequence numbers.
+ */
+export function differsFromCopy(connection: ConnectionState, segment: Segment, direction: Direction): boolean {
+  const half = connection.half(direction);
+  const { seq, payloadLength, flags } = segment;
+  if (payloadLength < 2 || (flags & STATE_FLAGS) !== TcpFlag.ack) return false;
+  if (connection.delivery.isIgnored || half.checksums.isDamaged(segment)) return false;
+  if (half.ended && seqGt(seqAdd(seq, payloadLength), half.next)) return true;
+  const sum = half.recentSums?.recall(seq, payloadLength) ?? -1;
+  return sum >= 0 && sum !== segment.payloadSum();
+}
+
+/** Whether a segment is a bare acknowledgment that can't be this connection's. */
+export function isForeignAck(connection: ConnectionState, segment: Segment, direction: Direction): boolean {
+  if (segment.payloadLength > 0 || (segment.flags & STATE_FLAGS) !== TcpFlag.ack) return false;
+  return isOfHalfOpenPredecessor(connection, segment, direction) || outOfWindowCount(connection, segment, direction, MAX_HELD_BYTES) === 2;
+}
+
+/** The server answers a SYN by acknowledging what the client never sent: it still has the connection before (RFC 9293, section 3.5.1). */
+function isOfHalfOpenPredecessor(connection: ConnectionState, { ack }: Segment, direction: Direction): boolean {
+  const server = connection.half(direction);
+  const client = connection.half(opposite(direction));
+  if (server.seen || !client.synSeen || client.highestSeen !== client.synNext) return false;
+  const ahead = seqDiff(ack, client.synNext);
+  return ahead < 0 || ahead > UNSCALED_WINDOW_BYTES;
+}
+
+/** How many of a segment's two numbers can't be this connection's, if the capture lacks at most `maxMissed` bytes of a direction. */
+function outOfWindowCount(connection: ConnectionState, { seq, ack }: Segment, direction: Direction, maxMissed: number): number {
+  const { isOver } = connection;
+  const isSeqOutside = connection.half(direction).isOutside(seq, maxMissed, isOver);
+  const isAckOutside = connection.half(opposite(direction)).isOutside(ack, maxMissed, isOver);
+  return Number(isSeqOutside) + Number(isAckOutside);
+}
+
+/** Whether a connection has had no data for so long that other numbers mean another connection. */
+export function isSilent(connection: ConnectionState, now: PacketPosition): boolean {
+  return isSilentFor(connection, SILENCE_SECONDS, now);
+}
+
+function isSilentFor(connection: ConnectionState, seconds: number, now: PacketPosition): boolean {
+  return now.seconds - connection.lastDataSeconds > seconds;
+}

@@ -1,0 +1,311 @@
+import { counted } from '../../base/text/quantities.ts';
+import type { DiagnosticSink } from '../../diagnostics.ts';
+import {
+  MAX_CONNECTIONS,
+  MAX_ENDED_CONNECTIONS,
+  MAX_EVICTED_CONNECTIONS,
+  MAX_HELD_BYTES,
+  MAX_HELD_BYTES_TOTAL,
+  MAX_HELD_SEGMENTS,
+} from '../../limits.ts';
+import { copyPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { type Segment, type SegmentSink, TcpFlag } from '../net/segment.ts';
+import type { TcpAnalyzer } from './analyzer/tcp-analyzer.ts';
+import { sinkOpener } from './connection-view.ts';
+import { Copies } from './copies.ts';
+import { EndedConnections } from './ended-connections.ts';
+import { EvictedConnections, resume, suspend } from './evicted-connections.ts';
+import { FlowEntry, type SinkOpener } from './flow-entry.ts';
+import { FlowKey, FlowTable } from './flow-table.ts';
+import { acceptsSyn, differsFromCopy, isPortReuse } from './identity.ts';
+import { Redirects } from './redirects.ts';
+import { hasNewData, isReplaced, ownerOf } from './rivals.ts';
+import { type Direction, opposite, type PositionTest, type StreamSinkFactory } from './stream-sink.ts';
+
+/** Segments between two looks at what waits. */
+const WAITING_CHECKED_EVERY = 1024;
+
+export interface ReassemblerLimits {
+  readonly connections: number;
+  readonly endedConnections: number;
+  readonly evictedConnections: number;
+  readonly heldBytes: number;
+  readonly heldSegments: number;
+  readonly heldBytesTotal: number;
+}
+
+const defaultLimits: ReassemblerLimits = {
+  connections: MAX_CONNECTIONS,
+  endedConnections: MAX_ENDED_CONNECTIONS,
+  evictedConnections: MAX_EVICTED_CONNECTIONS,
+  heldBytes: MAX_HELD_BYTES,
+  heldSegments: MAX_HELD_SEGMENTS,
+  heldBytesTotal: MAX_HELD_BYTES_TOTAL,
+};
+
+/**
+ * Segments in, connections out: finds or opens the connection of each segment, and keeps the number of connections and the bytes they
+ * hold within limits.
+ */
+export class Reassembler implements SegmentSink {
+  /** Connections so far. */
+  connections = 0;
+  /** Set before the first segment, it gives each connection an analysis. */
+  analyzer: TcpAnalyzer | null = null;
+  /** Wireshark counts a late copy of an ended connection as another one: so do stream numbers. */
+  #nextStream = 0;
+  readonly #openSink: SinkOpener;
+  readonly #diagnostics: DiagnosticSink;
+  readonly #limits: ReassemblerLimits;
+  readonly #table = new FlowTable<FlowEntry>();
+  /** Ended connections still in the table. */
+  readonly #ended = new EndedConnections();
+  readonly #evicted: EvictedConnections;
+  readonly #waiting = new Set<FlowEntry>();
+  readonly #copies = new Copies();
+  readonly #redirects = new Redirects();
+  /** Entries of the table that are only the second address of a redirected connection. */
+  #otherHalves = 0;
+  /** Of the current segment, in the entry that was found or opened for it. */
+  #direction: Direction = 0;
+  #heldBytes = 0;
+  #segments = 0;
+
+  constructor(sinks: StreamSinkFactory, diagnostics: DiagnosticSink, limits: Partial<ReassemblerLimits> = {}) {
+    this.#openSink = sinkOpener(sinks);
+    this.#diagnostics = diagnostics;
+    this.#limits = { ...defaultLimits, ...limits };
+    this.#evicted = new EvictedConnections(this.#limits.evictedConnections);
+  }
+
+  segment(segment: Segment): void {
+    const found = this.#table.find(segment) ?? this.#resume(segment);
+    const entry = (found && this.#entryBetweenSameEndpoints(segment, found)) ?? this.#redirected(segment) ?? this.#open(segment);
+    const direction = this.#direction;
+    if (this.analyzer !== null) {
+      if (entry.lastUsed === 0) entry.analysis = this.analyzer.open(entry, segment, found?.analysis ?? null);
+      entry.analysis?.segment(segment, direction);
+    }
+    entry.lastUsed = ++this.#segments;
+    if (entry.repeatedAs !== null) this.#copies.count(segment.packet);
+    if (entry.connection.segment(segment, direction)) this.#updateAccounting(entry, segment.packet, direction);
+    if (this.#segments % WAITING_CHECKED_EVERY === 0) this.#checkWaiting(segment.packet);
+  }
+
+  /** See {@link StreamSink.hasOpen}. */
+  hasOpen(isAsked: PositionTest): boolean {
+    return this.#openEntries().some(({ connection }) => connection.delivery.hasOpen(isAsked));
+  }
+
+  /** The capture ended: delivers what is held and closes all connections, in the order of their beginning. */
+  end(): void {
+    this.#copies.report(this.#diagnostics);
+    const open = this.#openEntries();
+    open.sort((a, b) => a.stream - b.stream || a.lastUsed - b.lastUsed);
+    for (const entry of open) this.#retire(entry);
+  }
+
+  /** The entry of a segment whose endpoints are those of `found`: usually that one. Null if a SYN follows a connection that is over. */
+  #entryBetweenSameEndpoints(segment: Segment, found: FlowEntry): FlowEntry | null {
+    let entry = found;
+    let { direction } = this.#table;
+    if (found.partOf !== null) {
+      entry = found.partOf;
+      direction = opposite(direction);
+    } else if (found.rival !== null) {
+      entry = this.#chooseRival(segment, found, found.rival);
+      direction = entry.key.directionOf(segment) as Direction;
+    }
+    this.#direction = direction;
+    const { connection } = entry;
+    if ((segment.flags & TcpFlag.syn) === 0) {
+      const isAnother =
+        (entry.repeatedAs !== null && differsFromCopy(connection, segment, direction)) || isPortReuse(connection, segment, direction);
+      return isAnother ? this.#displace(entry, segment, false) : entry;
+    }
+    if (!acceptsSyn(connection, segment, direction)) return this.#displace(entry, segment, true);
+    if ((segment.flags & TcpFlag.ack) === 0 && connection.closed) entry.repeatedAs = this.#nextStream++;
+    return entry;
+  }
+
+  #chooseRival(segment: Segment, one: FlowEntry, other: FlowEntry): FlowEntry {
+    const owner = ownerOf(segment, one, other);
+    const rival = owner === one ? other : one;
+    if (hasNewData(owner, segment)) owner.displaced = null;
+    if (isReplaced(rival, segment)) this.#retire(rival);
+    return owner;
+  }
+
+  /**
+   * Opens another connection between the same endpoints; without a SYN it keeps the stream number, as in Wireshark. Null if a SYN follows a
+   * connection that is over: it is like any first one.
+   */
+  #displace(before: FlowEntry, segment: Segment, isBySyn: boolean): FlowEntry | null {
+    const { connection } = before;
+    if (before.rival !== null) this.#retire(before.rival);
+    before.displaced = { at: copyPosition(segment.packet), isBySyn };
+    if (connection.isOver || before.otherHalf !== null || isReplaced(before, segment)) this.#retire(before);
+    if (isBySyn && connection.closed) return null;
+    const next = this.#open(segment, isBySyn ? this.#nextStream++ : (before.repeatedAs ?? before.stream));
+    if (!connection.closed) [before.rival, next.rival] = [next, before];
+    return next;
+  }
+
+  /** Closes a connection whose own end isn't in the capture. */
+  #retire(entry: FlowEntry): void {
+    const { displaced, connection } = entry;
+    if (displaced?.isBySyn === false && !connection.isOver) this.#reportJump(entry, displaced.at);
+    connection.flush(displaced?.isBySyn ? 'closed' : 'capture-ended', displaced?.at);
+    this.#forget(entry);
+  }
+
+  /** Resumes the evicted connection between a segment's endpoints, and finds it in the table; null if there is none. */
+  #resume(segment: Segment): FlowEntry | null {
+    const evicted = this.#evicted.take(segment);
+    if (evicted === null) return null;
+    this.#evictIfFull();
+    this.#table.add(resume(evicted, this.#openSink));
+    return this.#table.find(segment);
+  }
+
+  #open(segment: Segment, stream = this.#nextStream++): FlowEntry {
+    this.#evictIfFull();
+    this.connections++;
+    const entry = new FlowEntry(stream, new FlowKey(segment), this.#openSink);
+    const before = this.#redirects.openedBy(segment);
+    entry.openedBefore = before?.openedBefore ?? before;
+    this.#table.add(entry);
+    this.#redirects.add(entry, segment.seq);
+    this.#direction = 0;
+    return entry;
+  }
+
+  /** The connection to which a segment belongs although it has other addresses. */
+  #redirected(segment: Segment): FlowEntry | null {
+    // A client's first SYN answers nothing.
+    if ((segment.flags & TcpFlag.ack) === 0) return null;
+    const entry = this.#redirects.otherHalfOf(segment);
+    if (entry === null) return null;
+    const half = new FlowEntry(this.#nextStream++, new FlowKey(segment), this.#openSink);
+    half.partOf = entry;
+    entry.otherHalf = half;
+    this.#table.add(half);
+    this.#otherHalves++;
+    this.analyzer?.redirected(entry, segment);
+    this.#direction = 1;
+    return entry;
+  }
+
+  /** In no order. */
+  #openEntries(): FlowEntry[] {
+    return this.#table.all().filter(({ connection, partOf }) => !connection.closed && partOf === null);
+  }
+
+  /** At the limit, evicts the sixteenth of the connections that was silent for longest: one sort serves many. */
+  #evictIfFull(): void {
+    if (this.#table.size - this.#ended.size - this.#otherHalves < this.#limits.connections) return;
+    const open = this.#openEntries();
+    open.sort((a, b) => a.lastUsed - b.lastUsed);
+    for (const entry of open.slice(0, Math.ceil(open.length / 16))) this.#evict(entry);
+    for (const forgotten of this.#evicted.takeExcess()) if (forgotten.sinks?.isIdle) this.#reportEviction(forgotten);
+  }
+
+  #evict(entry: FlowEntry): void {
+    const { sink, isWaiting } = entry.connection.delivery;
+    const mayBeKafka = sink === null ? isWaiting : !sink.ignoring;
+    const evicted = suspend(entry);
+    if (evicted !== null) this.#evicted.add(evicted);
+    if (mayBeKafka && !evicted?.sinks?.isIdle) this.#reportEviction(entry);
+    entry.connection.flush('evicted');
+    this.analyzer?.evicted(entry);
+    this.#forget(entry);
+  }
+
+  #reportAfterEnd(entry: FlowEntry, bytes: number, position: PacketPosition, direction: Direction): void {
+    this.#diagnostics.report({
+      code: 'tcp-dropped',
+      message: `${counted(bytes, 'byte')} came after the connection's end`,
+      ...packetNamed(position),
+      stream: entry.stream,
+      connection: `${entry.endpoint(direction)} → ${entry.endpoint(opposite(direction))}`,
+      bytes,
+    });
+  }
+
+  /** Without an end or a beginning nobody can say whether it goes on, nor how much is missing. */
+  #reportJump(entry: FlowEntry, position: PacketPosition): void {
+    this.#diagnostics.report({
+      code: 'tcp-gap',
+      message: 'the sequence numbers jump: bytes are missing, or this is another connection between the same endpoints',
+      ...packetNamed(position),
+      stream: entry.stream,
+      connection: `${entry.endpoint(0)} → ${entry.endpoint(1)}`,
+    });
+  }
+
+  #reportEviction({ stream, key }: Pick<FlowEntry, 'stream' | 'key'>): void {
+    this.#diagnostics.report({
+      code: 'connection-evicted',
+      message: `more than ${this.#limits.connections} connections at once: this one, the longest idle, is evicted`,
+      stream,
+      connection: `${key.endpoint(0)} → ${key.endpoint(1)}`,
+    });
+  }
+
+  #remember(entry: FlowEntry): void {
+    entry.analysis?.release();
+    this.#ended.add(entry);
+    if (this.#ended.size <= this.#limits.endedConnections) return;
+    const { oldest } = this.#ended;
+    if (oldest !== null) this.#forget(oldest);
+  }
+
+  #forget(entry: FlowEntry): void {
+    entry.analysis?.release();
+    this.#table.remove(entry);
+    if (entry.otherHalf !== null && this.#table.remove(entry.otherHalf)) this.#otherHalves--;
+    if (entry.rival !== null) entry.rival.rival = null;
+    entry.rival = null;
+    this.#ended.delete(entry);
+    this.#countHeld(entry);
+  }
+
+  #updateAccounting(entry: FlowEntry, position: PacketPosition, direction: Direction): void {
+    const { connection } = entry;
+    if (connection.delivery.isWaiting || entry.countedBytes > 0) this.#limitHeld(entry);
+    const bytesAfterEnd = connection.takeBytesAfterEnd();
+    if (bytesAfterEnd > 0) this.#reportAfterEnd(entry, bytesAfterEnd, position, direction);
+    if (connection.closed) this.#remember(entry);
+  }
+
+  /** Keeps the held bytes of a connection, and their total, within the limits. */
+  #limitHeld(entry: FlowEntry): void {
+    const { delivery } = entry.connection;
+    while (delivery.holdsMoreThan(this.#limits.heldBytes, this.#limits.heldSegments)) delivery.makeRoom();
+    this.#countHeld(entry);
+    if (this.#heldBytes <= this.#limits.heldBytesTotal) return;
+    for (const oldest of this.#waiting) {
+      oldest.connection.delivery.drain();
+      this.#countHeld(oldest);
+      if (oldest !== entry && oldest.connection.closed) this.#remember(oldest);
+      if (this.#heldBytes <= this.#limits.heldBytesTotal) return;
+    }
+  }
+
+  #countHeld(entry: FlowEntry): void {
+    const { heldBytes } = entry.connection.delivery;
+    if (heldBytes > 0 && entry.countedBytes === 0) this.#waiting.add(entry);
+    else if (heldBytes === 0 && entry.countedBytes > 0) this.#waiting.delete(entry);
+    this.#heldBytes += heldBytes - entry.countedBytes;
+    entry.countedBytes = heldBytes;
+  }
+
+  /** A wait also ends when time passes in the packets of other connections. */
+  #checkWaiting(now: PacketPosition): void {
+    for (const entry of this.#waiting) {
+      entry.connection.deliverReady(now);
+      this.#limitHeld(entry);
+      if (entry.connection.closed) this.#remember(entry);
+    }
+  }
+}

@@ -1,0 +1,49 @@
+import { MAX_HELD_BYTES } from '../../limits.ts';
+import { type Segment, TcpFlag } from '../net/segment.ts';
+import type { FlowEntry } from './flow-entry.ts';
+import { isSilent } from './identity.ts';
+import { seqAdd, seqGt } from './seq.ts';
+import { type Direction, opposite } from './stream-sink.ts';
+
+/*
+ * Other sequence numbers between the same endpoints usually mean that the connection before is over, but not always: a stray SYN is answered by an
+ * acknowledgment and changes nothing (RFC 9293, section 3.10.7.4), and a capture of both sides of a firewall that rewrites sequence numbers has two
+ * spaces at once. So both connections are followed, as rivals, until the packets show which it is.
+ */
+
+/** The one of two rivals whose numbers a segment continues. One that was displaced has to fit closely, and better. */
+export function ownerOf(segment: Segment, one: FlowEntry, other: FlowEntry): FlowEntry {
+  const isOneBehind = one.displaced !== null || (other.displaced === null && one.lastUsed < other.lastUsed);
+  const [behind, ahead] = isOneBehind ? [one, other] : [other, one];
+  return distance(behind, segment) < Math.min(distance(ahead, segment), MAX_HELD_BYTES) ? behind : ahead;
+}
+
+/** How far a segment's numbers are from a connection's, by the worse of the two. */
+function distance({ key, connection }: FlowEntry, segment: Segment): number {
+  const direction = key.directionOf(segment) as Direction;
+  const bySeq = connection.half(direction).distanceTo(segment.seq);
+  const byAck = (segment.flags & TcpFlag.ack) === 0 ? -1 : connection.half(opposite(direction)).distanceTo(segment.ack);
+  return bySeq < 0 && byAck < 0 ? Number.POSITIVE_INFINITY : Math.max(bySeq, byAck);
+}
+
+/** Whether a segment has bytes beyond those that a connection has seen so far. */
+export function hasNewData({ key, connection }: FlowEntry, segment: Segment): boolean {
+  const half = connection.half(key.directionOf(segment) as Direction);
+  return segment.payloadLength > 0 && (!half.seen || seqGt(seqAdd(segment.seq, segment.payloadLength), half.highestSeen));
+}
+
+/** Whether a segment of its rival shows that a displaced connection is over. */
+export function isReplaced({ displaced, connection }: FlowEntry, { flags, payloadLength, packet }: Segment): boolean {
+  const isAccepted = payloadLength > 0 || (flags & (TcpFlag.ack | TcpFlag.rst)) === TcpFlag.ack;
+  if (displaced === null || !isAccepted) return false;
+  const hasData = connection.delivery.sink !== null || connection.delivery.isWaiting;
+  return isSilent(connection, packet) || (displaced.isBySyn && hasData);
+}
+
+/** The rival whose bytes an entry repeats, behind a firewall that rewrites sequence numbers. Only the first of the two to ask becomes the copy. */
+export function repeatedRivalOf(entry: FlowEntry): FlowEntry | null {
+  const { rival, connection } = entry;
+  if (rival === null || rival.repeatsRival || rival.connection.closed) return null;
+  entry.repeatsRival ||= connection.half(0).recentSums?.beginsLikeOneOf(rival.connection.half(0).recentSums) === true;
+  return entry.repeatsRival ? rival : null;
+}

@@ -1,0 +1,38 @@
+import { MAX_TLS_MESSAGE_BYTES } from '../../limits.ts';
+
+const HEAD_BYTES = 4;
+
+/** Cuts the content of handshake records into messages, which may begin and end in any of them (RFC 8446, section 5.1). */
+export class HandshakeMessages {
+  #rest: Buffer = Buffer.alloc(0);
+  /** Bytes of a message that is too long to keep, still to come. */
+  #bytesToSkip = 0;
+
+  /** Calls `take` with the type and body of each message that ends in `content`. The body may be kept. */
+  read(content: Uint8Array, take: (type: number, body: Buffer) => void): void {
+    const skipped = Math.min(this.#bytesToSkip, content.length);
+    this.#bytesToSkip -= skipped;
+    let bytes = Buffer.concat([this.#rest, content.subarray(skipped)]);
+    this.#rest = Buffer.alloc(0);
+    while (bytes.length >= HEAD_BYTES) {
+      const length = HEAD_BYTES + bytes.readUIntBE(1, 3);
+      if (length > MAX_TLS_MESSAGE_BYTES) {
+        this.#bytesToSkip = Math.max(0, length - bytes.length);
+        bytes = bytes.subarray(Math.min(length, bytes.length));
+      } else if (bytes.length < length) break;
+      else {
+        const body = bytes.subarray(HEAD_BYTES, length);
+        const type = bytes[0] as number;
+        bytes = bytes.subarray(length);
+        take(type, body);
+      }
+    }
+    this.#rest = bytes;
+  }
+
+  /** Content is missing: what comes next begins a message. */
+  forget(): void {
+    this.#rest = Buffer.alloc(0);
+    this.#bytesToSkip = 0;
+  }
+}

@@ -1,0 +1,66 @@
+import { uint16 } from '../../base/wire/bytes.ts';
+
+/** What a ClientHello says (RFC 8446, section 4.1.2). */
+export interface ClientHello {
+  /** In hex. */
+  readonly random: string;
+  /** From the wire: escape it before printing. */
+  readonly serverName: string | null;
+}
+
+/** What a ServerHello settles (RFC 8446, section 4.1.3; RFC 5246, section 7.4.1.3). */
+export interface ServerHello {
+  readonly random: Buffer;
+  /** In hex. */
+  readonly sessionId: string;
+  readonly suite: number;
+  /** 0x0304 for TLS 1.3. */
+  readonly version: number;
+  /** RFC 7366 */
+  readonly encryptThenMac: boolean;
+}
+
+const RANDOM_OFFSET = 2;
+const SESSION_ID_OFFSET = 34;
+const Extension = { serverName: 0, encryptThenMac: 22, supportedVersions: 43 } as const;
+
+/** Null where the message is cut or none. */
+export function readClientHello(body: Buffer): ClientHello | null {
+  const suites = SESSION_ID_OFFSET + 1 + (body[SESSION_ID_OFFSET] ?? 0);
+  const compressions = suites + 2 + uint16(body, suites);
+  if (body.length <= compressions) return null;
+  let serverName: string | null = null;
+  for (const { type, content } of extensions(body, compressions + 1 + (body[compressions] as number))) {
+    // A list of names (RFC 6066, section 3), of which there is one: its type, its length and itself.
+    if (type === Extension.serverName && content.length > 5) serverName = content.toString('utf8', 5, 5 + uint16(content, 3));
+  }
+  return { random: body.toString('hex', RANDOM_OFFSET, SESSION_ID_OFFSET), serverName };
+}
+
+/**
+ * Null where the message is cut or none. A HelloRetryRequest has the same form, and tells version and suite already (RFC 8446, section 4.1.4): the
+ * ServerHello that follows it takes its place.
+ */
+export function readServerHello(body: Buffer): ServerHello | null {
+  const suite = SESSION_ID_OFFSET + 1 + (body[SESSION_ID_OFFSET] ?? 0);
+  const random = body.subarray(RANDOM_OFFSET, SESSION_ID_OFFSET);
+  if (body.length < suite + 3) return null;
+  let version = uint16(body, 0);
+  let encryptThenMac = false;
+  for (const { type, content } of extensions(body, suite + 3)) {
+    if (type === Extension.supportedVersions && content.length === 2) version = uint16(content, 0);
+    if (type === Extension.encryptThenMac) encryptThenMac = true;
+  }
+  return { random, sessionId: body.toString('hex', SESSION_ID_OFFSET + 1, suite), suite: uint16(body, suite), version, encryptThenMac };
+}
+
+/** The extensions of a hello whose list begins at `offset`, as far as they are whole. */
+function* extensions(body: Buffer, offset: number): Generator<{ type: number; content: Buffer }> {
+  for (let at = offset + 2; at + 4 <= body.length; ) {
+    const from = at + 4;
+    const to = from + uint16(body, at + 2);
+    if (to > body.length) return;
+    yield { type: uint16(body, at), content: body.subarray(from, to) };
+    at = to;
+  }
+}

@@ -1,0 +1,20 @@
+import { createHmac } from '../../base/platform/ciphers.ts';
+
+/** HKDF-Expand-Label with an empty context (RFC 8446, section 7.1), of at most one hash's length: all that keys and secrets need. */
+export function expandLabel(hash: string, secret: Uint8Array, label: string, length: number): Buffer {
+  const name = `tls13 ${label}`;
+  const info = Buffer.from([length >> 8, length & 255, name.length, ...Buffer.from(name, 'latin1'), 0, 1]);
+  return createHmac(hash, secret).update(info).digest().subarray(0, length);
+}
+
+/** The key block of TLS 1.2 (RFC 5246, sections 5 and 6.3). */
+export function keyBlock(hash: string, master: Uint8Array, serverRandom: Uint8Array, clientRandom: Uint8Array, length: number): Buffer {
+  const seed = Buffer.concat([Buffer.from('key expansion', 'latin1'), serverRandom, clientRandom]);
+  const parts: Buffer[] = [];
+  let a: Buffer = seed;
+  for (let made = 0; made < length; made += parts.at(-1)?.length ?? length) {
+    a = createHmac(hash, master).update(a).digest();
+    parts.push(createHmac(hash, master).update(a).update(seed).digest());
+  }
+  return Buffer.concat(parts).subarray(0, length);
+}

@@ -1,0 +1,66 @@
+import { MAX_TLS_SECRETS } from '../../limits.ts';
+
+/** What a secret is for: the labels of RFC 9850, section 2, that open records. */
+export type SecretLabel =
+  | 'CLIENT_RANDOM'
+  | 'CLIENT_HANDSHAKE_TRAFFIC_SECRET'
+  | 'SERVER_HANDSHAKE_TRAFFIC_SECRET'
+  | 'CLIENT_TRAFFIC_SECRET_0'
+  | 'SERVER_TRAFFIC_SECRET_0';
+
+/** The secrets of one connection; `CLIENT_RANDOM` is the master secret of TLS 1.2. */
+export type ConnectionSecrets = Partial<Record<SecretLabel, Uint8Array>>;
+
+/** Secrets of all connections, from key logs and captures. None of them ever leaves `tls/`. */
+export class SecretStore {
+  /** By client random, in hex; the oldest first. */
+  readonly #connections = new Map<string, ConnectionSecrets>();
+  /** Master secrets of TLS 1.2 by session id, as Java agents write them. */
+  readonly #sessions = new Map<string, Uint8Array>();
+  /** Told of each new secret: the client random or session id that it is for. */
+  onSecret: (id: string) => void = () => {};
+
+  get size(): number {
+    return this.#connections.size + this.#sessions.size;
+  }
+
+  /** `random`: the client random, in hex of lower case. */
+  add(label: SecretLabel, random: string, secret: Uint8Array): void {
+    let secrets = this.#connections.get(random);
+    if (secrets === undefined) {
+      secrets = {};
+      makeRoom(this.#connections);
+      this.#connections.set(random, secrets);
+    }
+    if (secrets[label] !== undefined) return;
+    secrets[label] = secret;
+    this.onSecret(random);
+  }
+
+  addSession(sessionId: string, master: Uint8Array): void {
+    makeRoom(this.#sessions);
+    this.#sessions.set(sessionId, master);
+    this.onSecret(sessionId);
+  }
+
+  of(random: string): ConnectionSecrets | null {
+    return this.#connections.get(random) ?? null;
+  }
+
+  ofSession(sessionId: string): Uint8Array | null {
+    return this.#sessions.get(sessionId) ?? null;
+  }
+
+  /** The newest first: a capture is rather of now than of long ago. */
+  newestFirst(): [random: string, secrets: ConnectionSecrets][] {
+    return [...this.#connections].reverse();
+  }
+}
+
+function makeRoom(secrets: Map<string, unknown>): void {
+  if (secrets.size < MAX_TLS_SECRETS) return;
+  for (const oldest of secrets.keys()) {
+    secrets.delete(oldest);
+    return;
+  }
+}

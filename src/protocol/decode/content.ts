@@ -1,0 +1,90 @@
+import { int64, viewOf } from '../../base/wire/bytes.ts';
+import { utf8Text, uuidText } from '../../base/wire/text.ts';
+import { type Decoded, Word } from './decoded.ts';
+import { auxAt, NO_ENTRY } from './walk.ts';
+
+/** A number where that is exact, a bigint beyond ±2^53. */
+export type Integer = number | bigint;
+
+/** The text of a string entry; null for null and for {@link NO_ENTRY}. Bytes that aren't UTF-8 become U+FFFD, as WHATWG says. */
+export function textAt(decoded: Decoded, index: number): string | null {
+  if (index === NO_ENTRY || auxAt(decoded, index) < 0) return null;
+  return utf8Text(decoded.bytes, decoded.origin + auxAt(decoded, index), endOf(decoded, index));
+}
+
+/** The content of a string, bytes or records entry that isn't null. Borrows the frame's bytes. */
+export function contentBuffer(decoded: Decoded, index: number): Buffer {
+  const { bytes, origin } = decoded;
+  return Buffer.from(bytes.buffer, bytes.byteOffset + origin + auxAt(decoded, index), contentBytes(decoded, index));
+}
+
+/** Bytes of a string, bytes or records entry without its length prefix; 0 for null. */
+export function contentBytes(decoded: Decoded, index: number): number {
+  const start = auxAt(decoded, index);
+  return start < 0 ? 0 : (decoded.tape[index + Word.end] as number) - start;
+}
+
+/** The value of an int64 entry. */
+export function int64At(decoded: Decoded, index: number): bigint {
+  return viewOf(decoded.bytes).getBigInt64(startOf(decoded, index));
+}
+
+/** The value of an int64 entry, exact up to 2^53. */
+export function numberAt(decoded: Decoded, index: number): number {
+  return int64(decoded.bytes, startOf(decoded, index));
+}
+
+/** The value of an int64 entry, without the cost of a bigint where none is needed. */
+export function integerAt(decoded: Decoded, index: number): Integer {
+  const value = numberAt(decoded, index);
+  return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : int64At(decoded, index);
+}
+
+/** The value of a varlong entry: zigzag, seven bits a byte, the lowest first (`ByteUtils.readVarlong`). */
+export function varlongAt(decoded: Decoded, index: number): Integer {
+  const { bytes } = decoded;
+  const start = startOf(decoded, index);
+  const end = endOf(decoded, index);
+  if (end - start <= 4) {
+    let small = 0;
+    for (let at = end - 1; at >= start; at--) small = (small << 7) | ((bytes[at] as number) & 0x7f);
+    return (small >> 1) ^ -(small & 1);
+  }
+  let value = 0n;
+  for (let at = end - 1; at >= start; at--) value = (value << 7n) | BigInt((bytes[at] as number) & 0x7f);
+  return safeInteger(BigInt.asIntN(64, (value >> 1n) ^ -(value & 1n)));
+}
+
+/** The exact sum. */
+export function addIntegers(a: Integer, b: Integer): Integer {
+  if (typeof a === 'number' && typeof b === 'number' && Math.abs(a + b) <= Number.MAX_SAFE_INTEGER) return a + b;
+  return safeInteger(BigInt(a) + BigInt(b));
+}
+
+function safeInteger(value: bigint): Integer {
+  const number = Number(value);
+  return Number.isSafeInteger(number) ? number : value;
+}
+
+/** The value of a float64 entry. */
+export function float64At(decoded: Decoded, index: number): number {
+  return viewOf(decoded.bytes).getFloat64(startOf(decoded, index));
+}
+
+/** A uuid entry as Kafka prints it: base64url without padding. */
+export function uuidAt(decoded: Decoded, index: number): string {
+  return uuidText(decoded.bytes, startOf(decoded, index));
+}
+
+/** What stands in the place of a secret. */
+export function redactedText(contentBytes: number): string {
+  return `<redacted, ${contentBytes} bytes>`;
+}
+
+function startOf({ origin, tape }: Decoded, index: number): number {
+  return origin + (tape[index + Word.start] as number);
+}
+
+function endOf({ origin, tape }: Decoded, index: number): number {
+  return origin + (tape[index + Word.end] as number);
+}

@@ -1,0 +1,237 @@
+import { int16, int32, int64 } from '../../../base/wire/bytes.ts';
+import {
+  Attribute,
+  batchProblem,
+  countedBytes,
+  isRedactedAt,
+  LENGTH_OFFSET,
+  LOG_OVERHEAD,
+  MAGIC_OFFSET,
+  MESSAGE_ATTRIBUTES_OFFSET,
+  MESSAGE_HEADER_BYTES,
+  REDACTED_MARK,
+} from '../../schema/batch-layout.ts';
+import { MAGIC } from '../../schema/record-batch.ts';
+import { contentBytes } from '../content.ts';
+import type { Decoded } from '../decoded.ts';
+import { auxAt, NO_ENTRY } from '../walk.ts';
+import { BatchSplit } from './batch-split.ts';
+import { unpack } from './unpack.ts';
+
+/** Offsets in a batch header (`DefaultRecordBatch.java`). */
+const At = {
+  attributes: 21,
+  lastOffsetDelta: 23,
+  baseTimestamp: 27,
+  maxTimestamp: 35,
+  producerId: 43,
+  producerEpoch: 51,
+  baseSequence: 53,
+  count: 57,
+};
+const MESSAGE_TIMESTAMP_OFFSET = 18;
+
+/** The whole batches of a records field, in sum. What isn't there is -1. */
+export interface Batches {
+  /** Batches and records, without transaction markers. */
+  count: number;
+  records: number;
+  /** On the wire, with transaction markers. */
+  bytes: number;
+  firstOffset: number;
+  nextOffset: number;
+  /** A bit for each code of `compressionTypes`. */
+  codecs: number;
+  /** Of the first batch. */
+  checksum: number;
+  /** Only of a Produce, which has one batch for a partition (`ProduceRequest.validateRecords`). */
+  magic: number;
+  maxTimestamp: number;
+  baseTimestamp: number;
+  producerId: number;
+  producerEpoch: number;
+  baseSequence: number;
+  /** Why a batch isn't counted. */
+  problem: string | null;
+}
+
+const NO_BATCHES = noBatches();
+const CUT = 'a batch is cut off';
+
+/** Sums the records field at a tape entry. `isScanned`: its frame has `omittedBytes`. */
+export function batchesAt(message: Decoded | null, entry: number, isScanned: boolean): Batches {
+  if (message === null || entry === NO_ENTRY) return NO_BATCHES;
+  const isProduced = message.plan.side === 'request';
+  const length = contentBytes(message, entry);
+  if (length === 0) return NO_BATCHES;
+  const start = message.origin + auxAt(message, entry);
+  const batch = new BatchHeaders(message.bytes, start, start + length, isScanned);
+  const sum = noBatches();
+  while (batch.next()) {
+    if (sum.bytes === 0) {
+      sum.firstOffset = batch.baseOffset;
+      sum.checksum = batch.checksum;
+    }
+    if (sum.bytes === 0 && isProduced) {
+      sum.magic = batch.magic;
+      sum.maxTimestamp = batch.maxTimestamp;
+      sum.baseTimestamp = batch.baseTimestamp;
+      sum.producerId = batch.producerId;
+      sum.producerEpoch = batch.producerEpoch;
+      sum.baseSequence = batch.baseSequence;
+    }
+    sum.bytes += batch.bytes;
+    sum.nextOffset = batch.lastOffset + 1;
+    if (batch.isControl) continue;
+    sum.count++;
+    sum.records += batch.records;
+    sum.codecs |= 1 << batch.codec;
+  }
+  sum.problem = batch.problem ?? (isProduced && batch.isPartial ? CUT : null);
+  return sum;
+}
+
+export function noBatches(): Batches {
+  return {
+    count: 0,
+    records: 0,
+    bytes: 0,
+    firstOffset: -1,
+    nextOffset: -1,
+    codecs: 0,
+    magic: -1,
+    maxTimestamp: -1,
+    baseTimestamp: -1,
+    producerId: -1,
+    producerEpoch: -1,
+    baseSequence: -1,
+    checksum: -1,
+    problem: null,
+  };
+}
+
+/** A cursor over the batch headers of a records field, which it borrows: `while (batches.next())`. What an old format lacks is -1. */
+export class BatchHeaders {
+  /** Of the whole batch on the wire. */
+  bytes = 0;
+  records = 0;
+  /** Why some batch was not counted; known when {@link next} has returned false. */
+  problem: string | null = null;
+  #at = 0;
+  #next: number;
+  #magic = MAGIC;
+  #attributes = 0;
+  readonly #field: Uint8Array;
+  readonly #end: number;
+  readonly #isScanned: boolean;
+
+  /** The field's content is `field[start, end)`. `isScanned`: its frame has `omittedBytes`. */
+  constructor(field: Uint8Array, start: number, end: number, isScanned: boolean) {
+    this.#field = field;
+    this.#next = start;
+    this.#end = end;
+    this.#isScanned = isScanned;
+  }
+
+  /** Moves to the next batch that is whole and has a valid count. */
+  next(): boolean {
+    const field = this.#field;
+    for (let at = this.#next; at + MAGIC_OFFSET < this.#end; at = this.#next) {
+      const length = int32(field, at + LENGTH_OFFSET);
+      this.#magic = field[at + MAGIC_OFFSET] as number;
+      const problem = batchProblem(this.#magic, length);
+      this.problem ??= problem;
+      this.bytes = LOG_OVERHEAD + length;
+      const next = at + (this.#isScanned ? countedBytes(field, at, this.bytes) : this.bytes);
+      if (problem !== null || next > this.#end) break;
+      this.#at = at;
+      this.#next = next;
+      if (this.#magic === MAGIC ? this.#countBatch() : this.#countMessage()) return true;
+    }
+    return false;
+  }
+
+  /** The field ends inside a batch, as a Fetch response may at its size limit; known when {@link next} has returned false. */
+  get isPartial(): boolean {
+    return this.#next < this.#end;
+  }
+
+  get baseOffset(): number {
+    return this.#int64(0) - (this.#magic === MAGIC ? 0 : this.records - 1);
+  }
+
+  get lastOffset(): number {
+    return this.#int64(0) + (this.#magic === MAGIC ? int32(this.#field, this.#at + At.lastOffsetDelta) : 0);
+  }
+
+  /** The version of the record format. */
+  get magic(): number {
+    return this.#magic;
+  }
+
+  get codec(): number {
+    return this.#attributes & Attribute.codec;
+  }
+
+  get isControl(): boolean {
+    return (this.#attributes & Attribute.control) !== 0;
+  }
+
+  /** Milliseconds since 1970, by the producer's clock unless the topic has LogAppendTime. */
+  get maxTimestamp(): number {
+    return this.#magic === 0 ? -1 : this.#int64(this.#magic === MAGIC ? At.maxTimestamp : MESSAGE_TIMESTAMP_OFFSET);
+  }
+
+  get baseTimestamp(): number {
+    return this.#magic === MAGIC ? this.#int64(At.baseTimestamp) : this.maxTimestamp;
+  }
+
+  get checksum(): number {
+    return int32(this.#field, this.#at + (this.#magic === MAGIC ? MAGIC_OFFSET + 1 : LOG_OVERHEAD));
+  }
+
+  get producerId(): number {
+    return this.#magic === MAGIC ? this.#int64(At.producerId) : -1;
+  }
+
+  get producerEpoch(): number {
+    return this.#magic === MAGIC ? int16(this.#field, this.#at + At.producerEpoch) : -1;
+  }
+
+  get baseSequence(): number {
+    return this.#magic === MAGIC ? int32(this.#field, this.#at + At.baseSequence) : -1;
+  }
+
+  #int64(offset: number): number {
+    return int64(this.#field, this.#at + offset);
+  }
+
+  /** Compaction leaves fewer records than offsets, never more. */
+  #countBatch(): boolean {
+    this.#attributes = int16(this.#field, this.#at + At.attributes);
+    this.records = int32(this.#field, this.#at + At.count);
+    const offsets = int32(this.#field, this.#at + At.lastOffsetDelta) + 1;
+    if (this.records >= 0 && this.records <= offsets) return true;
+    this.problem ??= `a batch claims ${this.records} records in ${offsets} offsets`;
+    return false;
+  }
+
+  /** A compressed message holds others in its value. */
+  #countMessage(): boolean {
+    const field = this.#field;
+    this.#attributes = (field[this.#at + MESSAGE_ATTRIBUTES_OFFSET] as number) & Attribute.codec;
+    this.records = 1;
+    if (this.codec === 0) return true;
+    const key = this.#at + (this.#magic === 0 ? MESSAGE_TIMESTAMP_OFFSET : MESSAGE_HEADER_BYTES);
+    const value = Math.min(this.#next, key + 4 + Math.max(0, int32(field, key)) + 4);
+    if (isRedactedAt(field, value, this.#next - 4)) {
+      this.records = Math.max(0, int32(field, value + REDACTED_MARK.length));
+      return true;
+    }
+    const { bytes, error } = unpack(this.codec, Buffer.from(field.buffer, field.byteOffset + value, this.#next - value));
+    const inner = new BatchSplit(bytes, 0, bytes.length);
+    for (this.records = 0; inner.next(); ) this.records++;
+    this.problem ??= error ?? inner.error;
+    return error === null && inner.error === null;
+  }
+}

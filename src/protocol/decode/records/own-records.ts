@@ -1,0 +1,187 @@
+import { int16 } from '../../../base/wire/bytes.ts';
+import type { MessageDefinition } from '../../schema/definition.ts';
+import { controlRecordTypes } from '../../schema/enums.ts';
+import { messages } from '../../schema/messages/messages.ts';
+import { ownRecords } from '../../schema/messages/records.ts';
+import { parseVersions } from '../../schema/versions.ts';
+import { textAt } from '../content.ts';
+import { DataDecoder } from '../data-decoder.ts';
+import { type Decoded, Word } from '../decoded.ts';
+import { isSecretConfig } from '../secret-keys.ts';
+import { METADATA_TOPIC } from '../topic-names.ts';
+import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../walk.ts';
+import type { BatchRecord, RecordBatch } from './record-batch.ts';
+
+const VERSION_BYTES = 2;
+/** Control records whose message begins with its version itself (`ControlRecordUtils.java`). */
+const controlValues: ReadonlyMap<number, string> = new Map([
+  [2, 'LeaderChangeMessage'],
+  [3, 'SnapshotHeaderRecord'],
+  [4, 'SnapshotFooterRecord'],
+  [5, 'KRaftVersionRecord'],
+  [6, 'VotersRecord'],
+]);
+const LAST_END_OF_TRANSACTION = 1;
+
+/** What the bytes of a key or value mean. Its tape is valid until the next record is looked at. */
+export interface Meaning {
+  /** `CONFIG_RECORD`; null where the key tells it. */
+  readonly type: string | null;
+  readonly version: number;
+  /** Null where the type and version say all. */
+  readonly data: Decoded | null;
+}
+
+/** What a record of Kafka's own means; null where it isn't known. */
+export interface RecordMeaning {
+  readonly key: Meaning | null;
+  readonly value: Meaning | null;
+}
+
+const data = new Map(messages.filter(({ type }) => type === 'data').map((definition) => [definition.name, definition]));
+
+/** Reads what Kafka itself writes: control records, and the records of its own topics. */
+export class OwnRecords {
+  /** Kafka's own topics. */
+  static readonly topics: ReadonlySet<string> = new Set(Object.keys(ownRecords));
+  readonly #keys = new DataDecoder();
+  readonly #values = new DataDecoder();
+  readonly #definitions = new Map(
+    Object.entries(ownRecords).map(([topic, all]) => [
+      topic,
+      new Map(all.map((definition) => [`${definition.type} ${definition.apiKey}`, definition])),
+    ]),
+  );
+
+  /** What a record means; null where a user wrote it. `topic` is null where it isn't known. */
+  meaningOf(batch: RecordBatch, record: BatchRecord, topic: string | null): RecordMeaning | null {
+    if (batch.isControl) return this.#control(fieldOf(record, 'key'), fieldOf(record, 'value'));
+    const definitions = topic === null ? undefined : this.#definitions.get(topic);
+    if (definitions === undefined) return null;
+    const [key, value] = [fieldOf(record, 'key'), fieldOf(record, 'value')];
+    return topic === METADATA_TOPIC ? this.#metadata(definitions, value) : this.#coordinator(definitions, key, value);
+  }
+
+  #control(key: Field, value: Field): RecordMeaning {
+    if (sizeOf(key) < 2 * VERSION_BYTES) return { key: null, value: null };
+    const type = int16(key.bytes, key.start + VERSION_BYTES);
+    const meaning = { type: controlRecordTypes.get(type) ?? 'UNKNOWN', version: int16(key.bytes, key.start), data: null };
+    if (sizeOf(value) < VERSION_BYTES) return { key: meaning, value: null };
+    const version = int16(value.bytes, value.start);
+    const isEnd = type <= LAST_END_OF_TRANSACTION;
+    const definition = data.get(isEnd ? 'EndTxnMarker' : (controlValues.get(type) ?? ''));
+    const start = value.start + (isEnd ? VERSION_BYTES : 0);
+    // Newer versions are read as the newest that is known: they only add.
+    const decoded =
+      definition &&
+      this.#values.decode(definition, Math.min(version, lastVersion(definition)), value.bytes, value.origin, start, value.end);
+    return { key: meaning, value: decoded ? { type: null, version, data: decoded } : null };
+  }
+
+  /** Frame version, type and version as varints, then the record (`AbstractApiMessageSerde.java`). */
+  #metadata(definitions: ReadonlyMap<string, MessageDefinition>, { bytes, origin, start, end }: Field): RecordMeaning {
+    let at = start;
+    const varint = (): number => {
+      let value = 0;
+      for (let scale = 1; at < end && scale < 2 ** 28; scale *= 128) {
+        const byte = bytes[at++] as number;
+        value += (byte & 0x7f) * scale;
+        if (byte < 0x80) break;
+      }
+      return value;
+    };
+    varint();
+    const definition = definitions.get(`metadata ${varint()}`);
+    const version = varint();
+    const decoded = definition && this.#values.decodeExactly(definition, version, bytes, origin, at, end);
+    return { key: null, value: decoded ? { type: typeName(decoded.plan.name), version, data: decoded } : null };
+  }
+
+  /** The key begins with its type, the value with its version (`CoordinatorRecordSerde.java`). */
+  #coordinator(definitions: ReadonlyMap<string, MessageDefinition>, key: Field, value: Field): RecordMeaning {
+    const nothing = { key: null, value: null };
+    if (sizeOf(key) < VERSION_BYTES) return nothing;
+    const type = int16(key.bytes, key.start);
+    const keyDefinition = definitions.get(`coordinator-key ${type}`);
+    const keyData = keyDefinition && this.#keys.decodeExactly(keyDefinition, 0, key.bytes, key.origin, key.start + VERSION_BYTES, key.end);
+    if (!keyData) return nothing;
+    const meaning = { type: typeName(keyData.plan.name.replace(/Key$/, '')), version: type, data: keyData };
+    const valueDefinition = definitions.get(`coordinator-value ${type}`);
+    if (valueDefinition === undefined || sizeOf(value) < VERSION_BYTES) return { key: meaning, value: null };
+    const version = int16(value.bytes, value.start);
+    const valueData = this.#values.decodeExactly(
+      valueDefinition,
+      version,
+      value.bytes,
+      value.origin,
+      value.start + VERSION_BYTES,
+      value.end,
+    );
+    return { key: meaning, value: valueData && { type: null, version, data: valueData } };
+  }
+}
+
+/** What a consumer subscribes to or was assigned, as groups exchange it (`ConsumerProtocol.java`). */
+export class ConsumerProtocol {
+  readonly #decoder = new DataDecoder();
+
+  /** Null where the bytes are something else: groups may exchange what they like. */
+  decode(name: 'ConsumerProtocolSubscription' | 'ConsumerProtocolAssignment', bytes: Uint8Array): Meaning | null {
+    const definition = data.get(name);
+    const version = bytes.length < VERSION_BYTES ? -1 : int16(bytes, 0);
+    if (definition === undefined || version < 0) return null;
+    const last = lastVersion(definition);
+    const decoded = this.#decoder.decode(definition, Math.min(version, last), bytes, 0, VERSION_BYTES, bytes.length);
+    const isOther = decoded === null || decoded.error !== null || (decoded.trailingBytes > 0 && version <= last);
+    return isOther ? null : { type: null, version, data: decoded };
+  }
+}
+
+/** Secrets in a record of Kafka's own: passwords among configs, and what belongs to the passwords of users. */
+export function ownSecrets(decoded: Decoded): ReadonlySet<number> | null {
+  const body = bodyEntry(decoded);
+  const entriesOf = (...names: string[]) =>
+    new Set(names.map((name) => memberEntry(decoded, body, name)).filter((entry) => entry !== NO_ENTRY));
+  switch (decoded.plan.name) {
+    case 'ConfigRecord': {
+      const value = memberEntry(decoded, body, 'value');
+      if (value === NO_ENTRY || auxAt(decoded, value) < 0) return null;
+      const type = auxAt(decoded, memberEntry(decoded, body, 'resourceType'));
+      return isSecretConfig(type, textAt(decoded, memberEntry(decoded, body, 'name')) ?? '') ? new Set([value]) : null;
+    }
+    case 'UserScramCredentialRecord':
+      return entriesOf('salt', 'storedKey', 'serverKey');
+    default:
+      return null;
+  }
+}
+
+/** Where a key or value stands; empty for null. */
+interface Field {
+  readonly bytes: Uint8Array;
+  readonly origin: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+function fieldOf({ decoded }: BatchRecord, name: string): Field {
+  const { bytes, origin, tape } = decoded;
+  const entry = memberEntry(decoded, bodyEntry(decoded), name);
+  const start = auxAt(decoded, entry);
+  return start < 0
+    ? { bytes, origin, start: 0, end: 0 }
+    : { bytes, origin, start: origin + start, end: origin + (tape[entry + Word.end] as number) };
+}
+
+function sizeOf({ start, end }: Field): number {
+  return end - start;
+}
+
+function lastVersion({ validVersions }: MessageDefinition): number {
+  return parseVersions(validVersions).last;
+}
+
+/** `ConfigRecord` → `CONFIG_RECORD`, as Kafka's enums of types have it. */
+function typeName(name: string): string {
+  return name.replace(/(?<=.)(?=[A-Z])/g, '_').toUpperCase();
+}

@@ -1,0 +1,93 @@
+import { isUtf8 } from '../../../base/platform/node.ts';
+import { contentBuffer, redactedText } from '../content.ts';
+import type { Decoded } from '../decoded.ts';
+import { bodyValue, type StructValue } from '../values.ts';
+import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../walk.ts';
+import { type Meaning, OwnRecords, ownSecrets, type RecordMeaning } from './own-records.ts';
+import type { BatchRecord, RecordBatch } from './record-batch.ts';
+
+/** What may be shown of records. */
+export interface RecordsShown {
+  /** Keys, values and headers: customers' data. */
+  readonly showRecords: boolean;
+  /** Passwords in records of Kafka's own. */
+  readonly showSecrets: boolean;
+}
+
+/** A batch's members before its records, called as Kafka's documentation and classes call them. */
+export function batchValue(batch: RecordBatch): StructValue {
+  const { crc = null, magic = null, attributes = null, ...header } = bodyValue(batch.header, null) ?? {};
+  const common = {
+    magic,
+    crc,
+    crcIsValid: batch.isChecksumValid,
+    attributes,
+    compression: batch.compression,
+    timestampType: batch.timestampType,
+  };
+  if (batch.isLegacy) {
+    const { offset = null, messageSize = null, timestamp } = header;
+    return { offset, messageSize, ...common, ...(timestamp === undefined ? {} : { timestamp }) };
+  }
+  const { baseOffset = null, batchLength = null, partitionLeaderEpoch = null, ...rest } = header;
+  return {
+    ...{ baseOffset, batchLength, partitionLeaderEpoch },
+    ...common,
+    isTransactional: batch.isTransactional,
+    isControlBatch: batch.isControl,
+    deleteHorizonMs: batch.hasDeleteHorizon ? batch.number('baseTimestamp') : null,
+    ...rest,
+  };
+}
+
+/** Whether keys, values and headers of a topic's records are shown as they are: what Kafka's own topics hold may be a password. */
+export function showsBytes(topic: string | null, { showRecords, showSecrets }: RecordsShown): boolean {
+  return showRecords && (showSecrets || topic === null || !OwnRecords.topics.has(topic));
+}
+
+/** A record, with what it means where Kafka wrote it. `topic` is null where it isn't known. */
+export function recordValue(record: BatchRecord, meaning: RecordMeaning | null, topic: string | null, shown: RecordsShown): StructValue {
+  const { decoded, offset, timestamp } = record;
+  const body = bodyEntry(decoded);
+  const value: StructValue = timestamp === null ? { offset } : { offset, timestamp };
+  const isShown = showsBytes(topic, shown);
+  setBytes(value, 'key', decoded, memberEntry(decoded, body, 'key'), isShown);
+  setBytes(value, 'value', decoded, memberEntry(decoded, body, 'value'), isShown);
+  const headers = memberEntry(decoded, body, 'headers');
+  if (headers !== NO_ENTRY) {
+    value['headers'] = Array.from(childEntries(decoded, headers), (entry) => {
+      const header: StructValue = {};
+      for (const member of childEntries(decoded, entry)) setBytes(header, 'key' in header ? 'value' : 'key', decoded, member, isShown);
+      return header;
+    });
+  }
+  if (meaning?.key) value['keyDecoded'] = meaningValue(meaning.key, shown);
+  if (meaning?.value) value['valueDecoded'] = meaningValue(meaning.value, shown);
+  return value;
+}
+
+/** `{type, version, data}`, as kafka-dump-log has them. */
+export function meaningValue({ type, version, data }: Meaning, { showSecrets }: RecordsShown): StructValue {
+  return {
+    ...(type === null ? {} : { type }),
+    version,
+    ...(data === null ? {} : { data: bodyValue(data, showSecrets ? null : ownSecrets(data)) ?? {} }),
+  };
+}
+
+/** Text where the bytes are UTF-8, else base64, which a member beside it says. */
+function setBytes(struct: StructValue, member: string, decoded: Decoded, entry: number, isShown: boolean): void {
+  if (auxAt(decoded, entry) < 0) {
+    struct[member] = null;
+    return;
+  }
+  const bytes = contentBuffer(decoded, entry);
+  if (!isShown) {
+    struct[member] = redactedText(bytes.length);
+    struct[`${member}Redacted`] = true;
+  } else if (isUtf8(bytes)) struct[member] = bytes.toString();
+  else {
+    struct[member] = bytes.toString('base64');
+    struct[`${member}Encoding`] = 'base64';
+  }
+}

@@ -1,0 +1,98 @@
+import { MAX_TOPIC_NAMES } from '../../limits.ts';
+import { metadataLogApis, topicIdApis } from '../schema/api-keys.ts';
+import type { MessagePlan, PlanNode } from '../schema/plan.ts';
+import { textAt, uuidAt } from './content.ts';
+import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
+import { bodyEntry, memberEntry, NO_ENTRY, nextAt, nodeAt, roleEntry } from './walk.ts';
+
+/** The topic of KRaft's metadata, which has the same id everywhere (`Uuid.METADATA_TOPIC_ID`). */
+export const METADATA_TOPIC = '__cluster_metadata';
+const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';
+/** `Uuid.ZERO_UUID` */
+export const NO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
+
+interface NameListener {
+  named(id: string, name: string): void;
+}
+
+/** The names of topics by their ids, from messages that have both, or from reading ahead. */
+export class TopicNames implements NameListener {
+  /** Ids that were {@link shown} without a name. */
+  readonly shownIds = new Set<string>();
+  readonly #names = new Map([[METADATA_TOPIC_ID, METADATA_TOPIC]]);
+  readonly #listeners: NameListener[] = [];
+  readonly #telling = new WeakMap<MessagePlan, readonly PlanNode[]>();
+
+  /** The name of the topic with this id, as Kafka prints ids; null where nothing told it so far. */
+  get(id: string): string | null {
+    return this.#names.get(id) ?? null;
+  }
+
+  /** Passes on the names that are known, and from now on each that is learned. */
+  shareWith(listener: NameListener): void {
+    if (this.#listeners.includes(listener)) return;
+    this.#listeners.push(listener);
+    for (const [id, name] of this.#names) listener.named(id, name);
+  }
+
+  /** Remembers a name, unless the id is new and {@link MAX_TOPIC_NAMES} are known. */
+  named(id: string, name: string): void {
+    if (this.#names.size >= MAX_TOPIC_NAMES && !this.#names.has(id)) return;
+    this.#names.set(id, name);
+    for (const listener of this.#listeners) listener.named(id, name);
+  }
+
+  /** Whether a message has a topic id whose name isn't known. */
+  lacksNameIn(message: Decoded | null): boolean {
+    if (!message?.plan.hasContext || !topicIdApis.has(message.plan.apiKey)) return false;
+    for (let index = 0; index < message.tapeLength; ) {
+      const { role, holdsNames } = nodeAt(message, index);
+      if (role === 'topicId' && !this.#names.has(uuidAt(message, index)) && uuidAt(message, index) !== NO_TOPIC_ID) return true;
+      index = holdsNames ? index + ENTRY_WORDS : nextAt(message, index);
+    }
+    return false;
+  }
+
+  /** The name to show for an id, or else the id. */
+  shown(id: string): string {
+    const name = this.get(id);
+    if (name === null && this.shownIds.size < MAX_TOPIC_NAMES) this.shownIds.add(id);
+    return name ?? id;
+  }
+
+  /** Remembers the topics that a message names beside their ids. */
+  learn(decoded: Decoded): void {
+    const telling = this.#tellingNodes(decoded.plan);
+    if (telling.length === 0) return;
+    const { tape, tapeLength, plan } = decoded;
+    for (let index = 0; index < tapeLength; index += ENTRY_WORDS) {
+      if (!telling.includes(plan.nodes[tape[index + Word.node] as number] as PlanNode)) continue;
+      const id = roleEntry(decoded, index, 'topicId');
+      const name = textAt(decoded, roleEntry(decoded, index, 'topicName'));
+      if (id !== NO_ENTRY && name !== null) this.named(uuidAt(decoded, id), name);
+    }
+  }
+
+  /** Structs that have both. */
+  #tellingNodes(plan: MessagePlan): readonly PlanNode[] {
+    let nodes = this.#telling.get(plan);
+    if (nodes === undefined) {
+      nodes = plan.nodes.filter(
+        ({ fields }) => fields.some(({ role }) => role === 'topicId') && fields.some(({ role }) => role === 'topicName'),
+      );
+      this.#telling.set(plan, nodes);
+    }
+    return nodes;
+  }
+}
+
+/** Whether a request is a Fetch or FetchSnapshot of KRaft's metadata log, which names no other topic (`RaftUtil.hasValidTopicPartition`). */
+export function fetchesMetadataLog(request: Decoded): boolean {
+  const topics = metadataLogApis.has(request.plan.apiKey) ? memberEntry(request, bodyEntry(request), 'topics') : NO_ENTRY;
+  const topic = topics + ENTRY_WORDS;
+  if (topics === NO_ENTRY || topic === nextAt(request, topics)) return false;
+  const id = roleEntry(request, topic, 'topicId');
+  if (id === NO_ENTRY) return textAt(request, roleEntry(request, topic, 'topicName')) === METADATA_TOPIC;
+  // Nearly all other ids differ in the first byte, and need no string.
+  return request.bytes[request.origin + (request.tape[id + Word.start] as number)] === 0 && uuidAt(request, id) === METADATA_TOPIC_ID;
+}

@@ -1,0 +1,54 @@
+import test from 'ava';
+import { configQuantity, meaningOf } from '../../../src/base/text/config-values.ts';
+import { bytesText, counted, durationText, many, millisText } from '../../../src/base/text/quantities.ts';
+import { wrapText } from '../../../src/output/wrap.ts';
+
+for (const [millis, symbols, words] of [
+  [0.254, '0.25 ms', '0.25 ms'],
+  [640.3, '640 ms', '640 ms'],
+  [1500, '1.5 s', '1.5 seconds'],
+  [60_000, '1 min', '1 minute'],
+  [68_000, '68 s', '68 seconds'],
+  [150_000, '2.5 min', '2.5 minutes'],
+  [100_000_000, '27.8 h', '27.8 hours'],
+  [604_800_000, '7 d', '7 days'],
+] as const) {
+  test(`${millis} ms are ${words}`, (t) => t.deepEqual([durationText(millis), durationText(millis, 'words')], [symbols, words]));
+}
+
+for (const [key, value, inSentence, inTable] of [
+  ['retention.ms', '-1', 'unlimited', 'unlimited'],
+  ['retention.ms', '100000000', '27.8 hours', '27.8 h'],
+  ['flush.ms', '500', '500 ms', ''],
+  ['local.retention.ms', '-2', 'the same as retention.ms', 'the same as retention.ms'],
+  ['max.message.bytes', '1000', '1000 bytes', ''],
+  ['max.message.bytes', '1048588', '1 MiB', '1 MiB'],
+  ['min.insync.replicas', '2', null, ''],
+] as const) {
+  test(`sentences and tables agree on ${key}=${value}`, (t) => {
+    t.deepEqual([configQuantity(key, value, 'words'), meaningOf(key, value)], [inSentence, inTable]);
+  });
+}
+
+test('nouns agree with their count', (t) => {
+  const texts = [counted(1, 'batch'), counted(2, 'batch'), counted(0, 'epoch'), many(7221, 'packet')];
+  t.deepEqual(texts, ['1 batch', '2 batches', '0 epochs', '7,221 packets']);
+});
+
+test('a size changes its unit where rounding would give a fourth digit', (t) => {
+  const texts = [0, 999, 1000, 3146, 9949, 9950, 999_499, 999_500, 999_950_000].map(bytesText);
+  t.deepEqual(texts, ['0 B', '999 B', '1.0 kB', '3.1 kB', '9.9 kB', '10 kB', '999 kB', '1.0 MB', '1.0 GB']);
+});
+
+test('a latency has the unit that a duration of the same length has', (t) => {
+  const millis = [0.33, 4.1, 640, 1500, 9879, 150_000];
+  t.deepEqual(millis.map(millisText), ['0.33 ms', '4.1 ms', '640 ms', '1.5 s', '9.9 s', '2.5 min']);
+  t.deepEqual(
+    millis.map((each) => durationText(each)),
+    millis.map(millisText),
+  );
+});
+
+test('a line is not broken between a number and its unit', (t) => {
+  t.deepEqual(wrapText('waited for 3.1 s, sent 12 samples', 14), ['waited for', '3.1 s, sent 12', 'samples']);
+});

@@ -1,0 +1,54 @@
+import { spawnSync } from 'node:child_process';
+import test from 'ava';
+import { unwrapped } from '../../../src/base/text/no-break.ts';
+import { commandText } from '../../../src/base/text/shell.ts';
+import { exactPattern } from '../../../src/contract/exact-pattern.ts';
+import { wrapCommand } from '../../../src/output/wrap.ts';
+
+const ASCII = Array.from({ length: 128 }, (_, code) => String.fromCharCode(code));
+const NAMES = [
+  ...[...ASCII, ...'‘’‚‛“”„–'].flatMap((mark) => [`${mark}a`, `a${mark}b`, `a${mark}`]),
+  "app';echo x;#",
+  '$(echo x)',
+  '%PATH%',
+  'a\\\\',
+];
+const TYPED = [
+  'my capture.pcap',
+  "it's R&D.pcap",
+  'C:\\captures\\a.pcap',
+  'app-*',
+  '[::1]:9092',
+  '/^a|b$/',
+  'topic:/\\.ms$/',
+  '@18:15',
+  '50$.pcap',
+];
+
+const shells = [...['sh', 'bash', 'zsh', 'fish'].map((name) => [name, '-c'] as const), ['pwsh', '-NoProfile', '-Command'] as const];
+
+for (const [shell, ...options] of shells) {
+  const isInstalled = spawnSync(shell, [...options, 'exit']).status === 0;
+  (isInstalled ? test : test.skip)(`${shell} passes on every word of a suggested command as it is`, (t) => {
+    const words = [...NAMES.map(exactPattern), ...TYPED];
+    const { stdout, stderr } = spawnSync(shell, [...options, `printf '%s\\n' ${unwrapped(commandText(words))}`], { encoding: 'utf8' });
+    t.deepEqual(stdout.split('\n').slice(0, -1), words, stderr);
+  });
+}
+
+test('a name from a capture has no character that cmd.exe acts on, but for the anchor of its pattern', (t) => {
+  for (const name of NAMES) t.regex(commandText([exactPattern(name)]), /^(\w[\w.@=+-]*|'\/\^[\w@=\\.+/-]*\$\/')$/);
+});
+
+test('a file name that no quotes can hold in every shell becomes a placeholder', (t) => {
+  for (const name of ["a';$(echo x);#.pcap", 'a"&echo x&.pcap', '%PATH%.pcap', 'a\nb', 'a’;$x.pcap']) t.is(commandText([name]), 'NAME');
+});
+
+test('no line of a wrapped command begins with the value of an option, and no word is cut', (t) => {
+  const words = ['kafka-dissect', '-f', 'line', '--client-id', 'shutdown', '--topic', 'x'.repeat(60), '--api', 'Produce'];
+  for (let columns = 10; columns < 120; columns++) {
+    const lines = wrapCommand(commandText(words), columns);
+    t.is(lines.join('\n').replaceAll('\\\n', ''), words.join(' '));
+    for (const line of lines.slice(1)) t.regex(line, /^-/);
+  }
+});

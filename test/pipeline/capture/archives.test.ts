@@ -1,0 +1,207 @@
+import { gzipSync } from 'node:zlib';
+import test from 'ava';
+import { CaptureError } from '../../../src/errors.ts';
+import { MAX_NESTED_FORMATS } from '../../../src/limits.ts';
+import { readCapture } from '../../../src/pipeline/capture/open-capture.ts';
+import { Step } from '../../../src/pipeline/capture/packet.ts';
+import { tarArchive, zipArchive } from '../../helpers/archives.ts';
+import { MemorySource, readBytes } from '../../helpers/capture-bytes.ts';
+import { bigEndian, concat, pcapFile } from '../../helpers/packets.ts';
+import { PcapngWriter } from '../../helpers/pcapng.ts';
+
+const PACKETS = 100;
+const first = pcapFile(Array.from({ length: PACKETS }, (_, index) => Uint8Array.from({ length: 150 }, (_, at) => (index * at * 7) & 0xff)));
+const writer = new PcapngWriter();
+const second = concat(writer.section(), writer.interface(113), writer.enhanced([1, 2, 3]));
+const notes = { name: 'logs/notes.txt', bytes: Buffer.from('nothing to see here '.repeat(100)) };
+const files = [{ name: 'a.pcap', bytes: first }, notes, { name: 'b.pcapng', bytes: second }];
+const NOT_READ =
+  '"logs/notes.txt" in it isn\'t read: this is a text file, which begins with "nothing to see here nothing to see here nothing to see here…"';
+
+const archives: Readonly<Record<string, Uint8Array>> = {
+  'a zip archive': zipArchive(files),
+  'a zip archive of files as they are': zipArchive(files.map((file) => ({ ...file, method: 0 }))),
+  'a zip archive whose sizes stand behind its files': zipArchive(files.map((file) => ({ ...file, descriptor: 'signed' as const }))),
+  'a zip archive whose sizes stand there without a signature': zipArchive(files.map((file) => ({ ...file, descriptor: 'bare' as const }))),
+  'a zip archive whose large sizes stand there': zipArchive(files.map((file) => ({ ...file, descriptor: 'large' as const }))),
+  'a stored Zip64 archive': zipArchive(files.map((file) => ({ ...file, method: 0, zip64: true }))),
+  'a deflated Zip64 archive': zipArchive(files.map((file) => ({ ...file, zip64: true }))),
+  'a zip archive of gz files': zipArchive(files.map(({ name, bytes }) => ({ name, bytes: gzipSync(bytes) }))),
+  'a tar archive': tarArchive(files),
+  'a tar.gz': gzipSync(tarArchive(files)),
+  'a tar archive of gz files': tarArchive(files.map(({ name, bytes }) => ({ name, bytes: gzipSync(bytes) }))),
+  'a tar archive of old': tarArchive(files.map((file) => ({ ...file, magic: '' }))),
+  'a zip archive of a tar archive': zipArchive([{ name: 'all.tar', bytes: tarArchive(files) }]),
+  'a tar archive with folders and the files of macOS': tarArchive([
+    { name: 'logs/', bytes: new Uint8Array(), type: '5' },
+    { name: 'logs/._a.pcap', bytes: Buffer.from('attributes') },
+    { name: 'logs/empty', bytes: new Uint8Array() },
+    ...files,
+  ]),
+};
+for (const [what, bytes] of Object.entries(archives)) {
+  for (const chunkSizes of [[], [1, 7, 4000]]) {
+    test(`reads the captures in ${what}, ${chunkSizes.length === 0 ? 'at once' : 'in small pieces'}`, async (t) => {
+      const { packets, diagnostics } = await readBytes(bytes, chunkSizes, 4096);
+      const [one, other] = [await readBytes(first), await readBytes(second)];
+      t.deepEqual(packets, [...one.packets, ...other.packets.map((packet) => ({ ...packet, number: PACKETS + packet.number }))]);
+      t.is(diagnostics.length, 1);
+      t.is(diagnostics[0]?.code, 'record-suspicious');
+      t.is(diagnostics[0]?.message.replace('inside of gzip: ', ''), NOT_READ);
+    });
+  }
+}
+
+const longName = `${'folder/'.repeat(30)}notes.txt`;
+const length = (name: string) => `${name.length + 10} path=${name}\n`;
+const oddHeaders = {
+  'a long name as GNU tar writes it': { name: '././@LongLink', type: 'L', bytes: Buffer.from(`${longName}\0`) },
+  'a long name as POSIX wants it': { name: 'PaxHeaders/x', type: 'x', bytes: Buffer.from(length(longName)) },
+};
+for (const [what, header] of Object.entries(oddHeaders)) {
+  test(`tells a file of a tar archive by ${what}`, async (t) => {
+    const { packets, diagnostics } = await readBytes(tarArchive([header, { ...notes, name: 'cut' }, { name: 'a.pcap', bytes: first }]));
+    t.is(packets.length, PACKETS);
+    t.regex(diagnostics[0]?.message ?? '', /^"folder\/folder\/.*…" in it isn't read/);
+  });
+}
+
+test('reads a tar archive with a size in binary, and one in front of the header', async (t) => {
+  const binary = { name: 'a.pcap', bytes: first, size: [0x80, 0, 0, 0, 0, 0, 0, 0, ...bigEndian(first.length, 4)] };
+  const extended = { name: 'PaxHeaders/a', type: 'x', bytes: Buffer.from(`20 size=${first.length}\n`) };
+  const zero = { name: 'a.pcap', bytes: first, size: Buffer.from('00000000000\0') };
+  t.is((await readBytes(tarArchive([binary, extended, zero]))).packets.length, 2 * PACKETS);
+});
+
+const unread = {
+  'an encrypted file': [{ encrypted: true }, 'it is encrypted; unzip -p FILE | kafka-dissect - reads it'],
+  'a file compressed by bzip2': [{ method: 12 }, "it is compressed by zip's method 12; 7z x -so FILE | kafka-dissect - reads it"],
+} as const;
+for (const [what, [fields, reason]] of Object.entries(unread)) {
+  test(`names ${what} in a zip archive, and what reads it`, async (t) => {
+    const file = { name: 'x.pcap', bytes: first, ...fields };
+    const { packets, diagnostics } = await readBytes(zipArchive([file, { name: 'a.pcap', bytes: first }]));
+    t.is(packets.length, PACKETS);
+    t.deepEqual(
+      diagnostics.map(({ message }) => message),
+      [`"x.pcap" in it isn't read: ${reason}`],
+    );
+    const error = await t.throwsAsync(readBytes(zipArchive([file])), { instanceOf: CaptureError });
+    t.is(error?.reason, `no file in this archive is a capture that can be read; "x.pcap" in it isn't read: ${reason}`);
+  });
+}
+
+test('names the files of which only their ends tell the size', async (t) => {
+  const stream = zipArchive([{ name: 'x.pcap', bytes: first, method: 0, descriptor: 'signed' }]);
+  const error = await t.throwsAsync(readBytes(stream), { instanceOf: CaptureError });
+  t.regex(error?.reason ?? '', /its header has no size; unzip -p FILE \| kafka-dissect - reads it$/);
+});
+
+test('refuses an archive without captures, and names what is in it', async (t) => {
+  for (const archive of [zipArchive([notes]), tarArchive([notes])]) {
+    const error = await t.throwsAsync(readBytes(archive), { instanceOf: CaptureError });
+    t.is(error?.reason, `no file in this archive is a capture that can be read; ${NOT_READ}`);
+  }
+  const empty = await t.throwsAsync(readBytes(zipArchive([]).subarray(46)), { instanceOf: CaptureError });
+  t.regex(empty?.reason ?? '', /^this is a zip archive without files/);
+  const folder = tarArchive([{ name: 'logs/', bytes: new Uint8Array(), type: '5' }]);
+  const none = await t.throwsAsync(readBytes(folder), { instanceOf: CaptureError });
+  t.is(none?.reason, 'no file in this archive is a capture that can be read');
+});
+
+/** With how many bytes at its end each can do without. */
+for (const [format, archive, spareBytes] of [
+  ['zip', zipArchive(files), 60],
+  ['tar', tarArchive(files), 512],
+] as const) {
+  test(`gives the packets in front of the cut of a ${format} archive, and tells the cut once`, async (t) => {
+    const whole = (await readBytes(archive)).packets.length;
+    for (let length = 600; length < archive.length; length += 997) {
+      const { packets, diagnostics } = await readBytes(archive.subarray(0, length), [], 4096);
+      const cuts = diagnostics.filter(({ code }) => code === 'capture-truncated');
+      t.is(cuts.length, length >= archive.length - spareBytes ? 0 : 1, `${length} bytes`);
+      t.true(packets.length <= whole);
+    }
+  });
+
+  test(`gives the packets in front of damage in a ${format} archive`, async (t) => {
+    const damaged = Uint8Array.from(archive);
+    const at = Buffer.from(archive).lastIndexOf('b.pcapng') - (format === 'zip' ? 30 : 0);
+    damaged[at] = 0xff;
+    const { packets, diagnostics } = await readBytes(damaged);
+    t.is(packets.length, PACKETS);
+    t.is(diagnostics.at(-1)?.code, 'capture-corrupt');
+    t.regex(diagnostics.at(-1)?.message ?? '', new RegExp(`byte ${at} .*what follows is lost$|at its byte ${at},`));
+  });
+}
+
+test('reads on behind a file of a zip archive that is damaged', async (t) => {
+  const archive = zipArchive(files);
+  // The first block gets the reserved type.
+  archive[30 + 'a.pcap'.length + 3] = 0x07;
+  const { packets, diagnostics } = await readBytes(archive);
+  t.is(packets.length, 1);
+  t.regex(diagnostics[0]?.message ?? '', /^"a.pcap" in it isn't read: the zip stream is damaged/);
+});
+
+test("says that a zipped file's checksum does not match", async (t) => {
+  const { packets, diagnostics } = await readBytes(zipArchive([{ name: 'a.pcap', bytes: first, checksum: 1 }]));
+  t.is(packets.length, PACKETS);
+  t.deepEqual(
+    diagnostics.map(({ message }) => message),
+    ['the zip checksum does not match: some of the bytes before it are wrong'],
+  );
+});
+
+test('opens formats inside of each other up to MAX_NESTED_FORMATS, and no deeper', async (t) => {
+  let nested = first;
+  for (let depth = 0; depth < MAX_NESTED_FORMATS; depth++)
+    nested = depth % 2 === 0 ? gzipSync(nested) : zipArchive([{ name: 'x', bytes: nested }]);
+  t.is((await readBytes(nested)).packets.length, PACKETS);
+  const error = await t.throwsAsync(readBytes(gzipSync(nested)), { instanceOf: CaptureError });
+  t.regex(error?.reason ?? '', /this is gzip inside of zip inside of gzip inside of zip inside of gzip; unpack it first$/);
+});
+
+test('reads the captures among thousands of files, and names one of the others', async (t) => {
+  const one = pcapFile([Uint8Array.of(1)]);
+  const many = Array.from({ length: 3000 }, (_, index) =>
+    index % 2 === 0 ? { name: `${index}.pcap`, bytes: one } : { name: `${index}.log`, bytes: notes.bytes },
+  );
+  for (const archive of [zipArchive(many), tarArchive(many)]) {
+    const { packets, diagnostics } = await readBytes(archive, [], 4096);
+    t.deepEqual([packets.length, packets.at(-1)?.number], [1500, 1500]);
+    t.deepEqual(
+      diagnostics.map(({ message, count }) => [message, count]),
+      [
+        [NOT_READ.replace('logs/notes.txt', '1.log'), undefined],
+        ['one more like "1.log" isn\'t read', 1499],
+      ],
+    );
+  }
+});
+
+/** Several times what garbage collection may leave lying about between two of its runs. */
+const BOMB_BYTES = 256 << 20;
+
+test.serial(
+  'passes over a bomb in a zip archive without unpacking it, and reads one that begins as a capture in flat memory',
+  async (t) => {
+    const zeros = Buffer.alloc(BOMB_BYTES);
+    const archive = zipArchive([
+      { name: 'zeros', bytes: zeros },
+      { name: 'bomb.pcap', bytes: Buffer.concat([first, zeros]) },
+    ]);
+    const sink = { report() {} };
+    const reader = await readCapture(new MemorySource(archive, [1000]), 'bomb', { capture: 0, diagnostics: sink, readBytes: 1 << 16 });
+    const before = process.memoryUsage().arrayBuffers;
+    let most = 0;
+    for (let step = reader.next(); step !== Step.ended; step = reader.next()) {
+      if (step !== Step.starved) continue;
+      await reader.fill();
+      most = Math.max(most, process.memoryUsage().arrayBuffers - before);
+    }
+    t.true(reader.bytesRead > BOMB_BYTES);
+    t.true(reader.bytesRead < 1.5 * BOMB_BYTES);
+    t.true(most < BOMB_BYTES / 2, `${most} bytes`);
+  },
+);

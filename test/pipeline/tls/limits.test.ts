@@ -1,0 +1,146 @@
+import test from 'ava';
+import {
+  MAX_TLS_MESSAGE_BYTES,
+  MAX_TLS_NUMBERS,
+  MAX_TLS_NUMBERS_IN_ALL,
+  MAX_TLS_RECORDS_BYTES,
+  MAX_TLS_SECRETS,
+  MAX_TLS_WAITING_BYTES,
+} from '../../../src/limits.ts';
+import { noPosition } from '../../../src/pipeline/capture/packet.ts';
+import type { StreamSink } from '../../../src/pipeline/tcp/stream-sink.ts';
+import { HandshakeMessages } from '../../../src/pipeline/tls/handshake-messages.ts';
+import { KeyLog } from '../../../src/pipeline/tls/key-log.ts';
+import { RecordBuffers } from '../../../src/pipeline/tls/record-buffers.ts';
+import { SecretStore } from '../../../src/pipeline/tls/secret-store.ts';
+import { TlsStage } from '../../../src/pipeline/tls/tls-stage.ts';
+import { connection, decrypt } from '../../helpers/decrypt.ts';
+import { recordTls } from '../../helpers/tls-recording.ts';
+
+const MEGABYTE = 1 << 20;
+
+/** A stage for which secrets may still come, how many bytes it passed on, and what it told of connections that ended. */
+function waitingStage(): { stage: TlsStage; secrets: SecretStore; passed: () => number; reasons: (string | null)[] } {
+  const secrets = new SecretStore();
+  const reasons: (string | null)[] = [];
+  let bytes = 0;
+  const nothing = () => {};
+  const inner: StreamSink = {
+    ...{
+      ignoring: false,
+      wants: () => true,
+      gap: nothing,
+      suspect: nothing,
+      hasOpen: () => false,
+      end: nothing,
+      close: nothing,
+    },
+    data: (_direction, _bytes, start, end) => (bytes += end - start),
+  };
+  const stage = new TlsStage(secrets, { open: () => inner }, { tls: ({ reason }) => reasons.push(reason), secretCameLate() {} });
+  stage.mayBringSecrets = true;
+  return { stage, secrets, passed: () => bytes, reasons };
+}
+
+const recording = await recordTls([
+  { from: 0, content: Buffer.from('a request') },
+  { from: 1, content: Buffer.alloc(MEGABYTE) },
+]);
+
+/** So many connections share the numbers that may be tried that few are left for each, and a short conversation goes beyond them. */
+const SHARING = 1 << 16;
+const numbersOfEach = MAX_TLS_NUMBERS / SHARING;
+const RECORD_CONTENT = 1 << 14;
+const long = await recordTls([{ from: 0, content: Buffer.alloc((numbersOfEach + 1) * RECORD_CONTENT) }]);
+/** The client's records that hold what it said, by their numbers. */
+const numbered = recordsOf(Buffer.concat(long.sent.filter(({ direction }) => direction === 0).map(({ bytes }) => bytes))).slice(
+  -numbersOfEach - 1,
+);
+
+function recordsOf(bytes: Buffer): Buffer[] {
+  const records: Buffer[] = [];
+  for (let at = 0; at < bytes.length; at += records.at(-1)?.length ?? 0)
+    records.push(bytes.subarray(at, at + 5 + bytes.readUInt16BE(at + 3)));
+  return records;
+}
+
+function send(stage: TlsStage): void {
+  const sink = stage.open(connection(true));
+  for (const { direction, bytes } of recording.sent) sink.data(direction, bytes, 0, bytes.length, noPosition());
+  sink.close('closed');
+  stage.limitWaiting();
+}
+
+test('a connection waits for its secrets, beyond its end too', (t) => {
+  const { stage, secrets, passed, reasons } = waitingStage();
+  send(stage);
+  t.deepEqual([passed(), reasons], [0, []]);
+  new KeyLog(secrets).read(Buffer.from(recording.keyLog));
+  stage.resumeArrived();
+  t.deepEqual([passed(), reasons], [MEGABYTE + 9, [null]]);
+});
+
+test('of connections that keep too much while they wait, the first is given up', (t) => {
+  const { stage, reasons } = waitingStage();
+  const most = Math.floor(MAX_TLS_WAITING_BYTES / MEGABYTE) - 1;
+  for (let sent = 0; sent < most; sent++) send(stage);
+  t.deepEqual(reasons, []);
+  for (let sent = 0; sent < 3; sent++) send(stage);
+  t.true(reasons.length >= 2 && reasons.length <= 3);
+});
+
+test('records in parts take no more memory than they may, and give it back', (t) => {
+  const buffers = new RecordBuffers();
+  const taken: Buffer[] = [];
+  for (let buffer = buffers.grown(null, 0, 16_000); buffer !== null; buffer = buffers.grown(null, 0, 16_000)) taken.push(buffer);
+  const bytes = taken.reduce((sum, { length }) => sum + length, 0);
+  t.true(bytes > 0.99 * MAX_TLS_RECORDS_BYTES && bytes < 1.01 * MAX_TLS_RECORDS_BYTES);
+  for (const buffer of taken) buffers.giveBack(buffer);
+  t.not(buffers.grown(null, 0, 16_000), null);
+});
+
+test('of too many secrets the oldest are forgotten', (t) => {
+  const secrets = new SecretStore();
+  const name = (index: number) => index.toString(16).padStart(64, '0');
+  for (let index = 0; index <= MAX_TLS_SECRETS; index++) secrets.add('CLIENT_RANDOM', name(index), new Uint8Array(1));
+  t.deepEqual([secrets.of(name(0)), secrets.of(name(1)) !== null, secrets.size], [null, true, MAX_TLS_SECRETS]);
+});
+
+for (const { length, isRead } of [
+  { length: MAX_TLS_MESSAGE_BYTES, isRead: true },
+  { length: MAX_TLS_MESSAGE_BYTES + 1, isRead: false },
+]) {
+  test(`a handshake message of ${length} bytes is ${isRead ? 'read' : 'passed over'}, and so the next one is found`, (t) => {
+    const [long, next] = [Buffer.alloc(length), Buffer.from([20, 0, 0, 1, 7])];
+    long.writeUInt32BE((11 << 24) | (length - 4));
+    const all = Buffer.concat([long, next]);
+    for (const size of [16_384, all.length]) {
+      const messages = new HandshakeMessages();
+      const types: number[] = [];
+      for (let at = 0; at < all.length; at += size) messages.read(all.subarray(at, at + size), (type) => types.push(type));
+      t.deepEqual(types, isRead ? [11, 20] : [20]);
+    }
+  });
+}
+
+test('a connection begun before the capture is opened by as many record numbers as MAX_TLS_NUMBERS allows', (t) => {
+  const others = Array.from({ length: SHARING - 1 }, (_, i) => `CLIENT_RANDOM ${i.toString(16).padStart(64, '0')} ${'0'.repeat(96)}\n`);
+  const keyLog = others.join('') + long.keyLog;
+  const opened = [0, numbersOfEach - 1, numbersOfEach].map((number) => {
+    const bytes = numbered[number] ?? Buffer.alloc(0);
+    return decrypt([{ direction: 0, bytes }], keyLog, false).content[0].length;
+  });
+  t.deepEqual(opened, [RECORD_CONTENT, RECORD_CONTENT, 0]);
+});
+
+test('once a run tried MAX_TLS_NUMBERS_IN_ALL record numbers, connections begun before the capture stay closed', (t) => {
+  const { stage, secrets, passed } = waitingStage();
+  new KeyLog(secrets).read(Buffer.from(long.keyLog));
+  for (let tried = 0; tried < MAX_TLS_NUMBERS_IN_ALL - MAX_TLS_NUMBERS; ) tried += stage.numbersToTry();
+  const [record = Buffer.alloc(0)] = numbered;
+  const passedAfterEach = [1, 2].map(() => {
+    stage.open(connection(false)).data(0, record, 0, record.length, noPosition());
+    return passed();
+  });
+  t.deepEqual(passedAfterEach, [RECORD_CONTENT, RECORD_CONTENT]);
+});

@@ -1,0 +1,94 @@
+import test from 'ava';
+import { apiFacts, apiKeyNamed, apiNames } from '../../../src/protocol/schema/api-keys.ts';
+import { configKeys, isClientKey } from '../../../src/protocol/schema/config-keys.ts';
+import { errorNames } from '../../../src/protocol/schema/error-codes.ts';
+import { errorFacts, errorsByApi, errorTable } from '../../../src/protocol/schema/error-table.ts';
+import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { operationsByApi, requiredAcl } from '../../../src/protocol/schema/required-acls.ts';
+import { Schemas } from '../../../src/protocol/schema/schemas.ts';
+
+const keyOf = (api: string): number => apiKeyNamed(api) ?? -1;
+
+test('every error code has an entry', (t) => {
+  t.deepEqual(Object.keys(errorTable), [...errorNames.values()]);
+});
+
+test('every API has its ACLs', (t) => {
+  t.deepEqual(Object.keys(operationsByApi), [...apiNames.values()]);
+});
+
+test('overrides name real errors, and fields of their request', (t) => {
+  const schemas = new Schemas();
+  schemas.add(messages);
+  for (const [api, errors] of Object.entries(errorsByApi)) {
+    const plan = schemas.plan(keyOf(api), apiFacts(keyOf(api))?.lastVersion ?? 0, 'request');
+    t.truthy(plan, api);
+    for (const [name, { fields = [] }] of Object.entries(errors)) {
+      t.true(name in errorTable, name);
+      for (const field of fields)
+        t.true(
+          plan?.nodes.some(({ jsonName }) => jsonName === field),
+          `${api} ${field}`,
+        );
+    }
+  }
+});
+
+test('a meaning is a clause, and only failures are never routine', (t) => {
+  for (const api of Object.keys(errorsByApi))
+    for (const code of errorNames.keys()) {
+      const { kind, meaning, routineWhen } = errorFacts(keyOf(api), code);
+      t.regex(meaning, /^[a-z].*[^.]$/);
+      t.is(routineWhen === null, kind === 'failure');
+    }
+});
+
+for (const [api, code, kind] of [
+  ['JoinGroup', 79, 'success'],
+  ['ConsumerGroupDescribe', 69, 'success'],
+  ['DeleteGroups', 69, 'failure'],
+  ['ApiVersions', 35, 'success'],
+  ['Produce', 35, 'failure'],
+  ['Produce', 6, 'retriable'],
+  ['Produce', 9999, 'failure'],
+] as const)
+  test(`error ${code} of ${api} is of kind ${kind}`, (t) => t.is(errorFacts(keyOf(api), code).kind, kind));
+
+for (const [api, code, expected, circumstance] of [
+  ['Fetch', 29, 'READ on TOPIC'],
+  ['Fetch', 29, 'CLUSTER_ACTION on CLUSTER', 'follower'],
+  ['Metadata', 29, 'DESCRIBE on TOPIC'],
+  ['Metadata', 29, 'CREATE on TOPIC', 'auto-create'],
+  ['InitProducerId', 31, 'WRITE on TOPIC'],
+  ['InitProducerId', 53, 'WRITE on TRANSACTIONAL_ID'],
+  ['OffsetDelete', 30, 'DELETE on GROUP'],
+  ['WriteTxnMarkers', 31, 'CLUSTER_ACTION on CLUSTER'],
+  ['WriteTxnMarkers', 31, 'ALTER on CLUSTER', 'operator'],
+  ['Fetch', 30, null],
+  ['Fetch', 1, null],
+] as const)
+  test(`error ${code} of ${api} asks for ${expected ?? 'no ACL'}`, (t) => {
+    const acl = requiredAcl(keyOf(api), code, circumstance);
+    t.is(acl && `${acl.operation} on ${acl.resourceType}`, expected);
+  });
+
+for (const [api, code, precondition, step] of [
+  ['DeleteRecords', 44, 'retention.ms=-1 and retention.bytes=-1', 'add "delete"'],
+  ['DeleteRecords', 1, 'cannot be restored', '-1'],
+  ['CreateAcls', 54, 'super.users', 'authorizer.class.name'],
+  ['CreateAcls', 54, 'allow.everyone.if.no.acl.found', 'authorizer.class.name'],
+  ['DeleteGroups', 68, 'Save its offsets', 'stop its consumers'],
+  ['SaslHandshake', 33, 'JAAS', 'sasl.enabled.mechanisms'],
+] as const)
+  test(`the advice for error ${code} of ${api} names ${precondition} before ${step}`, (t) => {
+    const [before = '', after] = errorFacts(keyOf(api), code).action.split(step);
+    t.true(before.includes(precondition) && after !== undefined);
+  });
+
+test('an error lists the broker and topic configs that its meaning names', (t) => {
+  const isServerKey = (key: string) => configKeys().get(key)?.some(isClientKey) === false;
+  for (const facts of [...Object.values(errorTable), ...Object.values(errorsByApi).flatMap((errors) => Object.values(errors))]) {
+    const named = facts.meaning?.match(/[a-z]+(\.[a-z\d]+)+/g) ?? [];
+    t.deepEqual(facts.configKeys ?? [], named.filter(isServerKey), facts.meaning);
+  }
+});
