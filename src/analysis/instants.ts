@@ -14,12 +14,12 @@ export function compareTimes(one: PacketPosition, other: PacketPosition): number
   return isAfter(one, other) ? 1 : isAfter(other, one) ? -1 : 0;
 }
 
-/** In order of time; what came at the same time stays as it was. Sorts in place. */
+/** Sorts items in place by the time of their first packet. Items with the same time keep their order. */
 export function inOrder<Item extends { readonly first: PacketPosition }>(items: Item[]): Item[] {
   return items.sort((one, other) => compareTimes(one.first, other.first));
 }
 
-/** Names packets in rows: with their capture, where several are read. */
+/** Makes the references to packets in output rows. A reference includes the capture's name if several captures are read. */
 export class PacketNames {
   readonly #captures: readonly string[];
 
@@ -33,7 +33,7 @@ export class PacketNames {
     return capture === null ? { packet: at.number } : { packet: at.number, capture };
   }
 
-  /** Null where there is only one. */
+  /** The name of the packet's capture; null if only one capture is read. */
   captureOf(at: PacketPosition): string | null {
     return this.#captures.length === 1 ? null : captureName(this.#captures, at.capture);
   }

@@ -6,12 +6,12 @@ import type { Server } from './server.ts';
 
 /** Most intervals of the page's time axis. */
 export const AXIS_INTERVALS = 128;
-/** The key of all that came beyond {@link MAX_CHART_SERIES}. */
+/** The key of the series that combines all keys beyond the first {@link MAX_CHART_SERIES}. */
 export const OTHERS = Symbol('others');
 
-/** A histogram for each time bucket in which a request was sent that got a response. Buckets are never wider than the intervals of the axis. */
+/** A latency histogram for each time bucket, by the time of the request. Buckets are never wider than the intervals of the axis. */
 class LatencySeries {
-  /** By their start, in seconds. */
+  /** By the start of the bucket, in seconds. */
   buckets = new Map<number, CoarseLatency>();
   #seconds = 1 / 256;
 
@@ -56,7 +56,7 @@ class SeriesMap<Key, Series> extends Map<Key | typeof OTHERS, Series> {
   }
 }
 
-/** The series over time that no rule needs, and that only `report` pays for. */
+/** Time series for the charts of `report`. No rule needs them, so other commands don't collect them. */
 export class Activity {
   /** The earliest request and the latest response. */
   start: PacketPosition | null = null;

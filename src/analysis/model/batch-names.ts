@@ -3,12 +3,18 @@ import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import type { Server } from './server.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
-/** A power of two. One match is enough, so a batch that is overwritten before it is fetched costs nothing. */
+/**
+ * Must be a power of two. One matching batch is enough to name a topic, so it does no harm if a slot is overwritten before its batch is
+ * fetched.
+ */
 const SLOTS = 4096;
 /** `Topic.MAX_NAME_LENGTH` */
 const LONGEST_NAME = 249;
 
-/** Of a busy flow, every sixteenth batch is enough. Its checksum decides, so that producer and consumer agree. */
+/**
+ * Samples the first batches of a flow, and after that one in sixteen. The checksum decides, so that the same batches are sampled for the
+ * producer and for the consumer.
+ */
 export function isSampled(batchesOfFlow: number, checksum: number): boolean {
   return batchesOfFlow < 256 || checksum >>> 28 === 0;
 }
@@ -24,7 +30,8 @@ interface Slot {
 }
 
 /**
- * Names topic ids by batches: one that a host has at the same offset of the same partition, once by name and once by id, is of one topic.
+ * Infers the names of topic ids from record batches. If the same batch appears at the same host, partition and offset, once under a topic
+ * name and once under a topic id, then that name and that id belong to the same topic.
  */
 export class BatchNames {
   readonly #slots: (Slot | undefined)[] = new Array(SLOTS);
@@ -33,14 +40,14 @@ export class BatchNames {
   readonly #ids: BoundedMap<string, string | null>;
   readonly #isKnown: (id: string, name: string) => boolean;
 
-  /** `isKnown`: a message has named that id, or given the id of that name. */
+  /** `isKnown` returns whether a message has already given the name of that id, or the id of that name. */
   constructor(limits: Limits, isKnown: (id: string, name: string) => boolean) {
     this.#names = new BoundedMap<string, string | null>(limits, 'topic names', MAX_TOPIC_NAMES, textLength);
     this.#ids = new BoundedMap(limits, 'topic ids', MAX_TOPIC_NAMES);
     this.#isKnown = isKnown;
   }
 
-  /** A batch was appended or served. */
+  /** Records a batch that a broker appended (Produce) or returned (Fetch). */
   seen({ topic, partition, origin: { server } }: PartitionEvent, isId: boolean, offset: number, checksum: number): void {
     if (topic.length > LONGEST_NAME) return;
     const index = checksum & (SLOTS - 1);
@@ -55,7 +62,7 @@ export class BatchNames {
     }
     const earlier = isId ? slot.id : slot.name;
     if (earlier === topic) return;
-    // A producer that writes each record to two topics sends them equal batches.
+    // The match is ambiguous: a producer that writes each record to two topics sends identical batches to both.
     if (earlier !== null) (isId ? this.#names : this.#ids).set(earlier, null).set(topic, null);
     if (isId) slot.id = topic;
     else slot.name = topic;

@@ -11,27 +11,27 @@ export interface AdvertisedAddress extends Pick<Server, 'address' | 'host' | 'po
   readonly isName: boolean;
 }
 
-/** A client that asked where the brokers are, and for nothing else. */
+/** A client that has sent only bootstrap requests so far: ApiVersions, SASL and Metadata. */
 export interface Bootstrap {
   readonly origin: Origin;
-  /** The first few that were advertised to it; none if the server has no Metadata API. */
+  /** The first few broker addresses that were advertised to the client; empty if the server has no Metadata API. */
   readonly advertised: readonly AdvertisedAddress[];
   /** The client runs on another host than the server. */
   readonly isRemote: boolean;
-  /** Metadata requests for topics that exist. */
+  /** The number of its Metadata requests for topics that exist. */
   requests: number;
   last: PacketPosition;
 }
 
-/** The ids of brokers or clusters under which something appeared. */
+/** The broker ids or cluster ids that were seen for one server or client. */
 export interface Sightings {
   readonly ids: readonly { readonly id: string; readonly origin: Origin }[];
   latest: string;
-  /** An id came back after another one, so both exist at once. */
+  /** An id reappeared after a different one, so both exist at the same time. */
   alternates: boolean;
 }
 
-/** Finds what should have one id and has several. */
+/** Collects the broker ids or cluster ids of each server or client, to find those that have several where one is expected. */
 export class Identities<Key> extends BoundedMap<Key, Sightings> {
   constructor(limits: Limits) {
     super(limits, 'ids of brokers and clusters', MAX_CLIENTS, ({ ids }) =>
@@ -51,7 +51,7 @@ export class Identities<Key> extends BoundedMap<Key, Sightings> {
 /** How clients find their brokers. */
 export class Bootstraps {
   readonly unfinished: BoundedMap<Client, Bootstrap>;
-  /** Servers that served a client of another host beyond its bootstrap. */
+  /** Servers to which a client on another host sent more than bootstrap requests. */
   readonly reached: BoundedMap<Server, true>;
   /** Addresses that one Metadata response advertises for several brokers. */
   readonly sharedAddresses: BoundedMap<string, { readonly nodeIds: readonly number[]; readonly origin: Origin }>;

@@ -2,7 +2,7 @@ import { MAX_STORE_TEXT } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 
-/** The members by which an entry of any store says whose it is. */
+/** The members of a store's entry that say which request, topic, group or resource it is about. They determine its {@link Priority}. */
 export interface Owned {
   readonly origin?: { readonly first: PacketTime };
   readonly topic?: unknown;
@@ -10,10 +10,13 @@ export interface Owned {
   readonly resource?: Resource | { readonly typeName: string; readonly name: string } | null;
 }
 
-/** At a limit, what was asked for is dropped last, and what has nothing to do with it is dropped without a word. */
+/**
+ * How an entry is treated when its store is full. `chosen` entries match the user's filter and are dropped last. `context` entries are
+ * dropped and reported. `unrelated` entries have nothing to do with the filter, and are dropped without a report.
+ */
 export type Priority = 'chosen' | 'context' | 'unrelated';
 
-/** Counts what the model dropped at its limits, by a plural noun for it. */
+/** Counts the entries that the model dropped at its limits. The key is a plural noun that the user sees, such as "errors". */
 export class Limits {
   readonly dropped = new Map<string, number>();
   priorityOf: (item: Owned) => Priority = () => 'context';
@@ -23,7 +26,10 @@ export class Limits {
   }
 }
 
-/** The capacity of a store that refuses new entries when it is full. Chosen ones are refused only once they alone fill it. */
+/**
+ * The capacity of a store that refuses new entries when it is full. Entries with the priority `chosen` are refused only once they alone
+ * have used the whole capacity.
+ */
 export class Capacity {
   #left: number;
   #leftForChosen: number;
@@ -42,7 +48,9 @@ export class Capacity {
   }
 }
 
-/** A map that evicts its oldest entries beyond a number of entries or {@link MAX_STORE_TEXT}, and reports that. */
+/**
+ * A map that evicts its oldest entries when it exceeds a number of entries or {@link MAX_STORE_TEXT}, and counts them in {@link Limits}.
+ */
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
   readonly #limits: Limits;
   readonly #what: string;
@@ -51,11 +59,14 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   #text = 0;
   /** Kept between evictions: a new iterator would walk over all deleted entries each time. */
   #oldest: Iterator<Key> | null = null;
-  /** Chosen entries that eviction has passed over. */
-  readonly #spared = new Set<Key>();
-  #oldestSpared: Iterator<Key> | null = null;
+  /** Keys that eviction has skipped because their entries have the priority `chosen`. */
+  readonly #skipped = new Set<Key>();
+  #oldestSkipped: Iterator<Key> | null = null;
 
-  /** `textOf` counts the characters from the capture that a value holds besides its key; it must not change while the value is kept. */
+  /**
+   * `textOf` counts the characters from the capture that a value holds besides its key. The count must not change while the value is
+   * stored.
+   */
   constructor(limits: Limits, what: string, maxEntries: number, textOf: (value: Value) => number = () => 0) {
     super();
     this.#limits = limits;
@@ -83,19 +94,19 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
 
   override delete(key: Key): boolean {
     this.#text -= this.#textIn(key, this.get(key));
-    this.#spared.delete(key);
+    this.#skipped.delete(key);
     return super.delete(key);
   }
 
-  /** Drops or spares one entry. */
+  /** Evicts the oldest entry, or skips it if its priority is `chosen`. Once all entries have been skipped, evicts the oldest of them. */
   #evict(): void {
     this.#oldest ??= this.keys();
-    this.#oldestSpared ??= this.#spared.keys();
-    const areAllSpared = this.#spared.size === this.size;
-    const key: Key = (areAllSpared ? this.#oldestSpared : this.#oldest).next().value;
+    this.#oldestSkipped ??= this.#skipped.keys();
+    const areAllSkipped = this.#skipped.size === this.size;
+    const key: Key = (areAllSkipped ? this.#oldestSkipped : this.#oldest).next().value;
     const value = this.get(key);
-    const priority = areAllSpared ? 'context' : this.#limits.priorityOf((Array.isArray(value) ? value[0] : value) ?? {});
-    if (priority === 'chosen') this.#spared.add(key);
+    const priority = areAllSkipped ? 'context' : this.#limits.priorityOf((Array.isArray(value) ? value[0] : value) ?? {});
+    if (priority === 'chosen') this.#skipped.add(key);
     else this.delete(key);
     if (priority === 'context') this.#limits.drop(this.#what);
   }
@@ -118,7 +129,7 @@ export class BoundedList<Item> extends BoundedMap<number, Item> {
   }
 }
 
-/** Characters in all. */
+/** The total number of characters. */
 export function textLength(...texts: readonly (string | null | undefined)[]): number {
   return texts.reduce((sum, text) => sum + (text?.length ?? 0), 0);
 }

@@ -30,36 +30,36 @@ export class Brokers {
   /** Numbered from 0, in the order in which they appeared. */
   readonly clusterIds: BoundedMap<string, number>;
   #clusterCount = 0;
-  /** The cluster that each server said it is of. */
-  readonly #members: BoundedMap<Server, string>;
+  /** The cluster id that each server reported. */
+  readonly #clusterIdByServer: BoundedMap<Server, string>;
   readonly #byAddress: BoundedMap<string, BrokerIdentity>;
   /** Listeners that are advertised by host name, by `node:port`. */
-  readonly #named: BoundedMap<string, BrokerIdentity>;
-  /** The same by `name:port`; null where several nodes advertise that. */
+  readonly #byNodeAndPort: BoundedMap<string, BrokerIdentity>;
+  /** Listeners that are advertised by host name, by `name:port`; null if several nodes advertise the same name and port. */
   readonly #byName: BoundedMap<string, BrokerIdentity | null>;
-  /** Servers that described the configs of a node. */
-  readonly #describers: BoundedMap<Server, BrokerIdentity>;
+  /** Servers that returned the configs of a node in DescribeConfigs, and so are that node. */
+  readonly #byDescribedConfigs: BoundedMap<Server, BrokerIdentity>;
   /** Hosts of the listeners that are advertised by address, by `node host`. */
   readonly #hosts: BoundedMap<string, BrokerIdentity>;
-  /** The only node that is advertised on a host; null where there are several. */
+  /** By host, the only node that is advertised on it; null if there are several. */
   readonly #soleNodes: BoundedMap<string, BrokerIdentity | null>;
   /** Servers that accepted or served records, which controllers don't. */
   readonly recordServers: BoundedMap<Server, true>;
-  /** Null for a server that served the partitions of several leaders. */
+  /** The node whose partitions each server served as their leader; null if it served the partitions of several leaders. */
   readonly #leaders: BoundedMap<Server, BrokerIdentity | null>;
 
   constructor(limits: Limits) {
     const textOf = ({ clusterId }: BrokerIdentity) => textLength(clusterId);
     this.clusterIds = new BoundedMap(limits, 'clusters', MAX_BROKER_ADDRESSES);
     this.#byAddress = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
-    this.#members = new BoundedMap<Server, string>(limits, 'listeners', MAX_BROKER_ADDRESSES, textLength);
+    this.#clusterIdByServer = new BoundedMap<Server, string>(limits, 'listeners', MAX_BROKER_ADDRESSES, textLength);
     this.#hosts = new BoundedMap(limits, 'hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
     this.#soleNodes = new BoundedMap(limits, 'hosts of brokers', MAX_BROKER_ADDRESSES, (node) => textLength(node?.clusterId));
     this.recordServers = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
     this.#leaders = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
     this.#byName = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, (node) => textLength(node?.clusterId));
-    this.#describers = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
-    this.#named = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
+    this.#byDescribedConfigs = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
+    this.#byNodeAndPort = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
   }
 
   advertised({ clusterId, nodeId, host, port }: Listener): void {
@@ -72,7 +72,7 @@ export class Brokers {
       if (sole?.nodeId !== nodeId || !mayBeSame(sole.clusterId, clusterId)) brokers.set(key, null);
     };
     if (isIP(host) === 0) {
-      note(this.#named, `${nodeId}:${port}`);
+      note(this.#byNodeAndPort, `${nodeId}:${port}`);
       noteSole(this.#byName, `${host.toLowerCase()}:${port}`);
     }
     for (const ip of host === 'localhost' ? LOCALHOST : [host]) {
@@ -84,24 +84,24 @@ export class Brokers {
     }
   }
 
-  /** A server named its cluster, or accepted a request that does. */
+  /** Records that a server reported this cluster id, or accepted a request that contains it. */
   memberOf(server: Server, clusterId: string): void {
     this.#noteCluster(clusterId);
-    this.#members.set(server, clusterId);
+    this.#clusterIdByServer.set(server, clusterId);
   }
 
-  /** Null where the capture doesn't show it. */
+  /** The cluster id of a server; null if the capture doesn't show it. */
   clusterOf(server: Server): string | null {
-    return this.#members.get(server) ?? this.#stated(server)?.clusterId ?? this.#inferred(server)?.clusterId ?? null;
+    return this.#clusterIdByServer.get(server) ?? this.#stated(server)?.clusterId ?? this.#inferred(server)?.clusterId ?? null;
   }
 
-  /** A server described the configs of a broker, which only that broker does (`ConfigHelper`). */
+  /** Records that a server returned the configs of a broker. A broker describes only its own configs (`ConfigHelper`). */
   answersFor(server: Server, nodeId: string): void {
-    const named = this.#named.get(`${nodeId}:${server.port}`);
-    if (named !== undefined && !this.#describers.has(server)) this.#describers.set(server, named);
+    const named = this.#byNodeAndPort.get(`${nodeId}:${server.port}`);
+    if (named !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, named);
   }
 
-  /** The broker at an address, by what is known so far: ask in queries, not while reading. */
+  /** The broker at an address. Later messages may change the answer, so call this in queries, not while reading. */
   of(server: Server): BrokerIdentity {
     const node = this.#stated(server);
     if (node === undefined) return { id: String(server), name: server.address, nodeId: null, clusterId: null };
@@ -110,18 +110,19 @@ export class Brokers {
   }
 
   /**
-   * A server did what only the leader of a partition does. That identifies a listener that is advertised by host name, and a further one on
-   * a node's host. A proxy or a WarpStream agent does it for any leader, and so is no node.
+   * Records that a server handled a request that only a partition's leader handles. This identifies a listener that is advertised by host
+   * name, or an additional listener on a node's host. A proxy or a WarpStream agent handles such requests for any leader, and so isn't
+   * identified as a node.
    */
   leadsAt(server: Server, nodeId: number): void {
     const known = this.#leaders.get(server);
-    const node = this.#named.get(`${nodeId}:${server.port}`) ?? this.#hosts.get(`${nodeId} ${server.host}`) ?? null;
+    const node = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#hosts.get(`${nodeId} ${server.host}`) ?? null;
     // Several clusters may advertise the same node id and port.
-    const own = node && nodeOf(this.#members.get(server) ?? node.clusterId, nodeId);
+    const own = node && nodeOf(this.#clusterIdByServer.get(server) ?? node.clusterId, nodeId);
     this.#leaders.set(server, known === undefined || known?.nodeId === nodeId ? own : null);
   }
 
-  /** The broker at an address, also where only its work shows it. */
+  /** Like {@link of}, but also infers the broker from the Produce and Fetch requests that the server handled. */
   identify(server: Server): BrokerIdentity {
     return (this.#stated(server) === undefined && this.#inferred(server)) || this.of(server);
   }
@@ -135,14 +136,14 @@ export class Brokers {
     return this.#byAddress.keys();
   }
 
-  /** Of all advertised listeners. */
+  /** The ports of all advertised listeners. */
   ports(): string[] {
-    return [...this.#byAddress.keys(), ...this.#named.keys()].map(portOf);
+    return [...this.#byAddress.keys(), ...this.#byNodeAndPort.keys()].map(portOf);
   }
 
-  /** Nodes that were advertised. */
+  /** The number of nodes that were advertised. */
   get count(): number {
-    return new Set([...this.#byAddress.values(), ...this.#named.values()].map(({ nodeId }) => nodeId)).size;
+    return new Set([...this.#byAddress.values(), ...this.#byNodeAndPort.values()].map(({ nodeId }) => nodeId)).size;
   }
 
   /** False only if the servers are known to be of two clusters. */
@@ -150,7 +151,7 @@ export class Brokers {
     return mayBeSame(this.clusterOf(one), this.clusterOf(other));
   }
 
-  /** Whether the capture shows, rather than suggests, that two servers are of one cluster. */
+  /** True only if the servers are known to belong to the same cluster. */
   isOneCluster(one: Server, other: Server): boolean {
     const clusterId = this.clusterOf(one);
     return one === other || (Boolean(clusterId) && clusterId === this.clusterOf(other));
@@ -161,14 +162,17 @@ export class Brokers {
     // Connections whose handshake the capture lacks may have gone to other brokers behind the same address.
     const servesOthers = !server.isShared && this.#leaders.get(server) === null;
     const byName = server.name === null || servesOthers ? undefined : this.#byName.get(`${server.name}:${server.port}`);
-    return this.#byAddress.get(server.address) ?? byName ?? this.#describers.get(server);
+    return this.#byAddress.get(server.address) ?? byName ?? this.#byDescribedConfigs.get(server);
   }
 
-  /** As a further listener of the only broker on its host, or else by the partitions that it leads. */
+  /**
+   * Infers the node of a server: it is an additional listener of the only broker on its host, or else the leader of the partitions it
+   * served.
+   */
   #inferred(server: Server): BrokerIdentity | null | undefined {
-    // Ports of localhost are forwarded to anywhere.
+    // A port of localhost may be forwarded to any host.
     const node = !this.recordServers.has(server) || LOCALHOST.includes(server.host) ? null : this.#soleNodes.get(server.host);
-    return node && mayBeSame(node.clusterId, this.#members.get(server) ?? null) ? node : this.#leaders.get(server);
+    return node && mayBeSame(node.clusterId, this.#clusterIdByServer.get(server) ?? null) ? node : this.#leaders.get(server);
   }
 
   #noteCluster(clusterId: string): void {

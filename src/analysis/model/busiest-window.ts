@@ -1,21 +1,21 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 
 const MICROS_PER_SECOND = 1e6;
-/** Events may come that much too late and still be counted in all their windows: longer than a hole in a connection is waited for. */
+/** An event may be added this late and still count in all its windows. This is longer than TCP reassembly waits for missing bytes. */
 const LATE_SECONDS = 10;
-/** From these many forgotten times on their room is given back. */
+/** The array is compacted only once at least this many of its times have expired. */
 const COMPACT_FROM = 1024;
 
-/** The most events within any span of a given length, of events that come nearly in order. */
+/** Finds the highest number of events in any sliding window of a given length. Events must be added nearly in order. */
 export class BusiestWindow {
   readonly #spanMicros: number;
   readonly #limit: number;
-  /** Times in order, from `#from` on: as far back as a late event's window may reach. */
+  /** Sorted times in microseconds. Those before the index `#from` have expired: not even a late event's window reaches them. */
   #times: number[] = [];
   #from = 0;
   #most = 0;
 
-  /** Keeps at most `limit` times: busier spans count as that busy. */
+  /** Keeps at most `limit` times, so a window with more events counts as having `limit`. */
   constructor(spanSeconds: number, limit: number) {
     this.#spanMicros = spanSeconds * MICROS_PER_SECOND;
     this.#limit = limit;
@@ -31,15 +31,15 @@ export class BusiestWindow {
     if (at === times.length) times.push(time);
     else times.splice(at, 0, time);
     for (let end = at; end < times.length; end++) this.#most = Math.max(this.#most, Math.min(this.#limit, this.#countUntil(end)));
-    this.#forget();
+    this.#expireOldTimes();
   }
 
-  /** Null where no event had a time. */
+  /** The number of events in the busiest window; null if no event had a time. */
   get most(): number | null {
     return this.#most === 0 ? null : this.#most;
   }
 
-  /** Events in the span that ends with the one at `end`. */
+  /** The number of events in the window that ends with the event at index `end`. */
   #countUntil(end: number): number {
     const times = this.#times;
     const before = (times[end] as number) - this.#spanMicros;
@@ -53,7 +53,7 @@ export class BusiestWindow {
     return end - low + 1;
   }
 
-  #forget(): void {
+  #expireOldTimes(): void {
     const times = this.#times;
     const oldest = (times.at(-1) as number) - this.#spanMicros - LATE_SECONDS * MICROS_PER_SECOND;
     while ((times[this.#from] as number) <= oldest || times.length - this.#from > this.#limit) this.#from++;

@@ -7,27 +7,34 @@ import type { Origin } from './clients.ts';
 const handshakeApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate');
 /** A process that has just started knows no broker, and must ask for them first. */
 const discoveryApis = apiKeysOf('Metadata', 'FindCoordinator');
-/** A client that sends only these has not begun its work. librdkafka closes its bootstrap connection after them, and opens others. */
+/**
+ * A client that has sent only these has not yet begun its actual work. librdkafka closes its bootstrap connection after them, and opens
+ * others.
+ */
 export const preparingApis: ReadonlySet<number> = new Set([
   ...[...handshakeApis, ...discoveryApis],
   ...apiKeysOf('InitProducerId', 'GetTelemetrySubscriptions', 'PushTelemetry'),
 ]);
-/** Libraries close connections that were idle for longer: franz-go after 20 s, the Java client after 9 min. That is no exit. */
+/**
+ * Libraries close connections that were idle for longer than this (franz-go after 20 s, the Java client after 9 min). Such a close doesn't
+ * mean that the process exited.
+ */
 const IDLE_CLOSE_MILLIS = 15_000;
-/** A close after so long a wait for a response is a timeout, unless the request was a Fetch, which waits on purpose. */
+/** A close after waiting this long for a response counts as a timeout, unless the request was a Fetch, which is a long poll. */
 const TIMEOUT_MILLIS = 1000;
 
 /**
- * When a client started and ended. No request says that, so a start is inferred: the client has no connection, opens one, and
- * asks for the brokers. It is a new start only if the client had begun its work, and then itself closed all its connections while it was active.
+ * Infers when a client process started and exited, which no request states. A start is assumed when a client without connections opens one
+ * and asks for the brokers. It counts as a restart only if the client had begun its work, and had then closed all its connections itself,
+ * neither after a timeout nor because they were idle.
  */
 export class ClientRuns {
   /** Its earliest and its latest exchange. */
   first: Origin;
   latest: Origin;
-  /** Those in the capture. */
+  /** The number of starts during the capture. */
   starts = 0;
-  /** It started before the capture: a connection was open, or it knew its broker without asking. */
+  /** The client started before the capture: a connection was already open, or it used a broker without first asking for it. */
   wasRunning = false;
   connections = 0;
   /** The latest close of a connection. */
@@ -41,7 +48,7 @@ export class ClientRuns {
     this.first = this.latest = first;
   }
 
-  /** How its last connection ended; null while it has one. */
+  /** How the client's last connection ended; null while it has an open connection. */
   get end(): Closing | null {
     return this.#openConnections === 0 ? this.lastClosing : null;
   }

@@ -3,7 +3,10 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BoundedMap, type Limits, textLength } from './bounded.ts';
 import type { Server } from './server.ts';
 
-/** A client id on a host, whatever connections it uses. Several processes may share one: librdkafka calls all its clients `rdkafka`. */
+/**
+ * A client id on a host, across all its connections. The host is the source in the PROXY header, if there is one. Several processes may
+ * share a client id: librdkafka calls all its clients `rdkafka` by default.
+ */
 export interface Client {
   /** Unique in a run, for keys of maps. */
   readonly serial: number;
@@ -15,27 +18,27 @@ export interface Client {
   isBootstrapped: boolean;
 }
 
-/** Who sent a request, where to, and when: what all events have in common. May be kept. */
+/** Who sent a request, to which server, and when. Every event has an origin, and may keep a reference to it. */
 export interface Origin {
   readonly client: Client;
   /** The client's address and port; the address alone for a request in an Envelope. */
   readonly endpoint: string;
-  /** Null where it isn't known. */
+  /** Null if the capture doesn't show the principal. */
   readonly principal: string | null;
   readonly server: Server;
   readonly apiKey: number;
   /** The first byte of the request. */
   readonly first: PacketPosition;
-  /** The last byte of the response; `first` where there is none. */
+  /** The last byte of the response; the same object as `first` if there is no response. */
   readonly last: PacketPosition;
 }
 
-/** Characters that are kept with an origin. */
+/** The number of characters from the capture that an origin keeps in memory. */
 export function originText({ client, principal }: Origin): number {
   return textLength(client.id, principal);
 }
 
-/** One object for each client. */
+/** Creates exactly one object for each client, so that `===` compares clients. */
 export class Clients {
   readonly #clients: BoundedMap<string, Client>;
   #serial = 0;

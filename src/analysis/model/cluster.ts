@@ -1,3 +1,17 @@
+// model/ stores what the captures show of a cluster and its clients. The readers in read/ write it; all other folders of analysis/ only
+// read it. The class Cluster below lists its parts.
+//
+// - Each fact is stored once, with its time.
+// - Servers and topic ids are stored as the messages had them, because a server's node id or a topic's name may appear later in the
+//   capture. entities/ resolves them for each query.
+// - Each store has its own limit and reports what it drops (bounded.ts), so that 50,000 described topics can't displace one error.
+// - transactions.ts tracks the latest transactions of each transactional id. The counts that are made for a filter share this store with
+//   the full model, so a filter can't hide an abort.
+// - configs/completeness.ts decides whether a key that is missing from a DescribeConfigs result means anything.
+//
+// A Server (server.ts) is an address, a port and a TLS server name. A Client (clients.ts) is a client id on a host; that host is the source
+// in the PROXY header, if there is one.
+
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Instant } from '../../contract/time.ts';
 import { Bootstraps } from './bootstraps.ts';
@@ -60,7 +74,7 @@ export class Cluster {
   readonly transactions = new Transactions(this.limits, this.brokers, this.traffic);
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 
-  /** For a run without an end, whose memory must not grow as clients reconnect. */
+  /** Drops the state of connections that their clients have replaced, so that a live run's memory doesn't grow as clients reconnect. */
   forgetReplacedConnections(): void {
     this.fetchers.forgetReplaced();
     takeReplaced(this.producers.senders, ({ latest, origin }) => latest ?? origin);
@@ -68,7 +82,7 @@ export class Cluster {
   }
 }
 
-/** Computes once for each query what several rules need. */
+/** Caches a value that is derived from the model, so that it is computed once for each query however many rules need it. */
 export function derived<Value>(derive: (cluster: Cluster) => Value): (cluster: Cluster) => Value {
   const values = new WeakMap<CaptureState, Value>();
   return (cluster) => {

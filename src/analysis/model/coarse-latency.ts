@@ -5,7 +5,7 @@ const STEPS_PER_DOUBLING = 16;
 
 /** A histogram of latencies small enough for each of 100,000 flows: an HdrHistogram takes tens of kilobytes. */
 export class CoarseLatency {
-  /** Step and count, in order of steps. */
+  /** Pairs of a step and its count, sorted by step. */
   #data: number[] = [];
   #maxMicros = 0;
 

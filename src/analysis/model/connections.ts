@@ -13,13 +13,13 @@ import { Holes } from './holes.ts';
 
 /** What a broker may wait for before it responds. */
 export interface AllowedWait {
-  /** The request asks for so long a wait: a long poll, or a JoinGroup. */
+  /** How long the request allows the broker to wait: a long poll, or a JoinGroup. */
   readonly allowedMillis: number;
-  /** The response needs the whole ISR: Produce with acks=all, and what coordinators write to their logs. */
+  /** The response waits for the whole ISR: a Produce with acks=all, or a request for which a coordinator writes to its log. */
   readonly needsIsr: boolean;
 }
 
-/** A request without a response, and the state of its connection then. */
+/** A request without a response, and the state of its connection at that time. */
 export interface Unanswered {
   readonly origin: Origin;
   readonly apiVersion: number;
@@ -31,9 +31,12 @@ export interface Unanswered {
   readonly behind: Unanswered | null;
   /** The last response on the connection. */
   readonly answeredAt: PacketPosition | null;
-  /** `missing`: the connection is seen from its start, without SASL, and nothing that needs a login was served on it. */
+  /**
+   * `missing`: the connection was captured from its start, didn't use SASL, and got no response to a request that needs a login. `expired`:
+   * the SASL session's lifetime had run out.
+   */
   readonly login: 'missing' | 'expired' | null;
-  /** The server doesn't offer this version, or no server does. */
+  /** The server doesn't list this API version, or, if its ApiVersions wasn't captured, the version is newer than any that we know. */
   readonly isUnsupported: boolean;
   /** ApiVersions was refused on the connection, and not sent again. */
   readonly isUnnegotiated: boolean;
@@ -41,12 +44,12 @@ export interface Unanswered {
 
 export interface LateResponse {
   readonly origin: Origin;
-  /** The server's own time: without what the request asked for, and what it waited behind others. */
+  /** The server's processing time: without the wait that the request allowed, and without the time queued behind earlier requests. */
   readonly millis: number;
   readonly needsIsr: boolean;
 }
 
-/** An exchange after which one side may close the connection in protest. */
+/** An exchange that may make one side close the connection: a Produce with acks=0, or a response that may be too large for the client. */
 export type CloseTrigger = { readonly origin: Origin } & (
   | { readonly kind: 'acks-0'; readonly topics: readonly string[] }
   | {
@@ -59,7 +62,7 @@ export type CloseTrigger = { readonly origin: Origin } & (
 );
 
 export interface TlsGroup {
-  /** Of the first connection that ended. */
+  /** The facts of the group's first connection that ended. */
   readonly facts: TlsFacts;
   connections: number;
   decrypted: number;
@@ -68,12 +71,12 @@ export interface TlsGroup {
   hasOtherHosts: boolean;
 }
 
-/** A secret that crossed in plaintext. */
+/** A secret that was sent in plaintext. */
 export interface Exposure extends SecretField {
   readonly first: PacketPosition;
   readonly apiName: string;
   readonly client: Client;
-  /** A principal that logs in without Kafka headers shows only later. */
+  /** Read this only in queries: after a SASL login without Kafka headers, the principal becomes known later than the secret. */
   readonly sender: { readonly principal: string | null };
 }
 
@@ -97,10 +100,10 @@ export class Connections {
   readonly late: BoundedList<LateResponse>;
   /** Requests whose response came after that of a later request. */
   readonly overtaken: BoundedList<{ readonly origin: Origin; readonly correlationId: number }>;
-  /** The latest of each connection, by stream. */
+  /** The latest possible trigger of a close on each connection, by stream number. */
   readonly closeTriggers: BoundedMap<number, CloseTrigger>;
   readonly foreign: BoundedList<Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & { readonly at: PacketPosition }>;
-  /** TLS connections of one listener of which the same is known. */
+  /** TLS connections, grouped by listener and by the outcome of their handshakes: see {@link tlsKey}. */
   readonly tls: BoundedMap<string, TlsGroup>;
   readonly exposures: BoundedList<Exposure>;
 
@@ -130,7 +133,7 @@ export class Connections {
   }
 }
 
-/** Whether a response is missing or cut because one side ended the connection. */
+/** Whether a response is missing or truncated because one side closed or reset the connection. */
 export function isClosed(reason: Reason | null): boolean {
   return reason === 'connection-closed' || reason === 'connection-reset';
 }

@@ -7,17 +7,17 @@ import type { Produced } from './traffic-events.ts';
 
 /** The batches that one client sent twice to one topic. */
 export interface Repeats {
-  /** Both copies of the first such batch. */
+  /** The two copies of the first batch that was sent twice. */
   readonly original: Produced;
   readonly retry: Produced;
-  /** Both copies were acknowledged. */
+  /** The broker acknowledged both copies, so the duplicate is certain. */
   readonly isProven: boolean;
   batches: number;
   records: number;
   latest: Origin;
 }
 
-/** Counts the batches that producers without idempotence wrote twice, or may have. */
+/** Counts the batches that non-idempotent producers wrote twice, or may have written twice. */
 export class Duplicates {
   readonly repeats: BoundedMap<string, Repeats>;
   readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
@@ -30,7 +30,7 @@ export class Duplicates {
   sent(stream: number, event: Produced): void {
     const { origin, topic, partition, acks, errorCode, baseOffset } = event;
     const { checksum, maxTimestamp, producerId } = event.batches;
-    // Without timestamps, equal batches may just hold equal values.
+    // Without timestamps, identical batches may simply hold identical values and be no retry.
     if (producerId >= 0 || maxTimestamp <= 0 || acks === 0) return;
     const resend = this.#resends.check({
       client: origin.client,

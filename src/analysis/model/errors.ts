@@ -8,9 +8,9 @@ import type { Brokers } from './brokers.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { MESSAGE_TOO_LARGE } from './splits.ts';
 
-/** Stands for an error code where a response throttled its client. */
+/** Used in place of an error code for a response that throttled its client. */
 export const THROTTLED = 0;
-/** Clients retry within a second (`retry.backoff.max.ms`): an error after so long a pause begins another episode. */
+/** Clients retry within a second (`retry.backoff.max.ms`), so an error after a pause of this length begins a new episode. */
 const PAUSE_MILLIS = 10_000;
 
 export interface NamedResource {
@@ -39,22 +39,24 @@ export interface ErrorDetails {
   readonly mayCreate: boolean;
 }
 
-/** One error code that one client got from one API for one resource of one cluster, in one episode. */
+/** One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. */
 export class Failure {
-  /** Of the first request. */
+  /** The first request that failed. */
   readonly origin: Origin;
   readonly code: number;
   readonly resource: NamedResource | null;
   readonly details: ErrorDetails;
-  /** Responses. */
+  /** The number of responses with the error. */
   count = 0;
-  /** In refused batches; a retried batch counts each time, a split one only with what was not sent again. */
+  /**
+   * Records in rejected batches. A retried batch counts each time. Of a batch that was split, only the records that were not resent count.
+   */
   records = 0;
   /** The producer split the batches, and sent all their records again. */
   isResent = false;
   smallestBatchBytes = 0;
   longestThrottleMillis = 0;
-  /** The longest run of errors without a success in between. */
+  /** The duration and the length of the longest series of errors without a success in between. */
   longestMillis = 0;
   longestCount = 0;
   longestSince: PacketPosition;
@@ -82,7 +84,7 @@ export class Failure {
   }
 
   failed(origin: Origin, partitions: readonly number[]): void {
-    // An exchange behind a gap is reported late.
+    // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
     if (!isAfter(this.last, origin.last)) this.latest = origin;
     if (this.recovered !== null) [this.#runSince, this.#runCount, this.recovered] = [this.last, 0, null];
     this.isResent = false;
@@ -93,7 +95,7 @@ export class Failure {
     this.#failing = new Set(partitions);
   }
 
-  /** Success on another partition than those that failed last is no recovery. */
+  /** Records a success on a partition. Returns true once all the partitions of the latest error have succeeded. */
   recovers({ last }: Origin, partition: number): boolean {
     if (!this.#failing?.delete(partition) || this.#failing.size > 0) return false;
     this.recovered = last;
@@ -107,7 +109,7 @@ export class Errors {
   /** The latest episode of each code in each cluster, by client, API and resource. */
   readonly #current: BoundedMap<string, Failure[]>;
   readonly #past: BoundedList<Failure>;
-  /** Failures without a recovery, by API. */
+  /** For each client, the number of failures without a recovery, by API key. */
   readonly #open = new WeakMap<Client, Record<number, number>>();
   readonly #brokers: Brokers;
 
@@ -134,7 +136,7 @@ export class Errors {
     return failure;
   }
 
-  /** Whether this client has yet to recover from an error of this API: only then do its successes matter. */
+  /** Whether this client has yet to recover from an error of this API. Only then do its successful responses need to be read. */
   isFailing({ client, apiKey }: Origin): boolean {
     return Boolean(this.#open.get(client)?.[apiKey]);
   }
@@ -144,7 +146,7 @@ export class Errors {
       if (failure.recovers(origin, partition)) this.#countOpen(origin, -1);
   }
 
-  /** Records of a batch that was too large came again in a smaller one. */
+  /** Records that the producer resent, in a smaller batch, some records of a batch that was too large. */
   sentAgain(origin: Origin, name: string, records: number): void {
     const failure = this.#inCluster(keyOf(origin, { typeName: 'TOPIC', name }, null), origin).find(
       ({ code }) => code === MESSAGE_TOO_LARGE,
@@ -154,7 +156,10 @@ export class Errors {
     failure.isResent = failure.records === 0;
   }
 
-  /** The cluster is no part of the key, because a server's cluster id may become known in the middle of an episode. */
+  /**
+   * The failures under a key that may be in the origin's cluster. The cluster isn't part of the key, because a server's cluster id may
+   * become known in the middle of an episode.
+   */
   #inCluster(key: string, { server }: Origin): Failure[] {
     return this.#current.get(key)?.filter(({ origin }) => this.#brokers.mayBeOneCluster(origin.server, server)) ?? [];
   }

@@ -10,7 +10,7 @@ export interface ExclusiveId {
   readonly id: string;
 }
 
-/** Requests of one client that were refused because another one had its id. */
+/** Requests of one client that were rejected because another client (`rival`) had taken over its id. */
 export interface Fencing extends ExclusiveId {
   readonly origin: Origin;
   readonly rival: Origin;
@@ -22,14 +22,14 @@ export interface Fencing extends ExclusiveId {
 }
 
 interface Holding {
-  /** The first request with the id on the latest connection that used it, and on the connection before. */
+  /** The first request with the id on the latest connection that used it (`holder`), and on the connection before that (`previous`). */
   readonly holder: Origin;
   readonly previous: Origin | undefined;
-  /** When the holder's client first used it, on any connection. */
+  /** When the holder's client first used the id, on any connection. */
   readonly since: PacketPosition;
 }
 
-/** Who holds which exclusive id, and whom that fenced. */
+/** Tracks which client holds each exclusive id, and which clients were fenced as a result. */
 export class ExclusiveIds {
   readonly fencings: BoundedMap<string, Fencing>;
   readonly #holders: BoundedMap<string, Holding>;
@@ -42,7 +42,7 @@ export class ExclusiveIds {
     this.#holders = new BoundedMap(limits, 'transactional and instance ids', MAX_GROUP_MEMBERS);
   }
 
-  /** The coordinator accepted a request with this id. */
+  /** Records that the coordinator accepted a request with this id. */
   held(holder: Origin, used: ExclusiveId): void {
     const key = this.#keyOf(holder, used);
     const known = this.#holders.get(key);
@@ -50,14 +50,14 @@ export class ExclusiveIds {
     this.#holders.set(key, { holder, previous: known?.holder, since: known?.holder.client === holder.client ? known.since : holder.first });
   }
 
-  /** Counts only where a rival was seen: a producer is also fenced when its transaction times out. */
+  /** Records a fencing error, but only if another holder of the id was seen: a producer is also fenced when its transaction times out. */
   fenced(origin: Origin, { group, id }: ExclusiveId, errorCode: number): void {
     const key = this.#keyOf(origin, { group, id });
     const holding = this.#holders.get(key);
     if (holding === undefined) return;
     const { holder: rival, previous, since } = holding;
     const { client, last } = origin;
-    // Two processes with one client id on one host differ by their connections to the coordinator.
+    // Two processes with the same client id on one host can be distinguished only by their connections to the coordinator.
     if (rival.client === client && previous?.endpoint !== origin.endpoint) return;
     const takenAt = rival.client === client ? rival.first : since;
     const fencing = this.fencings.ensure(`${client.serial} ${key}`, () => ({

@@ -5,13 +5,13 @@ import type { Origin } from './clients.ts';
 import { Gauge, type Resolution } from './series.ts';
 import type { Fetched } from './traffic-events.ts';
 
-/** The last two responses of an unbroken run of incremental fetches. Within it, a partition that isn't mentioned is unchanged. */
+/** The last two responses of an unbroken series of incremental fetches, in which a partition that a response omits is unchanged. */
 export interface SessionRun {
   previous: PacketPosition;
   last: PacketPosition;
 }
 
-/** A consumer went back to one offset, and got its records again. */
+/** A consumer went back to the same offset, and fetched the same records again. */
 export interface Reread {
   readonly offset: number;
   readonly first: PacketPosition;
@@ -23,11 +23,14 @@ export interface Reread {
 export interface Wait {
   readonly offset: number;
   readonly first: PacketPosition;
-  /** While the partition is in a fetch session, that session's run: it waits as long as responses don't mention it. */
+  /**
+   * The end of the wait. While the partition is in a fetch session, this is that session's {@link SessionRun}: the wait goes on as long as
+   * responses omit the partition.
+   */
   until: { readonly last: PacketPosition };
   highWatermark: number;
   isOver: boolean;
-  /** The longest other wait of that consumer in the partition. */
+  /** The longest other wait of this consumer in this partition. */
   otherMillis: number;
 }
 
@@ -35,7 +38,7 @@ export interface Wait {
 export interface Reset {
   readonly origin: Origin;
   readonly from: number;
-  /** Where it fetched next, and where the log began then. */
+  /** The offset that the consumer fetched next, and the log start offset at that time. */
   to: number;
   logStart: number;
   last: PacketPosition;
@@ -47,32 +50,32 @@ export interface Reset {
 
 /** Where a consumer is in a partition, on one connection. Offsets that the capture doesn't show are -1. */
 export class FetchPosition {
-  /** Of the first Fetch. */
+  /** The first Fetch of this partition on the connection. */
   readonly origin: Origin;
   readonly topic: string;
   readonly partition: number;
   firstOffset = -1;
-  /** Offsets from the fetch offset to the high watermark, whenever it got records; null if it never did. */
+  /** The high watermark minus the fetch offset, at each response with records; null if the consumer never got records. */
   behind: Gauge | null = null;
-  /** The latest, and the longest before it. */
+  /** The latest reread, and the most often repeated one before it. */
   reread: Reread | null = null;
   longestReread: Reread | null = null;
   wait: Wait | null = null;
   longestWait: Wait | null = null;
   reset: Reset | null = null;
-  /** The latest that it asked for, and the one after the latest batch that it got. */
+  /** The latest fetch offset, and the offset after the latest batch that was returned. */
   offset = -1;
   deliveredTo = -1;
-  /** The furthest that `deliveredTo` has been, and how many offsets from `firstOffset` to there it was given more than once. */
+  /** The maximum of `deliveredTo`, and how many offsets between `firstOffset` and that maximum were delivered more than once. */
   furthest = -1;
   offsetsAgain = 0;
-  /** Its first Fetch, or the latest that skipped offsets: as when the partition comes back from another consumer. */
+  /** The first Fetch, or the latest one that skipped offsets, as happens when the partition is reassigned back from another consumer. */
   since: PacketPosition;
-  /** Responses that took it to the end of the log. */
+  /** The number of responses whose records reached the high watermark. */
   catchUps = 0;
-  /** Between two responses with records. */
+  /** The longest time between two responses with records. */
   longestPauseMillis = 0;
-  /** Of the latest response. */
+  /** The error code in the latest response. */
   errorCode = 0;
   readonly #resolution: Resolution;
 
@@ -90,7 +93,7 @@ export class FetchPosition {
     if (this.reset?.isOpen && offset !== this.reset.from) this.reset.to = offset;
   }
 
-  /** The partition left the fetch session. */
+  /** Called when the partition leaves the fetch session. */
   forgotten(): void {
     if (this.wait !== null) this.wait.until = { last: this.wait.until.last };
   }
@@ -121,7 +124,9 @@ export class FetchPosition {
     }
   }
 
-  /** Clients prefetch, so one that is stuck may fetch further offsets between its returns. */
+  /**
+   * Handles a response with records. Clients prefetch, so a stuck consumer may fetch later offsets between two rereads of the same offset.
+   */
   #delivered({ origin: { last }, batches, highWatermark }: Fetched): void {
     const offset = Math.max(this.offset, batches.firstOffset);
     if (offset === this.reread?.offset) {

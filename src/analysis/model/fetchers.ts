@@ -9,11 +9,11 @@ import type { Resolution } from './series.ts';
 import { byPartition, candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import type { Fetched } from './traffic-events.ts';
 
-/** Empty responses that follow each other faster are a busy loop: client libraries wait 100 ms or more by default. */
+/** Empty responses at shorter intervals than this indicate a busy loop: client libraries wait 100 ms or more by default. */
 export const BUSY_LOOP_MILLIS = 25;
 export const FETCH_SESSION_ID_NOT_FOUND = 70;
 export const INVALID_FETCH_SESSION_EPOCH = 71;
-/** So many characters take the memory of one position. */
+/** This many characters of a topic name take as much memory as one position. */
 const POSITION_TEXT = 256;
 
 /** A Fetch exchange, apart from its partitions. */
@@ -24,13 +24,13 @@ export interface FetchRound {
   readonly isReadCommitted: boolean;
   /** -1 without a fetch session, 0 to open one, and counting up within it (KIP-227). */
   readonly sessionEpoch: number;
-  /** It got a new session without closing an old one. */
+  /** The request got a new fetch session without closing an old one. */
   readonly addsSession: boolean;
   /** Null unless the whole response was seen. */
   readonly errorCode: number | null;
 }
 
-/** Something that happened repeatedly. */
+/** How often something happened, and when it did first and last. */
 export interface Tally {
   readonly count: number;
   readonly first: PacketPosition;
@@ -45,19 +45,19 @@ export class Fetcher {
   rounds = 0;
   /** The latest response had neither records nor errors. */
   isEmpty = false;
-  /** The latest response had records; and a partition in it had more than it returned. */
+  /** Whether the latest response had records, and whether any of its partitions had more records available than were returned. */
   hasRecords = false;
   hasBacklog = false;
   reusesSessions = false;
   sessionsAdded = 0;
   sessionsEvicted: Tally | null = null;
   wrongEpochs: Tally | null = null;
-  /** Empty responses right behind another. */
+  /** Empty responses that came within {@link BUSY_LOOP_MILLIS} of the previous empty one. */
   spins: Tally | null = null;
   run: SessionRun;
   /** By name or id of the topic, and partition. Followers have none. */
   readonly positions = new Map<string, SmallIndex<FetchPosition>>();
-  /** Characters that are kept with it. */
+  /** The number of characters from the capture that this object keeps in memory. */
   readonly text: number;
   #emptyAt: PacketPosition | null = null;
 
@@ -84,15 +84,15 @@ export class Fetcher {
     this.rounds++;
     if (sessionEpoch > 0) this.reusesSessions = true;
     if (round.addsSession) this.sessionsAdded++;
-    if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = tallied(this.sessionsEvicted, origin.last);
-    if (errorCode === INVALID_FETCH_SESSION_EPOCH) this.wrongEpochs = tallied(this.wrongEpochs, origin.last);
+    if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = withOccurrence(this.sessionsEvicted, origin.last);
+    if (errorCode === INVALID_FETCH_SESSION_EPOCH) this.wrongEpochs = withOccurrence(this.wrongEpochs, origin.last);
   }
 
-  /** All partitions of the response to a consumer were read. */
+  /** Called after all partitions of a response to a consumer have been read. */
   ended(): void {
     if (!this.isEmpty) return;
     const { last } = this.latest.origin;
-    if (elapsed(this.#emptyAt, last) < BUSY_LOOP_MILLIS) this.spins = tallied(this.spins, last);
+    if (elapsed(this.#emptyAt, last) < BUSY_LOOP_MILLIS) this.spins = withOccurrence(this.spins, last);
     this.#emptyAt = last;
   }
 }
@@ -101,11 +101,14 @@ export class Fetcher {
 export class Fetchers {
   readonly #fetchers: BoundedMap<number, Fetcher>;
   readonly #clients = new WeakSet<Client>();
-  /** Without the topic, which ListOffsets has by name and Fetch by id. */
+  /**
+   * How often ListOffsets returned a log start offset, by client, partition and offset. The key omits the topic, because ListOffsets gives
+   * its name and Fetch may give its id.
+   */
   readonly #listedStarts: BoundedMap<string, number>;
   readonly #limits: Limits;
   readonly #resolution: Resolution;
-  #room = MAX_FETCH_POSITIONS;
+  #capacityLeft = MAX_FETCH_POSITIONS;
 
   constructor(limits: Limits, resolution: Resolution) {
     this.#fetchers = new BoundedMap(limits, 'fetching connections', MAX_FETCH_POSITIONS, ({ text }) => text);
@@ -124,7 +127,7 @@ export class Fetchers {
 
   forgetReplaced(): void {
     for (const { positions } of takeReplaced(this.#fetchers, ({ latest }) => latest.origin))
-      for (const [topic, kept] of positions) this.#room += roomFor(topic) * itemsOf(kept).length;
+      for (const [topic, kept] of positions) this.#capacityLeft += costOf(topic) * itemsOf(kept).length;
   }
 
   /** `stream` is the number of the connection. */
@@ -135,7 +138,7 @@ export class Fetchers {
     return fetcher;
   }
 
-  /** A client asked where a log starts, as `seekToBeginning` does each time. It counts once the client has fetched. */
+  /** Records that a client asked for the log start offset, as `seekToBeginning` does each time. Ignored until the client has fetched. */
   listedStart(client: Client, partition: number, offset: number): void {
     if (!this.#clients.has(client)) return;
     this.#listedStarts.set(`${client.serial} ${partition} ${offset}`, this.timesListed(client, partition, offset) + 1);
@@ -154,25 +157,25 @@ export class Fetchers {
     this.position(fetcher, event.topic, event.partition)?.fetched(event, fetcher.latest.isReadCommitted, fetcher.run);
   }
 
-  /** Null at the limit. */
+  /** Finds or creates the position in a partition; null if the limit on positions has been reached. */
   position(fetcher: Fetcher, topic: string, partition: number): FetchPosition | null {
     const known = fetcher.position(topic, partition);
     if (known !== undefined) return known;
-    if (this.#room <= 0) {
+    if (this.#capacityLeft <= 0) {
       this.#limits.drop('fetch offsets of further partitions');
       return null;
     }
-    this.#room -= roomFor(topic);
+    this.#capacityLeft -= costOf(topic);
     const position = new FetchPosition(fetcher.latest.origin, topic, partition, this.#resolution);
     fetcher.positions.set(topic, withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, byPartition));
     return position;
   }
 }
 
-function roomFor(topic: string): number {
+function costOf(topic: string): number {
   return 1 + Math.floor(topic.length / POSITION_TEXT);
 }
 
-function tallied(tally: Tally | null, at: PacketPosition): Tally {
+function withOccurrence(tally: Tally | null, at: PacketPosition): Tally {
   return { count: (tally?.count ?? 0) + 1, first: tally?.first ?? at, last: at };
 }

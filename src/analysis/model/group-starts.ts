@@ -4,11 +4,11 @@ import type { PartitionEvent } from './traffic-events.ts';
 
 /** A member learned that its group has no committed offset in a partition. */
 export interface GroupStart extends PartitionEvent {
-  /** The end of the log, if it then asked for that. */
+  /** The end offset of the log, if the member then asked for it with ListOffsets. */
   end: number | null;
 }
 
-/** Where `auto.offset.reset` decides how a group begins. Topics are given by name. */
+/** The partitions in which `auto.offset.reset` decides where a group begins. Topics are given by name. */
 export class GroupStarts {
   readonly #starts: BoundedMap<string, GroupStart>;
 

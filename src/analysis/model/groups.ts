@@ -25,8 +25,8 @@ export interface Subscription {
 }
 
 /**
- * The members of groups. Which cluster a coordinator belongs to may be learned later, so entities/memberships.ts sorts the members into
- * groups. Member ids contain a UUID, and are unique over all clusters. Committed offsets are part of the traffic.
+ * The members of groups. The cluster of a coordinator may become known only later, so entities/memberships.ts assigns the members to groups
+ * for each query. Member ids contain a UUID, and are unique over all clusters. Committed offsets are in offsets.ts.
  */
 export class Groups {
   readonly participants: Participants;
@@ -40,7 +40,7 @@ export class Groups {
   readonly #memberships: BoundedMap<string, true>;
   /** By client and topic. */
   readonly #subscriptions: BoundedMap<string, Subscription>;
-  /** The only group of a client, while none of its topics is known. */
+  /** The group of a client that is in only one group, as long as none of its topics is known; otherwise null. */
   readonly #onlyGroup = new WeakMap<Client, string | null>();
 
   constructor(limits: Limits, topics: Topics) {
@@ -59,7 +59,7 @@ export class Groups {
     this.#subscriptions = new BoundedMap(limits, 'subscriptions', MAX_GROUP_MEMBERS);
   }
 
-  /** A request of a member; `isNew` if it joins by it. */
+  /** Records a request of a member, and returns that member. `isNew`: the member joins the group with this request. */
   seen(origin: Origin, groupId: string, memberId: string, generation: number, isNew = false): Member {
     const known = isNew ? undefined : this.member(groupId, memberId);
     const member = known ?? this.#add(origin, groupId, memberId, isNew);
@@ -82,10 +82,11 @@ export class Groups {
     return known ? known.generation === generation && isAfter(first, known.since) : null;
   }
 
-  /** A member gave its `group.instance.id`, and was not fenced. */
+  /** Records that a member sent its `group.instance.id` and was not fenced. */
   identified(member: Member, instanceId: string): void {
     const key = `${member.latest.server} ${memberKey(member.groupId, instanceId)}`;
-    // A new member takes the id over. A known one is only added at a new coordinator, since it may have been replaced.
+    // A new member takes over the instance id. A known member may have been replaced since, so it is added only at a coordinator that has
+    // no entry for the id.
     if (member.instanceId === null || !this.#staticMembers.has(key)) this.#staticMembers.set(key, member);
     member.instanceId = instanceId;
   }
@@ -95,7 +96,7 @@ export class Groups {
     return this.#staticMembers.get(`${server} ${memberKey(groupId, instanceId)}`);
   }
 
-  /** A process took the place of a static member, under a new member id. */
+  /** Records that a new process replaced a static member, under a new member id. */
   replaced(member: Member, { client }: Origin, memberId: string): void {
     const { groupId } = member;
     // The former process may go on sending requests, which are fenced. They update a copy that no query sees.
@@ -115,7 +116,10 @@ export class Groups {
     member.end ??= { how, origin: member.latest, reason: reason ? [...reason.slice(0, REASON_LENGTH)].join('') : null };
   }
 
-  /** A member subscribes to a topic, is assigned a part of it or commits there. Null: its group isn't one of consumers. */
+  /**
+   * Records that a member subscribes to a topic, is assigned partitions of it or commits offsets for it. `topic` is null if the group isn't
+   * a consumer group.
+   */
   consumes({ groupId, latest: { client, server } }: Member, topic: string | null): void {
     this.#onlyGroup.set(client, null);
     if (topic === null) return;
@@ -127,7 +131,7 @@ export class Groups {
     return this.#byMemberId.get(memberKey(groupId, memberId));
   }
 
-  /** Past and present ones of all groups, in the order in which they appeared. */
+  /** The past and present members of all groups, in the order in which they appeared. */
   members(): Iterable<Member> {
     return this.#members.values();
   }
@@ -144,7 +148,7 @@ export class Groups {
     return (byName ?? byId)?.groupId ?? this.#onlyGroup.get(client) ?? null;
   }
 
-  /** At any time in the capture. */
+  /** Whether the client was a member of the group at any time in the capture. */
   isMember(client: Client, groupId: string): boolean {
     return this.#memberships.has(`${client.serial} ${groupId}`);
   }

@@ -4,16 +4,19 @@ import { elapsed } from '../instants.ts';
 import { BoundedMap, type Limits } from './bounded.ts';
 import type { Server } from './server.ts';
 
-/** Beyond so many holes of a connection, the two closest become one. */
+/** If a connection has more holes than this, the two closest are merged. */
 const KEPT_HOLES = 8;
 
-/** From the last response before missing bytes to the first whole exchange after them; null where there is none. */
+/**
+ * The time from the last response before missing bytes to the first complete exchange after them. An end is null if there is no such
+ * message.
+ */
 export interface Hole {
   from: PacketPosition | null;
   to: PacketPosition | null;
 }
 
-/** The times in which the capture may lack messages of a connection. */
+/** The periods in which messages of a connection may be missing from the capture. */
 export class Holes {
   readonly #byConnection: BoundedMap<string, { readonly server: Server; readonly holes: Hole[] }>;
 

@@ -3,7 +3,7 @@ import { isAfter } from '../instants.ts';
 import { BoundedList, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 
-/** A successful DescribeAcls or DescribeClientQuotas. What its filter selects and it doesn't list did not exist. */
+/** A successful DescribeAcls or DescribeClientQuotas. An entry that matches the filter and isn't listed did not exist at that time. */
 export interface Listing<Filter, Entry> {
   readonly filter: Filter;
   readonly entries: readonly Entry[];
@@ -12,7 +12,7 @@ export interface Listing<Filter, Entry> {
   latest: Origin;
 }
 
-/** The listings of ACLs, or of quotas. A tool that polls takes no further room while nothing changes. */
+/** The listings of ACLs, or of quotas. Identical listings are merged, so a tool that polls uses no more memory while nothing changes. */
 export class Listings<Filter, Entry> {
   readonly #listings: BoundedList<Listing<Filter, Entry> & { readonly question: string; readonly answer: string }>;
   #changes = 0;
@@ -34,7 +34,7 @@ export class Listings<Filter, Entry> {
     else if (isAfter(origin.last, previous.latest.last)) previous.latest = origin;
   }
 
-  /** A request changed an entry, so later listings are no repetitions of earlier ones. */
+  /** Records that a request changed an entry, so that later listings aren't merged with earlier ones. */
   changed(): void {
     this.#changes++;
   }

@@ -6,7 +6,7 @@ import { type Origin, originText } from './clients.ts';
 
 /** The logins of one client with one software, user and mechanism that one server accepted. */
 export interface AcceptedLogin {
-  /** Of the first. */
+  /** The first of these logins. */
   readonly origin: Origin;
   readonly user: string | null;
   readonly mechanism: string | null;
@@ -14,7 +14,7 @@ export interface AcceptedLogin {
   last: PacketPosition;
 }
 
-/** Accepted logins, to compare refused ones with. Nothing follows from one that is missing, so the limit is not reported. */
+/** Accepted logins, for comparison with rejected ones. No rule concludes anything from a missing entry, so evictions aren't reported. */
 export class Logins {
   readonly #accepted = new BoundedMap<string, AcceptedLogin>(new Limits(), '', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
 

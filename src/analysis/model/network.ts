@@ -7,13 +7,16 @@ import type { Client, Origin } from './clients.ts';
 import { Counter, Resolution, secondsOf } from './series.ts';
 import type { Server } from './server.ts';
 
-/** Enough for one to lie in an episode of loss, unless the path had worse troubles. */
+/**
+ * How many of a path's slowest Produce requests are kept: enough that one falls into a period of packet loss, unless the path had worse
+ * problems.
+ */
 const SLOWEST_KEPT = 8;
 
 /** The bytes of one direction of a path over time. */
 export class PathMeter implements ByteMeter {
   readonly #counter: Counter;
-  /** The current bucket, summed here: most segments fall into it. */
+  /** The current time bucket is summed here before it is added to the counter, because most segments fall into it. */
   #from = 0;
   #to = 0;
   #bytes = 0;
@@ -39,7 +42,7 @@ export class PathMeter implements ByteMeter {
   }
 }
 
-/** What Kafka shows of a path. */
+/** The Kafka clients and requests on a network path (a client host and a server). */
 export class PathUse {
   clients: readonly Client[] = [];
   /** The slowest first, from the request's first byte to the response's last. */
@@ -55,14 +58,17 @@ export class PathUse {
   }
 }
 
-/** What Kafka shows of a connection. */
+/** The Kafka client and requests on a connection. */
 export interface ConnectionUse {
   readonly client: Client;
   readonly path: PathUse;
   produces: number;
 }
 
-/** Kafka's names for what the TCP accounts know by address. These report the same limits; a dropped client is named by its host. */
+/**
+ * Links the connections and paths that TCP analysis knows by address to their Kafka clients. Evictions aren't reported here, because TCP
+ * analysis reports the same limits. A client whose entry was evicted is named by its host.
+ */
 export class Network {
   readonly resolution = new Resolution();
   readonly byStream = new BoundedMap<number, ConnectionUse>(new Limits(), '', MAX_WATCHED_CONNECTIONS, ({ client }) =>
@@ -70,7 +76,7 @@ export class Network {
   );
   /** Streams with a TLS alert that could be read. */
   readonly alerted = new BoundedMap<number, true>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
-  /** Streams on which a proxy repeats the requests of another one. */
+  /** Streams on which a proxy forwards the requests of another stream. */
   readonly forwarded = new BoundedMap<number, true>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
   readonly #paths = new BoundedMap<string, PathUse>(new Limits(), '', MAX_PATHS);
   #listedText = 0;

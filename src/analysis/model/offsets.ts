@@ -16,14 +16,14 @@ export interface Commit extends Committed {
   readonly member?: Member | null;
 }
 
-/** A time between two moves of an offset. */
+/** A period in which a committed offset didn't advance. */
 interface Pause {
   readonly offset: number;
   readonly from: number;
-  /** When the offset was last listed or repeated. */
+  /** When OffsetFetch last returned this offset, or a commit last repeated it. */
   readonly confirmed: PacketPosition;
   readonly endedBy: Origin;
-  /** Who had committed before it. */
+  /** The client and member that had committed before the pause. */
   readonly before: Pick<GroupOffset, 'committer' | 'member'>;
   /** One member had the partition throughout, on one connection. */
   readonly isOneMember: boolean;
@@ -38,14 +38,14 @@ export interface Move {
   readonly back: number;
 }
 
-/** What a client that is no member did to a group. */
+/** What a client that isn't a member of a group did to that group, such as an admin tool that resets offsets. */
 export interface NonMemberClient {
   hasDescribed: boolean;
   /** The connection of its latest commit. */
   endpoint: string | null;
-  /** It committed again on one connection. */
+  /** It committed more than once on the same connection. */
   isRegular: boolean;
-  /** By its first commit. */
+  /** How its first commit moved the offsets. */
   moved: Move | null;
 }
 
@@ -61,9 +61,12 @@ export interface GroupOffset {
   committer: Origin | null;
   member: Member | null;
   commits: number;
-  /** The longest, if it lasted {@link MIN_STALL_SECONDS}. */
+  /** The longest pause, if any lasted at least {@link MIN_STALL_SECONDS}. */
   pause: Pause | null;
-  /** TxnOffsetCommit requests since the offset was last certain. EndTxn goes to another coordinator, which may not be captured. */
+  /**
+   * The number of TxnOffsetCommit requests since the offset was last known for certain. Their outcome may be unknown, because EndTxn goes
+   * to another coordinator, which may not be captured.
+   */
   unsettledCommits: number;
 }
 
@@ -72,19 +75,19 @@ export interface Producer {
   readonly producerEpoch: number;
 }
 
-/** Committed offsets, by coordinator and by the name or id that messages use: entities/traffic.ts joins them. */
+/** Committed offsets, by coordinator and by the topic name or id that the messages use. entities/traffic.ts merges them for each query. */
 export class Offsets {
   readonly #offsets: BoundedMap<string, GroupOffset>;
   /** Commits in open transactions, by producer id. */
   readonly #open = new Map<number, { readonly epoch: number; readonly commits: Map<GroupOffset, Commit> }>();
   #openCommits = 0;
-  readonly #outsiders: BoundedMap<string, NonMemberClient>;
+  readonly #nonMembers: BoundedMap<string, NonMemberClient>;
   readonly #limits: Limits;
   readonly #resolution: Resolution;
 
   constructor(limits: Limits, resolution: Resolution) {
     this.#offsets = new BoundedMap(limits, 'committed offsets', MAX_COMMITTED_OFFSETS);
-    this.#outsiders = new BoundedMap(limits, 'admin clients of groups', MAX_COMMITTED_OFFSETS);
+    this.#nonMembers = new BoundedMap(limits, 'admin clients of groups', MAX_COMMITTED_OFFSETS);
     this.#limits = limits;
     this.#resolution = resolution;
   }
@@ -104,14 +107,14 @@ export class Offsets {
   }
 
   nonMember(client: Client, group: string): Readonly<NonMemberClient> | undefined {
-    return this.#outsiders.get(`${client.serial} ${group}`);
+    return this.#nonMembers.get(`${client.serial} ${group}`);
   }
 
   described({ client }: Origin, group: string): void {
     this.#nonMember(client, group).hasDescribed = true;
   }
 
-  /** An OffsetCommit without a member, before its offsets are {@link committed}. */
+  /** Records an OffsetCommit from a client that isn't a member. Call this before passing its offsets to {@link committed}. */
   setFromOutside({ client, endpoint }: Origin, group: string, events: readonly Committed[]): void {
     const nonMember = this.#nonMember(client, group);
     const isFirst = nonMember.endpoint === null;
@@ -133,7 +136,7 @@ export class Offsets {
   }
 
   #nonMember(client: Client, group: string): NonMemberClient {
-    return this.#outsiders.ensure(`${client.serial} ${group}`, () => ({
+    return this.#nonMembers.ensure(`${client.serial} ${group}`, () => ({
       hasDescribed: false,
       endpoint: null,
       isRegular: false,
@@ -141,14 +144,17 @@ export class Offsets {
     }));
   }
 
-  /** The coordinator reported it. */
+  /** Records an offset that the coordinator returned in OffsetFetch. */
   listed(event: Committed): void {
     const offset = this.#of(event);
     observe(offset.committed, event.origin, event.offset);
     offset.unsettledCommits = 0;
   }
 
-  /** Takes effect when the transaction commits. One of an earlier epoch is over, and the capture didn't show how. */
+  /**
+   * Records a TxnOffsetCommit, which takes effect when the transaction commits. An open transaction of another epoch must have ended, with
+   * an outcome that the capture didn't show.
+   */
   committedInTransaction({ producerId, producerEpoch: epoch }: Producer, event: Commit): void {
     if (this.#open.get(producerId)?.epoch !== epoch) this.transactionEnded(producerId, null, event.origin);
     if (this.#openCommits >= MAX_COMMITTED_OFFSETS) {
@@ -163,7 +169,7 @@ export class Offsets {
     this.#open.set(producerId, open);
   }
 
-  /** `isCommitted` is null where the capture doesn't show it. */
+  /** `isCommitted` is null if the capture doesn't show the outcome. */
   transactionEnded(producerId: number, isCommitted: boolean | null, { last }: Origin): void {
     for (const [offset, event] of this.#open.get(producerId)?.commits ?? []) {
       this.#openCommits--;

@@ -8,7 +8,7 @@ import type { Origin } from './clients.ts';
 import { Listings } from './listings.ts';
 import type { Move } from './offsets.ts';
 
-/** What a broker accepted to do. */
+/** An admin action that a broker accepted. */
 export type Action =
   | { readonly kind: 'topic-created' | 'topic-deleted' | 'records-deleted' | 'unclean-election'; readonly topic: string }
   | { readonly kind: 'preferred-election' | 'reassigned' | 'reassignment-cancelled'; readonly topic: string }
@@ -79,7 +79,10 @@ export class Operations {
     this.#latest.set(key, operation);
   }
 
-  /** Consumers that assign their own partitions commit, and Kafka Streams purges, every few seconds. Only the first time is recorded. */
+  /**
+   * Whether a periodic action was already recorded. Consumers that assign their own partitions commit offsets every few seconds, and Kafka
+   * Streams deletes records as often. Only the first occurrence is recorded.
+   */
   #isRepetition({ client, server }: Origin, action: Action): boolean {
     if (action.kind !== 'offsets-set' && action.kind !== 'records-deleted') return false;
     const key = JSON.stringify([client.serial, this.#brokers.clusterOf(server), action]);

@@ -6,7 +6,7 @@ import type { Member } from './members.ts';
 
 /** The generation of a JoinGroup that the coordinator still held when the capture ended. */
 export const PENDING = -1;
-/** So many characters take the memory of an entry in a list of topics. */
+/** An entry in a list of topics takes as much memory as this many characters. */
 const ENTRY_TEXT = 16;
 
 /** Topics by name or id, as the message has them. */
@@ -14,7 +14,7 @@ export type Assignment = readonly { readonly topic: string; readonly partitions:
 
 /** What exchanges say of a member's part in a rebalance. What the capture doesn't show is absent. */
 interface Facts {
-  /** Absent where only the leader's messages name it. */
+  /** Absent if the member appears only in the group leader's messages. */
   readonly member?: Member;
   /** Its JoinGroup; or its heartbeats from the revocation to the new epoch (KIP-848). */
   readonly join?: Origin;
@@ -24,7 +24,7 @@ interface Facts {
   /** It joined a generation that the group already had, as a static member does after a restart. */
   readonly isWithoutRebalance?: boolean;
   readonly leaderId?: string;
-  /** The one that the coordinator chose, and those that the member offered. */
+  /** The assignor that the coordinator chose, and the assignors that the member offered. */
   readonly assignor?: string | undefined;
   readonly assignors?: readonly string[] | undefined;
   readonly topics?: readonly string[] | undefined;
@@ -42,11 +42,14 @@ export interface Participant extends Facts {
   readonly origin: Origin;
 }
 
-/** Who took part in which rebalance. rules/groups/shared/rebalances.ts puts the accounts together. */
+/** Which members took part in which rebalance. rules/groups/shared/rebalances.ts assembles whole rebalances from these entries. */
 export class Participants {
   readonly #all: BoundedMap<string, Participant>;
   #latestTopics: readonly string[] = [];
-  /** The members of a group mostly share one subscription, whose text counts for the first of them. */
+  /**
+   * The members of a group mostly share one array of subscribed topics. Its size is counted only for the first of them, whose key this
+   * holds.
+   */
   readonly #firstSubscribers = new WeakMap<readonly string[], string>();
 
   constructor(limits: Limits) {
@@ -57,7 +60,7 @@ export class Participants {
     return this.#all.values();
   }
 
-  /** Of a member's latest generation. */
+  /** The entry for a member's latest generation. */
   of({ groupId, generation, id }: Pick<Member, 'groupId' | 'generation' | 'id'>): Participant | undefined {
     return this.#all.get(keyOf(groupId, generation, id));
   }

@@ -1,6 +1,6 @@
 import type { Percentiles } from '../../contract/rows.ts';
 
-/** Steps in each doubling, so that times are told apart to 0.1 %. */
+/** Histogram steps for each doubling of the time, as a power of two. This gives a precision of 0.1 %. */
 const STEP_BITS = 10;
 const STEPS = 1 << STEP_BITS;
 const FINEST_NANOS = 512;
@@ -8,15 +8,15 @@ const HIGHEST_NANOS = 24 * 3600 * 1e9;
 const NANOS_PER_MICRO = 1e3;
 
 /**
- * Percentiles of times in at most 240 kB, with the steps and ranks of HdrHistogram (`hdr_histogram.c`). Browsers lack Node's, and it takes several
- * times as long for a value.
+ * Percentiles of durations in at most 240 kB, with the steps and ranks of HdrHistogram (`hdr_histogram.c`). Node's own histogram isn't
+ * available in browsers, and takes several times as long to record a value.
  */
 export class TimeHistogram {
   #counts = new Float64Array(0);
   #total = 0;
   #max = 0;
 
-  /** NaN, which is no time, and negative spans, which come of captures in the wrong order, aren't counted. */
+  /** Ignores NaN (a packet without a time) and negative durations (captures in the wrong order). */
   record(nanos: number): void {
     if (!(nanos >= 0)) return;
     const step = stepOf(nanos);

@@ -30,7 +30,7 @@ export interface SkewedRecords extends PartitionEvent {
   readonly baseOffset: number;
   records: number;
   latest: Origin;
-  /** The log start offset has passed the first batch. */
+  /** The log start offset is now beyond the first batch. */
   isDeleted: boolean;
 }
 

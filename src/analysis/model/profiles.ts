@@ -8,9 +8,12 @@ import { ConnectionPace, type Pace } from './pace.ts';
 import type { Server } from './server.ts';
 import { SmallMap } from './small-map.ts';
 
-/** Different values of one setting, principals, or versions of software that a profile lists. Processes may share a client id. */
+/**
+ * The most values that a profile lists for one setting, for principals, or for software. There may be several, because processes may share
+ * a client id.
+ */
 export const LISTED_VALUES = 4;
-/** So many characters count as one entry, so that all profiles hold no more text than `MAX_STORE_TEXT`. */
+/** This many characters count as one entry, so that all profiles together hold no more text than `MAX_STORE_TEXT`. */
 const ENTRY_TEXT = 16;
 
 /** The commits that a client sent for one topic. */
@@ -21,7 +24,7 @@ export interface Commits {
   refused: number;
 }
 
-/** What the requests of one client show of it. Its records are counted in the traffic, and its memberships in the groups. */
+/** What the requests of one client show about it. Its records are counted in traffic.ts, and its group memberships are in groups.ts. */
 export class Profile {
   readonly client: Client;
   software: readonly Software[] = [];
@@ -33,7 +36,7 @@ export class Profile {
   /** By server and API key, the version of the latest request that got a response without an error. */
   served: Map<Server, SmallMap<number, number>> | null = null;
   readonly runs: ClientRuns;
-  /** Of Produce, Fetch and ShareFetch, by API key. */
+  /** Where the time of its Produce, Fetch and ShareFetch requests went, by API key. */
   readonly paces = new SmallMap<number, Pace>();
   /** By name or id of the topic. */
   commits: Map<string, Commits> | null = null;
@@ -43,9 +46,9 @@ export class Profile {
   firstDelivery: Origin | null = null;
   latestDelivery: Origin | null = null;
   hasLoggedIn = false;
-  /** One of its connections went on with another client id. Some libraries send their handshakes without one. */
+  /** Another client id later used one of its connections. Some libraries send their handshakes without a client id. */
   sharesConnections = false;
-  /** A limit kept something out, so nothing follows from what the profile lacks. */
+  /** A limit was reached and details were dropped, so nothing can be concluded from what the profile lacks. */
   isPartial = false;
 
   constructor(origin: Origin) {
@@ -54,14 +57,14 @@ export class Profile {
   }
 }
 
-/** One client's use of one connection. It is forgotten with the connection. */
+/** One client's use of one connection. It is discarded with the connection. */
 export class ProfiledConnection {
   readonly profile: Profile;
   /** The entry of `profile.served` for its server, once it has one. */
   served: SmallMap<number, number> | null = null;
   readonly produces = new ConnectionPace();
   readonly fetches = new ConnectionPace();
-  /** What was last read from it, so that settings are only read again when they change. */
+  /** The values last seen on this connection, so that settings are read again only when they change. */
   acks: number | null = null;
   fetchMinBytes: number | null = null;
   fetchMaxWaitMs: number | null = null;
@@ -83,7 +86,7 @@ export class Profiles {
   readonly #profiles = new Map<Client, Profile>();
   readonly #refused = new WeakSet<Client>();
   readonly #limits: Limits;
-  #room = MAX_PROFILE_ENTRIES;
+  #capacityLeft = MAX_PROFILE_ENTRIES;
 
   constructor(limits: Limits) {
     this.#limits = limits;
@@ -97,7 +100,7 @@ export class Profiles {
     return this.#profiles.get(client);
   }
 
-  /** The first exchange of a client on a connection. Null at the limit. */
+  /** Records the first exchange of a client on a connection. Returns null if the limit on profiles has been reached. */
   connected(origin: Origin, isFromStart: boolean): ProfiledConnection | null {
     const profile = this.#profiles.get(origin.client) ?? this.#add(origin);
     if (profile === null) return null;
@@ -111,7 +114,7 @@ export class Profiles {
       const { profile } = connection;
       profile.served ??= new Map();
       connection.served = profile.served.get(server) ?? new SmallMap();
-      if (!profile.served.has(server) && this.#take(profile, 0)) profile.served.set(server, connection.served);
+      if (!profile.served.has(server) && this.#reserve(profile, 0)) profile.served.set(server, connection.served);
     }
     connection.served.set(apiKey, apiVersion);
   }
@@ -122,7 +125,10 @@ export class Profiles {
       profile.software = this.#with(profile, profile.software, software, textLength(software.name, software.version));
   }
 
-  /** Of a number with many values, the least and the greatest are kept: some libraries derive timeouts from a deadline. */
+  /**
+   * Records a value of a setting. If a numeric setting has too many values, the least and the greatest are always kept: some libraries
+   * derive their timeouts from a deadline, so each request has another one.
+   */
   setting(profile: Profile, key: string, value: string | number): void {
     const values = profile.settings.get(key) ?? [];
     if (values.includes(value)) return;
@@ -136,7 +142,7 @@ export class Profiles {
   committed(profile: Profile, group: string, topic: string, isRefused: boolean): void {
     profile.commits ??= new Map();
     const commits = profile.commits.get(topic) ?? { group, sent: 0, refused: 0 };
-    if (commits.sent === 0 && !this.#take(profile, textLength(group, topic))) return;
+    if (commits.sent === 0 && !this.#reserve(profile, textLength(group, topic))) return;
     profile.commits.set(topic, commits);
     commits.sent++;
     if (isRefused) commits.refused++;
@@ -145,26 +151,26 @@ export class Profiles {
   #add(origin: Origin): Profile | null {
     const { client } = origin;
     const isRefused = this.#refused.has(client);
-    if (isRefused || this.#profiles.size >= MAX_PROFILES || this.#room <= 0) {
+    if (isRefused || this.#profiles.size >= MAX_PROFILES || this.#capacityLeft <= 0) {
       if (!isRefused) this.#limits.drop('profiles of further clients');
       this.#refused.add(client);
       return null;
     }
     const profile = new Profile(origin);
-    this.#take(profile, textLength(client.id));
+    this.#reserve(profile, textLength(client.id));
     this.#profiles.set(client, profile);
     return profile;
   }
 
   /** A copy with one more value, if there is room. `push` would reserve 16 more slots in each of these many short arrays. */
   #with<Value>(profile: Profile, values: readonly Value[], value: Value, text: number): readonly Value[] {
-    const isAdded = values.length < LISTED_VALUES && !values.includes(value) && this.#take(profile, text);
+    const isAdded = values.length < LISTED_VALUES && !values.includes(value) && this.#reserve(profile, text);
     return isAdded ? values.toSpliced(values.length, 0, value) : values;
   }
 
-  #take(profile: Profile, text: number): boolean {
-    if (this.#room > 0) {
-      this.#room -= 1 + Math.floor(text / ENTRY_TEXT);
+  #reserve(profile: Profile, text: number): boolean {
+    if (this.#capacityLeft > 0) {
+      this.#capacityLeft -= 1 + Math.floor(text / ENTRY_TEXT);
       return true;
     }
     if (!profile.isPartial) this.#limits.drop('details of client profiles');

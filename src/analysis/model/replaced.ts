@@ -3,7 +3,9 @@ import { REPLACED_CONNECTION_SECONDS } from '../../limits.ts';
 import type { Origin } from './clients.ts';
 import { secondsOf } from './series.ts';
 
-/** Takes out the connections that fell silent long before the latest one between the same client and server. */
+/**
+ * Removes and returns the connections whose last activity was long before that of another connection between the same client and server.
+ */
 export function takeReplaced<Item>(byStream: Map<number, Item>, latestOf: (item: Item) => Origin): Item[] {
   const all = Array.from(byStream, ([stream, item]) => ({ stream, item, origin: latestOf(item) }));
   const replaced = [...indexed(all, ({ origin }) => `${origin.client.serial} ${origin.server}`).values()].flatMap((same) => {

@@ -14,12 +14,12 @@ import { BusiestWindow } from './busiest-window.ts';
 import { type Origin, originText } from './clients.ts';
 import { TimeHistogram } from './percentiles.ts';
 
-/** What makes a storm (the output contract). */
+/** The thresholds of a DescribeConfigs storm. They are part of the output contract. */
 const STORM_SECONDS = 60;
 const STORM_REQUESTS = 100;
 const STORM_ALL_KEYS_SHARE = 0.9;
 
-/** Bytes are without size prefixes. */
+/** The byte counts exclude size prefixes. */
 export class RequestCounts {
   requests = 0;
   answered = 0;
@@ -54,7 +54,7 @@ export class ConfigClient extends RequestCounts {
   }
 }
 
-/** Counts of requests: by API, by client of DescribeConfigs, and in versions that brokers refuse. */
+/** Counts of requests: by API, by client id for DescribeConfigs, and for API versions that brokers reject. */
 export class Requests {
   readonly apis = new Map<number, ApiStatistics>();
   readonly configClients: BoundedMap<string | null, ConfigClient>;
@@ -91,7 +91,7 @@ export class Requests {
     return this.configClients.ensure(id, () => new ConfigClient());
   }
 
-  /** Lists where a client id was seen, and as whom. */
+  /** Adds an address, a principal and a software version to the lists of a client id. */
   identify(client: ConfigClient, address: string, principal: string | null, software: Software | null): void {
     if (!client.addresses.includes(address)) client.addresses = this.#with(client.addresses, address, address.length);
     if (!client.principals.includes(principal)) client.principals = this.#with(client.principals, principal, textLength(principal));

@@ -4,22 +4,22 @@ import type { Batches, Produced } from './traffic-events.ts';
 /** A broker recognises a retry among a producer's last five batches (`ProducerStateEntry.NUM_BATCHES_TO_RETAIN`). */
 const RETAINED_BATCHES = 5;
 
-/** The batches of an idempotent producer that a partition was seen to accept, without a gap. */
+/** A series of batches with consecutive sequence numbers that a partition accepted from an idempotent producer. */
 interface Run {
   readonly epoch: number;
   readonly firstSequence: number;
   nextSequence: number;
   lastOffset: number;
-  /** Base sequences of the latest ones. */
+  /** The base sequences of the latest batches. */
   readonly recent: number[];
 }
 
-/** Recognises a batch that is sent again, to whichever broker. `topic` is a number that stands for its topic. */
+/** Recognises a batch that is sent again, even to another broker. `topic` is a serial number that identifies the topic. */
 export class Retries<Attempt> {
   readonly #runs = new Recent<string, Run>();
   readonly #failed = new Recent<string, Attempt>();
 
-  /** Whether the batch of an idempotent producer was counted as accepted before. Notes it if it `isAccepted` now. */
+  /** Whether this batch of an idempotent producer was already counted as accepted. If not, and it `isAccepted` now, it is recorded. */
   isDuplicate(topic: number, { partition, batches, baseOffset }: Produced, isAccepted: boolean): boolean {
     const { producerId, producerEpoch: epoch, baseSequence: sequence, records } = batches;
     if (producerId < 0 || sequence < 0) return false;
@@ -39,12 +39,12 @@ export class Retries<Attempt> {
     return false;
   }
 
-  /** An attempt that a retry may replace. */
+  /** Records a failed attempt, which a retry may replace. */
   failed(topic: number, { partition, batches }: Produced, attempt: Attempt): void {
     this.#failed.set(keyOf(topic, partition, batches), attempt);
   }
 
-  /** Takes out the failed attempt at the same batch. */
+  /** Removes and returns the earlier failed attempt to send the same batch. */
   replaced(topic: number, { partition, batches }: Produced): Attempt | undefined {
     if (this.#failed.isEmpty) return undefined;
     const key = keyOf(topic, partition, batches);
@@ -54,7 +54,7 @@ export class Retries<Attempt> {
   }
 }
 
-/** Without idempotence, a batch is known by its checksum, which covers its records and their timestamps. */
+/** Without idempotence, a batch is identified by its checksum, which covers its records and their timestamps. */
 function keyOf(topic: number, partition: number, { producerId, producerEpoch, baseSequence, checksum, records }: Batches): string {
   return `${topic} ${partition} ${records} ${producerId < 0 ? checksum : `${producerId} ${producerEpoch} ${baseSequence}`}`;
 }

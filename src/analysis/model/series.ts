@@ -2,7 +2,7 @@ import type { Instant } from '../../contract/time.ts';
 import { MAX_SERIES_POINTS } from '../../limits.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 
-// Methods are `private` here: a #method costs each of several 100,000 instances a word.
+// Methods use `private` here, because a #method adds a word of memory to each of several 100,000 instances.
 
 /** Widths are powers of two, so the buckets of all series line up. */
 const FINEST_SECONDS = 1 / 256;
@@ -23,12 +23,15 @@ export function instantAt(time: number): Instant {
   return { seconds: Math.floor(micros / 1e6), nanos: (micros % 1e6) * 1000, fine: false };
 }
 
-/** A time as series have it; 0 for none. */
+/** Like {@link secondsOf}, but 0 for a missing time. */
 export function secondsAt(time: Instant | null | undefined): number {
   return time ? secondsOf(time) : 0;
 }
 
-/** A width of buckets. With its wider ones, it shares {@link MAX_SERIES_POINTS} among the series that have more than a few. */
+/**
+ * A bucket width. A resolution and the wider ones derived from it share a budget of {@link MAX_SERIES_POINTS} among all their series that
+ * have more than a few points.
+ */
 export class Resolution {
   readonly seconds: number;
   readonly #shared: { series: number };
@@ -53,7 +56,7 @@ export class Resolution {
     return Math.floor(time / this.seconds) * this.seconds;
   }
 
-  /** Whether a series that just grew to so many points must widen its buckets. */
+  /** Whether a series that has just grown to this many points must widen its buckets. */
   isExceeded(points: number): boolean {
     if (points === FEWEST_POINTS && this.isFinest) this.#shared.series++;
     return points > FEWEST_POINTS && points > Math.min(MOST_POINTS, MAX_SERIES_POINTS / this.#shared.series);
@@ -61,7 +64,7 @@ export class Resolution {
 }
 
 export interface Bucket {
-  /** Its start. */
+  /** The start of the bucket. */
   readonly time: number;
   readonly seconds: number;
   readonly records: number;
@@ -126,12 +129,12 @@ export class Counter {
     data.length = kept;
   }
 
-  /** Returns whether that took a new bucket. */
+  /** Returns whether a new bucket was added. */
   private put(time: number, records: number, bytes: number): boolean {
     const data = this.#data;
     const start = this.#resolution.bucketOf(time);
     let at = data.length;
-    // Mostly the last bucket; a Produce counts at the time of its request, which may be long before its response.
+    // Usually the last bucket. But a Produce counts at the time of its request, which may be long before its response.
     for (let low = at > 0 && (data[at - 3] as number) > start ? 0 : at; low < at; ) {
       const middle = 3 * Math.floor((low + at) / 6);
       if ((data[middle] as number) > start) at = middle;
@@ -206,7 +209,7 @@ export class Gauge {
     return time <= from.time ? from.value : Math.floor(from.value + ((to.value - from.value) * (time - from.time)) / (to.time - from.time));
   }
 
-  /** When it last rose above a value; null if it isn't above it, or always was. */
+  /** The time at which the gauge last rose above a value; null if it isn't above that value now, or always was. */
   passed(value: number): number | null {
     let at = this.#data.length;
     while (at > 0 && (this.#data[at - 1] as number) > value) at -= 2;
@@ -215,7 +218,7 @@ export class Gauge {
     return from.time + ((to.time - from.time) * (value + 1 - from.value)) / (to.value - from.value);
   }
 
-  /** The same offset as another source saw it too. */
+  /** Merges two gauges that track the same offset, as seen by different sources. */
   joined(other: Gauge): Gauge {
     if (this.seen === null || other.seen === null) return this.seen === null ? other : this;
     const [earlier, later] = secondsOf(this.seen) > secondsOf(other.seen) ? [other, this] : [this, other];
@@ -240,7 +243,7 @@ export class Gauge {
     data.length = kept;
   }
 
-  /** From where to where the value moved in the bucket of the point at `at`. */
+  /** The start and the end of the change that led to the point at index `at`, within that point's bucket. */
   private rise(at: number): [from: Point, to: Point] {
     const [{ time, value }, to] = [this.point(at - 2), this.point(at)];
     return [{ time: this.#resolution.isFinest ? to.time : Math.max(time, this.#resolution.bucketOf(to.time)), value }, to];
@@ -250,7 +253,7 @@ export class Gauge {
     return { time: this.#data[at] as number, value: this.#data[at + 1] as number };
   }
 
-  /** Returns whether that took a new point. */
+  /** Returns whether a new point was added. */
   private put(time: number, value: number): boolean {
     const data = this.#data;
     const { length } = data;

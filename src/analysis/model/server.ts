@@ -46,14 +46,18 @@ export class Server {
 export type AtServer<Facts extends { readonly server: string }> = Omit<Facts, 'server'> & { readonly server: Server };
 
 /**
- * Makes the one object for each server. While an address has only one name, it is one server, also for the connections whose handshake
- * the capture lacks. Once it has several, those connections can't be assigned, and belong to a further server without a name.
+ * Creates exactly one object for each server. While an address has only one TLS server name, it is one server, also for connections whose
+ * handshake the capture lacks. Once it has several names, those connections can't be assigned to any of them, and belong to a separate
+ * server without a name.
  */
 export class ServerDirectory {
   readonly #servers: BoundedMap<string, Server>;
   /** Servers with requests of connections that gave no name. */
   readonly #usedWithoutName = new WeakSet<Server>();
-  /** The servers of the connections that gave a name, by stream. TCP analysis reports the same limit. */
+  /**
+   * The servers of the connections that gave a name, by stream. Evictions aren't reported here, because TCP analysis reports the same
+   * limit.
+   */
   readonly #byStream = new BoundedMap<number, Server>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
 
   constructor(limits: Limits) {
@@ -76,7 +80,7 @@ export class ServerDirectory {
     return server;
   }
 
-  /** The server of a connection, or of an address as a whole. Undefined if no reader has met it. */
+  /** The server of a connection, or of an address as a whole. Undefined if no reader has seen it. */
   find(address: string, stream?: number): Server | undefined {
     const named = stream === undefined ? undefined : this.#byStream.get(stream);
     if (named?.address === address) return named;
@@ -97,14 +101,14 @@ export class ServerDirectory {
     if (first.name === name) return first;
     if (!first.isShared) {
       first.isShared = true;
-      // Those requests may have gone to any of the names.
+      // The earlier requests without a name may have gone to any of the names, so they stay with a server without a name.
       if (this.#usedWithoutName.has(first)) first.name = null;
       else this.#sharing(first, null);
     }
     return this.#sharing(first, name);
   }
 
-  /** Another server at the address of the first. */
+  /** Finds or creates another server at the same address. */
   #sharing({ address }: Server, name: string | null): Server {
     return this.#servers.ensure(`${address} ${name ?? ''}`, (key) => Object.assign(new Server(address, key), { name, isShared: true }));
   }

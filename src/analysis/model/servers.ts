@@ -6,7 +6,10 @@ import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import type { Origin } from './clients.ts';
 import type { Server } from './server.ts';
 
-/** Followers fetch twice a second (`replica.fetch.wait.max.ms`), and a common pause for garbage collection is shorter. */
+/**
+ * The shortest pause that counts as a silence. Followers fetch twice a second (`replica.fetch.wait.max.ms`), and a typical pause for
+ * garbage collection is shorter than this.
+ */
 export const SILENCE_MILLIS = 4000;
 
 /** What is known of a server to which Kafka requests were sent. */
@@ -20,9 +23,9 @@ export interface ServerState {
   /** Its last response to a Produce. */
   lastProduce: PacketPosition | null;
   lastRedirect: PacketPosition | null;
-  /** Partitions that it served, and whose leaders were looked up. */
+  /** How many of the partitions that it served have been compared with their known leaders, to infer its node id. */
   leaderChecks: number;
-  /** What its ApiVersions lists. */
+  /** The API versions in its ApiVersions response, with the size and the packet of that response. */
   offer: {
     readonly versions: ReadonlyMap<number, { readonly min: number; readonly max: number }>;
     readonly bytes: number;
@@ -30,7 +33,7 @@ export interface ServerState {
   } | null;
 }
 
-/** A time without a sign of life; null at an end that the capture doesn't have. */
+/** A period in which a server sent no response. `from` or `to` is null if that end lies outside the capture. */
 export interface Silence extends Readonly<Pick<ServerState, 'lastProduce'>> {
   readonly server: Server;
   readonly from: PacketPosition | null;
@@ -39,12 +42,18 @@ export interface Silence extends Readonly<Pick<ServerState, 'lastProduce'>> {
 
 export type AnnouncementKind = 'shutdown' | 'handed-over' | 'start';
 
-/** Signs of life of servers, and of brokers as the clients of others. */
+/** When each server responded, and when each follower fetched, as evidence of whether brokers were up. */
 export class Servers {
   readonly states: BoundedMap<Server, ServerState>;
-  /** Times at which a server said that it no longer leads a partition. */
+  /**
+   * Times at which a server responded that it isn't the leader or the coordinator; at most one every {@link SILENCE_MILLIS} for each
+   * server.
+   */
   readonly redirects: BoundedList<{ readonly server: Server; readonly at: PacketPosition }>;
-  /** Brokers that asked the controller for a controlled shutdown, that it told to go ahead, and that registered. */
+  /**
+   * A broker requested a controlled shutdown (`shutdown`), was allowed to shut down (`handed-over`), or registered with the controller
+   * (`start`).
+   */
   readonly announcements: BoundedList<{
     readonly kind: AnnouncementKind;
     readonly nodeId: number;
@@ -68,7 +77,7 @@ export class Servers {
     return this.states.get(server) ?? newState(server);
   }
 
-  /** For readers: a request was sent there. */
+  /** Finds or creates the state of a server. Only for readers, when a request was sent to that server. */
   ensure(server: Server): ServerState {
     return this.states.ensure(server, newState);
   }
@@ -97,7 +106,9 @@ export class Servers {
     if (elapsed(latest.origin.last, origin.last) > 0) latest.origin = origin;
   }
 
-  /** Times in which a server sent no response on any connection, whether or not anybody waited. In order of time for each server. */
+  /**
+   * Periods in which a server sent no response on any connection, whether or not a request was pending. In order of time for each server.
+   */
   silences(): Silence[] {
     const open = [...this.states.values()].map(({ server, lastResponse, lastProduce }) => ({
       server,

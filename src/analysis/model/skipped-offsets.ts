@@ -1,7 +1,7 @@
-/** A consumer that keeps up has committed an offset in one of the latest ranges. */
+/** Only the latest ranges are kept: a consumer that keeps up has its committed offset in one of them. */
 const KEPT_RANGES = 4;
 
-/** The latest half-open ranges of a log that hold only transaction markers and aborted records, in order and apart from each other. */
+/** The latest half-open offset ranges of a log that hold only transaction markers and aborted records. Sorted, and not overlapping. */
 export type SkippedOffsets = { from: number; to: number }[];
 
 export function addSkipped(ranges: SkippedOffsets, from: number, to: number): void {

@@ -1,14 +1,17 @@
 import { indexed } from '../../base/collections.ts';
 
-/** Up to so many items are searched one by one. */
+/** Up to this many items are kept in a plain list, and searched linearly. */
 export const MOST_LISTED = 8;
 
-/** Items by a number that several may share. A few are just a list: a Map takes 200 bytes, and there are several for each topic. */
+/**
+ * Items by a numeric key, which several may share. A few items are just a list, because a Map takes 200 bytes and each topic has several
+ * indexes.
+ */
 export type SmallIndex<Item> = readonly Item[] | Map<number, readonly Item[]>;
 
 export const NO_ITEMS: readonly never[] = [];
 
-/** All items with a key, and perhaps a few others. */
+/** All items with a key. A small index returns its other items too, so the caller must check the key. */
 export function candidates<Item>(index: SmallIndex<Item> | undefined, key: number): readonly Item[] {
   return (index instanceof Map ? index.get(key) : index) ?? NO_ITEMS;
 }
@@ -21,7 +24,7 @@ export function indexOf<Item>(items: readonly Item[], keyOf: (item: Item) => num
   return items.length > MOST_LISTED ? indexed(items, keyOf) : items;
 }
 
-/** The result replaces `index`. */
+/** Adds an item. The caller must use the result in place of `index`. */
 export function withItem<Item>(index: SmallIndex<Item>, item: Item, keyOf: (item: Item) => number): SmallIndex<Item> {
   const items = candidates(index, keyOf(item)).concat([item]);
   return index instanceof Map ? index.set(keyOf(item), items) : indexOf(items, keyOf);

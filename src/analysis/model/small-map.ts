@@ -3,7 +3,7 @@ const NO_ENTRIES: unknown[] = [];
 
 /** A map for a few dozen keys at most, in the order of their insertion. It takes half the memory of a Map, and each profile has several. */
 export class SmallMap<Key, Value> {
-  /** Keys and values in turn. It is copied to grow, since `push` would reserve 16 more slots. */
+  /** Alternating keys and values. The array is copied to grow, since `push` would reserve 16 more slots. */
   #entries = NO_ENTRIES;
 
   has(key: Key): boolean {

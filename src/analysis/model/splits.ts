@@ -11,10 +11,12 @@ interface Split {
   hasBegun: boolean;
 }
 
-/** Kafka's limit of requests in flight with idempotence, and the Java producer's default without. */
+/** Kafka's limit of in-flight requests for an idempotent producer, and the Java producer's default without idempotence. */
 const MOST_IN_FLIGHT = 5;
 
-/** Follows batches that were too large: the Java producer splits them and sends the parts (KIP-126), while other clients may drop them. */
+/**
+ * Tracks batches that were rejected as too large. The Java producer splits them and sends the parts (KIP-126); other clients may drop them.
+ */
 export class Splits {
   readonly #open = new Recent<string, Split[]>();
 
@@ -42,7 +44,7 @@ function belongsTo({ origin, batches: part }: Produced, { refused, left, hasBegu
   const whole = refused.batches;
   if (part.records > left || part.maxTimestamp > whole.maxTimestamp || isAfter(refused.origin.last, origin.first)) return false;
   if (!hasBegun && part.baseTimestamp !== whole.baseTimestamp) return false;
-  // Without sequence numbers, records of one millisecond can't be told from the next ones.
+  // Without sequence numbers, a batch whose records all have the same millisecond can't be distinguished from the batches after it.
   if (whole.producerId < 0) return whole.baseTimestamp < whole.maxTimestamp;
   const skipped = part.baseSequence - whole.baseSequence;
   const isSameProducer = part.producerId === whole.producerId && part.producerEpoch === whole.producerEpoch;

@@ -9,7 +9,10 @@ import type { Server } from './server.ts';
 
 /** `Uuid.ZERO_UUID`: no topic id. */
 const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
-/** For so long after a change, a broker that contradicts it is taken to be stale. A follower may really rejoin an ISR soon after. */
+/**
+ * For this long after a change, a broker that contradicts it is assumed to have stale metadata. It is short, because a follower may really
+ * rejoin an ISR soon after.
+ */
 const STALE_MILLIS = 2000;
 const SHARED_STATES = 10_000;
 const SEVERAL_CLUSTERS = -1;
@@ -28,7 +31,7 @@ export interface PartitionState {
 }
 
 interface KeptState extends PartitionState {
-  /** It replaced another one. */
+  /** This state replaced an earlier one. */
   readonly isChange: boolean;
 }
 
@@ -40,18 +43,19 @@ export interface PartitionChange {
 }
 
 /**
- * Topics, and the leaders and ISRs of their partitions. A topic may be given by its name or its id: the name of an id may come later. A
- * name is unique only within a cluster, which `server` chooses; without it, nothing is known of a name that several clusters have.
+ * Topics, and the leaders and ISRs of their partitions. A topic may be given by its name or its id, because the name of an id may appear
+ * later. A name is unique only within a cluster, which the parameter `server` selects. Without `server`, nothing is returned for a name
+ * that exists in several clusters.
  */
 export class Topics {
-  /** Of leader, ISR or replicas. */
+  /** Changes of a partition's leader, ISR or replicas. */
   readonly changes: BoundedList<PartitionChange>;
-  /** Of the latest record of the metadata log that was applied, by cluster. */
+  /** The offset of the latest record of the metadata log that was applied, by cluster id. */
   readonly logOffsets: BoundedMap<string | null, number>;
   readonly batchNames: BatchNames;
   readonly #brokers: Brokers;
-  /** The number of the cluster that has a topic, unless only the first has. */
-  readonly #homes: BoundedMap<string, number>;
+  /** By topic name, the number of the cluster that has the topic, or SEVERAL_CLUSTERS. No entry if only the first cluster has it. */
+  readonly #clusterNumbers: BoundedMap<string, number>;
   readonly #names: BoundedMap<string, string>;
   readonly #ids: BoundedMap<string, string>;
   readonly #states: BoundedMap<string, KeptState>;
@@ -64,7 +68,7 @@ export class Topics {
     this.#brokers = brokers;
     this.batchNames = new BatchNames(limits, (id, name) => this.#names.has(id) || this.#ids.has(name));
     this.logOffsets = new BoundedMap(limits, 'clusters', MAX_BROKER_ADDRESSES);
-    this.#homes = new BoundedMap(limits, 'topics', MAX_TOPIC_NAMES);
+    this.#clusterNumbers = new BoundedMap(limits, 'topics', MAX_TOPIC_NAMES);
     this.changes = new BoundedList(limits, 'changes of partitions', MAX_PARTITION_STATES, ({ topic }) => topic.length);
     this.#names = new BoundedMap<string, string>(limits, 'topic names', MAX_TOPIC_NAMES, textLength);
     this.#ids = new BoundedMap(limits, 'topic ids', MAX_TOPIC_NAMES);
@@ -72,7 +76,7 @@ export class Topics {
     this.#partitionCounts = new BoundedMap(limits, 'topics', MAX_TOPIC_NAMES);
   }
 
-  /** A message has both the id and the name of a topic. */
+  /** Records that a message has both the id and the name of a topic. */
   named(id: string | undefined, name: string | null, server?: Server): void {
     if (id === undefined || id === NO_ID || !name) return;
     if (this.#names.get(id) !== name) this.#names.set(id, name);
@@ -97,8 +101,8 @@ export class Topics {
 
   counted(name: string, partitions: number, server: Server): void {
     const cluster = this.#clusterOf(name, server);
-    const home = this.#homes.get(name) ?? (this.#partitionCounts.has(name) ? 0 : cluster);
-    if (cluster !== 0 || home !== 0) this.#homes.set(name, home === cluster ? home : SEVERAL_CLUSTERS);
+    const knownCluster = this.#clusterNumbers.get(name) ?? (this.#partitionCounts.has(name) ? 0 : cluster);
+    if (cluster !== 0 || knownCluster !== 0) this.#clusterNumbers.set(name, knownCluster === cluster ? knownCluster : SEVERAL_CLUSTERS);
     this.#partitionCounts.set(this.key(name, server), partitions);
   }
 
@@ -117,7 +121,7 @@ export class Topics {
     this.#states.delete(`${partition} ${this.key(name, server)}`);
   }
 
-  /** The state of a partition, as the controller decided it or as a broker has it in its cache. */
+  /** Records the state of a partition, as the controller decided it or as a broker has it in its metadata cache. */
   stated(topic: string, partition: number, state: PartitionState, source: 'controller' | 'broker'): void {
     const from = this.partition(topic, partition, state.server);
     if (from !== undefined && (isSameState(from, state) || this.#isStale(state, from, source))) return;
@@ -147,10 +151,12 @@ export class Topics {
 
   #clusterOf(name: string, server: Server | undefined): number {
     const { clusterIds } = this.#brokers;
-    return clusterIds.size < 2 ? 0 : (clusterIds.get((server && this.#brokers.clusterOf(server)) ?? '') ?? this.#homes.get(name) ?? 0);
+    return clusterIds.size < 2
+      ? 0
+      : (clusterIds.get((server && this.#brokers.clusterOf(server)) ?? '') ?? this.#clusterNumbers.get(name) ?? 0);
   }
 
-  /** Tells apart the topics of one name in several clusters. */
+  /** A map key that distinguishes topics with the same name in different clusters. */
   key(name: string, server: Server | undefined): string {
     const cluster = this.#clusterOf(name, server);
     return cluster === 0 ? name : `${name}\n${cluster}`;

@@ -17,33 +17,35 @@ import type { Topics } from './topics.ts';
 import type { Batches, Fetched, PartitionEvent, Produced, Role, Watermarks } from './traffic-events.ts';
 
 const ACKS_ALL = -1;
-/** So many characters take the memory of one entry. */
+/** This many characters take as much memory as one entry. */
 const ENTRY_TEXT = 256;
 
 /** What one client wrote to one topic, or read from it. */
 export interface Flow {
   readonly role: Role;
-  /** That of `origin`, at hand for the search of each request's flow. */
+  /** A copy of `origin.client.serial`, which speeds up finding the flow of each request. */
   readonly clientSerial: number;
   readonly topic: string;
-  /** Of the latest request. */
+  /** The latest request. */
   origin: Origin;
   first: PacketPosition;
   principal: string | null;
   /** Only a ShareFetch names its group. */
   shareGroup: string | null;
   requests: number;
-  /** Of a producer, the accepted and the unconfirmed ones. */
+  /** For a producer, the records that were accepted or whose outcome is unknown. */
   records: number;
   bytes: number;
   batches: number;
   recordsRefused: number;
-  /** Those of `records` that are of aborted transactions; null where the capture can't tell. */
+  /** How many of `records` belong to aborted transactions; null if the capture doesn't show that. */
   recordsAborted: number | null;
-  /** Of a producer: those that wrote to the topic. */
+  /** For a producer, the transactions that wrote to this topic. */
   transactionsCommitted: number;
   transactionsAborted: number;
-  /** Records fields in which a batch was malformed, or had lost its header. */
+  /**
+   * The number of `records` fields that couldn't be fully counted, because a batch was malformed or its header is missing from the capture.
+   */
   uncounted: number;
   /** Partition results by error code. */
   errors: Map<number, number> | null;
@@ -84,7 +86,7 @@ interface TopicTraffic {
   logs: SmallIndex<PartitionLog>;
 }
 
-/** One sending of a batch, as it was counted. */
+/** One attempt to send a batch, as it was counted. */
 interface Attempt {
   readonly flow: Flow;
   readonly log: PartitionLog;
@@ -94,19 +96,19 @@ interface Attempt {
 }
 
 /**
- * Counts Produce and Fetch. Which id is which topic, and which server is of which cluster, may be learned later: entities/traffic.ts joins them.
- * At a limit new entries are refused instead of old ones evicted, so that every total is complete.
+ * Counts Produce and Fetch. The name of a topic id and the cluster of a server may become known only later, so entities/traffic.ts merges
+ * the counts for each query. At a limit new entries are refused instead of old ones evicted, so that every total is complete.
  */
 export class Traffic {
   readonly resolution = new Resolution();
   readonly #topics = new Map<string, TopicTraffic>();
   readonly #retries = new Retries<Attempt>();
   readonly #splits = new Splits();
-  readonly #room = { flows: new Capacity(MAX_FLOWS), partitions: new Capacity(MAX_TRAFFIC_PARTITIONS) };
+  readonly #capacity = { flows: new Capacity(MAX_FLOWS), partitions: new Capacity(MAX_TRAFFIC_PARTITIONS) };
   readonly #limits: Limits;
   readonly #states: Topics;
-  #askedFor = '';
-  #found: TopicTraffic | undefined;
+  #cachedKey = '';
+  #cachedTraffic: TopicTraffic | undefined;
 
   constructor(limits: Limits, states: Topics) {
     this.#limits = limits;
@@ -117,7 +119,7 @@ export class Traffic {
     return this.#topics.values();
   }
 
-  /** A partition at each server, under one name or id of its topic. */
+  /** The entries of a partition, one for each server, under one name or id of its topic. */
   logsOf(topic: string, partition: number): readonly PartitionLog[] {
     return candidates(this.#find(topic)?.logs, partition).filter((log) => log.partition === partition);
   }
@@ -126,12 +128,15 @@ export class Traffic {
     return this.#topics.get(topic)?.isId ?? false;
   }
 
-  /** A request or its response names a topic. Returns the flow for the events of its partitions; null at the limit. */
+  /**
+   * Records that a request or its response names a topic. Returns the flow for the events of its partitions; null if the limit has been
+   * reached.
+   */
   requested(origin: Origin, role: Role, topic: string, isId: boolean, latencyNanos: number): Flow | null {
     let flow = flowOf(this.#find(topic), origin, role, this.#states);
     if (flow?.origin === origin) return flow;
     if (flow === undefined) {
-      if (!this.#take('flows', topic.length + originText(origin), { origin, topic })) return null;
+      if (!this.#reserve('flows', topic.length + originText(origin), { origin, topic })) return null;
       const known = this.#topic(topic);
       flow = newFlow(origin, role, known.topic, this.resolution);
       known.isId = isId && known.topic === topic;
@@ -159,7 +164,7 @@ export class Traffic {
     const outcome = outcomeOf(errorCode);
     if (outcome !== 'refused' && this.#retries.isDuplicate(serial, event, outcome === 'accepted')) return false;
     const earlier = this.#retries.replaced(serial, event);
-    // A refused retry doesn't show what became of an attempt without a response.
+    // A rejected retry doesn't show whether an earlier attempt without a response was written.
     const isStillOpen = earlier?.outcome === 'unconfirmed' && outcome === 'refused';
     const attempt = isStillOpen ? earlier : { flow, log, outcome, batches, time: secondsOf(origin.first) };
     if (earlier !== undefined) count(earlier, -1);
@@ -187,7 +192,7 @@ export class Traffic {
     else log.bytesConsumed = (log.bytesConsumed ?? 0) + batches.bytes;
   }
 
-  /** From an offset on, the batches of a response hold only transaction markers and aborted records. */
+  /** Records that from the offset `from` on, the batches of a response hold only transaction markers and aborted records. */
   skipped(event: Fetched, from: number): void {
     const log = this.#log(event);
     if (log === null) return;
@@ -196,7 +201,7 @@ export class Traffic {
   }
 
   failed(flow: Flow, errorCode: number): void {
-    if (!flow.errors?.has(errorCode) && !this.#take('flows', 0, flow)) return;
+    if (!flow.errors?.has(errorCode) && !this.#reserve('flows', 0, flow)) return;
     flow.errors ??= new Map();
     flow.errors.set(errorCode, (flow.errors.get(errorCode) ?? 0) + 1);
   }
@@ -211,7 +216,9 @@ export class Traffic {
     return log;
   }
 
-  /** The high watermark has passed a batch that all in-sync replicas acknowledged: so lag is known even where nobody fetches. */
+  /**
+   * Once all in-sync replicas have acknowledged a batch, the high watermark is beyond it. So the lag is known even if no consumer fetches.
+   */
   #appended({ highWatermark }: PartitionLog, { origin, topic, partition, acks, baseOffset, batches }: Produced): void {
     const end = baseOffset + batches.records;
     if (baseOffset < 0 || end <= (highWatermark.value ?? 0)) return;
@@ -227,21 +234,21 @@ export class Traffic {
       const log = logs[i] as PartitionLog;
       if (log.partition === partition && log.server === server) return log;
     }
-    if (!this.#take('partitions', topic.length + logs.length, { origin, topic })) return null;
+    if (!this.#reserve('partitions', topic.length + logs.length, { origin, topic })) return null;
     const known = this.#topic(topic);
     const log = newLog(known.topic, partition, server, this.resolution);
     known.logs = withItem(known.logs, log, byPartition);
     return log;
   }
 
-  /** An id whose name came first shares the name's entry. */
+  /** If a topic's name was known before its id was first used, the id shares the name's entry. */
   #find(nameOrId: string): TopicTraffic | undefined {
-    // Asked for several times for each partition.
-    if (nameOrId !== this.#askedFor || this.#found === undefined) {
-      this.#askedFor = nameOrId;
-      this.#found = this.#topics.get(nameOrId) ?? this.#topics.get(this.#states.name(nameOrId));
+    // The last result is cached, because this is called several times for each partition.
+    if (nameOrId !== this.#cachedKey || this.#cachedTraffic === undefined) {
+      this.#cachedKey = nameOrId;
+      this.#cachedTraffic = this.#topics.get(nameOrId) ?? this.#topics.get(this.#states.name(nameOrId));
     }
-    return this.#found;
+    return this.#cachedTraffic;
   }
 
   #topic(nameOrId: string): TopicTraffic {
@@ -254,10 +261,10 @@ export class Traffic {
     return known;
   }
 
-  #take(what: 'flows' | 'partitions', text: number, owned: Owned): boolean {
+  #reserve(what: 'flows' | 'partitions', text: number, owned: Owned): boolean {
     const priority = this.#limits.priorityOf(owned);
-    const hasRoom = this.#room[what].fits(1, priority);
-    if (hasRoom) this.#room[what].take(1 + Math.floor(text / ENTRY_TEXT), priority);
+    const hasRoom = this.#capacity[what].fits(1, priority);
+    if (hasRoom) this.#capacity[what].take(1 + Math.floor(text / ENTRY_TEXT), priority);
     else if (priority !== 'unrelated') this.#limits.drop(`Produce and Fetch results of further ${what}`);
     return hasRoom;
   }
@@ -265,8 +272,8 @@ export class Traffic {
 
 /** Sets an offset that a response reports, unless it is lower than one that was seen while the request was in flight. */
 export function observe(gauge: Gauge, { first, last }: Origin, offset: number): void {
-  const isOvertaken = offset < (gauge.value ?? 0) && secondsOf(first) <= (gauge.last?.time ?? 0);
-  if (offset >= 0 && !isOvertaken) gauge.set(last, offset);
+  const isStale = offset < (gauge.value ?? 0) && secondsOf(first) <= (gauge.last?.time ?? 0);
+  if (offset >= 0 && !isStale) gauge.set(last, offset);
 }
 
 function flowOf(topic: TopicTraffic | undefined, { client, server }: Origin, role: Role, topics: Topics): Flow | undefined {

@@ -7,7 +7,7 @@ import type { Produced } from './traffic-events.ts';
 
 export type Outcome = 'committed' | 'aborted';
 
-/** What names a transaction in a request. In transactions v2 each has an epoch of its own (KIP-890); in v1 many share one. */
+/** The fields that identify a transaction in a request. In transactions v2 each has an epoch of its own (KIP-890); in v1 many share one. */
 export interface ProducerOfId {
   readonly transactionalId: string;
   readonly producerId: number;
@@ -21,7 +21,7 @@ export interface Write {
   readonly firstOffset: number;
   nextOffset: number;
   records: number;
-  /** `flow` and `log` have counted how it ended. */
+  /** The outcome of the transaction has been counted in `flow` and `log`. */
   isSettled: boolean;
 }
 
@@ -40,21 +40,26 @@ export class Transaction {
   readonly origin: Origin;
   /** Null where the capture lacks the producer's InitProducerId. */
   readonly timeoutMillis: number | null;
-  /** By the model's partition: first the model's write, then those of the filtered counts. */
+  /**
+   * The key is the partition in the full model. The first write is that of the full model, and any others are those of the filtered counts.
+   */
   readonly writes = new Map<PartitionLog, Write[]>();
   /** Its latest accepted request. */
   latest: Origin;
-  /** The earliest sign that it is over; null while it is open. */
+  /** The earliest evidence that the transaction has ended; null while it is open. */
   ended: PacketPosition | null = null;
-  /** That sign is a transaction marker. */
+  /** That evidence is a transaction marker. */
   hasMarker = false;
   outcome: Outcome | null = null;
-  /** By EndTxn; by InitProducerId; or by neither, in a capture that would show both. Null where it isn't known. */
+  /**
+   * `client`: by EndTxn. `new-instance`: by InitProducerId. `coordinator`: by neither, in a capture that would show both. Null if it isn't
+   * known.
+   */
   endedBy: 'client' | 'new-instance' | 'coordinator' | null = null;
-  /** An EndTxn may be among the bytes that the capture lacks, so in transactions v1 this may be several transactions. */
+  /** An EndTxn may be among the bytes that the capture lacks, so in transactions v1 this object may cover several transactions. */
   hasGap = false;
   refusals: Refusals | null = null;
-  /** The flows that have counted it. */
+  /** The flows whose transaction counts already include this transaction. */
   readonly #flows = new Set<Flow>();
   #isSettled = false;
 
@@ -78,12 +83,12 @@ export class Transaction {
     return this.timeoutMillis !== null && elapsed(this.origin.first, at) > this.timeoutMillis;
   }
 
-  /** Whether a request can be what ended it. The marker that a request causes may be seen before its response. */
+  /** Whether a request may have ended this transaction. The marker that a request causes may be seen before its response. */
   mayBeEndedBy({ first }: Origin): boolean {
     return this.ended === null || !isAfter(first, this.ended);
   }
 
-  /** `partition` is the model's, and `log` that or its twin in a filtered count. */
+  /** `partition` is the entry in the full model. `log` is the same entry, or its counterpart in a filtered count. */
   wrote(partition: PartitionLog, flow: Flow, log: PartitionLog, { baseOffset, batches }: Produced): void {
     const writes = this.writes.get(partition) ?? [];
     let write = writes.find((each) => each.log === log);
@@ -97,7 +102,10 @@ export class Transaction {
     write.records += batches.records;
   }
 
-  /** Notes how it ended, and counts that in its flows and partitions. After a gap, some of its records may have been committed earlier. */
+  /**
+   * Records the outcome, and counts it in the transaction's flows and partitions. An abort after a gap isn't counted, because some of the
+   * records may have been committed during the gap.
+   */
   settle(outcome: Outcome): void {
     this.outcome ??= outcome;
     if (this.#isSettled || (this.hasGap && outcome === 'aborted')) return;
@@ -105,7 +113,7 @@ export class Transaction {
     for (const writes of this.writes.values()) this.settleIn(writes, outcome);
   }
 
-  /** The same for one partition. */
+  /** Records the outcome, and counts it for the writes to one partition. */
   settleIn(writes: readonly Write[], outcome: Outcome): void {
     this.outcome ??= outcome;
     for (const write of writes) {

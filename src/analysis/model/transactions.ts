@@ -10,11 +10,14 @@ import type { Flow, Traffic } from './traffic.ts';
 import type { Fetched, PartitionEvent, Produced } from './traffic-events.ts';
 import { type Outcome, type ProducerOfId, Transaction } from './transaction.ts';
 
-/** A marker in a Fetch may come a few transactions late. */
+/** How many transactions are kept for each transactional id. A marker may appear in a Fetch a few transactions later. */
 const KEPT_TRANSACTIONS = 4;
 const KEPT_STARTS = 64;
 const fencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');
-/** What a producer gets once its transaction has timed out, depending on the API and the version. The last two also have other causes. */
+/**
+ * The errors that a producer gets once its transaction has timed out, depending on the API and the version. The last two also have other
+ * causes.
+ */
 export const abortedErrors = new Set([...fencingErrors, ...errorCodesOf('INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE')]);
 
 /** The transactions of a client. Those that ended in a way that the capture doesn't show are in none of the counts. */
@@ -23,16 +26,19 @@ export interface TransactionCounts {
   aborted: number;
   /** These are also among the aborted ones. */
   timedOut: number;
-  /** Without an end, in a capture that has their coordinator. */
+  /** Transactions that haven't ended, counted only if the capture has their coordinator. */
   open: number;
 }
 
 /** What a transactional producer wrote to a partition, in all its transactions. */
 export interface TransactionalWriter extends PartitionEvent {
   readonly transactionalId: string;
-  /** Of its latest batch. */
+  /** The Produce request with the latest batch. */
   origin: Origin;
-  /** The first and the latest offsets at which a transaction may have begun: a marker always leaves a gap behind its last batch. */
+  /**
+   * The first and the latest offsets at which a transaction may have begun. A marker takes an offset, so there is always a gap between the
+   * batches of two transactions.
+   */
   readonly starts: number[];
   nextOffset: number;
 }
@@ -44,7 +50,7 @@ interface IdState {
   init: { readonly client: Client; readonly timeoutMillis: number } | null;
   /** The capture has its coordinator, and so its EndTxn and InitProducerId requests. */
   hasCoordinator: boolean;
-  /** The latest ones, oldest first. */
+  /** The latest transactions, oldest first. */
   readonly transactions: Transaction[];
 }
 
@@ -53,7 +59,7 @@ interface ClientState {
   readonly kept: Map<Transaction, IdState>;
 }
 
-/** Follows the transactions of each transactional.id. Older transactions remain only as counts, unless they timed out. */
+/** Tracks the latest transactions of each transactional.id. Older transactions remain only as counts, unless they timed out. */
 export class Transactions {
   readonly writers: BoundedMap<string, TransactionalWriter>;
   readonly #ids: BoundedMap<string, IdState>;
@@ -62,9 +68,9 @@ export class Transactions {
   readonly #byStream: BoundedMap<number, IdState>;
   readonly #clients: BoundedMap<Client, ClientState>;
   readonly #earlierTimeouts: Transaction[] = [];
-  /** One for each transaction that is kept, and one for each of its writes. */
+  /** Counts towards MAX_TRANSACTION_WRITES: one for each transaction that is kept, and one for each partition that it wrote to. */
   #size = 0;
-  /** The latest request that ended a transaction, or was the first to be refused for it. */
+  /** The latest request that ended a transaction, or was the first to be rejected because that transaction had ended. */
   #lastEnd: { readonly origin: Origin; readonly transaction: Transaction } | null = null;
   #lastProduce: Origin | null = null;
   readonly #limits: Limits;
@@ -106,7 +112,7 @@ export class Transactions {
     return transactions.some(({ refusals, isTimedOut }) => refusals?.latest === origin && isTimedOut);
   }
 
-  /** The transaction that the request which was just read aborted, or found aborted. */
+  /** If the request that was just read aborted a transaction, or was the first to find it aborted, returns that transaction. */
   abortedAt(origin: Origin): Transaction | null {
     const end = this.#lastEnd;
     return end?.origin === origin && end.transaction.outcome === 'aborted' ? end.transaction : null;
@@ -117,7 +123,10 @@ export class Transactions {
     return this.#lastProduce === origin;
   }
 
-  /** A broker responded as the coordinator of an id, or said that it isn't that. `stream` is the number of the connection. */
+  /**
+   * Records that a broker responded as the coordinator of an id, or responded that it isn't the coordinator. `stream` is the number of the
+   * connection.
+   */
   coordinated(origin: Origin, transactionalId: string, stream: number, isCoordinator: boolean): void {
     const state = this.#stateOf(origin, transactionalId);
     state.hasCoordinator = isCoordinator;
@@ -131,8 +140,9 @@ export class Transactions {
   }
 
   /**
-   * The coordinator took an InitProducerId. It first aborts an open transaction, and meanwhile responds with CONCURRENT_TRANSACTIONS
-   * (`TransactionCoordinator.prepareInitProducerIdTransit`): then `timeoutMillis` is null. So a success finds the transaction already over.
+   * Records an InitProducerId that the coordinator processed. It first aborts any open transaction, and meanwhile responds with
+   * CONCURRENT_TRANSACTIONS (`TransactionCoordinator.prepareInitProducerIdTransit`); `timeoutMillis` is null for that response. So by the
+   * time of a successful response, the previous transaction has already ended.
    */
   initialized(origin: Origin, transactionalId: string, timeoutMillis: number | null): void {
     const state = this.#stateOf(origin, transactionalId);
@@ -158,7 +168,9 @@ export class Transactions {
     return latest;
   }
 
-  /** `traffic` has `flow`: it is the model's, or that of a filtered count, which sees the same event afterwards. */
+  /**
+   * `traffic` is the store that holds `flow`: that of the full model, or that of a filtered count, which gets the same event afterwards.
+   */
   produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string): void {
     const { origin, topic, partition, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
@@ -170,10 +182,10 @@ export class Transactions {
     const [whole, log] = [this.#traffic, traffic].map((each) =>
       each.logsOf(topic, partition).find(({ server }) => server === origin.server),
     );
-    if (transaction && whole && log && (transaction.writes.has(whole) || this.#take())) transaction.wrote(whole, flow, log, event);
+    if (transaction && whole && log && (transaction.writes.has(whole) || this.#reserve())) transaction.wrote(whole, flow, log, event);
   }
 
-  /** An EndTxn was accepted, or has no response: then `outcome` is null. */
+  /** Records an EndTxn that was accepted. `outcome` is null if it has no response. */
   ended(origin: Origin, producer: ProducerOfId, outcome: Outcome | null): void {
     const state = this.#stateOf(origin, producer.transactionalId);
     const transaction = sentIn(state, origin, producer) ?? (outcome && this.added(origin, producer));
@@ -214,7 +226,10 @@ export class Transactions {
     else transaction.settle(outcome);
   }
 
-  /** A marker in a Fetch response. Its own bytes aren't read: only the list of aborted transactions tells its kind. */
+  /**
+   * Records a marker in a Fetch response. Its record isn't decoded, so only the response's list of aborted transactions shows whether it is
+   * an abort.
+   */
   markerFetched({ origin, topic, partition }: Fetched, { producerId, producerEpoch, offset, abortedFrom }: Marker): void {
     const state = this.#byProducerId.get(this.#keyOf(origin, producerId));
     if (state === undefined) return;
@@ -228,7 +243,7 @@ export class Transactions {
       markEnd(transaction, origin.last);
       if (abortedFrom === null || abortedFrom > write.firstOffset || offset < write.nextOffset) continue;
       if (state.hasCoordinator && !transaction.hasGap && laterBy === 1) abortByCoordinator(transaction);
-      // Its writes to other partitions may be of other transactions, whose EndTxn the capture lacks.
+      // The writes to other partitions may belong to other transactions, whose EndTxn the capture lacks.
       else transaction.settleIn(writes, 'aborted');
     }
   }
@@ -239,7 +254,7 @@ export class Transactions {
     const previous = transactions.at(-1);
     if (previous !== undefined) previous.ended ??= origin.first;
     if (transactions.length === KEPT_TRANSACTIONS || (previous && this.#size >= MAX_TRANSACTION_WRITES)) this.#retire(transactions);
-    if (!this.#take()) return undefined;
+    if (!this.#reserve()) return undefined;
     const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, origin, timeoutMillis);
     transactions.push(transaction);
     const create = () => ({ earlier: { committed: 0, aborted: 0, timedOut: 0, open: 0 }, kept: new Map() });
@@ -248,14 +263,14 @@ export class Transactions {
     return transaction;
   }
 
-  #take(): boolean {
+  #reserve(): boolean {
     const hasRoom = this.#size < MAX_TRANSACTION_WRITES;
     if (hasRoom) this.#size++;
     else this.#limits.drop('transactions and their partitions');
     return hasRoom;
   }
 
-  /** Reduces the oldest of some transactions to its counts. */
+  /** Removes the oldest transaction from the list, and adds it to its client's counts. */
   #retire(transactions: Transaction[]): void {
     const transaction = transactions.shift() as Transaction;
     const known = this.#clients.get(transaction.client);
@@ -287,7 +302,7 @@ export class Transactions {
   }
 }
 
-/** The transaction that a request belongs to. One without a response is reported late. */
+/** The transaction that a request belongs to. This may not be the latest one, because a request without a response is reported late. */
 function sentIn({ transactions }: IdState, { first }: Origin, { producerId, producerEpoch }: ProducerOfId): Transaction | undefined {
   return transactions.findLast(
     ({ producer, origin }) =>

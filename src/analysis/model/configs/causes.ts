@@ -20,7 +20,7 @@ import {
   UNKNOWN,
 } from './values.ts';
 
-/** A new value that a server showed at `notAfter`, and not yet at `notBefore`. */
+/** A change of a config to the value `to`, which a server reported at `notAfter` but not yet at `notBefore`. */
 export interface ValueTransition {
   readonly server: Server;
   readonly to: ConfigValue;
@@ -38,12 +38,15 @@ export function isCreation({ apiKey }: ConfigWrite): boolean {
   return apiKey === CREATE_TOPICS;
 }
 
-/** AlterConfigs and CreateTopics leave every key that they don't name at its default (KIP-339). */
+/** Whether a write resets every key that it doesn't name to its default, as AlterConfigs and CreateTopics do (KIP-339). */
 export function replacesAll({ apiKey }: ConfigWrite): boolean {
   return apiKey !== INCREMENTAL_ALTER_CONFIGS;
 }
 
-/** The DescribeConfigs results of a resource, after the CreateTopics responses, which list all configs too (KIP-525). */
+/**
+ * All descriptions of a resource: first the CreateTopics responses, which also list all configs (KIP-525), then the DescribeConfigs
+ * results.
+ */
 export function allDescriptions(resource: ConfigResource): Description[] {
   const created = resource.writes.flatMap((write) => {
     const { server, created: configs, last, client } = write;
@@ -63,7 +66,7 @@ export function isAliasOf({ key }: ConfigEdit, brokerKey: string): boolean {
   return key !== brokerKey && key.replaceAll('_', '.') === brokerKey;
 }
 
-/** How many items of a list in order of time are not after `at`. */
+/** How many items of a list that is sorted by time are not after `at`. */
 export function countUntil<Item>(items: readonly Item[], at: PacketPosition, timeOf: (item: Item) => PacketPosition): number {
   let [low, high] = [0, items.length];
   while (low < high) {
@@ -74,7 +77,7 @@ export function countUntil<Item>(items: readonly Item[], at: PacketPosition, tim
   return low;
 }
 
-/** Finds the accepted requests that can have given a value. */
+/** Finds the accepted requests that may have caused a config's new value. */
 export class Causes {
   readonly #brokers: Brokers;
   readonly #ofBrokers: readonly ConfigResource[];
@@ -86,19 +89,19 @@ export class Causes {
   }
 
   /**
-   * The requests during the turn, to the resource itself and to those that it inherits from. Where there is none, the last one shortly before: brokers lag
-   * behind the controller.
+   * The matching requests during the transition: `by` those to the resource itself, `inherited` those to resources that it inherits from.
+   * If there are none, returns the last request shortly before the transition, because brokers lag behind the controller.
    */
-  of(resource: ConfigResource, key: string, turn: ValueTransition): { by: Cause[]; inherited: Cause[] } {
-    const keys = [...fallbackKeys(resource.type, key), ...(turn.brokerKey ? [turn.brokerKey] : [])];
-    const parents = turn.to.isSet || keys.length === 0 ? [] : this.#parents(resource, turn.server);
-    const by = this.#fitting(resource, [key], turn);
-    const inherited = parents.flatMap((parent) => this.#fitting(parent, keys, turn));
-    if (!turn.to.isSet) inherited.push(...this.#byAlias(keys, turn));
+  of(resource: ConfigResource, key: string, transition: ValueTransition): { by: Cause[]; inherited: Cause[] } {
+    const keys = [...fallbackKeys(resource.type, key), ...(transition.brokerKey ? [transition.brokerKey] : [])];
+    const parents = transition.to.isSet || keys.length === 0 ? [] : this.#parents(resource, transition.server);
+    const by = this.#matchingWrites(resource, [key], transition);
+    const inherited = parents.flatMap((parent) => this.#matchingWrites(parent, keys, transition));
+    if (!transition.to.isSet) inherited.push(...this.#byAlias(keys, transition));
     inherited.sort((one, other) => compareTimes(one.write.first, other.write.first));
-    const isDuring = ({ write }: Cause) => !isAfter(turn.notBefore, write.last);
+    const isDuring = ({ write }: Cause) => !isAfter(transition.notBefore, write.last);
     if (by.some(isDuring) || inherited.some(isDuring)) return { by: by.filter(isDuring), inherited: inherited.filter(isDuring) };
-    const isRecent = ({ write }: Cause) => !isCreation(write) && !(elapsed(write.last, turn.notBefore) > MAX_LAG_MILLIS);
+    const isRecent = ({ write }: Cause) => !isCreation(write) && !(elapsed(write.last, transition.notBefore) > MAX_LAG_MILLIS);
     return { by: by.slice(-1).filter(isRecent), inherited: inherited.slice(-1).filter(isRecent) };
   }
 
@@ -119,24 +122,27 @@ export class Causes {
     return recent.filter((write) => isAccepted(write) && this.#brokers.mayBeOneCluster(server, write.server));
   }
 
-  /** The source that is reported for such a default is the server's own choice, so only the values are compared. */
-  #byAlias(keys: readonly string[], turn: ValueTransition): Cause[] {
-    const writes = this.#ofBrokers.filter(isClusterDefault).flatMap((resource) => this.#candidates(resource, turn));
+  /**
+   * Writes that set a cluster-wide default under an alias. The server chooses which source it reports for such a default, so only the
+   * values are compared.
+   */
+  #byAlias(keys: readonly string[], transition: ValueTransition): Cause[] {
+    const writes = this.#ofBrokers.filter(isClusterDefault).flatMap((resource) => this.#candidates(resource, transition));
     return writes.flatMap((write) => {
-      const edit = write.edits.find((each) => keys.some((key) => isAliasOf(each, key)) && isSameValue(each.value, turn.to.value));
+      const edit = write.edits.find((each) => keys.some((key) => isAliasOf(each, key)) && isSameValue(each.value, transition.to.value));
       return edit === undefined || edit.op === 'DELETE' ? [] : [{ write, edit }];
     });
   }
 
-  #fitting(resource: ConfigResource, keys: readonly string[], turn: ValueTransition): Cause[] {
-    return this.#candidates(resource, turn).flatMap((write) => {
+  #matchingWrites(resource: ConfigResource, keys: readonly string[], transition: ValueTransition): Cause[] {
+    return this.#candidates(resource, transition).flatMap((write) => {
       const edit = write.edits.find(({ key }) => keys.includes(key)) ?? (replacesAll(write) ? leftOut(keys[0] as string) : null);
-      return edit !== null && gives(resource, edit, turn.to) ? [{ write, edit }] : [];
+      return edit !== null && mayProduce(resource, edit, transition.to) ? [{ write, edit }] : [];
     });
   }
 }
 
-function gives(resource: Resource, edit: ConfigEdit, { value, source, isSet }: ConfigValue): boolean {
+function mayProduce(resource: Resource, edit: ConfigEdit, { value, source, isSet }: ConfigValue): boolean {
   const after = afterEdit(resource, edit, UNKNOWN);
   const seen = source ? reported(resource, value, source) : { value, source, isSet };
   return agree(after, seen) && mayResultFrom(edit, value);

@@ -4,15 +4,15 @@ import { BROKER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../protocol/
 import type { ConfigSet } from './config-set.ts';
 import { isClusterDefault } from './values.ts';
 
-/** A release that is older or newer than the catalogue lacks a few keys. */
+/** Less than all, because a release that is older or newer than our catalogue of config keys lacks a few of them. */
 const MIN_SHARE_OF_KEYS = 0.9;
 
-/** Thousands of topics share one set. */
+/** Cached results of {@link listsAllKeys}, by resource type. Thousands of topics share one set. */
 const verdicts: Readonly<Record<number, WeakMap<ConfigSet, boolean>>> = { [TOPIC]: new WeakMap(), [BROKER]: new WeakMap() };
 
 /**
- * Whether the answer to a request for all keys evidently lists them all, as Apache Kafka's does. Other servers and managed services
- * describe only some of the keys that they accept.
+ * Whether the response to a request for all keys evidently lists them all, as Apache Kafka's does. Only then does a missing key mean that
+ * it isn't set. Other servers and managed services describe only some of the keys that they accept.
  */
 export function listsAllKeys(resource: Resource, configs: ConfigSet): boolean {
   // Of the cluster-wide defaults, Apache Kafka lists exactly those that are set (`ConfigHelper.describeConfigs`).

@@ -16,7 +16,7 @@ export interface ConfigEntry extends Synonym {
   readonly isSensitive: boolean;
   /** A code of `configTypes`; unknown before DescribeConfigs v3. */
   readonly type: number;
-  /** What applies without the resource's override, in order of precedence; empty unless the response has synonyms. */
+  /** The values that would apply without the resource's override, in order of precedence; empty unless the response has synonyms. */
   readonly fallbacks: readonly Synonym[];
 }
 
@@ -40,7 +40,7 @@ export class ConfigSet {
     return this !== other && this.entries.some((entry) => !isSameEntry(entry, other.get(entry.key) ?? entry));
   }
 
-  /** A broker reports null for `log.retention.ms` and `log.roll.ms` while it goes by their minutes or hours. */
+  /** The value in effect. A broker reports null for `log.retention.ms` and `log.roll.ms` while their variants in minutes or hours apply. */
   effective(resource: Resource, entry: ConfigEntry): ConfigValue {
     const hasUnits = entry.value === null && resource.type === BROKER && entry.key.endsWith('.ms');
     const synonyms = hasUnits ? fallbackKeys(BROKER, entry.key).map((key) => this.get(key)) : [];
@@ -53,7 +53,7 @@ export function isSameEntry(one: Synonym, other: Synonym): boolean {
   return one.value === other.value && one.source === other.source;
 }
 
-/** A synonym's value in the unit of the config that it stands in for. Any negative time means unlimited. */
+/** A synonym's value, converted from hours or minutes to milliseconds. Any negative time means unlimited, and becomes -1. */
 export function inMillis({ key, value }: Synonym): string | null {
   const unit = key.endsWith('.hours') ? 3_600_000 : key.endsWith('.minutes') ? 60_000 : null;
   return value === null || unit === null ? value : String(Math.max(-1, Number(value) * unit));
@@ -66,7 +66,7 @@ function isIdentical(one: ConfigEntry, other: ConfigEntry): boolean {
   return one.fallbacks.every((synonym, index) => isSame(synonym, other.fallbacks[index]));
 }
 
-/** What a query takes for each key of the resource that it is working on. */
+/** The memory that a query needs for each key of the resource that it is working on. */
 const KEY_BYTES = 1024;
 
 type StoredEntry = ConfigEntry & { readonly id: number };
@@ -78,14 +78,14 @@ export class ConfigSets {
   readonly #layouts = new Map<string, ReadonlyMap<string, number>>();
   readonly #sets = new Map<string, ConfigSet>();
   readonly #reserve: (bytes: number, text: number) => boolean;
-  /** The next resource mostly has the same entries in the same places, which saves looking them up. */
+  /** The previous set. The next resource mostly has the same entries in the same positions, which saves looking them up. */
   #previous: { readonly entries: readonly StoredEntry[]; readonly positions: ReadonlyMap<string, number> } | null = null;
 
   constructor(reserve: (bytes: number, text: number) => boolean) {
     this.#reserve = reserve;
   }
 
-  /** Null where there is no room. */
+  /** The shared set with these entries; null if the memory limit has been reached. */
   of(configs: readonly ConfigEntry[]): ConfigSet | null {
     const previous = this.#previous;
     const entries = configs.map((config, at) => {

@@ -1,3 +1,6 @@
+// configs/ stores what DescribeConfigs responses, config requests and KRaft's metadata log say about configs (facts.ts). From these facts,
+// history.ts derives the changes of each config and its value at any time.
+
 import { MAX_CONFIG_BYTES, MAX_CONFIG_TEXT } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
@@ -11,7 +14,7 @@ import { type ConfigSet, ConfigSets } from './config-set.ts';
 import { type ConfigChange, type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, type MetadataLog } from './facts.ts';
 import { ConfigHistory, type DatedValue } from './history.ts';
 
-/** Each has limits of its own, so that a UI which reads all topics can't crowd out an alteration. */
+/** Each store has its own limits, so that a UI which describes all topics can't displace a config change. */
 type Store = 'described resources' | 'alterations and metadata records';
 
 /** Heap bytes besides texts, measured on Node 20. */
@@ -39,12 +42,14 @@ export class Configs {
     this.#brokers = brokers;
   }
 
-  /** Says whose the facts and sets are that come next, which decides their priority at a limit. */
+  /** Sets the resource of the facts and sets that are stored next. A full store still admits those that match the filter. */
   turnTo(resource: Resource, origin: Origin): void {
     this.#priority = this.#limits.priorityOf({ resource, origin });
   }
 
-  /** A successful DescribeConfigs result. It extends an equal one, if `mayExtend` accepts the time of that. */
+  /**
+   * Records a successful DescribeConfigs result. It is merged into an identical earlier one if `mayExtend` accepts that one's last packet.
+   */
   described(named: Resource, configs: ConfigSet, isComplete: boolean, origin: Origin, mayExtend: (at: PacketPosition) => boolean): void {
     const resource = this.#ensure(named, 'described resources');
     if (resource === null) return;
@@ -69,14 +74,14 @@ export class Configs {
       same.otherClients = (same.otherClients ?? new Map()).set(client.id, count + 1);
   }
 
-  /** A write, refused ones too. Its copies in Envelopes are merged into it, whichever comes first. */
+  /** Records a write, even a rejected one. Its forwarded copies in Envelopes are merged into it, whichever is read first. */
   written(write: ConfigWrite): void {
     const resource = this.#ensure(write.resource, 'alterations and metadata records');
     if (resource === null) return;
     resource.openFrom = resource.descriptions.length;
     for (const other of resource.writes.slice(-LOOK_BACK)) {
-      if (absorbs(other, write)) return;
-      if (!absorbs(write, other)) continue;
+      if (mergeIfForwarded(other, write)) return;
+      if (!mergeIfForwarded(write, other)) continue;
       resource.writes.splice(resource.writes.lastIndexOf(other), 1);
       this.#writes.delete(other);
       this.#reserve('alterations and metadata records', -bytesOf(other), -textOf(other));
@@ -86,7 +91,7 @@ export class Configs {
     resource.writes = appended(resource.writes, write);
   }
 
-  /** A record of the metadata log, which every broker fetches. */
+  /** Records an entry of the metadata log. Every broker fetches each entry, so repeats are ignored. */
   logged(named: Resource, record: Omit<LogRecord, 'log'>, clusterId: string | null, { server, last }: Origin): void {
     const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, known: new Set() };
     const id = record.offset ?? JSON.stringify([named.type, named.name, record.key]);
@@ -123,7 +128,10 @@ export class Configs {
     }
   }
 
-  /** The configs of the broker behind a server. Where its node id isn't known, those that it described: a broker describes only itself. */
+  /**
+   * The configs of the broker behind a server. If its node id isn't known, uses the broker that the server described: a broker describes
+   * only itself.
+   */
   ofBrokerAt(server: Server): ConfigResource | undefined {
     const nodeId = this.#brokers.nodeAt(server);
     const name = nodeId === null ? this.history.describedBrokers.get(server) : String(nodeId);
@@ -135,7 +143,7 @@ export class Configs {
     return inOrder([...this.#writes]);
   }
 
-  /** Derived from the facts so far, and kept until the next one comes. */
+  /** Derived from the facts so far, and cached until the next fact is added. */
   get history(): ConfigHistory {
     this.#history ??= new ConfigHistory([...this.resources()], this.#brokers);
     return this.#history;
@@ -179,7 +187,7 @@ function appended<Item>(list: Item[], item: Item): Item[] {
   return list;
 }
 
-/** A write of many keys is limited by the changes that queries make of it. */
+/** The memory to reserve for a write. With many keys, the changes that queries derive from it take more than the write itself. */
 function bytesOf({ edits: { length } }: ConfigWrite): number {
   return Math.max(BYTES.write + length * BYTES.edit, length * BYTES.change);
 }
@@ -190,7 +198,7 @@ function textOf(write: ConfigWrite): number {
 }
 
 /** Merges `copy` into `write` if it is that request in an Envelope: sent after the request, and before its response. */
-function absorbs(write: ConfigWrite, copy: ConfigWrite): boolean {
+function mergeIfForwarded(write: ConfigWrite, copy: ConfigWrite): boolean {
   const isSame = write.client === copy.client && write.apiKey === copy.apiKey && write.correlationId === copy.correlationId;
   if (!isSame || copy.forwardedIn !== copy.first || write.forwardedIn === write.first) return false;
   if (isAfter(write.first, copy.first) || (write.errorCode !== null && isAfter(copy.first, write.last))) return false;

@@ -24,15 +24,15 @@ interface ReportedValue extends ConfigValue {
 export class Defaults {
   readonly #clusterWide: ConfigResource | undefined;
   readonly #firstSeen = new Map<object, PacketPosition>();
-  /** By broker key. */
-  readonly #sightings = new Map<string, ReportedValue[]>();
+  /** The default values that responses reported, by broker key. */
+  readonly #reportedValues = new Map<string, ReportedValue[]>();
 
   constructor(resources: readonly ConfigResource[]) {
     this.#clusterWide = resources.find(isClusterDefault);
     for (const resource of resources) for (const description of resource.descriptions) this.#add(resource, description);
   }
 
-  /** What a resource without an override had just before `at`; {@link UNKNOWN} where brokers differ. */
+  /** The value that a resource without an override had just before `at`; {@link UNKNOWN} if brokers reported different values. */
   at(resource: Resource, key: string, at: PacketPosition | null): ConfigValue {
     const brokerKey = brokerKeyOf(resource, key);
     if (brokerKey === undefined) return UNKNOWN;
@@ -48,7 +48,7 @@ export class Defaults {
     const [previous, next] = [edits(count - LOOK_BACK, count).at(-1), edits(count, count + LOOK_BACK)[0]];
     if (previous === undefined)
       return this.#common(resource, brokerKey, ({ first }) => next === undefined || isAfter(next.write.first, first));
-    // The value under an alias is hidden like that of any unknown key.
+    // Brokers hide a value that was set under an alias, as they do for any unknown key.
     if (previous.edit.key !== brokerKey) return UNKNOWN;
     const { value, source, isSet } = afterEdit(previous.write.resource, previous.edit, UNKNOWN);
     return isSet ? reported(resource, value, source) : this.static(resource, key);
@@ -59,8 +59,8 @@ export class Defaults {
     return this.#common(resource, brokerKeyOf(resource, key) ?? '', ({ source }) => source !== DYNAMIC_DEFAULT_BROKER_CONFIG);
   }
 
-  #common(resource: Resource, brokerKey: string, counts: (sighting: ReportedValue) => boolean): ConfigValue {
-    const [first, ...others] = this.#sightings.get(brokerKey)?.filter(counts) ?? [];
+  #common(resource: Resource, brokerKey: string, counts: (reportedValue: ReportedValue) => boolean): ConfigValue {
+    const [first, ...others] = this.#reportedValues.get(brokerKey)?.filter(counts) ?? [];
     return first && others.every(({ value }) => isSameValue(value, first.value)) ? reported(resource, first.value, first.source) : UNKNOWN;
   }
 
@@ -72,10 +72,11 @@ export class Defaults {
       const state = configs.effective(resource, entry);
       const brokerKey = brokerKeyOf(resource, entry.key);
       if (brokerKey === undefined || state.value === null || overrides.has(state.source)) continue;
-      const sightings = this.#sightings.get(brokerKey) ?? [];
-      const same = sightings.find(({ value, source }) => value === state.value && source === state.source);
+      const reportedValues = this.#reportedValues.get(brokerKey) ?? [];
+      const same = reportedValues.find(({ value, source }) => value === state.value && source === state.source);
       if (same !== undefined && isAfter(same.first, first)) same.first = first;
-      if (same === undefined && sightings.length < LOOK_BACK) this.#sightings.set(brokerKey, [...sightings, { ...state, first }]);
+      if (same === undefined && reportedValues.length < LOOK_BACK)
+        this.#reportedValues.set(brokerKey, [...reportedValues, { ...state, first }]);
     }
   }
 }

@@ -6,7 +6,7 @@ import type { Server } from '../server.ts';
 import type { ConfigSet } from './config-set.ts';
 import type { ConfigEdit, ConfigValue } from './values.ts';
 
-/** For so long, a broker may still show a value that has been replaced. */
+/** How long a broker may still report a value that has been replaced. */
 export const MAX_LAG_MILLIS = 60_000;
 /** How many earlier writes or changes of a resource are searched for a match. */
 export const LOOK_BACK = 64;
@@ -14,13 +14,13 @@ export const LOOK_BACK = 64;
 /** All that the capture says about the configs of one resource. */
 export interface ConfigResource extends Resource {
   descriptions: Description[];
-  /** Descriptions before this index are never extended: something changed after them. */
+  /** New results are never merged into the descriptions before this index, because something changed after them. */
   openFrom: number;
   writes: ConfigWrite[];
   records: LogRecord[];
 }
 
-/** Equal DescribeConfigs results from one server. Positions are the responses' last packets. */
+/** Identical DescribeConfigs results from one server. `first` and `last` are the last packets of the first and the latest response. */
 export interface Description {
   readonly server: Server;
   readonly configs: ConfigSet;
@@ -49,11 +49,14 @@ export interface ConfigWrite extends Origin {
   errorCode: number | null;
   errorMessage: string | null;
   principal: string | null;
-  /** The Envelope that carried it to the controller; the same as `first` where only that was captured. */
+  /** The Envelope that forwarded the request to the controller; the same as `first` if only the Envelope was captured. */
   forwardedIn: PacketPosition | null;
 }
 
-/** What a CreateTopics request asked for, and what its response says the topic got; null where they don't say. */
+/**
+ * The partitions and replicas that a CreateTopics request asked for, and those in its response (`given…`); null where a message doesn't
+ * say.
+ */
 export interface TopicLayout {
   readonly partitions: number | null;
   readonly replicas: number | null;
@@ -75,7 +78,7 @@ export interface LogRecord {
   readonly key: string | null;
   /** Null removes the override. */
   readonly value: string | null;
-  /** Null in a snapshot, which holds what was set at some earlier time. */
+  /** Null for a record in a snapshot, which holds values that were set at some earlier time. */
   readonly offset: number | null;
   /** The packet that carried it, with the record's timestamp. */
   readonly at: PacketPosition;
@@ -101,19 +104,19 @@ export interface ConfigChange {
   readonly edit: ConfigEdit | null;
   /** The requests that changed the default which this config follows. */
   readonly inherited: readonly Cause[];
-  /** The request, else the first sight of the new value; `server` received the one or sent the other. */
+  /** The request, or else the first packet with the new value. `server` received that request or sent that packet. */
   readonly at: PacketPosition;
   readonly server: Server;
   notBefore: PacketPosition;
   notAfter: PacketPosition;
   evidence: readonly ConfigEvidence[];
-  /** Set where other brokers keep another value. */
+  /** The broker that the change applies to, if other brokers keep another value. */
   broker: string | null;
   /** The last response that still had the old value, where the effect is `not-applied`; null for a key that brokers ignore. */
   contradictedAt: PacketPosition | null;
   /** The first response with the new value. */
   shownAt: PacketPosition | null;
-  /** It restores the state from before the previous change, which was no undo itself. */
+  /** The change restores the state from before the previous change, and that previous change was not itself an undo. */
   isUndo: boolean;
   /** The nearest changes of the same config that had an effect. */
   previous: ConfigChange | null;

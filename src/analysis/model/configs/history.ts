@@ -88,7 +88,7 @@ export class ConfigHistory {
     return byResource;
   }
 
-  /** Fills in the defaults that other resources show, then links and judges the changes of one config. */
+  /** Fills in the defaults that other resources show, then determines the effect of each change of one config, and links the changes. */
   #finished(resource: ConfigResource, changes: ConfigChange[]): ConfigChange[] {
     const isIgnored = changes[0] !== undefined && ignores(resource, changes[0].key);
     let previous: ConfigChange | null = null;
@@ -102,11 +102,13 @@ export class ConfigHistory {
       if (previous !== null) [previous.next, change.isUndo] = [change, undoes(change, previous)];
       previous = change;
     }
-    // What changed nothing is kept only where a request named the key.
+    // A change without effect is kept only if a request named the key.
     return changes.filter(({ effect, edit }) => effect !== 'none' || (edit !== null && (edit.op !== 'REPLACE_ALL' || edit.value !== null)));
   }
 
-  /** `mayBeOld`: the state was seen earlier, and a request may have changed the default since. */
+  /**
+   * Fills in the inherited default of a state. `mayBeOld`: the state was seen earlier, and a request may have changed the default since.
+   */
   #withDefault({ resource, key, server, at, by }: Place, state: ConfigValue, mayBeOld: boolean): ConfigValue {
     const isBlank = state.value === null && state.source === null;
     if (isClusterDefault(resource)) {
@@ -129,18 +131,21 @@ export class ConfigHistory {
   }
 }
 
-/** The changes that follow a default have the time of its request, and come behind it as they were seen. */
+/**
+ * Changes that inherit a new default have the time of the request that set it. They sort after that request, in the order in which they
+ * were seen.
+ */
 function compareChanges(one: ConfigChange, other: ConfigChange): number {
   const isInherited = one.inherited.length + other.inherited.length > 0;
   return compareTimes(orderOf(one), orderOf(other)) || (isInherited ? compareTimes(one.notAfter, other.notAfter) : 0);
 }
 
-/** A request that was overtaken by a later one stays behind it. */
+/** The time by which a change is sorted. A request that took effect after a later request sorts after that one. */
 function orderOf({ at, previous }: ConfigChange): PacketPosition {
   return previous !== null && isAfter(previous.at, at) ? previous.at : at;
 }
 
-/** After so long, people and data depend on the new value, and going back is a change like any other. */
+/** After this long, people and data depend on the new value, so going back is an ordinary change and not an undo. */
 const MAX_UNDO_MILLIS = 3_600_000;
 
 function undoes({ to, at }: ConfigChange, previous: ConfigChange): boolean {
@@ -149,8 +154,8 @@ function undoes({ to, at }: ConfigChange, previous: ConfigChange): boolean {
 }
 
 /**
- * Brokers accept any key, since a plugin may read it (`DynamicConfig.Broker.validate`). They hide the value of one that they don't define,
- * so a broker that shows it is a vendor's, and knows the key.
+ * Whether brokers ignore a key that was set on them. They accept any key, since a plugin may read it (`DynamicConfig.Broker.validate`), and
+ * hide the value of a key that they don't define. So a broker that reports the value is a vendor's, and does use the key.
  */
 function ignores({ type, descriptions }: ConfigResource, key: string): boolean {
   return type === BROKER && isMisplaced(type, key) && !descriptions.some(({ configs }) => configs.get(key)?.value);

@@ -25,8 +25,8 @@ const ONLY: Readonly<Record<ConfigEvidence, readonly ConfigEvidence[]>> = {
 const NO_CAUSES: readonly Cause[] = [];
 
 /**
- * Folds the facts about one config, in order of time, into its changes. An accepted request is a change. A metadata record or a response confirms a recent
- * change with its value, and is a change of its own only where none explains it.
+ * Derives the changes of one config from its facts, which must be added in order of time. An accepted request is a change. A metadata
+ * record or a DescribeConfigs response confirms a recent change to the same value, and counts as a change of its own only if there is none.
  */
 export class KeyHistory {
   readonly changes: ConfigChange[] = [];
@@ -37,8 +37,8 @@ export class KeyHistory {
   readonly #servers: Servers;
   readonly #causes: Causes;
   /** By broker: what it last reported, and how many of the changes it is known to have applied. */
-  readonly #views = new Map<string, { readonly sighting: ReportedValue; readonly applied: number }>();
-  /** The last request that may or may not have changed it. */
+  readonly #views = new Map<string, { readonly report: ReportedValue; readonly applied: number }>();
+  /** The last request whose outcome is unknown, and which may therefore have changed this config. */
   #unconfirmed: Cause | null = null;
 
   constructor(resource: ConfigResource, key: string, servers: Servers, causes: Causes) {
@@ -74,47 +74,50 @@ export class KeyHistory {
     const open = this.changes.slice(-LOOK_BACK).filter(isOpen);
     const change = open.findLast(({ from }) => from.isSet === null || !agree(from, to)) ?? open.at(-1);
     if (change === undefined) {
-      // A record shows that an AlterConfigs removed an override that nothing else had shown.
+      // The record shows that an AlterConfigs removed an override that nothing else in the capture had shown.
       if (value === null && this.changes.length === 0 && this.#unconfirmed?.edit.op === 'REPLACE_ALL')
         this.current = { state: { ...UNKNOWN, isSet: true }, server, at };
       this.#add(this.state, { server, to, notBefore: at, notAfter: at }, 'metadata-log', null);
     } else {
       if (change.by === null) [change.notBefore, change.notAfter] = [at, at];
-      if (this.changes.at(-1)?.evidence.includes('metadata-log')) this.#wonRace(change);
+      if (this.changes.at(-1)?.evidence.includes('metadata-log')) this.#reorderConcurrentWrites(change);
       this.#confirm(this.changes.lastIndexOf(change), 'metadata-log', { state: to, server, at: time });
     }
   }
 
-  described(sighting: ReportedValue): void {
-    const { id } = this.#servers.of(sighting.server);
-    const { sighting: before = null, applied = 0 } = this.#views.get(id) ?? {};
-    this.#views.set(id, { sighting, applied: this.#explain(sighting, before, applied) });
+  described(report: ReportedValue): void {
+    const { id } = this.#servers.of(report.server);
+    const { report: before = null, applied = 0 } = this.#views.get(id) ?? {};
+    this.#views.set(id, { report, applied: this.#explain(report, before, applied) });
     const latest = this.changes.at(-1);
     if (latest?.by !== null || latest.to.isSet || this.#resource.type !== TOPIC) return;
     const isLocal = latest.from.source === DYNAMIC_BROKER_CONFIG || latest.to.source === DYNAMIC_BROKER_CONFIG;
-    const dissents = ({ sighting: { at, state } }: { sighting: ReportedValue }) =>
+    const disagrees = ({ report: { at, state } }: { report: ReportedValue }) =>
       elapsed(latest.notAfter, at) >= PROPAGATION_MILLIS && !agree(state, latest.to);
-    latest.broker = isLocal || [...this.#views.values()].some(dissents) ? this.#servers.of(latest.server).name : null;
+    latest.broker = isLocal || [...this.#views.values()].some(disagrees) ? this.#servers.of(latest.server).name : null;
   }
 
-  /** Returns how many changes the broker is now known to have applied. */
-  #explain(sighting: ReportedValue, before: ReportedValue | null, applied: number): number {
-    const { state, server, at, brokerKey } = sighting;
+  /**
+   * Matches a reported value with the known changes, or adds a change for it. Returns how many changes the broker is now known to have
+   * applied.
+   */
+  #explain(report: ReportedValue, before: ReportedValue | null, applied: number): number {
+    const { state, server, at, brokerKey } = report;
     const { changes, current } = this;
     const [rival, latest] = [changes.at(-2), changes.at(-1)];
     const isSettled = latest === undefined || elapsed(latest.notAfter, at) >= PROPAGATION_MILLIS;
     const isRepeat = before !== null && agree(before.state, state) && (before.state.value === null) === (state.value === null);
-    if (isSettled && rival && latest && agree(rival.to, state) && !agree(latest.to, state)) this.#wonRace(rival);
-    const shown = this.#shownBy(sighting, applied);
-    if (shown >= 0) this.#confirm(shown, 'described', sighting);
-    // After A, B, A in quick succession, a broker that still says A may have B to come.
+    if (isSettled && rival && latest && agree(rival.to, state) && !agree(latest.to, state)) this.#reorderConcurrentWrites(rival);
+    const shown = this.#shownBy(report, applied);
+    if (shown >= 0) this.#confirm(shown, 'described', report);
+    // After changes from A to B to A in quick succession, a broker that reports A may not have applied B yet.
     const isAmbiguous =
       !isSettled &&
       changes.slice(Math.max(applied, shown - LOOK_BACK), shown + 1).some(({ from }) => from.isSet !== null && agree(from, state));
     const reached = shown < 0 || isAmbiguous ? applied : shown + 1;
     if (shown >= 0 && shown === changes.length - 1) return reached;
-    if (latest !== undefined && applied < changes.length && (shown >= 0 || isRepeat || this.#isStale(sighting, latest, isSettled))) {
-      if (isSettled && latest.by !== null && !latest.evidence.includes('described')) this.#contradict(latest, sighting);
+    if (latest !== undefined && applied < changes.length && (shown >= 0 || isRepeat || this.#isStale(report, latest, isSettled))) {
+      if (isSettled && latest.by !== null && !latest.evidence.includes('described')) this.#contradict(latest, report);
       return reached;
     }
     const last = before !== null && applied === changes.length ? before : current;
@@ -122,16 +125,16 @@ export class KeyHistory {
       if (agree(this.state, state)) this.current = { state: completed(state, this.state), server, at };
       return changes.length;
     }
-    const turn = { server, to: state, notBefore: last.at, notAfter: at, brokerKey };
-    const { inherited } = this.#causes.of(this.#resource, this.#key, turn);
+    const transition = { server, to: state, notBefore: last.at, notAfter: at, brokerKey };
+    const { inherited } = this.#causes.of(this.#resource, this.#key, transition);
     // Overrides are the same on all brokers of a cluster; defaults may differ.
     const isClusterWide = (state.isSet || last.state.isSet) && this.#servers.isOneCluster(last.server, server);
-    const isExplained = inherited.length > 0 || this.#unconfirmedFor(turn) !== null;
-    if (before !== null || isClusterWide || isExplained) this.#add(last.state, turn, 'described', null, inherited.slice());
+    const isExplained = inherited.length > 0 || this.#unconfirmedFor(transition) !== null;
+    if (before !== null || isClusterWide || isExplained) this.#add(last.state, transition, 'described', null, inherited.slice());
     return changes.length;
   }
 
-  /** The index of the newest change with this value that the broker can be showing; -1 for none. */
+  /** The index of the newest change that may have produced the reported value; -1 for none. */
   #shownBy({ state, at }: ReportedValue, applied: number): number {
     for (let index = this.changes.length - 1; index >= Math.max(applied, this.changes.length - LOOK_BACK); index--) {
       const { to, notAfter, shownAt, edit } = this.changes[index] as ConfigChange;
@@ -143,7 +146,7 @@ export class KeyHistory {
     return -1;
   }
 
-  /** Whether a broker shows the value from before the recent changes, which is then known. */
+  /** Whether a broker still reports the value from before the recent changes. If so, records it as their old value. */
   #isStale({ state, at }: ReportedValue, latest: ConfigChange, isSettled: boolean): boolean {
     if (latest.shownAt !== null && elapsed(latest.shownAt, at) > MAX_LAG_MILLIS) return false;
     const oldest = this.changes.slice(-LOOK_BACK).find(({ notAfter }) => !(elapsed(notAfter, at) >= PROPAGATION_MILLIS)) ?? latest;
@@ -152,11 +155,14 @@ export class KeyHistory {
     return true;
   }
 
-  /** A server that never shows an accepted change, and isn't known to be of its cluster, says nothing about the old value either. */
-  #contradict(change: ConfigChange, sighting: ReportedValue): void {
-    if (isSameValue(change.to.value, sighting.state.value)) return;
-    if (!this.#servers.isOneCluster(change.server, sighting.server)) change.from = UNKNOWN;
-    else [change.contradictedAt, this.current] = [sighting.at, sighting];
+  /**
+   * Handles a server that still reports the old value after an accepted change. If that server isn't known to be in the same cluster, it is
+   * no evidence for the old value either.
+   */
+  #contradict(change: ConfigChange, report: ReportedValue): void {
+    if (isSameValue(change.to.value, report.state.value)) return;
+    if (!this.#servers.isOneCluster(change.server, report.server)) change.from = UNKNOWN;
+    else [change.contradictedAt, this.current] = [report.at, report];
   }
 
   #confirm(index: number, evidence: ConfigEvidence, { state, server, at }: ReportedValue): void {
@@ -170,8 +176,8 @@ export class KeyHistory {
     if (next === undefined) this.current = { state: change.to, server, at };
   }
 
-  /** Of two requests that were in flight together, the one that was sent first took effect last. */
-  #wonRace(winner: ConfigChange): void {
+  /** Swaps the last two changes if their requests were in flight together: `winner` was sent first, but took effect last. */
+  #reorderConcurrentWrites(winner: ConfigChange): void {
     const loser = this.changes.at(-1);
     if (this.changes.at(-2) !== winner || !winner.by || !loser?.by || isAfter(loser.notBefore, winner.notAfter)) return;
     [loser.from, winner.from] = [winner.from, loser.to];
@@ -184,12 +190,12 @@ export class KeyHistory {
     return agree(afterEdit(this.#resource, cause.edit, this.state), to) && (to.isSet || this.state.isSet !== false) ? cause : null;
   }
 
-  #add(from: ConfigValue, turn: ValueTransition, evidence: ConfigEvidence, given: Cause | null, inherited = NO_CAUSES): void {
-    const { to, notAfter } = turn;
-    const cause = given ?? this.#unconfirmedFor(turn);
+  #add(from: ConfigValue, transition: ValueTransition, evidence: ConfigEvidence, given: Cause | null, inherited = NO_CAUSES): void {
+    const { to, notAfter } = transition;
+    const cause = given ?? this.#unconfirmedFor(transition);
     const by = cause?.write ?? null;
     const sent = (by ?? inherited.at(-1)?.write)?.first;
-    const server = by?.server ?? turn.server;
+    const server = by?.server ?? transition.server;
     this.changes.push({
       resource: this.#resource,
       key: this.#key,
@@ -203,7 +209,7 @@ export class KeyHistory {
       inherited,
       at: sent ?? notAfter,
       server,
-      notBefore: sent ?? turn.notBefore,
+      notBefore: sent ?? transition.notBefore,
       notAfter: by && isAfter(by.first, notAfter) ? by.last : notAfter,
       evidence: given === null && by?.errorCode === 0 ? ['accepted', evidence] : ONLY[evidence],
       broker: null,

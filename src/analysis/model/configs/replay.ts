@@ -10,24 +10,24 @@ import { type Observation, observationsOf, varyingKeys } from './series.ts';
 import type { Servers } from './servers.ts';
 import { isClusterDefault, ownSource, reported, UNKNOWN, UNSET } from './values.ts';
 
-/** The controller may have applied a request that timed out on its way back. */
+/** The controller may have applied a request even though its response is this error. */
 const REQUEST_TIMED_OUT = 7;
 
 /** The changes of each config of one resource in one cluster. */
 export function replay(resource: ConfigResource, servers: Servers, causes: Causes): ConfigChange[][] {
   const keys = changingKeys(resource);
   if (keys.size === 0) return [];
-  const player = new Player(resource, keys, servers, causes);
+  const replayer = new Replayer(resource, keys, servers, causes);
   const events = [
-    ...resource.writes.map((write) => ({ at: write.first, play: () => player.written(write) })),
-    ...inLogOrder(resource.records).map((record) => ({ at: capturedAt(record), play: () => player.logged(record) })),
-    ...observationsOf(resource.descriptions).map((sight) => ({ at: sight.at, play: () => player.described(sight) })),
+    ...resource.writes.map((write) => ({ at: write.first, play: () => replayer.written(write) })),
+    ...inLogOrder(resource.records).map((record) => ({ at: capturedAt(record), play: () => replayer.logged(record) })),
+    ...observationsOf(resource.descriptions).map((observation) => ({ at: observation.at, play: () => replayer.described(observation) })),
   ];
   for (const { play } of events.sort((one, other) => compareTimes(one.at, other.at))) play();
-  return player.changes();
+  return replayer.changes();
 }
 
-/** Those of snapshots first. */
+/** Sorted by offset, with the records of snapshots first. */
 export function inLogOrder(records: readonly LogRecord[]): LogRecord[] {
   return records.toSorted((one, other) => (one.offset ?? -1) - (other.offset ?? -1));
 }
@@ -65,8 +65,8 @@ function capturedAt({ at, log }: LogRecord): PacketPosition {
   return { ...at, seconds: at.seconds + Math.floor(millis / 1000), nanos: Math.round((millis - Math.floor(millis / 1000) * 1000) * 1e6) };
 }
 
-/** Hands each fact to the histories of the keys that it concerns, named or not. */
-class Player {
+/** Passes each fact to the histories of the keys that it affects, including keys that it doesn't name. */
+class Replayer {
   readonly #resource: ConfigResource;
   readonly #keys: ReadonlySet<string>;
   readonly #create: (key: string) => KeyHistory;
@@ -79,8 +79,8 @@ class Player {
   readonly #listed = new Map<Server, ConfigSet>();
   /** The last entry of each key that has synonyms or is sensitive. */
   readonly #entries = new Map<string, ConfigEntry>();
-  /** Begins the history of a key that hasn't come up yet, from the last fact that said that it has no override. */
-  #begin: ((history: KeyHistory, key: string) => void) | null = null;
+  /** Initializes the history of a key that hasn't appeared yet, from the last fact which showed that it has no override. */
+  #initHistory: ((history: KeyHistory, key: string) => void) | null = null;
 
   constructor(resource: ConfigResource, keys: ReadonlySet<string>, servers: Servers, causes: Causes) {
     this.#resource = resource;
@@ -112,7 +112,7 @@ class Player {
       );
     }
     if (!replacesAll(write) || !isAccepted(write)) return;
-    this.#begin = (history, key) => {
+    this.#initHistory = (history, key) => {
       history.current = { state: created?.get(key) ? defaultOf(key) : UNSET, server, at };
       if (!isCreation(write)) history.mayHaveChanged({ write, edit: leftOut(key) });
     };
@@ -126,8 +126,8 @@ class Player {
     for (const entry of configs.entries) {
       if (!this.#keys.has(entry.key)) continue;
       if (entry.fallbacks.length > 0 || entry.isSensitive) this.#entries.set(entry.key, entry);
-      const sighting = { state: configs.effective(this.#resource, entry), server, at, brokerKey: entry.fallbacks[0]?.key };
-      this.#update(entry.key, (history) => history.described(sighting));
+      const report = { state: configs.effective(this.#resource, entry), server, at, brokerKey: entry.fallbacks[0]?.key };
+      this.#update(entry.key, (history) => history.described(report));
     }
     if (isComplete && this.#resource.type === BROKER) this.#unsetMissing(configs, server, at);
   }
@@ -137,7 +137,7 @@ class Player {
     const isOfCluster = isClusterDefault(this.#resource);
     const state = isOfCluster ? UNSET : reported(this.#resource, null, DEFAULT_CONFIG);
     const absent = (history: KeyHistory) => {
-      // An accepted value that the broker has never listed may be one that it hides, and not one that somebody deleted.
+      // If the broker has never listed an accepted value, it may be hiding it. Its absence then doesn't mean that it was deleted.
       const latest = history.changes.at(-1);
       if (isOfCluster || !latest?.to.isSet || latest.shownAt !== null) history.described({ state, server, at });
     };
@@ -145,7 +145,7 @@ class Player {
     for (const key of new Set([...this.#overridden, ...this.#written, ...listed])) if (!configs.get(key)) this.#update(key, absent);
     this.#written.clear();
     this.#listed.set(server, configs);
-    this.#begin = absent;
+    this.#initHistory = absent;
   }
 
   #update(key: string, update: (history: KeyHistory) => void): void {
@@ -153,7 +153,7 @@ class Player {
     if (history === undefined) {
       history = this.#create(key);
       this.#histories.set(key, history);
-      this.#begin?.(history, key);
+      this.#initHistory?.(history, key);
     }
     update(history);
     if (history.state.isSet) this.#overridden.add(key);

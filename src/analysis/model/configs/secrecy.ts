@@ -3,7 +3,9 @@ import { BROKER, PASSWORD_TYPE, TOPIC, UNKNOWN_TYPE } from '../../../protocol/sc
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import type { ConfigResource } from './facts.ts';
 
-/** Which configs are secrets. What brokers say of a key outranks the catalogue, which lacks the keys of vendors. */
+/**
+ * Decides which configs are secrets. What brokers report about a key takes precedence over our catalogue, which lacks the keys of vendors.
+ */
 export class Secrecy {
   readonly #resources: readonly ConfigResource[];
   /** By resource type. */
@@ -22,7 +24,7 @@ export class Secrecy {
     return [BROKER, TOPIC].some((type) => this.#plainKeysOf(type).has(key));
   }
 
-  /** The keys that a broker described as no secret, and none as sensitive. */
+  /** The keys that some broker described as not sensitive, and no broker described as sensitive. */
   #plainKeysOf(resourceType: number): ReadonlySet<string> {
     const known = this.#plainKeys.get(resourceType);
     if (known !== undefined) return known;
@@ -38,7 +40,7 @@ export class Secrecy {
   }
 }
 
-/** A text under a password's name stays secret: a plugin may have defined it with the wrong type. */
+/** A string config that is named like a password stays secret, because a plugin may have defined it with the wrong type. */
 function isPlain({ key, type, isSensitive }: ConfigEntry): boolean {
   return !isSensitive && type !== UNKNOWN_TYPE && type !== PASSWORD_TYPE && !(isSecretKey(key) && mayHoldSecret(type));
 }

@@ -21,13 +21,13 @@ export interface Run {
 
 /** In order of time. */
 export function observationsOf(descriptions: readonly Description[]): Observation[] {
-  const sights: Observation[] = [];
+  const observations: Observation[] = [];
   for (const description of descriptions) {
     const { first, last } = description;
-    sights.push({ description, at: first, isLast: false });
-    if (last !== first) sights.push({ description, at: last, isLast: true });
+    observations.push({ description, at: first, isLast: false });
+    if (last !== first) observations.push({ description, at: last, isLast: true });
   }
-  return sights.sort((one, other) => compareTimes(one.at, other.at));
+  return observations.sort((one, other) => compareTimes(one.at, other.at));
 }
 
 /** The keys that have more than one value or source. */
@@ -46,23 +46,25 @@ export function varyingKeys(sets: readonly ConfigSet[]): Set<string> {
   return varying;
 }
 
-/** The runs of each wanted key; `splits` ends a run though the value is the same. DescribeConfigs v0 has no sources, and doesn't count. */
+/**
+ * The runs of each wanted key. `splits` can end a run even though the value is the same. DescribeConfigs v0 has no sources, and is ignored.
+ */
 export function runsOf(
   descriptions: readonly Description[],
   isWanted: (key: string) => boolean,
-  splits: (run: Run, sight: Observation) => boolean = () => false,
+  splits: (run: Run, observation: Observation) => boolean = () => false,
 ): Map<string, Run[]> {
   const all = new Map<string, Run[]>();
-  for (const sight of observationsOf(descriptions)) {
-    for (const entry of sight.description.configs.entries) {
+  for (const observation of observationsOf(descriptions)) {
+    for (const entry of observation.description.configs.entries) {
       if (entry.source === null || !isWanted(entry.key)) continue;
       const runs = all.get(entry.key);
       const run = runs?.at(-1);
-      if (run !== undefined && isSameEntry(run.entry, entry) && !splits(run, sight)) {
-        run.last = sight.at;
-        run.sights.push(sight);
-      } else if (runs === undefined) all.set(entry.key, [{ entry, first: sight.at, last: sight.at, sights: [sight] }]);
-      else runs.push({ entry, first: sight.at, last: sight.at, sights: [sight] });
+      if (run !== undefined && isSameEntry(run.entry, entry) && !splits(run, observation)) {
+        run.last = observation.at;
+        run.sights.push(observation);
+      } else if (runs === undefined) all.set(entry.key, [{ entry, first: observation.at, last: observation.at, sights: [observation] }]);
+      else runs.push({ entry, first: observation.at, last: observation.at, sights: [observation] });
     }
   }
   return all;

@@ -5,15 +5,18 @@ import { isCreation } from './causes.ts';
 import type { ConfigResource, Description } from './facts.ts';
 import { runsOf, varyingKeys } from './series.ts';
 
-/** Which servers share their configs. {@link Brokers} says which broker and cluster a server is, unless its configs prove that wrong. */
+/**
+ * Decides which servers share their configs. It uses the broker and cluster that {@link Brokers} gives, unless the configs prove that
+ * wrong.
+ */
 export class Servers {
   readonly #brokers: Brokers;
   readonly #clusterIds: readonly string[];
   /**
-   * Addresses that claim to be the same node, and keep contradicting each other. They are two clusters: all containers of Kafka's image have the same
-   * cluster id by default.
+   * Servers that claim to be the same node, but keep reporting different configs. They are separate clusters: all containers of Kafka's
+   * image have the same cluster id by default.
    */
-  readonly #namesakes = new Set<Server>();
+  readonly #withDuplicateIds = new Set<Server>();
 
   constructor(resources: readonly ConfigResource[], brokers: Brokers) {
     this.#brokers = brokers;
@@ -22,13 +25,13 @@ export class Servers {
       if (writes.some((write) => !isCreation(write)) || descriptions.every(({ server }) => server === descriptions[0]?.server)) continue;
       const keys = varyingKeys(descriptions.map(({ configs }) => configs));
       for (const ofBroker of keys.size === 0 ? [] : grouped(descriptions, ({ server }) => brokers.identify(server).id))
-        if (contradict(ofBroker, keys)) for (const { server } of ofBroker) this.#namesakes.add(server);
+        if (contradict(ofBroker, keys)) for (const { server } of ofBroker) this.#withDuplicateIds.add(server);
     }
   }
 
   of(server: Server): BrokerIdentity {
     const broker = this.#brokers.identify(server);
-    return this.#namesakes.has(server) ? { ...broker, id: String(server), name: server.address } : broker;
+    return this.#withDuplicateIds.has(server) ? { ...broker, id: String(server), name: server.address } : broker;
   }
 
   /** The cluster id, where it is known or the capture shows only one. */
@@ -37,9 +40,12 @@ export class Servers {
     return this.#brokers.clusterOf(server);
   }
 
-  /** The same text for all servers that share their configs. Among several clusters, a server of unknown cluster stands alone. */
+  /**
+   * A key that is the same for all servers that share their configs. If there are several clusters, a server of unknown cluster gets its
+   * own key.
+   */
   clusterOf(server: Server): string {
-    if (this.#namesakes.has(server)) return server.address;
+    if (this.#withDuplicateIds.has(server)) return server.address;
     return this.clusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server.address);
   }
 
@@ -47,9 +53,9 @@ export class Servers {
     return this.#brokers.isOneCluster(one, other);
   }
 
-  /** A resource's facts, for each cluster that has one of its name. */
+  /** Splits the facts of a resource by cluster, since several clusters may have a resource of that name. */
   split(resource: ConfigResource): Map<string, ConfigResource> {
-    if (this.#clusterIds.length < 2 && this.#namesakes.size === 0) return new Map([[this.#clusterIds[0] ?? '', resource]]);
+    if (this.#clusterIds.length < 2 && this.#withDuplicateIds.size === 0) return new Map([[this.#clusterIds[0] ?? '', resource]]);
     const parts = new Map<string, ConfigResource>();
     const partOf = (server: Server) => {
       const part = parts.get(this.clusterOf(server)) ?? { ...resource, descriptions: [], writes: [], records: [] };
@@ -63,7 +69,7 @@ export class Servers {
   }
 }
 
-/** Whether a config alternates between the servers: it has more runs in all of them together than the sum of their own. */
+/** Whether the servers disagree on a config: its value changes more often in their combined responses than their own responses explain. */
 function contradict(descriptions: readonly Description[], keys: ReadonlySet<string>): boolean {
   const runs = (some: readonly Description[]) => runsOf(some, (key) => keys.has(key));
   const byServer = grouped(descriptions, ({ server }) => server);

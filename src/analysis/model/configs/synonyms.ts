@@ -5,8 +5,9 @@ import { BROKER, BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts'
 const ROOT_LOGGER = 'root';
 
 /**
- * The broker configs that a config of a resource falls back on, where its resource sets none: those of the broker, and of all brokers
- * (the broker resource without a name). For a broker's own config these are configs of all brokers, its own name among them.
+ * The broker config keys that a config falls back on if its resource doesn't set it. They are looked up on the broker, and in the
+ * cluster-wide defaults (the broker resource without a name). For a broker's own config, they are keys of the cluster-wide defaults, and
+ * include the key itself.
  */
 export function fallbackKeys(resourceType: number, key: string): readonly string[] {
   if (resourceType === TOPIC) return configKey(TOPIC, key)?.fallbacks ?? [];
@@ -18,7 +19,7 @@ export function fallbackKeys(resourceType: number, key: string): readonly string
   return synonyms?.length ? synonyms : [key];
 }
 
-/** A logger without a level of its own has that of the next one above it: `kafka.server.KafkaApis`, `kafka.server`, `kafka`, `root`. */
+/** A logger without a level of its own inherits that of its parent: `kafka.server.KafkaApis`, `kafka.server`, `kafka`, `root`. */
 function parentLoggers(name: string): string[] {
   if (name === ROOT_LOGGER) return [];
   const parts = name.split('.');

@@ -50,8 +50,8 @@ export function stored(resource: Resource, value: string | null): ConfigValue {
 }
 
 /**
- * The state after an accepted edit (`ConfigurationControlManager.incrementalAlterConfigResource`). DELETE ignores its value. APPEND and SUBTRACT start
- * from the override, else from Kafka's built-in default, never from the broker's.
+ * The state after an accepted edit (`ConfigurationControlManager.incrementalAlterConfigResource`). DELETE ignores its value.
+ * APPEND and SUBTRACT start from the override, else from Kafka's built-in default, never from the broker's.
  */
 export function afterEdit(resource: Resource, { op, value }: ConfigEdit, before: ConfigValue): ConfigValue {
   if (op !== 'APPEND' && op !== 'SUBTRACT') return stored(resource, op === 'DELETE' ? null : value);
