@@ -34,7 +34,7 @@ const quotaKind: EntryKind<QuotaTarget, Quota, QuotaFilter> = {
 const byClusterId = derived(() => new Map<string | null, AccessControl>());
 const allOperations = derived(({ operations }) => operations.all());
 
-/** Those of a server's cluster. What a server of an unknown cluster showed may belong to any. */
+/** The ACLs and quotas of a server's cluster. Evidence from a server whose cluster is unknown is included for every cluster. */
 export function accessControlAt(cluster: Cluster, server: Server): AccessControl {
   const clusterId = clusterIdOf(cluster, server);
   return interned(byClusterId(cluster), clusterId, () =>
@@ -68,7 +68,10 @@ function accessControlOf(cluster: Cluster, isOwn: (fact: { readonly origin: Orig
   };
 }
 
-/** The principal of a request. On a listener that serves without a login it is known without the beginning of the connection. */
+/**
+ * The principal of a request. On a listener that serves requests without a login, it is known even if the capture lacks the start of the
+ * connection.
+ */
 export function principalOf({ servers }: Cluster, { principal, server }: Origin): string | null {
   return principal ?? (servers.of(server).servesWithoutLogin ? 'User:ANONYMOUS' : null);
 }

@@ -1,3 +1,9 @@
+// entities/ resolves the addresses, topic ids and group ids that the model stores. Once for each query, it creates one object for each
+// Broker (this file), Topic (topics.ts) and Group (groups.ts) of each cluster. So `===` means "the same one in the same cluster".
+//
+// Rules work with these objects, and the linter keeps them from resolving an address or a topic id themselves (biome.entities.grit).
+// access.ts says which ACLs and quotas were set at a given time.
+
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Server } from '../model/server.ts';
 import { interned } from './interned.ts';
@@ -8,7 +14,7 @@ export interface Broker {
   readonly nodeId: number | null;
   /** Null unless the capture has several clusters. */
   readonly clusterId: string | null;
-  /** Those that it advertises by address, then the others that the capture shows. Empty if only its node id is known. */
+  /** The listeners that it advertises by address, then its other listeners in the capture. Empty if only its node id is known. */
   readonly servers: readonly Server[];
 }
 
@@ -40,7 +46,7 @@ export function brokerWithId(cluster: Cluster, nodeId: number, seenAt: Server): 
   return interned(nodes(cluster), `${nodeId} ${clusterId}`, () => ({ nodeId, clusterId, servers: [] }));
 }
 
-/** Whether a broker advertises this server, as opposed to one that only its work identifies. */
+/** Whether a broker advertises this server. False if the broker is only inferred from the requests that the server handled. */
 export function isAdvertised({ brokers }: Cluster, server: Server): boolean {
   return brokers.of(server).nodeId !== null;
 }

@@ -28,7 +28,7 @@ const FOREIGN_PORTS = ['22', '80', '443'];
 
 export const pathFacts = derived(({ connections }) => connections.watched.paths());
 
-/** Endpoints that the protocol or a SYN shows to be servers, or that have several peers. */
+/** Endpoints that are known to be servers: from the protocol, from a SYN, or because they have several peers. */
 const knownServers = derived((cluster) => {
   const all = pathFacts(cluster);
   const guessed = indexed(
@@ -69,7 +69,7 @@ export function resolved<Facts extends Endpoints>(cluster: Cluster, facts: Facts
   return { ...facts, server: serverAt(cluster, server, stream), host: sender?.host ?? hostOf(client) };
 }
 
-/** Where the network path of a connection begins: at the proxy, if there is one. */
+/** The host of the TCP peer, where the connection's network path begins. With a proxy, this is the proxy's host. */
 export function peerHost({ client }: Pick<Endpoints, 'client'>): string {
   return hostOf(client);
 }
@@ -83,12 +83,14 @@ export const tcpConnections = derived((cluster): Connection[] =>
   cluster.connections.watched.facts().flatMap((facts) => {
     if (facts.attempts > 0) return resolved(cluster, facts);
     const { client: server, server: client, clientBytes: serverBytes, serverBytes: clientBytes, endedBy } = facts;
-    const turned = isReversed(cluster, facts) ? { ...facts, client, server, clientBytes, serverBytes, endedBy: otherSide(endedBy) } : facts;
-    return kafkaServers(cluster).has(turned.server) ? resolved(cluster, turned) : [];
+    const corrected = isReversed(cluster, facts)
+      ? { ...facts, client, server, clientBytes, serverBytes, endedBy: otherSide(endedBy) }
+      : facts;
+    return kafkaServers(cluster).has(corrected.server) ? resolved(cluster, corrected) : [];
   }),
 );
 
-/** What the capture lacks, without the bytes that the network dropped. */
+/** The data that is missing from the capture, not counting bytes that the network itself dropped. */
 export const captureLosses = derived((cluster): Losses => {
   const { 'tcp-gap': gaps, ...others } = cluster.capture.record?.lost ?? {};
   const dropped = sumOf(tcpConnections(cluster), ({ droppedBytes }) => droppedBytes);
@@ -99,7 +101,7 @@ export const captureLosses = derived((cluster): Losses => {
 
 const byEndpoints = derived((cluster) => indexed(tcpConnections(cluster), ({ client, server }) => `${client} ${server}`));
 
-/** The connection of a request: a port may be used again. */
+/** The connection that carried a request. Several connections may have the same endpoints, because ports are reused. */
 export function connectionOf(cluster: Cluster, { endpoint, server, first }: Origin): Connection | undefined {
   return byEndpoints(cluster)
     .get(`${endpoint} ${server}`)
@@ -116,8 +118,9 @@ const kafkaPortsAndHosts = derived(({ servers, brokers }) => {
 });
 
 /**
- * Whether clients expected Kafka at an address: it shares its port or its host with a listener. A capture of a whole host has databases and web servers
- * too; one without any Kafka was taken for the sake of what it does have.
+ * Whether clients expected Kafka at an address: it shares its port or its host with a known listener. This excludes the databases and web
+ * servers in a capture of a whole host. In a capture without any Kafka traffic, every address counts, except on the ports of SSH and
+ * HTTP(S), where {@link carriesKafka} decides.
  */
 export function isForKafka(cluster: Cluster, server: Server): boolean {
   const known = kafkaPortsAndHosts(cluster);
@@ -140,7 +143,9 @@ const kafkaServers = derived((cluster) => {
   return new Set(likely.length > 0 ? likely : all.filter((server) => portOf(server) !== '22'));
 });
 
-/** Whether the traffic of a server is Kafka, or may be though it can't be read. Kafka behind port 443 counts if there is no other. */
+/**
+ * Whether the traffic of a server is Kafka, or may be Kafka but can't be read. Port 443 counts if the capture has no more likely server.
+ */
 export function carriesKafka(cluster: Cluster, server: Server): boolean {
   return kafkaServers(cluster).has(server.address);
 }
@@ -157,12 +162,14 @@ export function isProxyHeader(bytes: Uint8Array): boolean {
   return beginsWith(bytes, 'PROXY ') || beginsWith(bytes, '\r\n\r\n\0\r\nQUIT\n');
 }
 
-/** Whether the server closed a connection without a byte, after the client began it in a certain way. */
+/** Whether the server closed a connection without sending any data, after the client's first bytes matched `begins`. */
 export function closedAt(begins: (bytes: Uint8Array) => boolean, { clientBegins, serverBytes, endedBy }: Connection): boolean {
   return serverBytes === 0 && endedBy === 'server' && begins(clientBegins);
 }
 
-/** A SYN that was sent again and got no reply. In a capture of one direction the client goes on to speak. */
+/**
+ * Whether a SYN was retransmitted and got no reply. A client that went on to send data did get one: that capture has only one direction.
+ */
 export function isIgnored({ answer, attempts, clientBytes }: Connection): boolean {
   return answer === null && attempts > 1 && clientBytes === 0;
 }

@@ -5,12 +5,15 @@ import type { Origin } from '../model/clients.ts';
 import type { Listing } from '../model/listings.ts';
 import { PROPAGATION_MILLIS } from '../timings.ts';
 
-/** What ACLs and quotas differ in. A target is what a change or a listing can be about, and an entry is a target that exists. */
+/**
+ * The operations that differ between ACLs and quotas. A target identifies an ACL or a quota that may or may not exist. An entry is a target
+ * that exists, with its value.
+ */
 export interface EntryKind<Target, Entry, Filter> {
   idOf(target: Target): string;
   selects(filter: Filter, target: Target): boolean;
   isSame(one: Entry | null, other: Entry | null): boolean;
-  /** What a change shows about the time before it; undefined if nothing. */
+  /** The entry before a change, as far as the change itself shows it; undefined if it doesn't. */
   before(change: EntryChange<Target, Entry>): Entry | null | undefined;
 }
 
@@ -21,9 +24,9 @@ export interface EntryChange<Target, Entry> {
   readonly origin: Origin;
 }
 
-/** A time in which a target was seen in one state. */
+/** A period in which a target was seen in the same state. */
 export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
-  /** It began with the request of `origin`. Otherwise `origin` is the first listing that shows it. */
+  /** The period began with the request in `origin`. Otherwise `origin` is the first listing that shows this state. */
   readonly isChange: boolean;
   readonly first: PacketPosition;
   last: PacketPosition;
@@ -37,7 +40,7 @@ export interface Moment {
 
 /** What the changes and the listings of one cluster show of its ACLs, or of its quotas, over time. */
 export class EntryHistory<Target, Entry extends Target, Filter> {
-  /** All that a change or a listing names. */
+  /** All targets that a change or a listing names. */
   readonly targets: readonly Target[];
   readonly listings: readonly (Listing<Filter, Entry> & { readonly byId: ReadonlyMap<string, Entry> })[];
   readonly #kind: EntryKind<Target, Entry, Filter>;
@@ -59,12 +62,15 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
   /** In order of time. */
   periodsOf(target: Target): readonly Period<Target, Entry>[] {
     const id = this.#kind.idOf(target);
-    const periods = this.#periods.get(id) ?? this.#joined(this.#sightings(target, id));
+    const periods = this.#periods.get(id) ?? this.#mergeIntoPeriods(this.#observations(target, id));
     this.#periods.set(id, periods);
     return periods;
   }
 
-  /** The entry at a moment: null if there was none, undefined if the capture doesn't show it. A later listing counts unless a change came first. */
+  /**
+   * The entry at a moment: null if there was none, undefined if the capture doesn't show it. A later listing counts as evidence, unless a
+   * change lies between the moment and that listing.
+   */
   entryAt(target: Target, { at, isBefore = false }: Moment): Entry | null | undefined {
     const periods = this.periodsOf(target);
     const index = periods.findLastIndex(({ first }) => (isBefore ? isAfter(at, first) : !isAfter(first, at)));
@@ -80,7 +86,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     return targets.flatMap((target) => this.entryAt(target, moment) ?? []);
   }
 
-  #sightings(target: Target, id: string): Period<Target, Entry>[] {
+  #observations(target: Target, id: string): Period<Target, Entry>[] {
     const changes = (this.#changes.get(id) ?? []).map((change) => {
       const { first } = change.origin;
       return { ...change, isChange: true, first, last: first };
@@ -100,14 +106,17 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     return [...changes, ...listed].sort((one, other) => compareTimes(one.first, other.first));
   }
 
-  /** A broker may list the old state shortly after a change. Such a listing is left out. */
-  #joined(sightings: readonly Period<Target, Entry>[]): Period<Target, Entry>[] {
+  /**
+   * Merges consecutive observations of the same state. A broker may still list the old state shortly after a change; such a listing is left
+   * out.
+   */
+  #mergeIntoPeriods(observations: readonly Period<Target, Entry>[]): Period<Target, Entry>[] {
     const periods: Period<Target, Entry>[] = [];
-    for (const sighting of sightings) {
+    for (const observation of observations) {
       const current = periods.at(-1);
-      if (current === undefined || sighting.isChange) periods.push(sighting);
-      else if (this.#kind.isSame(current.entry, sighting.entry)) current.last = sighting.last;
-      else if (!(current.isChange && elapsed(current.first, sighting.first) < PROPAGATION_MILLIS)) periods.push(sighting);
+      if (current === undefined || observation.isChange) periods.push(observation);
+      else if (this.#kind.isSame(current.entry, observation.entry)) current.last = observation.last;
+      else if (!(current.isChange && elapsed(current.first, observation.first) < PROPAGATION_MILLIS)) periods.push(observation);
     }
     return periods;
   }

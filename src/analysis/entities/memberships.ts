@@ -10,17 +10,17 @@ import { type Group, groupAt } from './groups.ts';
 /** What the capture shows of the members of one group, at all its coordinators. */
 export interface Membership {
   readonly group: Group;
-  /** Past and present ones, in the order in which they appeared. */
+  /** The past and present members, in the order in which they appeared. */
   readonly members: NonEmpty<Member>;
   /** The last request of a member. */
   readonly latest: Origin;
   /** Each member in each rebalance. */
   readonly participants: readonly Participant[];
-  /** Those that were completed during the capture. */
+  /** The rebalances that were completed during the capture. */
   readonly rebalances: { readonly count: number; readonly first: PacketPosition; readonly last: PacketPosition } | null;
 }
 
-/** Of each group of which the capture shows a member. */
+/** The membership of each group of which the capture shows a member. */
 export const memberships = derived((cluster): ReadonlyMap<Group, Membership> => {
   const inRebalances = [...cluster.groups.participants.all()].filter(({ isWithoutRebalance }) => !isWithoutRebalance);
   const byGroup = indexed(inRebalances, ({ groupId, origin }) => groupAt(cluster, groupId, origin.server));
@@ -37,7 +37,7 @@ export function groupOfMember(cluster: Cluster, { groupId, latest }: Member): Gr
   return groupAt(cluster, groupId, latest.server);
 }
 
-/** Past and present ones, in the order in which they appeared. */
+/** The past and present members of a group, in the order in which they appeared. */
 export function membersOf(cluster: Cluster, group: Group): readonly Member[] {
   return memberships(cluster).get(group)?.members ?? [];
 }

@@ -5,7 +5,7 @@ import { interned } from './interned.ts';
 /** Servers that only TCP analysis knows: they had neither a Kafka request nor a TLS handshake. */
 const otherServers = derived(() => new Map<string, Server>());
 
-/** The server at an address. Where several share it, `stream` says of which connection. */
+/** The server at an address. If several servers share the address, `stream` selects that of one connection. */
 export function serverAt(cluster: Cluster, address: string, stream?: number): Server {
   return cluster.directory.find(address, stream) ?? interned(otherServers(cluster), address, () => new Server(address));
 }

@@ -12,7 +12,7 @@ import { flowsOf, lagsOf } from './traffic.ts';
 
 /** A topic of one cluster, whether messages gave its name or its id. One object for each. */
 export class Topic {
-  /** Its id, if {@link isUnnamed}. */
+  /** The topic's name, or its id if {@link isUnnamed}. */
   readonly name: string;
   readonly #cluster: Cluster;
   readonly #seenAt: Server;
@@ -63,7 +63,7 @@ export class Topic {
   }
 }
 
-/** One object for each. */
+/** A partition of a topic. There is one object for each, so `===` compares them. */
 export interface Partition {
   readonly topic: Topic;
   readonly index: number;
@@ -105,8 +105,8 @@ export function likelyTopicAt(cluster: Cluster, nameOrId: string, server: Server
 }
 
 /**
- * Guesses which candidate is of `topic`, where one side has the topic's name and the other only its id. The candidates must agree
- * with the topic in all else that is known, such as broker, partition and offset. Undefined unless exactly one fits.
+ * Guesses which candidate belongs to `topic`, where one of the two has the topic's name and the other only its id. The caller passes only
+ * candidates that match in everything else that is known, such as broker, partition and offset. Undefined unless exactly one fits.
  */
 export function guessByTopic<Item>(topic: Topic, candidates: readonly Item[], topicOf: (item: Item) => Topic): Item | undefined {
   const [item, ...others] = candidates.filter((each) => topicOf(each).isUnnamed !== topic.isUnnamed);

@@ -10,13 +10,13 @@ import { byPartition, candidates, indexOf, itemsOf, type SmallIndex } from '../m
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import { clusterIdOf } from './brokers.ts';
 
-// Traffic as rules and queries see it: topics have their names where these are known, and the brokers of a cluster are joined.
-// Only what has to be renamed or joined is copied.
+// Traffic as rules and queries see it: topics have their names where these are known, and the entries of a cluster's brokers are merged.
+// Only entries that have to be renamed or merged are copied.
 
 /** A group's committed offset in one partition. {@link logOf} finds that partition. */
 export type CommittedOffset = Readonly<GroupOffset>;
 
-/** One for each client, topic and role. */
+/** One flow for each client, topic and role. */
 export const flowsOf = derived((cluster): readonly Flow[] => {
   const flows = [...cluster.traffic.topics()].flatMap((traffic) => itemsOf(traffic.flows));
   const late = lateNames(cluster, flows);
@@ -33,15 +33,15 @@ export function groupOfFlow({ groups }: Cluster, { shareGroup, role, origin, top
   return shareGroup ?? (role === 'consumer' ? groups.groupOf(origin.client, topic) : null);
 }
 
-/** `none`, `gzip,lz4`, of the bits of a flow; null without a batch. */
+/** The compression types in a flow's bit set, such as `none` or `gzip,lz4`; null if the flow had no batch. */
 export function codecsText(codecs: number): string | null {
   return [...compressionTypes].flatMap(([code, name]) => ((codecs >> code) & 1 ? name.toLowerCase() : [])).join() || null;
 }
 
-/** One for each partition of each cluster. */
+/** One entry for each partition of each cluster. */
 export const partitionsOf = derived((cluster): readonly PartitionLog[] => [...partitionIndex(cluster).values()].flatMap(itemsOf));
 
-/** A partition by the name or id of its topic. Where a capture has several clusters, `server` says of which. */
+/** A partition by the name or id of its topic. If the capture has several clusters, `server` selects one. */
 export function partitionOf(cluster: Cluster, topic: string, partition: number, server: Server): PartitionLog | undefined {
   const logs = candidates(partitionIndex(cluster).get(cluster.topics.name(topic)), partition);
   return logs.find((log) => log.partition === partition && clusterIdOf(cluster, log.server) === clusterIdOf(cluster, server));
@@ -52,17 +52,17 @@ export function logOf(cluster: Cluster, { topic, partition, server }: CommittedO
   return partitionOf(cluster, topic, partition, server);
 }
 
-/** One for each group and partition. */
+/** The committed offsets, one for each group and partition. */
 export const lagsOf = derived((cluster): readonly CommittedOffset[] => {
   const offsets = [...cluster.offsets.all()];
-  /** By group; null where it had several. */
+  /** The coordinator of each group; null if it had several. */
   const coordinators = new Map<string, Server | null>();
   for (const { group, server } of offsets)
     coordinators.set(group, coordinators.has(group) && coordinators.get(group) !== server ? null : server);
   const late = lateNames(cluster, offsets);
   const keyOf = ({ group, topic, partition, server }: CommittedOffset) =>
     late.has(topic) || coordinators.get(group) === null ? [clusterIdOf(cluster, server), partition, topic, group].join(' ') : null;
-  return joined(cluster, offsets, keyOf, joinLags);
+  return joined(cluster, offsets, keyOf, joinCommittedOffsets);
 });
 
 /** The group has committed in transactions whose ends the capture lacks, so that its known offset may be long out of date. */
@@ -75,13 +75,13 @@ export function firstWaiting(cluster: Cluster, lag: CommittedOffset): number {
   return nextRecord(logOf(cluster, lag)?.skipped, lag.committed.value ?? 0);
 }
 
-/** From when both of its offsets are known; null if one never is. */
+/** The time from which both the committed offset and the high watermark are known; null if one of them never is. */
 export function knownSince(cluster: Cluster, lag: CommittedOffset): number | null {
   const [commit, watermark] = [lag.committed.first, logOf(cluster, lag)?.highWatermark.first];
   return commit && watermark && !isInDoubt(lag) ? Math.max(commit.time, watermark.time) : null;
 }
 
-/** The lag at a time; before {@link knownSince}, the first one, so that a sum doesn't grow as partitions become known. */
+/** The lag at a time. Before {@link knownSince} it returns the first known lag, so that a sum doesn't grow as partitions become known. */
 export function lagAt(cluster: Cluster, lag: CommittedOffset, time: number): number {
   return knownLagAt(lag, logOf(cluster, lag), Math.max(time, knownSince(cluster, lag) ?? time));
 }
@@ -90,7 +90,7 @@ function knownLagAt({ committed }: CommittedOffset, log: PartitionLog | undefine
   return Math.max(0, (log?.highWatermark.at(time) ?? 0) - (committed.at(time) ?? Number.POSITIVE_INFINITY));
 }
 
-/** The sum of some lags at each of some times; null before any is known. */
+/** The total lag of the given partitions at each of the given times; null for times before any lag is known. */
 export function lagSums(cluster: Cluster, lags: readonly CommittedOffset[], times: readonly number[]): (number | null)[] {
   const sums = new Float64Array(times.length);
   let earliest = Number.POSITIVE_INFINITY;
@@ -109,7 +109,7 @@ export function lagSums(cluster: Cluster, lags: readonly CommittedOffset[], time
   return times.map((time, at) => (time < earliest ? null : (sums[at] as number)));
 }
 
-/** The sum of some lags, at each change. */
+/** The total lag of the given partitions, with a point at each change. */
 export function lagOverTime(cluster: Cluster, lags: readonly CommittedOffset[]): Point[] {
   const changes: Point[] = [];
   let sum = 0;
@@ -134,7 +134,7 @@ export function lagOverTime(cluster: Cluster, lags: readonly CommittedOffset[]):
   return points;
 }
 
-/** A sum in which null is what the capture doesn't show. */
+/** Adds two counts, in which null means that the capture doesn't show the count. Null only if both are null. */
 export function plus(one: number | null, other: number | null): number | null {
   return one === null ? other : one + (other ?? 0);
 }
@@ -156,12 +156,15 @@ interface OfTopic {
   readonly topic: string;
 }
 
-/** The names of the topics that some items have by their ids. */
+/** The names of the topics that some items store by id, because the name became known only later. */
 function lateNames({ topics }: Cluster, items: readonly OfTopic[]): Set<string> {
   return new Set(items.filter(({ topic }) => topics.name(topic) !== topic).map(({ topic }) => topics.name(topic)));
 }
 
-/** Names the topics of items, and joins those with the same key. The key is null where there can be no second item. */
+/**
+ * Replaces the items' topic ids with names, and merges items with the same key. `keyOf` returns null for an item that can't have a
+ * duplicate.
+ */
 function joined<Item extends OfTopic>(
   { topics }: Cluster,
   items: readonly Item[],
@@ -227,7 +230,7 @@ function joinLogs(one: PartitionLog, other: PartitionLog): PartitionLog {
   };
 }
 
-function joinLags(one: CommittedOffset, other: CommittedOffset): CommittedOffset {
+function joinCommittedOffsets(one: CommittedOffset, other: CommittedOffset): CommittedOffset {
   const latest = later(one.committer, other.committer) === one.committer ? one : other;
   const { unsettledCommits } = [one, other].find(isInDoubt) ?? latest;
   return { ...latest, committed: one.committed.joined(other.committed), commits: one.commits + other.commits, unsettledCommits };

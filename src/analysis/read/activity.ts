@@ -7,9 +7,9 @@ import type { Activity } from '../model/activity.ts';
 import { secondsOf } from '../model/series.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
-/** Brokers hold these on purpose: until records come, or until the other members of the group do. */
+/** Brokers delay these responses on purpose: until records arrive, or until the other members of the group have joined. */
 const heldApis = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
-/** Their schemas name the controller as their only listener. */
+/** The schemas of these APIs name the controller as their only listener. */
 const controllerApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerRegistration', 'BrokerHeartbeat');
 
 export function activityReader(activity: Activity): Reader {
@@ -23,7 +23,7 @@ export function activityReader(activity: Activity): Reader {
       const server = activity.servers.of(origin.server);
       server.isController ||= controllerApis.has(origin.apiKey);
       server.responses.add(secondsOf(origin.last), 1, 0);
-      server.latency.add(secondsOf(origin.first), unaskedNanos(exchange));
+      server.latency.add(secondsOf(origin.first), latencyWithoutWaitNanos(exchange));
       const codes: number[] = [];
       firstError(decoded.response, (code) => {
         if (!isRoutineError(origin.apiKey, code) && !codes.includes(code)) codes.push(code);
@@ -35,10 +35,10 @@ export function activityReader(activity: Activity): Reader {
 }
 
 /**
- * The latency without the wait that the request asked for, or the one before it on its connection. Negative or NaN where that wait can't be told
- * from work, as of a Fetch that returned before its `maxWaitMs`.
+ * The latency, minus the wait that the request allowed and the time it was queued behind such a waiting request. Negative or NaN if waiting
+ * can't be distinguished from processing, as for a Fetch that returned before its `maxWaitMs`.
  */
-function unaskedNanos(read: ReadExchange): number {
+function latencyWithoutWaitNanos(read: ReadExchange): number {
   const { apiKey, request, response, waited } = read.decoded.exchange;
   if (!request.last || !response?.last) return Number.NaN;
   const queued = waited && heldApis.has(waited.behind) ? waited.nanos : 0;

@@ -4,7 +4,7 @@ import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, election
 import type { Action } from '../model/operations.ts';
 import { type Api, forwardedTo, type Read, type Reader } from './reader.ts';
 
-/** How Kafka Streams names them; those of a foreign-key join in `KTableImpl.doJoinOnForeignKey`. */
+/** The names of Kafka Streams' repartition topics, including those of a foreign-key join (`KTableImpl.doJoinOnForeignKey`). */
 const REPARTITION_TOPIC = /-(repartition|subscription-(registration|response)(-\d+)?-topic)$/i;
 
 /** `ScramMechanism` */
@@ -19,7 +19,7 @@ const MATCH_ANY = 2;
 const isDone = (result: { readonly errorCode: number } | undefined) => result?.errorCode === 0;
 const isAnyDone = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) => partitions.some(isDone);
 
-/** Records the actions of an exchange that is complete and no dry run. */
+/** Makes a reader function that records the actions of an exchange, unless a message is incomplete or the request has `validateOnly`. */
 function actions<Name extends Api>(of: (request: Bodies[`${Name}Request`], response: Bodies[`${Name}Response`]) => Action[]): Read<Name> {
   return ({ origin, request, response }, { operations }) => {
     if (request === null || response === null || ('validateOnly' in request && request.validateOnly)) return;

@@ -11,14 +11,14 @@ import { preLoginApis } from './session.ts';
 
 const LISTED_ADDRESSES = 3;
 
-/** What servers offer, and which clients get past their bootstrap. */
+/** Reads the API versions that servers support, and which clients get past their bootstrap. */
 export const offers: Reader = {
   ApiVersions({ origin, response, decoded, session }, { servers }) {
     if (response === null) return;
     session.isUnnegotiated = response.errorCode !== 0;
     const server = servers.ensure(origin.server);
     const bytes = decoded.exchange.response?.size ?? 0;
-    // A server repeats its offer on each connection: one of the same size is taken for the same.
+    // A server sends the same list on each connection, so a response of the same size is assumed to be identical.
     if (response.errorCode !== 0 || server.offer?.bytes === bytes) return;
     const known = response.apiKeys.filter(({ apiKey }) => apiNames.has(apiKey));
     server.offer = {

@@ -19,20 +19,23 @@ import { names } from './metadata.ts';
 import { ReadExchange, type Reader } from './reader.ts';
 import { preLoginApis, Sessions } from './session.ts';
 
-/** Hands the traffic of a dissection to readers, which build a {@link Cluster} from it. */
+/** Passes the traffic of a dissection to readers, which build a {@link Cluster} from it. */
 export class ClusterReader implements TrafficObserver {
   readonly apis: ReadonlySet<number>;
   readonly followsMetadataLog: boolean;
   readonly foldsConfigs = true;
   tellsTwinsApart = false;
-  /** Absent unless a reader wants it: watching costs time for each packet. */
+  /** Absent unless a reader needs TCP analysis, which costs time for each packet. */
   readonly watchConnections?: (watched: WatchedConnections) => void;
   readonly #scope: Scope;
   readonly #cluster: Cluster;
   readonly #sessions: Sessions;
   readonly #readers: readonly Reader[];
   readonly #hooks: Hooks;
-  /** For a connection that a filter let in though its twin is read: the model must not count it twice. */
+  /**
+   * For a connection that the capture has twice (through NAT or a proxy), if a filter admits the second copy: the model must not count it
+   * twice.
+   */
   readonly #twinHooks: Hooks;
   readonly #matcher: Matcher | null;
 
@@ -94,7 +97,7 @@ export class ClusterReader implements TrafficObserver {
     const session = this.#sessions.of(connection);
     const origin = session.origin(this.#cluster.clients, clientId, apiKey, request.first, response?.last ?? request.first);
     const exchange = new ReadExchange(origin, decoded, session);
-    // A pipelining producer has many slow responses, and none that succeeded dates a finding.
+    // Successful Produce responses are left out: a pipelining producer has many slow ones, and no finding takes its time from them.
     if (response !== null && (apiKey !== PRODUCE || decoded.response?.hasErrorCode) && elapsed(origin.first, origin.last) > QUICK_MILLIS)
       this.#scope.slowRequests.set(response.first, origin.first).set(origin.last, origin.first);
     const isChosen = this.#matcher?.choose(exchange) ?? true;

@@ -28,7 +28,7 @@ export const commits: Reader = {
   EndTxn({ origin, request, response }, { offsets }) {
     if (request !== null && response?.errorCode === 0) offsets.transactionEnded(request.producerId, request.committed, origin);
   },
-  // All that a capture at the group's coordinator shows of the end of a transaction.
+  // In a capture at the group coordinator, this is the only evidence that a transaction has ended.
   WriteTxnMarkers({ origin, request, response }, { offsets }) {
     if (request === null || response === null) return;
     for (const { producerId, transactionResult } of request.markers) offsets.transactionEnded(producerId, transactionResult, origin);

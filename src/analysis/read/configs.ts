@@ -23,7 +23,7 @@ type Written = Cut<
   Bodies['IncrementalAlterConfigsRequest']['resources'][number] & { name: string; errorCode: number; errorMessage: string | null }
 >;
 
-/** Reads what brokers report of configs. Equal responses are merged, unless a query will need to tell them apart. */
+/** Reads DescribeConfigs responses. Identical responses are merged, unless `mayMerge` says that a query needs to distinguish them. */
 export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPosition) => boolean = () => true): Reader {
   return {
     DescribeConfigs({ origin, request, response, decoded }, cluster) {
@@ -36,7 +36,7 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
         cluster.configs.turnTo(resource, origin);
         const configs = configSetOf(result, resource, decoded.response as Decoded, cluster.configs.sets);
         if (configs === null) continue;
-        // Brokers up to 2.3 return no configs for an empty list of keys; only the cluster-wide defaults can really be none.
+        // Brokers up to 2.3 return no configs for an empty list of keys. Only the cluster-wide defaults can really be empty.
         const isNone = () =>
           isClusterDefault(resource) && request.resources.every(({ configurationKeys }) => configurationKeys?.length !== 0);
         const isForAllKeys = (byKeys.size === 0 || !byKeys.has(idOf(result))) && (configs.entries.length > 0 || isNone());
@@ -68,7 +68,7 @@ export function writtenConfigs(): Reader {
   };
 }
 
-/** A message that is cut counts as far as it was decoded. */
+/** Reads a request that writes configs. A truncated message is read as far as it was decoded. */
 function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateTopics'> {
   return ({ origin, decoded }, cluster) => {
     const { request, response } = decoded.forwarded ?? decoded;
@@ -110,7 +110,10 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
 
 type NewTopic = Cut<Omit<Bodies['CreateTopicsRequest']['topics'][number], 'configs'>>;
 
-/** -1 leaves a number to the broker (KIP-464), or to the assignments. The topics of a request mostly share one layout. */
+/**
+ * A count of -1 leaves the choice to the broker (KIP-464), or to the assignments. Reuses `previous` if it is equal, because the topics of a
+ * request mostly share one layout.
+ */
 function layoutOf(wanted: NewTopic, given: NewTopic | undefined, previous: TopicLayout | null): TopicLayout {
   const known = (count = -1) => (count === -1 ? null : count);
   const layout = {
@@ -137,7 +140,7 @@ function idOf(named: Written): string {
 
 const memos = new WeakMap<ConfigSets, WireMemo<ConfigSet>>();
 
-/** Most topics have the same bytes here, which are then compared and not read. */
+/** The config set of a result. Most topics have identical bytes here, so a known set is found by comparing bytes, without decoding them. */
 function configSetOf(result: Result, resource: Resource, response: Decoded, sets: ConfigSets): ConfigSet | null {
   const memo = memos.get(sets) ?? new WireMemo<ConfigSet>(MAX_MEMO_BYTES / 2);
   memos.set(sets, memo);

@@ -10,11 +10,11 @@ import type { ReadExchange, Reader } from './reader.ts';
 import { preLoginApis, type Session } from './session.ts';
 
 const LATE_MILLIS = 1000;
-/** Nobody limits responses to less. */
+/** No client limits the size of responses to less than this. */
 const LARGE_BYTES = 2048;
 const LISTED_TOPICS = 4;
 
-/** Their responses wait for records, other members or the controller, as long as the request allows. */
+/** The responses of these APIs wait for records or for other group members, for as long as the request allows. */
 const heldApis = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
 /** Coordinators respond once their log is replicated (`CoordinatorRuntime`, `TransactionStateManager`). */
 const replicatedApis = apiKeysOf(
@@ -52,7 +52,7 @@ export const connections: Reader = {
     const { connection, correlationId, request, response, reason, waited } = exchange.decoded.exchange;
     if (response === null) {
       if (session.unanswered?.origin.first.number === origin.first.number)
-        session.unanswered.allowedWait = patienceOf(origin.apiKey, exchange);
+        session.unanswered.allowedWait = allowedWaitOf(origin.apiKey, exchange);
       return;
     }
     if (session.hole !== null && reason === null && !exchange.decoded.response?.error) {
@@ -74,7 +74,7 @@ export const connections: Reader = {
     }
     const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
     if (!(millis >= LATE_MILLIS)) return;
-    const { allowedMillis, needsIsr } = patienceOf(origin.apiKey, exchange);
+    const { allowedMillis, needsIsr } = allowedWaitOf(origin.apiKey, exchange);
     if (millis - allowedMillis >= LATE_MILLIS) cluster.connections.late.push({ origin, millis: millis - allowedMillis, needsIsr });
   },
 
@@ -108,7 +108,7 @@ function noteCoverage({ first, reason }: Call, session: Session, cluster: Cluste
   if (reason === 'no-server-packets') openHole(session, cluster);
 }
 
-function patienceOf(apiKey: number, exchange: ReadExchange | null): AllowedWait {
+function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWait {
   const request = exchange?.decoded.request?.error === null ? exchange.requestOutline : null;
   if (apiKey === FETCH && request !== null) return { allowedMillis: request.maxWaitMs, needsIsr: false };
   if (apiKey === PRODUCE && request !== null) return { allowedMillis: 0, needsIsr: request.acks === -1 };
@@ -122,10 +122,10 @@ function noteUnanswered(call: Call, reason: Reason, session: Session, cluster: C
   const { min = 0, max = -1 } = offer === null ? { max: apiFacts(apiKey)?.lastVersion } : (offer.versions.get(apiKey) ?? {});
   const isUnsupported = apiVersion < min || apiVersion > max;
   if (isUnsupported && isClosed(reason)) cluster.requests.unsupported.push({ origin, apiVersion, outcome: 'closed' });
-  // Without the handshake, nothing reveals that bytes are missing before the first response.
+  // If the capture lacks the TCP handshake, nothing reveals that bytes are missing before the first response.
   const precedesResponses = !connection.fromStart && !isAfter(first, session.firstAnswered ?? first);
   if (reason === 'not-answered-in-order' && (session.hasGap || precedesResponses)) return;
-  // The capture or one of our limits lost any other response.
+  // With any other reason, the response was lost by the capture or dropped at one of our limits, so the server isn't at fault.
   if (!isClosed(reason) && !['capture-ended', 'not-answered-in-order', 'no-server-packets', 'frame-too-large'].includes(reason)) return;
   const { login, answeredAt, isUnnegotiated, unanswered: before } = session;
   const isExpired = login !== null && elapsed(login.at, first) >= login.lifetimeMillis;
@@ -139,7 +139,7 @@ function noteUnanswered(call: Call, reason: Reason, session: Session, cluster: C
     isUnnegotiated,
     bytes: call.requestBytes,
     isSentWhole: call.last !== null,
-    allowedWait: patienceOf(apiKey, null),
+    allowedWait: allowedWaitOf(apiKey, null),
     behind: before?.behind ?? before,
     login: isExpired ? 'expired' : isMissing ? 'missing' : null,
   };

@@ -28,7 +28,7 @@ function questionOf(message: Uint8Array) {
   try {
     return decodeQuestion(message, HEADER_BYTES);
   } catch {
-    // Cut by the snapshot length, or not DNS: no evidence either way.
+    // Truncated by the snapshot length, or not DNS: no evidence either way.
     return null;
   }
 }

@@ -127,7 +127,10 @@ function detailsOf({ origin: { apiKey }, request, decoded, session }: ReadExchan
   };
 }
 
-/** The numbers and texts among these fields that have at most so many values: one of several may belong to a part that didn't fail. */
+/**
+ * The numeric and string values of the named request fields. A field with more than `most` distinct values is left out, because some of
+ * them may belong to a part of the request that didn't fail.
+ */
 function fieldValues(request: Decoded, names: readonly string[], most: number): ErrorDetails['fields'] {
   return names.flatMap((name) => {
     const values = Array.from(fieldsNamed(request, bodyEntry(request), [name]), (field) => {
@@ -140,7 +143,7 @@ function fieldValues(request: Decoded, names: readonly string[], most: number): 
   });
 }
 
-/** The broker's own words; for Produce those about the first refused record (KIP-467), without its partition. */
+/** The broker's error message. For Produce, the message about the first rejected record (KIP-467), without its partition. */
 function messageIn(response: Decoded, struct: number): string | null {
   const [ofRecord = NO_ENTRY] = fieldsNamed(response, memberEntry(response, struct, 'recordErrors'), ['batchIndexErrorMessage']);
   return (
@@ -150,7 +153,7 @@ function messageIn(response: Decoded, struct: number): string | null {
   );
 }
 
-/** By partition and topic. */
+/** The batches of a Produce request, by partition and topic. */
 function producedBatches({ requestOutline, decoded }: ReadExchange) {
   return new Map(
     requestOutline?.topics.flatMap(({ topic, partitions }) =>

@@ -4,10 +4,16 @@ import type { ReadExchange } from './reader.ts';
 
 /** `IsolationLevel.READ_COMMITTED` */
 export const READ_COMMITTED = 1;
-/** Its bindings give their own name, and some its version beside theirs. */
+/**
+ * Matches the software name and version of librdkafka and its bindings. Bindings send their own name, and some add librdkafka's version to
+ * theirs.
+ */
 const LIBRDKAFKA = /rdkafka|^confluent-kafka-/;
 
-/** Reads the session of a Fetch, and the offsets that a consumer asks for. Returns the fetcher of a consumer whose request is whole. */
+/**
+ * Reads the session of a Fetch, and the offsets that a consumer asks for. Returns the fetcher, or null for a follower and for an incomplete
+ * exchange.
+ */
 export function readFetcher(
   { origin, decoded, session, requestOutline: request, responseOutline }: ReadExchange<'Fetch'>,
   { fetchers }: Cluster,

@@ -15,7 +15,10 @@ const EARLIEST = -2;
 const CONSUMER = -1;
 const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 };
 
-/** Who reads what, and where the logs end. In a fetch session either message names only the partitions that changed (KIP-227). */
+/**
+ * Reads which clients fetch which records, and the end offsets of logs. In a fetch session, requests and responses name only the partitions
+ * that changed (KIP-227).
+ */
 export const fetches: Reader = {
   Fetch: (exchange, cluster) => readFetch(exchange, cluster, true),
 
@@ -64,7 +67,7 @@ export const fetches: Reader = {
   },
 };
 
-/** The same without the positions of consumers, which only rules need. */
+/** Like {@link fetches}, but without the positions of consumers, which only rules need. */
 export const fetchedVolumes: Reader = { ...fetches, Fetch: (exchange, cluster) => readFetch(exchange, cluster, false) };
 
 function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositions: boolean): void {

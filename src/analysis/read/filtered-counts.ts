@@ -5,8 +5,8 @@ import type { CountReaders } from './matcher.ts';
 import { produces } from './produce.ts';
 import { requests } from './requests.ts';
 
-// Under a filter these readers see an exchange twice. Filtered counts share the session, brokers, clients, servers, topics and transactions
-// with the model, so what they write there must be idempotent.
+// With a filter, these readers see a matching exchange twice: once for the full model, and once for a filtered count. Filtered counts share
+// the session, brokers, clients, servers, topics and transactions with the full model, so writes to those must be idempotent.
 
 export const trafficCountReaders = {
   volumes: [produces, fetchedVolumes],

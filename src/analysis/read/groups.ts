@@ -14,7 +14,7 @@ const coordinatorErrors: readonly unknown[] = [15, 16];
 const UNKNOWN_MEMBER_ID = 25;
 const FENCED_INSTANCE_ID = 82;
 const FENCED_MEMBER_EPOCH = 110;
-/** A rebalance takes longer than this, since the other members learn of it only by their next heartbeat. */
+/** A rebalance takes longer than this, because the other members learn of it only with their next heartbeat. */
 const AT_ONCE_MILLIS = 100;
 
 const consumerProtocol = new ConsumerProtocol();
@@ -68,10 +68,10 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
   const isReplacement =
     previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, origin, generation));
   if (isReplacement) groups.replaced(previous, origin, memberId);
-  const startsStay = request.memberId === '' && !isReplacement && !isStable;
+  const startsMembership = request.memberId === '' && !isReplacement && !isStable;
   const known = groups.member(groupId, memberId);
-  const isNew = startsStay || (known?.isNew && known.generation === 0);
-  const member = groups.seen(origin, groupId, memberId, generation, startsStay);
+  const isNew = startsMembership || (known?.isNew && known.generation === 0);
+  const member = groups.seen(origin, groupId, memberId, generation, startsMembership);
   readInstanceId(groups, member, groupInstanceId, response);
   member.sessionTimeoutMillis = request.sessionTimeoutMs;
   member.pollIntervalMillis = request.rebalanceTimeoutMs ?? request.sessionTimeoutMs;
@@ -115,7 +115,7 @@ function joinsStableGroup({ origin, request, response }: ReadExchange<'JoinGroup
   return groups.hadGeneration(origin, request.groupId, response.generationId) ?? isQuickRestart;
 }
 
-/** Whether a static member that restarts during a rebalance is still in its group, and was in the generation before. */
+/** Whether a static member that restarts during a rebalance is still in its group, and was in the previous generation. */
 function rejoinsInTime({ end, latest, generation, sessionTimeoutMillis }: Member, join: Origin, nextGeneration: number): boolean {
   return end === null && generation === nextGeneration - 1 && elapsed(latest.last, join.first) <= sessionTimeoutMillis;
 }
@@ -146,7 +146,7 @@ function readSync(exchange: ReadExchange<'SyncGroup'>, cluster: Cluster): void {
   if (assignment !== undefined) readAssignment(groups, member, assignment);
 }
 
-/** A member that the leader left out gets no bytes at all. */
+/** Decodes an assignment. A member that the group leader left out gets zero bytes, which means no partitions. */
 function assignmentIn(bytes: Buffer): Assignment | undefined {
   const topics = bytes.length === 0 ? [] : embedded('ConsumerProtocolAssignment', bytes)?.assignedPartitions;
   return topics?.map(({ topic, partitions }) => ({ topic, partitions: partitions.slice() }));
@@ -172,7 +172,7 @@ function readHeartbeat(
   if (nextEpoch === 0 && memberEpoch === 0) return null;
   const instanceId = 'instanceId' in request ? request.instanceId : null;
   const previous = memberEpoch === 0 && instanceId ? groups.staticMember(origin, groupId, instanceId) : undefined;
-  // A new member raises the group's epoch, and a static one that returns doesn't.
+  // A new member raises the group's epoch; a static member that rejoins doesn't.
   const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(origin, groupId, nextEpoch) === true;
   if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, origin, memberId);
   const member = groups.seen(origin, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
@@ -209,7 +209,7 @@ function consumerHeartbeat(exchange: ReadExchange<'ConsumerGroupHeartbeat' | 'Sh
     });
     member.revocation = null;
   } else if (given && countPartitions(given) < (member.assignment?.partitions ?? 0)) member.revocation = origin;
-  // Partitions that other members have revoked come within the epoch.
+  // Partitions that other members have released are assigned without a new epoch.
   else if (before !== undefined && member.revocation === null) learned({ assignment: given });
   if (given !== undefined) readAssignment(groups, member, given);
 }

@@ -2,14 +2,17 @@ import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isMisfit, type Read, ReadExchange, type Reader, readOf } from './reader.ts';
 
-/** The functions of some readers that run for each request, looked up once, and the model that they write. */
+/**
+ * Calls the functions of a list of readers, which are looked up once, with the model that they write. A message that doesn't match its
+ * schema is withheld from all readers except those with `readsMalformed`.
+ */
 export class Hooks {
   readonly cluster: Cluster;
   readonly byApi: ReadonlyMap<number, readonly Read[]>;
   readonly request: readonly NonNullable<Reader['request']>[];
   readonly call: readonly NonNullable<Reader['call']>[];
   readonly #metadataLog: readonly Read[];
-  readonly #ofMisfits: ReadonlySet<Read>;
+  readonly #readsOfMalformed: ReadonlySet<Read>;
 
   constructor(readers: readonly Reader[], cluster: Cluster) {
     const readsOf = (apiKey: number, some = readers) =>
@@ -20,23 +23,26 @@ export class Hooks {
     this.call = readers.flatMap(({ call }) => call ?? []);
     this.#metadataLog = readers.flatMap(({ metadataLog }) => (metadataLog as Read | undefined) ?? []);
     const tolerant = readers.filter(({ readsMisfits }) => readsMisfits);
-    this.#ofMisfits = new Set([...this.byApi.keys()].flatMap((apiKey) => readsOf(apiKey, tolerant)));
+    this.#readsOfMalformed = new Set([...this.byApi.keys()].flatMap((apiKey) => readsOf(apiKey, tolerant)));
   }
 
   exchange(exchange: ReadExchange): void {
-    const fitting = withoutMisfits(exchange);
-    if (exchange.decoded.isOfMetadataLog) for (const read of this.#metadataLog) read(fitting, this.cluster);
+    const wellFormed = withoutMalformed(exchange);
+    if (exchange.decoded.isOfMetadataLog) for (const read of this.#metadataLog) read(wellFormed, this.cluster);
     const reads = this.byApi.get(exchange.origin.apiKey);
     if (reads === undefined) return;
     for (let i = 0; i < reads.length; i++) {
       const read = reads[i] as Read;
-      read(fitting === exchange || this.#ofMisfits.has(read) ? exchange : fitting, this.cluster);
+      read(wellFormed === exchange || this.#readsOfMalformed.has(read) ? exchange : wellFormed, this.cluster);
     }
   }
 }
 
-/** A request with bytes after its body stays: brokers ignore them, and act on the same fields (`RequestContext.parseRequest`). */
-function withoutMisfits(exchange: ReadExchange): ReadExchange {
+/**
+ * Replaces the messages that don't match their schema with null. A request that only has extra bytes after its body is kept: brokers ignore
+ * those bytes, and act on the same fields (`RequestContext.parseRequest`).
+ */
+function withoutMalformed(exchange: ReadExchange): ReadExchange {
   const { origin, decoded, session } = exchange;
   const request = decoded.request?.error && isMisfit(decoded.request, decoded.exchange.request) ? null : decoded.request;
   const response = isMisfit(decoded.response, decoded.exchange.response) ? null : decoded.response;

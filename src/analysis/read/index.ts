@@ -1,3 +1,12 @@
+// read/ turns decoded exchanges into events of the model (model/cluster.ts), with one reader for each family of APIs. An event is a method
+// call on a part of the model, and is the same for all API versions.
+//
+// - Only readers know the fields of messages. They read them through typed views of the decoded message (protocol/decode/views.ts), whose
+//   types `npm run messages` generates.
+// - Produce and Fetch, which make up nearly all messages, are read in one pass instead (protocol/decode/outline.ts).
+// - A command uses only the readers that it needs.
+// - hooks.ts calls the readers, and withholds from them the messages that don't match their schema.
+
 import { admin } from './admin.ts';
 import { bootstraps, offers } from './bootstraps.ts';
 import { commits } from './commits.ts';
@@ -20,7 +29,7 @@ import { requests } from './requests.ts';
 import { exposedFields, exposedLogins } from './secrets.ts';
 import { transactions } from './transactions.ts';
 
-/** All that findings need, with this reader of described configs. */
+/** All the readers that findings need. `described` is the reader of DescribeConfigs responses. */
 export const readersWith = (described: Reader): readonly Reader[] => [
   // In the order in which they see an exchange.
   partitionStates,
@@ -48,5 +57,5 @@ export const readersWith = (described: Reader): readonly Reader[] => [
   profiles,
 ];
 
-/** A query that needs less takes fewer readers, and fewer APIs are decoded. */
+/** A query that needs less of the model uses fewer readers, so that fewer APIs are decoded. */
 export const allReaders = readersWith(describedConfigs());

@@ -1,7 +1,7 @@
 import { handshakeMechanism, isLastToken, scramNonce } from '../../protocol/decode/sasl.ts';
 import type { Reader } from './reader.ts';
 
-/** Who is on a connection: its software and its principal. */
+/** Reads the client software and the principal of each connection. */
 export const logins: Reader = {
   readsMisfits: true,
   ApiVersions({ request, session }) {
@@ -20,7 +20,9 @@ export const logins: Reader = {
   },
 };
 
-/** What explains a refused login: the logins that were accepted, and the nonces of SCRAM. Must come before the reader of errors. */
+/**
+ * Reads the evidence that explains a rejected login: the accepted logins, and the nonces of SCRAM. Must come before the reader of errors.
+ */
 export const loginOutcomes: Reader = {
   SaslAuthenticate({ origin, request, response, decoded, session }, cluster) {
     const { mechanism = null, user = null } = decoded.sasl ?? {};

@@ -12,10 +12,10 @@ export type CountReaders = { readonly [Name in keyof Scope['filteredCounts']]?: 
 
 const present = () => true as const;
 
-/** Notes in a scope which exchanges its filter matches, and counts them in its filtered counts. */
+/** Records in a scope which exchanges match its filter, and counts them a second time in the scope's filtered counts. */
 export class Matcher {
   readonly #scope: Scope;
-  /** Looking for resources in every exchange is worth its time only where requests are counted. */
+  /** Searching every exchange for resource names is slow, so the full filter is used only if requests are counted. */
   readonly #filter: Filter | null;
   readonly #requests: Hooks;
   readonly #volumes: Hooks;
@@ -31,7 +31,7 @@ export class Matcher {
     this.#offsets = hooksOf('offsets');
   }
 
-  /** A request of an API without a schema comes only this way. */
+  /** Returns whether the filter admits a call. A request of an API without a schema is reported only as a call, never as an exchange. */
   chooseCall(call: Call): boolean {
     const { exchanges, matches, start } = this.#scope;
     if (exchanges === null || !exchanges.admitsCall(call, start)) return false;
@@ -40,12 +40,15 @@ export class Matcher {
     return true;
   }
 
-  /** After the model's readers, which may have added to the session. */
+  /** Call this after the model's readers, which may have added to the session. */
   countCall(call: Call, session: Session): void {
     if (this.#filter?.isHeadOnly) this.#count(call, session);
   }
 
-  /** Before the model reads it, which at a limit asks what was chosen. Returns whether it was. */
+  /**
+   * Returns whether the filter matches an exchange, and records its packets. Call this before the model reads the exchange, because a full
+   * store asks which packets matched.
+   */
   choose({ decoded }: ReadExchange): boolean {
     const { exchanges, matches } = this.#scope;
     if (exchanges === null) return true;
@@ -56,7 +59,7 @@ export class Matcher {
     return true;
   }
 
-  /** After the model has read it. */
+  /** Call this after the model has read the exchange. */
   countExchange(exchange: ReadExchange, isChosen: boolean): void {
     const { decoded, origin, session } = exchange;
     const filter = this.#filter;
@@ -71,7 +74,9 @@ export class Matcher {
     if (!filter.isTimeOnly) this.#noteResources(exchange);
   }
 
-  /** Whether a filter matches a request shows only once its response is there. */
+  /**
+   * Runs the `request` hooks together with the `call` hooks, because whether a request matches is known only once its response has arrived.
+   */
   #count(call: Call, session: Session): void {
     const { apiKey, clientId, first, connection } = call;
     const { cluster } = this.#requests;
@@ -83,7 +88,10 @@ export class Matcher {
     if (connection.twin) twins.set(`${connection.twin.client} ${connection.twin.server}`, connection);
   }
 
-  /** Those of the request: a client that lists all topics has nothing to do with them. */
+  /**
+   * Records the topics and groups that the request names, or that a Produce or Fetch response names. Other responses don't count: a client
+   * that lists all topics isn't using them.
+   */
   #noteResources({ decoded: { request, context }, requestOutline, responseOutline }: ReadExchange): void {
     const { topics, groups } = this.#scope.matches;
     if (requestOutline !== null) {

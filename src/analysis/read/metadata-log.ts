@@ -4,7 +4,7 @@ import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Reader } from './reader.ts';
 
-/** A broker that starts fetches old records, which say nothing about the present. */
+/** Only records this recent are applied: a starting broker fetches old records, which say nothing about the present. */
 const FRESH_MILLIS = 5000;
 /** `BrokerRegistrationInControlledShutdownChange` */
 const IN_CONTROLLED_SHUTDOWN = 1;

@@ -12,7 +12,7 @@ const BEING_DELETED = -2;
 
 /** Which address is which broker, and which id is which topic. */
 export const names: Reader = {
-  // A short snapshot length leaves the brokers, and cuts the topics.
+  // A short snapshot length truncates the topics but leaves the brokers, so partial responses are read too.
   Metadata({ origin, decoded }, { brokers, topics }) {
     if (decoded.response === null) return;
     const response = partialViewOf<'MetadataResponse'>(decoded.response);
@@ -65,7 +65,7 @@ export const partitionStates: Reader = {
   UpdateMetadata: readDecisions,
 };
 
-/** With ZooKeeper, the controller sends each change to the brokers. They refuse those of a former controller. */
+/** With ZooKeeper, the controller sends each change to the brokers. They reject the requests of a former controller. */
 function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>, { topics }: Cluster): void {
   const { request, response, origin } = exchange;
   if (request === null || response?.errorCode) return;

@@ -11,7 +11,7 @@ export function batchesOf(decoded: DecodedExchange, side: MessageSide, { records
   return batchesAt(side === 'request' ? decoded.request : decoded.response, records, Boolean(frame?.omittedBytes));
 }
 
-/** Reports batches that couldn't be counted. A frame that is cut was reported as such. */
+/** Reports batches that couldn't be counted, unless the frame is damaged, which has already been reported. */
 export function reportProblem(decoded: DecodedExchange, side: MessageSide, partition: number, { problem }: Batches): void {
   const message = problem === null || decoded.exchange[side]?.damage ? null : decoded[side];
   if (message !== null) decoded.context?.report?.(message, `partition ${partition} not fully counted: ${problem}`, null);

@@ -3,10 +3,10 @@ import { isSampled } from '../model/batch-names.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { Reader } from './reader.ts';
 
-/** So many partitions are searched faster than they are indexed. */
+/** Up to this many partitions, a linear search is faster than building an index. */
 const MOST_SEARCHED = 16;
 
-/** Who writes what. A request that is cut counts as far as its batch headers go. */
+/** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
 export const produces: Reader = {
   Produce(
     { origin, decoded, session, requestOutline: request, responseOutline: response },

@@ -8,10 +8,13 @@ import { batchesOf } from './partitions.ts';
 import type { Api, Read, ReadExchange, Reader } from './reader.ts';
 
 const ACKS_ALL = -1;
-/** Timers are not exact, and the capture may be taken at the broker. */
+/**
+ * A Fetch that took this share of `fetch.max.wait.ms` counts as having waited in full. Timers aren't exact, and the capture may be taken at
+ * the broker.
+ */
 const WHOLE_WAIT_SHARE = 0.95;
 
-/** By the Java client's config key. A request lacks those that are null or undefined. */
+/** Settings by the Java client's config key. A value is null or undefined if the request doesn't have it. */
 type Settings = Readonly<Record<string, string | number | null | undefined>>;
 
 /** Who each client is, the settings that its requests show, and how it spends its time. Must come after the reader of fetches. */
@@ -30,7 +33,7 @@ export const profiles: Reader = {
     profile.runs.requested(origin);
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
     if (decoded.response?.hasErrorCode === false) cluster.profiles.served(connection, origin, decoded.exchange.apiVersion);
-    // Until a broker has served the connection, a login may still come.
+    // Until the broker has answered a request that needs a login, the client may still log in, so the principal isn't certain.
     const known = session.isServed || session.usesSasl ? session.principal : null;
     if (known === connection.principal && session.software === connection.software) return;
     [connection.principal, connection.software] = [known, session.software];
@@ -39,7 +42,7 @@ export const profiles: Reader = {
   },
 
   gap({ profiled }) {
-    for (const { produces, fetches } of profiled.values()) for (const pace of [produces, fetches]) pace.interrupted();
+    for (const { produces, fetches } of profiled.values()) for (const timer of [produces, fetches]) timer.interrupted();
   },
 
   closed(_connection, closing, { profiled }) {
@@ -89,7 +92,7 @@ export const profiles: Reader = {
   })),
 };
 
-/** Skips the clients for which there was no room. */
+/** Wraps a reader function so that it skips the clients that have no profile because the limit was reached. */
 function ofProfiled<Name extends Api>(
   read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, cluster: Cluster) => void,
 ): Read<Name> {
@@ -142,14 +145,14 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
   }
   const fetcher = cluster.fetchers.of(session.connection.stream);
   const { hasRecords = false, hasBacklog = false } = fetcher?.latest.origin === origin ? fetcher : {};
-  // Where more records were there than the response holds, the broker had nothing to wait for.
+  // If more records were available than the response holds, the broker had nothing to wait for.
   const millis = addTime(exchange, profile, connection.fetches, hasBacklog || minBytes <= 0 ? 0 : maxWaitMs);
   if (!hasRecords) return;
   profile.firstDelivery ??= origin;
   profile.latestDelivery = origin;
-  const pace = paceOf(profile, FETCH);
-  pace.withRecords++;
-  if (minBytes > 1 && !hasBacklog && maxWaitMs > 0 && millis >= maxWaitMs * WHOLE_WAIT_SHARE) pace.heldWithRecords++;
+  const breakdown = timeBreakdownOf(profile, FETCH);
+  breakdown.withRecords++;
+  if (minBytes > 1 && !hasBacklog && maxWaitMs > 0 && millis >= maxWaitMs * WHOLE_WAIT_SHARE) breakdown.heldWithRecords++;
 }
 
 function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, cluster: Cluster): void {
@@ -162,7 +165,7 @@ function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, c
   });
 }
 
-/** Returns the milliseconds to the response; 0 without one. */
+/** Adds the times of an exchange to the profile. Returns how many milliseconds the broker held the request; 0 without a response. */
 function addTime(exchange: ReadExchange, profile: Profile, connection: ConnectionPace, allowedMillis: number): number {
   const { origin, decoded, session, requestOutline, responseOutline } = exchange;
   const { request, response, waited } = decoded.exchange;
@@ -172,7 +175,7 @@ function addTime(exchange: ReadExchange, profile: Profile, connection: Connectio
   }
   // A broker serves a connection's requests in order, so this one may have waited for a Fetch of the same client.
   const isBehindFetch = waited?.behind === FETCH && origin.apiKey !== FETCH;
-  return connection.add(paceOf(profile, origin.apiKey), origin, {
+  return connection.add(timeBreakdownOf(profile, origin.apiKey), origin, {
     sent: request.last,
     responded: response?.first ?? null,
     allowedMillis: allowedMillis + (isBehindFetch ? waited.nanos / 1e6 : 0),
@@ -181,7 +184,7 @@ function addTime(exchange: ReadExchange, profile: Profile, connection: Connectio
   });
 }
 
-function paceOf({ paces }: Profile, apiKey: number): Pace {
+function timeBreakdownOf({ paces }: Profile, apiKey: number): Pace {
   if (!paces.has(apiKey)) paces.set(apiKey, new Pace());
   return paces.get(apiKey) as Pace;
 }

@@ -19,13 +19,13 @@ export const SIZE_PREFIX_BYTES = 4;
 /** `Produce`, `Metadata`, … */
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
 
-/** An exchange as a reader gets it. Borrowed, but for `origin`. */
+/** An exchange as a reader gets it. It is valid only during the call; only `origin` may be kept. */
 export class ReadExchange<Name extends Api = Api> {
   // Only declared: field initializers would cost a call for each exchange.
   declare readonly origin: Origin;
   declare readonly decoded: DecodedExchange;
   declare readonly session: Session;
-  /** Of a Produce, Fetch or ShareFetch, also one that is cut; else null. */
+  /** Set for Produce, Fetch and ShareFetch, even if the message is truncated; otherwise null. */
   declare readonly requestOutline: Outline | null;
   declare readonly responseOutline: Outline | null;
   declare private readonly messages: Messages;
@@ -41,7 +41,7 @@ export class ReadExchange<Name extends Api = Api> {
     this.messages = messages;
   }
 
-  /** Null where it is missing, cut or malformed. */
+  /** Null if the message is missing, truncated or malformed. */
   get request(): Bodies[`${Name}Request`] | null {
     return viewOf<`${Name}Request`>(this.messages.request);
   }
@@ -51,7 +51,10 @@ export class ReadExchange<Name extends Api = Api> {
   }
 }
 
-/** Whether a message has bytes that could not be decoded, though none is missing. Any of its fields may have been read at a wrong place. */
+/**
+ * Whether a message doesn't match its schema: some bytes could not be decoded, though none is missing from the capture. Any of its fields
+ * may then have been read at a wrong position.
+ */
 export function isMisfit(message: Decoded | null, frame: Frame | null): boolean {
   return message !== null && (message.error !== null || message.trailingBytes > 0) && !frame?.damage;
 }
@@ -60,25 +63,27 @@ type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
 export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster) => void;
 
-/** Turns the exchanges of some APIs, in any version, into events of the model. `every` takes those of all APIs. */
+/** Turns the exchanges of some APIs, in any version, into events of the model. `every` is called for the exchanges of all APIs. */
 export type Reader = { readonly [Name in Api]?: Read<Name> } & {
   readonly every?: Read;
-  /** It also gets the messages that don't fit their schema, since no finding rests on what it reads of them. */
+  /** The reader also gets the messages that don't match their schema. Set this only if no finding depends on what it reads from them. */
   readonly readsMisfits?: true;
-  /** A request begins. `first` is borrowed. */
+  /** Called when a request begins. `first` is valid only during the call. */
   readonly request?: (apiKey: number, clientId: Uint8Array | null, first: PacketPosition, session: Session, cluster: Cluster) => void;
-  /** A request was answered or given up, also one that can't be decoded. Comes before its exchange. */
+  /**
+   * Called when a request gets its response or is declared unanswered, even if it can't be decoded. Comes before the request's exchange.
+   */
   readonly call?: (call: Call, session: Session, cluster: Cluster) => void;
   /** Bytes of a connection are missing. */
   readonly gap?: (session: Session, cluster: Cluster) => void;
-  /** A SASL token without a Kafka header held a secret. `first` is borrowed. */
+  /** Called when a SASL token without a Kafka header held a secret. `first` is valid only during the call. */
   readonly secretToken?: (first: PacketPosition, session: Session, cluster: Cluster) => void;
   readonly notKafka?: (connection: KafkaConnection, protocol: NotKafkaRow['protocol'], at: PacketPosition, cluster: Cluster) => void;
   readonly closed?: (connection: KafkaConnection, closing: Closing, session: Session) => void;
   readonly tls?: (facts: TlsFacts, cluster: Cluster) => void;
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, cluster: Cluster) => void;
   readonly watch?: (watched: WatchedConnections, cluster: Cluster) => void;
-  /** Takes the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
+  /** Called for the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
   readonly metadataLog?: Read<'Fetch' | 'FetchSnapshot'>;
 };
 

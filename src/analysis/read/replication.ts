@@ -4,7 +4,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { AnnouncementKind } from '../model/servers.ts';
 import type { Reader } from './reader.ts';
 
-/** Enough to notice a server that serves the partitions of several leaders. */
+/** How many served partitions are checked for each server: enough to notice a server that serves the partitions of several leaders. */
 const LEADER_CHECKS = 32;
 
 /** What brokers say to each other and to the controller. */
@@ -40,7 +40,10 @@ export const replication: Reader = {
   Produce: ({ origin, responseOutline }, cluster) => checkLeader(origin, responseOutline, cluster),
 };
 
-/** In Apache Kafka only a leader accepts records and serves followers. The known leaders are trusted as long as none has moved. */
+/**
+ * Infers a server's node id from the partitions that it serves: in Apache Kafka only a leader accepts records and serves followers. The
+ * known leaders are trusted only as long as no partition has changed and no server has redirected a client.
+ */
 function checkLeader({ server }: Origin, response: Outline | null, { brokers, topics, servers }: Cluster): void {
   const checked = servers.ensure(server);
   if (response === null || checked.leaderChecks >= LEADER_CHECKS) return;

@@ -54,7 +54,10 @@ export const requests: Reader = {
   },
 };
 
-/** A request that waited for its turn is timed from the response before it, which travelled as far as its own. */
+/**
+ * The broker's time for a request. A request that was queued behind another is timed from that one's response. Both responses have the same
+ * network delay, so it isn't subtracted again.
+ */
 function brokerNanos(nanos: number, waitedNanos: number, travelMillis: number): number {
   return nanos - Math.max(waitedNanos, Math.min(nanos, travelMillis * 1e6));
 }
@@ -70,7 +73,8 @@ function count(counts: RequestCounts, { requestBytes, response, reason }: Call):
 
 function countOldVersion(call: Call, session: Session, cluster: Cluster): void {
   const { apiKey, apiVersion } = call;
-  // A client that took a broker's highest version will take a higher one from a newer broker. But Kafka 4 lists versions of Produce that it refuses (KIP-896).
+  // A client that chose the broker's highest version will choose a higher one with a newer broker. Produce is an exception, because Kafka 4
+  // lists versions of Produce that it rejects (KIP-896).
   if (apiKey !== PRODUCE && cluster.servers.of(session.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
   const origin = session.origin(cluster.clients, call.clientId, apiKey, call.first, call.first);
   const old = cluster.requests.belowKafka4.ensure(versionKey(origin, apiVersion), () => ({ origin, apiVersion, requests: 0, answered: 0 }));

@@ -40,7 +40,8 @@ export const exposedFields: Reader = {
     if (origin.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;
     const messages = origin.apiKey === ENVELOPE ? decoded.forwarded : decoded;
     if (messages?.request) expose(messages.request, origin.first, origin, cluster);
-    // Where decoding stopped, a value may be hidden that the broker would not have called sensitive.
+    // Only fully decoded responses count: if decoding stopped early, a value may be treated as a secret though the broker didn't mark it as
+    // sensitive.
     if (frame !== null && messages?.response?.error === null) expose(messages.response, frame.first, origin, cluster);
   },
 };

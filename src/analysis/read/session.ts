@@ -17,24 +17,24 @@ import type { Server, ServerDirectory } from '../model/server.ts';
 /** A broker responds to these before a login. */
 export const preLoginApis = apiKeysOf('SaslHandshake', 'ApiVersions', 'SaslAuthenticate');
 
-/** Who brokers take a client for that didn't authenticate. */
+/** The principal that brokers give to a client that didn't authenticate. */
 const ANONYMOUS = 'User:ANONYMOUS';
 
-/** What is known of one connection's client: its software, and whom the broker takes it for. */
+/** What is known about one connection and its client, such as its software, its principal and its latest response. */
 export class Session {
   software: Software | null = null;
-  /** Of the last request. */
+  /** The client id of the latest request. */
   clientId: Uint8Array | null = null;
-  /** Whom the broker takes a client for that doesn't use SASL. */
+  /** The client's principal if it doesn't use SASL: anonymous, or the name in its TLS certificate. Null if that isn't known. */
   readonly #withoutSasl: string | null;
-  /** Bytes were missing before anything showed that the client needn't authenticate. */
+  /** Bytes were missing before the first response that needs a login, so a SASL exchange may have been missed. */
   #mayHaveMissed = false;
   isServed = false;
   hasRequest = false;
   hasGap = false;
-  /** No exchange was whole since bytes went missing. */
+  /** The open hole, from when bytes go missing until the next complete exchange. */
   hole: Hole | null = null;
-  /** It sent more than ApiVersions, SASL and Metadata. */
+  /** The client sent more than ApiVersions, SASL and Metadata on this connection. */
   isBootstrapped = false;
   /** Its latest ApiVersions was refused. */
   isUnnegotiated = false;
@@ -43,23 +43,23 @@ export class Session {
   answeredOffset = 0;
   /** The earliest request whose response is in the capture. */
   firstAnswered: PacketPosition | null = null;
-  /** The latest request that was given up since then. */
+  /** The latest request that was declared unanswered since the latest response. */
   unanswered: Unanswered | null = null;
-  /** Those that have counted this connection. */
+  /** The DescribeConfigs statistics whose number of connections already includes this one. */
   configClients: WeakSet<ConfigClient> | null = null;
-  /** Both are set at its first call. */
+  /** Both are set at the connection's first call. */
   use: ConnectionUse | null = null;
   travel: Travel | null = null;
-  /** Nearly always one: a proxy may pass on the requests of several clients. */
+  /** Nearly always has one entry, but a proxy may forward the requests of several clients. */
   readonly profiled = new Map<Client, ProfiledConnection>();
   usesSasl = false;
-  /** When the broker accepted the latest login, and how long it lasts (KIP-368); null where it has no end. */
+  /** When the broker accepted the latest login, and how long it lasts (KIP-368); null if it doesn't expire. */
   login: { readonly at: PacketPosition; readonly lifetimeMillis: number } | null = null;
   /** The nonce in the broker's latest SASL token, and whether the client's latest token had another one. */
   scramNonce: string | null = null;
   hasOtherNonce = false;
   #mechanism: string | null = null;
-  /** The first without a Kafka header, until something is served. */
+  /** The client's first SASL token without a Kafka header. Kept until a later response shows that the login succeeded. */
   #bareToken: SaslToken | null = null;
   #user: string | null = null;
 
@@ -80,7 +80,7 @@ export class Session {
     return this.connection.fromStart && !this.#mayHaveMissed && !this.usesSasl;
   }
 
-  /** As brokers write it; null where it isn't known. */
+  /** The principal in the brokers' notation, such as `User:alice`; null if it isn't known. */
   get principal(): string | null {
     if (this.usesSasl) return this.#user === null ? null : `User:${this.#user}`;
     return this.hasNoLogin ? this.#withoutSasl : null;
@@ -102,7 +102,7 @@ export class Session {
     if (!this.isServed) this.#mayHaveMissed = true;
   }
 
-  /** A request that needs no SASL of its own was answered. */
+  /** Records that the broker answered a request that isn't allowed before a login. */
   served(): void {
     this.isServed = true;
     if (this.#bareToken === null) return;
@@ -116,7 +116,10 @@ export class Session {
     this.#bareToken = null;
   }
 
-  /** A client's token without Kafka header; that the broker goes on serving is how success shows. Returns whether it exposes a secret. */
+  /**
+   * Records a client's SASL token without a Kafka header, and returns whether it exposes a secret. Such a login has no error code: its
+   * success shows only when the broker answers later requests.
+   */
   bareToken(token: Buffer): boolean {
     this.usesSasl = true;
     if (this.#bareToken !== null) return false;
@@ -124,14 +127,14 @@ export class Session {
     return this.#bareToken.exposesSecret;
   }
 
-  /** A SaslAuthenticate of a user, who may not be known. Authenticating again may change the user, once it succeeded. */
+  /** Records a SaslAuthenticate; `user` is null if it isn't known. A successful reauthentication may change the user. */
   authenticate(user: string | null, succeeded: boolean): void {
     this.usesSasl = true;
     if (succeeded) this.#user = user;
   }
 }
 
-/** The sessions of all connections; one is forgotten with its connection. */
+/** The sessions of all connections. A session is garbage-collected with its connection. */
 export class Sessions {
   readonly #sessions = new WeakMap<KafkaConnection, Session>();
   #lastConnection: KafkaConnection | null = null;
@@ -143,7 +146,7 @@ export class Sessions {
   }
 
   of(connection: KafkaConnection): Session {
-    // Asked for several times in each exchange: `npm run bench -- --only summary`.
+    // The last result is cached, because this is called several times for each exchange (`npm run bench -- --only summary`).
     if (this.#last !== null && this.#lastConnection === connection) return this.#last;
     let session = this.#sessions.get(connection);
     if (session === undefined) {

@@ -12,12 +12,15 @@ import { produces } from './produce.ts';
 import { profiles } from './profiles.ts';
 import type { Reader } from './reader.ts';
 
-/** All that a profile is made of, in the order of `allReaders`. A trace reads the transactions of all clients anyway. */
+/**
+ * The readers that a profile needs, in the order of `allReaders`. Transactions are left out, because a trace reads those of all clients
+ * anyway.
+ */
 const profileReaders = [pathUses, connections, errors, produces, fetches, commits, groupMembers, profiles];
 
 /**
- * Reads the profile that `trace` shows above the steps of a single client, without the cost of reading all clients. It reads those
- * that `--client-id` or `--client` may choose. Without these options it stops at the second client.
+ * Reads the profile that `trace` shows above the steps of a single client, without the cost of reading all clients. It reads the clients
+ * that `--client-id` or `--client` may match. Without these options it stops at the second client.
  */
 export class SingleClientReader {
   readonly reader: Reader;

@@ -5,7 +5,7 @@ import { produces } from './produce.ts';
 import type { Reader } from './reader.ts';
 import { transactions } from './transactions.ts';
 
-/** Feeds a trace. */
+/** Passes exchanges and connection events to the tracer of `trace`. */
 export function stepReader(tracer: Tracer): Reader {
   return {
     every: (exchange, { transactions }) => tracer.exchange(exchange.decoded, exchange, transactions.abortedAt(exchange.origin)),
@@ -16,7 +16,9 @@ export function stepReader(tracer: Tracer): Reader {
   };
 }
 
-/** The transactions of all clients, since one may abort that of another. It skips a Produce that an earlier reader has read. */
+/**
+ * Reads the transactions of all clients, since one client may abort another's transaction. Skips a Produce that an earlier reader has read.
+ */
 export const transactionsOnly: Reader = {
   ...transactions,
   Produce(exchange, cluster) {
@@ -24,7 +26,7 @@ export const transactionsOnly: Reader = {
   },
 };
 
-/** As much of {@link connections} as tells Kafka's connections from others. */
+/** The part of {@link connections} that is needed to distinguish Kafka connections from others. */
 export const listeners: Reader = {
   call({ apiKey, response }, { server }, { servers }) {
     if (response !== null && !servers.states.has(server)) servers.responded(server, apiKey, response.first);
