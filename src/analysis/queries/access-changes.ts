@@ -19,14 +19,14 @@ const entityMembers = new Map([
   ['ip', 'address'],
 ]);
 
-/** A period that began with a change, made by a request or between two listings. */
+/** A period of an ACL or a quota that began with a change. Either a request made the change, or two listings differ. */
 interface Step<Target, Entry> extends Period<Target, Entry> {
   readonly previous: Period<Target, Entry> | undefined;
-  /** Undefined where the capture doesn't show it. */
+  /** The entry before the change: null if it was not set, undefined if the capture doesn't show it. */
   readonly before: Entry | null | undefined;
 }
 
-/** The changes of the chosen ACLs and quotas, in order of time. */
+/** The changes of the ACLs and quotas that match the filter, in order of time. */
 export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   const { scope } = options;
   const { cluster } = scope;
@@ -60,7 +60,7 @@ function stepsOf<Target, Entry extends Target, Filter>(
   );
 }
 
-/** A filter for a topic or a group also chooses the wildcard and prefixed ACLs that cover it. ACLs have no keys. */
+/** A filter for a topic or a group also matches the wildcard and prefixed ACLs that cover it. A filter for config keys matches no ACL. */
 function hasAcl(scope: Scope, acl: Acl): boolean {
   const { filter } = scope;
   if (filter === null) return true;

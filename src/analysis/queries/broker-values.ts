@@ -20,21 +20,27 @@ export interface TimelineOptions extends ConfigOptions {
   readonly onlyChanges: boolean;
 }
 
-/** The source of a config that the metadata log doesn't set. */
+/** The config source that is shown for a config which the metadata log doesn't set. */
 const UNKNOWN_SOURCE = 0;
 
-/** What one broker, or the metadata log, says about one resource. */
+/** The configs of one resource as reported by one broker, or by the metadata log. */
 interface View {
   readonly resource: ConfigResource;
   readonly facts: readonly [Description, ...Description[]] | readonly [LogRecord, ...LogRecord[]];
-  /** The runs by the packet that began them; kept between packets only for views that have many. */
+  /** The runs of equal values, by their first packet. Cached only for views with many runs; the others compute it again, to save memory. */
   starts: Map<PacketPosition, Start[]> | null;
 }
 
-/** A run as far as the chosen responses show it, the whole run, and the one before it if the change is to be shown. */
+/**
+ * One run of equal values: its part in the responses that match the filter, the whole run, and the previous run if a `change` row is
+ * needed.
+ */
 type Start = readonly [chosen: Run, run: Run, before: Run | undefined];
 
-/** The `value` and `change` rows by the packet that first showed them, in order of time. 50,000 topics have 1.6 million, so none is kept. */
+/**
+ * The `value` and `change` rows, grouped by the packet that first showed them, in order of time. The rows are generated on demand, because
+ * 50,000 topics have 1.6 million of them.
+ */
 export function* brokerRows(
   { configs }: Cluster,
   options: TimelineOptions,
@@ -85,7 +91,10 @@ function startsOf({ resource, facts }: View, history: ConfigHistory, options: Ti
   return starts;
 }
 
-/** None if no chosen response had the value. A run without responses is from a request or the metadata log. */
+/**
+ * The part of a run that matches the filter; empty if no matching response had the value. A run without responses comes from a request or
+ * from the metadata log, and is matched by its time.
+ */
 function chosenPart(run: Run, scope: Scope): Run[] {
   if (scope.exchanges === null) return [run];
   if (run.sights.length === 0) return scope.overlaps(run.first, null) ? [run] : [];
@@ -102,7 +111,10 @@ function runAt(at: PacketPosition, key: string, value: string | null, source: nu
   return { entry: { key, value, source, isSensitive, type: UNKNOWN_TYPE, fallbacks: [] }, first: at, last: at, sights: [] };
 }
 
-/** Brokers list only the cluster-wide defaults that are set: the requests show when one began and ended. */
+/**
+ * Brokers list only the cluster-wide defaults that are set. This adds the unset periods before and after the runs, from the requests that
+ * set and deleted the key.
+ */
 function withUnset({ writes }: ConfigResource, key: string, runs: readonly Run[]): Run[] {
   const doing = (op: string) =>
     writes.filter((write) => isAccepted(write) && write.edits.some((edit) => edit.key === key && edit.op === op));
@@ -143,7 +155,7 @@ function rowsOf(
   const { name, clusterId }: Pick<BrokerIdentity, 'name' | 'clusterId'> = log ? { ...log, name: METADATA_LOG } : history.servers.of(server);
   const members = { broker: name, ...resourceMembers(resource), key: entry.key, ...(clusterId === null ? {} : { clusterId }) };
   const shown = (each: Run) => sourced(each.entry, isSecretEntry(each.entry) && !options.showSecrets) as SourcedValue;
-  // The log has milliseconds: a record was written by the end of its one.
+  // Timestamps in the metadata log have millisecond precision, so use the end of that millisecond as the latest time of the write.
   const first = log && (before || entry.value !== null) ? { ...run.first, nanos: run.first.nanos + 999_000 } : run.first;
   const last = run.last === run.first ? first : run.last;
   const [firstCapture, lastCapture] = [options.packets.captureOf(first), options.packets.captureOf(last)];
@@ -175,7 +187,10 @@ function rowsOf(
   return [{ type: 'change', ...members, ...span, ...causeMembers(causes, entry.isSensitive, options) }, value];
 }
 
-/** Responses by client id. Where another listener interrupts a description, all but its last response count for the earlier run. */
+/**
+ * The number of responses in a run, by client id. A description sums up equal responses from one listener. If a different value from
+ * another listener falls within it, all of its responses but the last count for the earlier run.
+ */
 function clientsOf({ sights }: Run): [string, number][] {
   const counts = new Map<string, number>();
   const add = (clientId: string | null, count: number) => counts.set(clientId ?? '(null)', (counts.get(clientId ?? '(null)') ?? 0) + count);

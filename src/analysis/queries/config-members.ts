@@ -9,7 +9,7 @@ import type { ConfigEntry } from '../model/configs/config-set.ts';
 import type { Cause } from '../model/configs/facts.ts';
 import type { Scope } from '../scope/scope.ts';
 
-/** What all queries about configs are told. */
+/** The options of all queries about configs. */
 export interface ConfigOptions {
   readonly packets: PacketNames;
   readonly showSecrets?: boolean;
@@ -22,7 +22,7 @@ export function resourceMembers({ type, name }: Resource): ResourceMembers {
   return { resourceType: type, resourceTypeName: codeName(resourceTypes, type), resourceName: name };
 }
 
-/** A value, or its length where it is hidden. */
+/** The value, or only its length if it is hidden. */
 export function redactable(value: string | null, isHidden: boolean): Redactable {
   return isHidden && value !== null ? { value: redactedText(Buffer.byteLength(value)), valueRedacted: true } : { value };
 }
@@ -31,19 +31,19 @@ export function sourced({ value, source }: Pick<ConfigEntry, 'value' | 'source'>
   return Object.assign(redactable(value, isHidden), { source, sourceName: source === null ? null : codeName(configSources, source) });
 }
 
-/** Whether a described value is a secret, by the broker's word or by its key. */
+/** Whether a described value is a secret: the broker marked it as sensitive, or its key and type suggest a secret. */
 export function isSecretEntry({ key, value, isSensitive, type }: ConfigEntry): boolean {
   return isSensitive || (Boolean(value) && isSecretKey(key) && mayHoldSecret(type));
 }
 
-/** The requests behind a change. `isSecret`: a broker called the config sensitive. */
+/** The requests that caused a change. `isSecret` means that a broker marked the config as sensitive. */
 export function causeMembers(
   { by, inherited }: { readonly by: readonly Cause[]; readonly inherited: readonly Cause[] },
   isSecret: boolean,
   { packets, showSecrets, scope }: ConfigOptions,
 ): Pick<ChangeRow, 'by' | 'inherited'> {
   const { secrecy } = scope.cluster.configs.history;
-  // Not by spreading, which makes objects that are slow to build and large.
+  // `Object.assign` is used because objects built by spreading are larger and slower to create.
   const membersOf = ({ write, edit }: Cause): CauseMembers =>
     Object.assign(
       packets.ref(write.first),

@@ -52,7 +52,7 @@ const deletions = derived(({ operations, topics }) =>
   indexed(operations.all(), (each) => (each.kind === 'topic-deleted' ? topics.name(each.topic) : null)),
 );
 
-/** Says so where the topic that a write created was deleted again before the end of the chosen time. */
+/** The `deleted` member, if the topic that `write` created was deleted again before the end of the selected time window. */
 export function deletionMembers(
   write: ConfigWrite | null,
   cluster: Cluster,

@@ -10,8 +10,8 @@ export type DiffSide =
   | { readonly kind: 'server'; readonly text: string; readonly server: string };
 
 /**
- * Reads `@2026-11-29T18:21:00Z` (without a zone it is UTC, or `localZone` the local time), `broker:1`, `server:127.0.0.1:9092`,
- * `topic:orders`, `topic:orders@CLUSTER`, or a capture's path. Throws a `FilterError` for a time that is none.
+ * Parses `@2026-11-29T18:21:00Z`, `broker:1`, `server:127.0.0.1:9092`, `topic:orders`, `topic:orders@CLUSTER`, or a capture's path. A time
+ * without a zone is UTC, or local time with `localZone`. Throws a `FilterError` for an invalid time.
  */
 export function parseSide(option: string, text: string, localZone = false): DiffSide {
   if (text.startsWith('@')) return { kind: 'time', text, moment: parseMoment(`${option} @`, text.slice(1), localZone) };

@@ -18,23 +18,23 @@ import type { Scope } from '../scope/scope.ts';
 import { type ConfigOptions, isSecretEntry, resourceMembers, sourced } from './config-members.ts';
 import type { DiffSide } from './diff-side.ts';
 
-/** One side of a comparison, in the cluster that was read for it. */
+/** One side of a comparison, with the model that was built from its captures. */
 export interface Side {
   readonly side: DiffSide;
   readonly cluster: Cluster;
   readonly scope: Scope;
 }
 
-/** What was compared, and in what it differs. */
+/** The differences between two sides, and counts of what could and could not be compared. */
 export interface Comparison {
   readonly rows: readonly DifferenceRow[];
-  /** Configs that both sides described. */
+  /** The number of configs that both sides described. */
   readonly compared: number;
-  /** Resources that only one side described, and configs of which the other side says nothing. */
+  /** `onlyLeft` and `onlyRight` count resources that only one side described; `neverAsked` counts configs that are unknown on one side. */
   readonly onlyLeft: number;
   readonly onlyRight: number;
   readonly neverAsked: number;
-  /** Configs that were altered after a side last described them, so that its value is out of date. */
+  /** The number of configs that were altered after a side last described them, so that the side's value is out of date. */
   readonly outdated: number;
 }
 
@@ -83,7 +83,7 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
     const isOneCluster = clustersOf(left, ofLeft) === 1 && clustersOf(right, ofRight) === 1;
     for (const key of new Set([whole, ...pairs].flat().flatMap((snapshot) => [...snapshot.configs.keys()]))) {
       if (!left.scope.hasKey(key)) continue;
-      // An override is the same on all brokers of a cluster. Their defaults may differ, so there each broker is compared with itself.
+      // An override is the same on all brokers of a cluster. Defaults may differ between brokers, so they are compared broker by broker.
       const isOverride = isOneCluster && whole.some((snapshot) => snapshot.configs.get(key)?.entry.source === ownSource(resource));
       const known = (isOverride || pairs.length === 0 ? [whole] : pairs)
         .filter((pair) => pair.every((snapshot) => snapshot.isComplete || snapshot.configs.has(key)))
@@ -110,7 +110,7 @@ function includes({ side, scope }: Side, { type, name }: Resource, server: Serve
   return servers.isOneCluster(named, server) && servers.clusterOf(named) === servers.clusterOf(server);
 }
 
-/** The ways to name a side's topic, one for each cluster that has it. */
+/** The unambiguous names (`topic:NAME@CLUSTER`) of a side's topic, one for each cluster that has a topic of this name. */
 export function namesakesOf(side: Side): string[] {
   const { configs } = side.cluster;
   const resource = side.side.kind === 'topic' ? configs.get(TOPIC, side.side.topic) : undefined;
@@ -118,7 +118,7 @@ export function namesakesOf(side: Side): string[] {
   return unique(descriptionsOf(side, resource), ({ server }) => `topic:${resource.name}@${configs.history.servers.clusterOf(server)}`);
 }
 
-/** In the order of their last responses. */
+/** The descriptions of a resource that belong to a side, in the order of their last responses. */
 function descriptionsOf(side: Side, resource: ConfigResource): Description[] {
   const all = side.side.kind === 'topic' ? allDescriptions(resource) : resource.descriptions;
   const own = all.filter(({ server, last }) => side.scope.hasPacket(last) && includes(side, resource, server, last));
@@ -152,7 +152,7 @@ function snapshotOf(descriptions: readonly Description[]): Snapshot {
     const before = configs;
     if (description.isComplete) configs = new Map();
     for (const entry of description.configs.entries) {
-      // Version 0 has no source: where it confirms a value, the source stays known.
+      // DescribeConfigs v0 has no config source. If it repeats the known value, keep the source from the earlier response.
       const known = entry.source === null ? before.get(entry.key)?.entry : undefined;
       configs.set(entry.key, { entry: known?.value === entry.value ? known : entry, at: description.last });
     }

@@ -18,7 +18,7 @@ export interface Found {
   readonly row: FindingRow;
 }
 
-/** What the rules find in the whole capture, and the scope chooses: the worst first, and each symptom behind its cause. */
+/** Runs the rules on the whole capture, and returns the findings that match the filter: the worst first, each symptom after its cause. */
 export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
   const all = link(
     rules.flatMap((rule) =>

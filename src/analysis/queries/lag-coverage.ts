@@ -8,38 +8,39 @@ import { secondsAt, secondsOf } from '../model/series.ts';
 import { partlySeenGroups } from '../rules/consumers/shared/commit-coverage.ts';
 import { ownerOf } from '../rules/consumers/shared/consumers.ts';
 
-// Until when a capture shows the commits of a group. This uses requests alone, since `traffic` doesn't analyse TCP and must agree with
-// `summary`. The first row that fits decides; test/analysis/traffic/lag-coverage.test.ts has a capture for each.
+// Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
+// requests, since `traffic` doesn't analyse TCP and must agree with `summary`. The first matching row of the table decides;
+// test/analysis/traffic/lag-coverage.test.ts has a capture for each row.
 //
-//   signs                                                              commits are shown until
+//   condition                                                          commits are shown until
 //   -----------------------------------------------------------------  -------------------------------
 //   The member that has the partition was sent to another coordinator  its last request
 //   The capture was taken at the coordinator                           the end
-//   That member left, was removed or was fenced                        then
+//   That member left, was removed or was fenced                        that moment
 //   That member has been silent for too long                           its last request
 //   That member is still there                                         the end
-//   A client that is no member committed the offset                    its last Fetch from the topic
+//   A client outside the group committed the offset                    its last Fetch from the topic
 //   otherwise                                                          the offset was last seen
 
-/** Consumers commit this often by default (`auto.commit.interval.ms`), so any offset may be so old. */
+/** Consumers commit at this interval by default (`auto.commit.interval.ms`), so an offset of this age still counts as current. */
 const FRESH_SECONDS = 5;
 /** `heartbeat.interval.ms` should be at most a third of the session timeout (`ConsumerConfig`). */
 const HEARTBEATS_PER_SESSION = 3;
 
 /**
- * The time after which the capture would not show a commit of this offset; null if it would until `end`. Times are seconds since 1970.
- * `lag` is of `offsets`, which may be the model as it was at `end`.
+ * The time after which the capture would not show a commit of this offset; null if it would show one up to `end`. Times are seconds since
+ * 1970. `lag` comes from the model `offsets`, which may be the model as it was at `end`.
  */
 export function commitsSeenUntil(cluster: Cluster, offsets: Cluster, lag: CommittedOffset, end: number): number | null {
-  // The index takes much memory for 100,000 partitions, and only `--until` needs it.
+  // The index takes much memory for 100,000 partitions, so it is built only with `--until`, when the two models differ.
   const latest = offsets === cluster ? lag : (lagsByKey(cluster).get(keyOf(cluster, lag)) ?? lag);
-  const until = Math.max(secondsAt(latest.committed.seen), inViewUntil(cluster, latest, end));
+  const until = Math.max(secondsAt(latest.committed.seen), commitsVisibleUntil(cluster, latest, end));
   return end - until > FRESH_SECONDS ? until : null;
 }
 
 /**
- * The sum of some lags at the end of each interval; null for intervals in which the capture shows the commits of none of them, unless
- * no lag is left. `offsets` is the model that has the partitions of `lags`.
+ * The sum of `lags` at the end of each interval. It is null for an interval in which the capture would show the commits of none of the
+ * partitions, unless the sum is 0. `offsets` is the model that has the partitions of `lags`.
  */
 export function knownLagSums(
   cluster: Cluster,
@@ -52,27 +53,27 @@ export function knownLagSums(
   return lagSums(offsets, lags, ends).map((sum, at) => (sum === 0 || (ends[at - 1] ?? 0) < until ? sum : null));
 }
 
-function inViewUntil(cluster: Cluster, lag: CommittedOffset, end: number): number {
+function commitsVisibleUntil(cluster: Cluster, lag: CommittedOffset, end: number): number {
   const member = ownerOf(cluster, lag) ?? possibleOwner(cluster, lag);
   if (member?.hasLostCoordinator) return secondsOf(member.latest.last);
   if (isCapturedAtCoordinator(cluster, lag)) return end;
-  if (member !== null) return memberInViewUntil(member, end);
+  if (member !== null) return memberVisibleUntil(member, end);
   if (lag.member !== null || lag.committer === null) return 0;
   return maxOf(fetchesByReader(cluster).get(`${lag.committer.client.serial} ${lag.topic}`) ?? [], ({ origin }) => secondsOf(origin.last));
 }
 
-/** The member that committed last, unless the capture shows its assignment, which then lacks the partition. */
+/** The member that committed last, unless the capture shows that member's assignment (which, without an owner, lacks the partition). */
 function possibleOwner({ groups }: Cluster, { member }: CommittedOffset): Member | null {
   return member !== null && groups.participants.of(member)?.assignment === undefined ? member : null;
 }
 
-function memberInViewUntil(member: Member, end: number): number {
+function memberVisibleUntil(member: Member, end: number): number {
   const goneAt = member.fencedAt ?? member.end?.origin.last;
   if (goneAt !== undefined) return secondsOf(goneAt);
-  // A silent member keeps its partitions for its session timeout, but another process may replace a static one at once (KIP-345).
+  // A silent member keeps its partitions for its session timeout, but another process may replace a static member at once (KIP-345).
   const silenceMillis = member.sessionTimeoutMillis / (member.instanceId === null ? 1 : HEARTBEATS_PER_SESSION);
-  const heardAt = secondsOf(member.latest.last);
-  return end - heardAt <= silenceMillis / 1000 ? end : heardAt;
+  const lastRequestAt = secondsOf(member.latest.last);
+  return end - lastRequestAt <= silenceMillis / 1000 ? end : lastRequestAt;
 }
 
 function isCapturedAtCoordinator(cluster: Cluster, { server, group }: CommittedOffset): boolean {
@@ -80,7 +81,7 @@ function isCapturedAtCoordinator(cluster: Cluster, { server, group }: CommittedO
   return showsAllClients && !partlySeenGroups(cluster).has(groupAt(cluster, group, server));
 }
 
-/** A capture on a client's host has no requests of other hosts. */
+/** Server hosts that got requests from several client hosts. A capture taken on a client's host would have requests from that host only. */
 const hostsWithSeveralClientHosts = derived((cluster) => {
   const origins = [
     ...flowsOf(cluster).map(({ origin }) => origin),

@@ -3,7 +3,7 @@ import { PacketNames } from '../instants.ts';
 import type { Scope } from '../scope/scope.ts';
 import { findingRows } from './findings.ts';
 
-/** Findings, config changes among them, by when they began: the newest first. */
+/** The findings, including config changes, sorted by their start: the newest first. */
 export function newsRows(scope: Scope): FindingRow[] {
   const timeOf = ({ firstTime }: FindingRow) => Date.parse(firstTime ?? '') || 0;
   return findingRows(scope, new PacketNames(['-'])).sort((one, other) => timeOf(other) - timeOf(one));

@@ -2,7 +2,7 @@ import { TIME_PARTS } from '../../contract/traffic-rows.ts';
 import { type Counter, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 
-/** The bytes of some counters in equal parts of a span. A bucket is spread evenly over the parts that it overlaps. */
+/** Splits a time span into equal parts, and sums the counters' bytes in each. A bucket is spread evenly over the parts that it overlaps. */
 export function bytesOverTime(counters: readonly Counter[], span: Scope['span']): number[] | null {
   if (span.start === null || span.end === null) return null;
   const [start, end] = [secondsOf(span.start), secondsOf(span.end)];

@@ -6,7 +6,7 @@ import { bothWays, type Path, type PathDirection, pathKey, paths } from '../rule
 import type { Scope } from '../scope/scope.ts';
 import { bytesOverTime } from './over-time.ts';
 
-/** The worst first: by fault, then by loss, then by bytes. */
+/** One row for each network path, the worst first: by kind of fault, then by share of lost segments, then by bytes. */
 export function* pathRows(scope: Scope): Generator<PathRow> {
   const { cluster, span } = scope;
   const faults = indexed(

@@ -8,10 +8,10 @@ import type { Participant } from '../model/participants.ts';
 import { type Rebalance, rebalancesOf } from '../rules/groups/shared/rebalances.ts';
 import type { Scope } from '../scope/scope.ts';
 
-/** A pattern may subscribe each member to thousands. */
+/** The most topics listed for one member. A subscription by pattern may match thousands. */
 const NAMED_TOPICS = 100;
 
-/** In order of time. A filter for one member chooses the whole account. */
+/** The rebalances in order of time. If the filter matches one member, the row still has all members. */
 export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<RebalanceRow> {
   for (const rebalance of rebalancesOf(scope.cluster)) {
     if (!isChosen(scope, rebalance)) continue;

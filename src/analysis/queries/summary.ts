@@ -1,3 +1,7 @@
+// The queries in this folder turn the model into the rows that commands print. They never change the model, so they can run while a capture
+// is still being read. This file assembles the rows of `summary`. `traffic.ts`, `timeline.ts` and `diff.ts` serve the commands of those
+// names, `profiles/` describes each client, and `overview/` prepares the page of `report`.
+
 import { grouped, sumOf } from '../../base/collections.ts';
 import { message, messageText, plain, typed, withMessages } from '../../contract/message.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
@@ -164,7 +168,7 @@ function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryR
     yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal, key };
 }
 
-/** The password of a login is exposed whatever was asked for on its connection. */
+/** A SASL login exposes its password regardless of the later requests on its connection, so only the client id filter applies to it. */
 function isExposureChosen({ apiName, first, client }: Exposure, scope: Scope): boolean {
   return /^sasl/i.test(apiName) ? scope.filter?.head.clientId?.(client.id) !== false : scope.hasExchange(first);
 }
@@ -173,7 +177,7 @@ function apiMembers(apiKey: number): Pick<ApiRow, 'apiKey' | 'apiName'> {
   return { apiKey, apiName: codeName(apiNames, apiKey) };
 }
 
-/** Null where it has no value. */
+/** The rounded quotient; null if it is not finite. */
 function ratio(dividend: number, divisor: number, decimals: number): number | null {
   return Number.isFinite(dividend / divisor) ? Number((dividend / divisor).toFixed(decimals)) : null;
 }

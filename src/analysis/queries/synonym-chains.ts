@@ -13,14 +13,14 @@ import type { Scope } from '../scope/scope.ts';
 import { PROPAGATION_MILLIS } from '../timings.ts';
 import { type ConfigOptions, resourceMembers, sourced } from './config-members.ts';
 
-/** What the capture says about one level of a chain; a null value says that the level is not set. */
+/** What the capture shows about one level (a key and a source) of a synonym chain. A null value means that the level is not set. */
 interface Fact extends Synonym {
   readonly source: number;
   readonly at: PacketPosition;
   readonly isWrite?: boolean;
 }
 
-/** The chains of the keys that `--key` names in full, at the end of the chosen time. */
+/** The synonym chains of the keys that `--key` names exactly, as they were at the end of the selected time window. */
 export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<SynonymRow> {
   const { configs } = scope.cluster;
   const { servers, secrecy } = configs.history;
@@ -55,7 +55,10 @@ export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<Synon
   }
 }
 
-/** Precedence goes by name first, then by source, whose codes are in that order (KIP-226). The latest fact about each level counts. */
+/**
+ * The synonyms in order of precedence: first by name, then by source, whose codes are in that order (KIP-226). For each level the latest
+ * fact counts.
+ */
 function chainOf(resource: ConfigResource, key: string, server: Server, scope: Scope): Synonym[] {
   const { configs } = scope.cluster;
   const names = fallbackKeys(resource.type, key);
@@ -76,12 +79,12 @@ function chainOf(resource: ConfigResource, key: string, server: Server, scope: S
   const chain = [...levels.values()]
     .filter(({ value }) => value !== null)
     .sort((one, other) => rank(one) - rank(other) || one.source - other.source);
-  // A topic's default without a broker key only repeats that key, where the capture has it.
+  // A default listed under the topic's own key only repeats the broker key's value. Drop it if the chain has a lower-ranked broker key.
   if (chain.some((fact) => rank(fact) > 0 && rank(fact) < names.length) && rank(chain.at(-1) as Fact) === names.length) chain.pop();
   return chain.map(({ key, value, source }) => ({ key, value, source }));
 }
 
-/** Of the broker's last response with synonyms, its last response, and the last change. */
+/** The facts from the broker's last response with synonyms, from its last response, and from the last change. */
 function factsOf(resource: ConfigResource, key: string, server: Server, scope: Scope): Fact[] {
   const { history } = scope.cluster.configs;
   const own = ownSource(resource) ?? 0;
@@ -95,14 +98,14 @@ function factsOf(resource: ConfigResource, key: string, server: Server, scope: S
     )
     .sort((one, other) => compareTimes(one.last, other.last));
   const facts: Fact[] = [];
-  // One without an override shows what a later override hides.
-  const telling =
+  // If no response has synonyms, a response without an override shows the value that a later override hides.
+  const withFallbacks =
     read.findLast(({ configs }) => configs.get(key)?.fallbacks.length) ?? read.findLast(({ configs }) => configs.get(key)?.source !== own);
-  for (const description of new Set([telling, read.at(-1)])) {
+  for (const description of new Set([withFallbacks, read.at(-1)])) {
     const entry = description?.configs.get(key);
     if (!description || !entry?.source) continue;
     const at = description.last;
-    // The levels above the value are not set, nor are those that its synonyms leave out.
+    // The levels above the value's source are not set, nor are the levels that the response's synonyms leave out.
     const lowest = entry.fallbacks.length > 0 ? DEFAULT_CONFIG : Math.min(entry.source, DEFAULT_CONFIG);
     for (let source = own; source <= lowest; source++)
       facts.push({ key: nameAt(source), value: source === entry.source ? entry.value : null, source, at });

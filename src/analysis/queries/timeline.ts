@@ -9,7 +9,7 @@ import { brokerRows, type TimelineOptions } from './broker-values.ts';
 import { type ConfigOptions, causeMembers, resourceMembers, sourced } from './config-members.ts';
 import { deletionMembers } from './config-writes.ts';
 
-/** The cluster's history and what each broker reported, in order of time. Each row is made when it is asked for. */
+/** The cluster's config history and the values that each broker reported, in order of time. Rows are generated on demand. */
 export function* timelineRows(cluster: Cluster, options: TimelineOptions): Generator<TimelineRow> {
   const changes = shownChanges(options)
     .sort((one, other) => compareTimes(knownAt(one), knownAt(other)))

@@ -36,28 +36,29 @@ import type { PartitionChange } from '../model/topics.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 import type { Role } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
+import { hostText } from './host-text.ts';
 import { commitsSeenUntil, knownLagSums } from './lag-coverage.ts';
 import { bytesOverTime } from './over-time.ts';
 
 const NAMED_PRODUCERS = 3;
-/** Topics, and groups in topics, that `summary` has. */
+/** The number of topic rows, and of group rows (one for each group and topic), that `summary` shows. */
 const SUMMARY_ROWS = 10;
 
-/** Who writes, who reads, and who is behind. Each type of rows comes largest first. */
+/** The rows of `traffic`: producers, consumers and consumer lag. Within each type of row, the largest comes first. */
 export class TrafficQuery {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #flows: readonly Flow[];
   readonly #groupOf: (flow: Flow) => string | null;
-  /** The model as it was at the end of the chosen time: the source of `#lags` and of their partitions. */
+  /** The model as it was at the end of the selected time window. `#lags` and their partitions come from it. */
   readonly #offsets: Cluster;
   readonly #lags: readonly CommittedOffset[];
-  /** Those after `--until`, by partition and topic. */
+  /** The partition changes after `--until`, by partition and topic. */
   readonly #laterChanges: ReadonlyMap<string, NonEmpty<PartitionChange>>;
-  /** Seconds since 1970; null without times. */
+  /** The selected time window in seconds since 1970; null if the capture has no timestamps. */
   readonly #span: { readonly start: number; readonly end: number } | null;
 
-  /** Counts are those of the chosen exchanges; offsets, groups and leaders are what all exchanges show. */
+  /** Counts come from the exchanges that match the filter. Offsets, groups and leaders come from all exchanges. */
   constructor(scope: Scope) {
     this.#cluster = scope.cluster;
     this.#scope = scope;
@@ -86,7 +87,7 @@ export class TrafficQuery {
     yield* this.lags();
   }
 
-  /** In the order of the tables, which have each topic's flows in place of its row. */
+  /** The rows in the order of the printed tables, which show each topic's flows instead of a topic row. */
   *tableRows(): Generator<TrafficRow> {
     yield* this.flows(this.#flowsByTopic().flat());
     yield* this.groups();
@@ -94,7 +95,7 @@ export class TrafficQuery {
     yield* this.partitions();
   }
 
-  /** The short form. */
+  /** The largest topics and groups, for `summary`. */
   summaryRows(): (TopicRow | GroupRow)[] {
     return [...this.topics(SUMMARY_ROWS), ...this.groups(SUMMARY_ROWS)];
   }
@@ -127,7 +128,7 @@ export class TrafficQuery {
         type: 'flow',
         role,
         clientId: origin.client.id,
-        client: origin.client.host.includes(':') ? `[${origin.client.host}]` : origin.client.host,
+        client: hostText(origin.client.host),
         principal,
         group: this.#groupOf(flow),
         ...this.#topicMembers(flow.topic, origin.server),
@@ -217,7 +218,7 @@ export class TrafficQuery {
     }
   }
 
-  /** What the filter chose, as the model has it. `offsets` is the model that has the partitions of `lags`. */
+  /** The model's entries that match the filter. `offsets` is the model that has the partitions of `lags`. */
   get chosen() {
     return { flows: this.#flows, groupOf: this.#groupOf, lags: this.#lags, offsets: this.#offsets };
   }
@@ -227,7 +228,7 @@ export class TrafficQuery {
     return largestFirst([...indexed(this.#flows, ({ topic, origin }) => this.#cluster.topics.key(topic, origin.server)).values()], volume);
   }
 
-  /** Tells apart the topics of one name in several clusters. */
+  /** Distinguishes topics with the same name in different clusters. */
   #topicKey({ topic, server }: PartitionLog | CommittedOffset): string {
     return this.#cluster.brokers.clusterIds.size > 1 ? JSON.stringify([topic, clusterIdOf(this.#cluster, server)]) : topic;
   }
@@ -250,7 +251,7 @@ export class TrafficQuery {
     return clusterId === undefined ? { topic, topicId, partition } : { topic, topicId, partition, clusterId };
   }
 
-  /** Only the leader accepts a Produce, which may be newer than any Metadata. */
+  /** Only the leader accepts a Produce, so a Produce that is newer than the last Metadata response decides who leads. */
   #leaderOf({ topic, partition, producer, server }: PartitionLog): number | null {
     const { topics, brokers } = this.#cluster;
     const state =
@@ -288,7 +289,7 @@ export class TrafficQuery {
     };
   }
 
-  /** Null where the lag is known at the end. A group that has committed every record needs no later commit for that. */
+  /** The last time at which the lag is known; null if it is known at the end. A lag of 0 counts as known without any later commit. */
   #knownUntil(lag: CommittedOffset): number | null {
     return this.#span && this.#lagOf(lag) ? commitsSeenUntil(this.#cluster, this.#offsets, lag, this.#span.end) : null;
   }
@@ -302,7 +303,7 @@ export class TrafficQuery {
     return { time, lag: sumOf(lags, (each) => each) };
   }
 
-  /** At the end of each part. */
+  /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */
   #lagOverTime(known: readonly CommittedOffset[]): (number | null)[] | null {
     if (this.#span === null || known.length === 0) return null;
     const { start, end } = this.#span;
@@ -316,7 +317,7 @@ export class TrafficQuery {
   }
 }
 
-/** Finds the group of a counted flow in the whole model, since it may show only in exchanges that the filter left out. */
+/** Looks up a filtered flow's group in the unfiltered model, since the group may appear only in exchanges that the filter left out. */
 function groupsOfFlows(cluster: Cluster): (flow: Flow) => string | null {
   const keyOf = ({ origin, role, topic }: Flow) => `${origin.client.serial} ${role} ${topic}`;
   const ofShareGroups = flowsOf(cluster).filter(({ shareGroup }) => shareGroup !== null);
@@ -324,7 +325,7 @@ function groupsOfFlows(cluster: Cluster): (flow: Flow) => string | null {
   return (flow) => (shareGroups.size > 0 ? shareGroups.get(keyOf(flow)) : null) ?? groupOfFlow(cluster, flow);
 }
 
-/** Without a batch, only whole exchanges show that there was none. */
+/** Whether a flow's counts are known. If no batch was seen, only completely decoded exchanges prove that there were no records. */
 function isCounted({ bytes, recordsRefused, uncounted, latency }: Flow): boolean {
   return bytes > 0 || recordsRefused > 0 || (uncounted === 0 && !latency.isEmpty);
 }

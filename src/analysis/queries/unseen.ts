@@ -7,7 +7,7 @@ export function unseen(reason: UnseenRow['reason'], count: number, explanation: 
   return { type: 'unseen', reason, count, explanation };
 }
 
-/** Why an answer about configs may be incomplete. */
+/** The reasons why a result about configs may be incomplete. */
 export function unseenRows(scope: Scope): UnseenRow[] {
   const { capture, limits, configs } = scope.cluster;
   const { record } = capture;
@@ -30,7 +30,7 @@ export function unseenRows(scope: Scope): UnseenRow[] {
   return rows;
 }
 
-/** Says so where there is Kafka traffic, but nobody read or wrote the chosen configs. */
+/** A `no-configs` row if the capture has Kafka traffic, but no client read or wrote a config that matches the filter. */
 export function noConfigRows(scope: Scope): UnseenRow[] {
   const { capture, configs } = scope.cluster;
   const isChosen = ({ key }: { readonly key: string | null }) => key !== null && scope.hasKey(key);
@@ -45,7 +45,10 @@ export function noConfigRows(scope: Scope): UnseenRow[] {
   return capture.record?.connections.kafka ? [unseen('no-configs', 0, explanation)] : [];
 }
 
-/** An answer with its caveats. Programs get them where it is empty or a limit cut it; otherwise the diagnostics have them, and a CSV stays one table. */
+/**
+ * Appends caveats to a result. Tables get all of them. Machine-readable output gets them only if the result is empty or a limit cut it;
+ * otherwise the diagnostics report them, so that a CSV file stays one table.
+ */
 export function* withUnseen<Row>(rows: Iterable<Row>, caveats: readonly UnseenRow[], isForTables: boolean): Generator<Row | UnseenRow> {
   let isEmpty = true;
   for (const row of rows) {

@@ -11,12 +11,15 @@ import { elapsed } from '../instants.ts';
 import { Names, relatedNames, statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
 
-/** `open`: the finding names nothing of a kind that the filter asks for, as a stopped broker names no client id. */
+/**
+ * Whether a finding matches one filter option. `open` means that the finding names nothing of that kind: for example, a finding about a
+ * stopped broker names no client id.
+ */
 type Verdict = 'yes' | 'no' | 'open';
 
 /**
- * The findings that concern what was chosen, with their causes. One that leaves this open stays if its cause was asked for,
- * or if what it names took part in a matching exchange. `all` has each cause before its symptoms.
+ * The findings that match the filter, with their causes. A finding with an `open` verdict is kept if its cause matches, or if something
+ * that it names took part in a matching exchange. `all` must have each cause before its symptoms.
  */
 export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySet<Linked> {
   const { filter } = scope;
@@ -37,7 +40,7 @@ export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySe
   return kept;
 }
 
-/** Clients may wait long after the last request that a finding counts. */
+/** When a finding ends. Clients may stay blocked long after the last request that the finding counts. */
 function endOf({ first, last, until, harm }: Finding): PacketTime | null {
   const waitEnd = first && harm?.kind === 'blocked' ? { seconds: first.seconds, nanos: first.nanos + harm.millis * 1e6 } : null;
   return [until ?? null, waitEnd].reduce<PacketTime | null>((end, other) => (elapsed(end, other) > 0 ? other : end), last);
@@ -68,7 +71,10 @@ function verdictsOn({ first, proof }: Finding, stated: Names, related: Names, sc
   return verdicts;
 }
 
-/** Decides by the most specific names that a finding has. One without any is about the capture as a whole. */
+/**
+ * Whether something that a finding names took part in a matching exchange. The finding's most specific names decide. A finding without
+ * names is about the whole capture, and always matches.
+ */
 function tookPart(stated: Names, related: Names, matched: Names): boolean {
   const shares = <Name>(of: (names: Names) => ReadonlySet<Name>) => some(of(related), (name) => of(matched).has(name));
   const [hasTopics, sharesTopic] = [stated.of(TOPIC).size > 0, shares((names) => names.of(TOPIC))];
@@ -80,7 +86,7 @@ function tookPart(stated: Names, related: Names, matched: Names): boolean {
   return sharesTopic || sharesHost || shares(({ servers }) => servers) || related.servers.size + related.clients.size === 0;
 }
 
-/** Who and what took part in the matching exchanges, and in the matching connections where only addresses were asked for. */
+/** The clients, servers, topics and groups of the matching exchanges. A filter for only addresses and times also matches connections. */
 function matchedNames(scope: Scope, filter: Filter): Names {
   const { matches, cluster } = scope;
   const names = new Names();
@@ -103,7 +109,7 @@ function matchedNames(scope: Scope, filter: Filter): Names {
   return names;
 }
 
-/** A broker is its node id and all its listeners, and a connection has its addresses before and after translation. */
+/** Adds other names for the same things: a broker's node id and all its listeners, and a connection's addresses before and after NAT. */
 function withAliases(names: Names, brokers: readonly Broker[], { cluster, matches }: Scope): Names {
   const nodes = [...names.servers].map((server) => brokerAt(cluster, server));
   for (const { nodeId } of nodes) if (nodeId !== null) names.of(BROKER).add(String(nodeId));

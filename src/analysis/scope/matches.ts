@@ -5,18 +5,21 @@ import { BoundedMap, type Limits } from '../model/bounded.ts';
 import type { Client } from '../model/clients.ts';
 import type { Server } from '../model/server.ts';
 
-/** The exchanges that a filter matched, and who and what took part in them. */
+/** The exchanges that a filter matched, and their clients, servers, topics and groups. */
 export class Matches {
-  /** By identity: each frame has positions of its own, and they are forgotten unless the model keeps them. */
+  /**
+   * The packet positions of those exchanges, compared by identity: each frame has its own position objects. An entry is garbage-collected
+   * unless the model refers to it.
+   */
   readonly packets = new WeakSet<PacketTime>();
-  /** Those of them that also name a chosen resource or key, without Produce and Fetch. */
+  /** The positions of the matching exchanges that also name a selected resource or config key, except Produce and Fetch. */
   readonly namingPackets = new WeakSet<PacketTime>();
   readonly clients: BoundedMap<Client, true>;
   readonly servers: BoundedMap<Server, true>;
-  /** Names or ids. */
+  /** Topic names or topic ids. */
   readonly topics: BoundedMap<string, true>;
   readonly groups: BoundedMap<string, true>;
-  /** Connections that matched only after address translation, by the `client server` that the model has for them. */
+  /** Connections that matched by their addresses after NAT. The key is the `client server` pair under which the model has them. */
   readonly twins: BoundedMap<string, KafkaConnection>;
 
   constructor(limits: Limits) {

@@ -7,7 +7,7 @@ import type { Owned } from '../model/bounded.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Server } from '../model/server.ts';
 
-/** Who and what something concerns, in the kinds that filters ask for. */
+/** The names that a finding or a set of exchanges refers to, in the kinds that filters can select. */
 export class Names {
   readonly clientIds = new Set<string | null>();
   /** Addresses, with or without a port. */
@@ -36,14 +36,14 @@ export class Names {
 
 const typesByName = new Map(Array.from(resourceTypes, ([type, typeName]) => [typeName, type]));
 
-/** Users, quotas and other resources without configs have type 0, which only a bare name matches. */
+/** Users, quotas and other resources without configs get type 0, which only a filter name without a type matches. */
 export function resourceOf(resource: NonNullable<Owned['resource']>): Resource {
   if ('type' in resource) return resource;
   const { typeName, name } = resource;
   return { type: typesByName.get(typeName) ?? Number(/-?\d+/.exec(typeName)?.[0] ?? 0), name };
 }
 
-/** What a finding is about. A filter for another one of these kinds excludes it. */
+/** The names that a finding is about. A filter for a different name of the same kind excludes the finding. */
 export function statedNames({ about, clientId, resourceTypeName, resourceName }: Finding): Names {
   const {
     brokers = [],
@@ -75,7 +75,10 @@ export function statedNames({ about, clientId, resourceTypeName, resourceName }:
   return names;
 }
 
-/** Those, and what else it touches. Its `client` and `server` are only the first of perhaps many, so these exclude nothing. */
+/**
+ * The stated names, plus other names related to the finding. The additional names can match a filter but never exclude the finding, because
+ * its `client` and `server` are only the first of perhaps many.
+ */
 export function relatedNames(finding: Finding): Names {
   const names = statedNames(finding);
   if (finding.client) names.clients.add(finding.client);

@@ -1,3 +1,8 @@
+// This folder applies the user's filter after the model is built, so the readers and rules that build and analyse the model can ignore it.
+// A finding is selected by its time and by the names in its `about` (`chosen-findings.ts`), and its `evidence` is turned into a command
+// that shows it (`suggestion.ts`). `read/matcher.ts` records which exchanges match, and counts them a second time. When a store of the
+// model is full, it drops the entries that match the filter last (`model/bounded.ts`).
+
 import type { Filter } from '../../filters/filter.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
@@ -10,10 +15,10 @@ import { Traffic } from '../model/traffic.ts';
 import { Matches } from './matches.ts';
 import { resourceOf } from './names.ts';
 
-/** Nearly all exchanges take less. */
+/** Nearly all exchanges take less time than this. */
 export const QUICK_MILLIS = 100;
 
-/** Something that happened on the network and is no exchange. What it doesn't say can't exclude it. */
+/** A network event that is not an exchange, such as a connection. A missing member matches any filter. */
 interface Occurrence {
   readonly client?: string;
   readonly server?: string;
@@ -22,29 +27,33 @@ interface Occurrence {
 }
 
 /**
- * What a filter chooses of a model that has seen everything, as Wireshark dissects every packet whatever its display filter.
- * Sums can't be filtered afterwards, so the chosen exchanges are counted a second time, in {@link Scope.filteredCounts}. Without a filter these are the model.
+ * The part of the model that a filter selects. The model is built from all exchanges, just as Wireshark dissects every packet regardless of
+ * its display filter. Sums can't be filtered afterwards, so the matching exchanges are counted a second time, in
+ * {@link Scope.filteredCounts}. Without a filter, those counts are the model itself.
  */
 export class Scope {
   readonly filter: Filter | null;
-  /** The filter without resources and keys. Those choose rows: one exchange has many, and the name of a topic id may come later. */
+  /**
+   * The filter without its resource and config options. Those select rows instead of exchanges, because one exchange can name many
+   * resources, and the name of a topic id may be learned later.
+   */
   readonly exchanges: Filter | null;
-  /** The source of all facts. */
+  /** The unfiltered model, which is the source of all facts. */
   readonly cluster = new Cluster();
   readonly filteredCounts: {
     /** Requests and errors of the exchanges that {@link filter} matches. */
     readonly requests: Cluster;
-    /** Records and bytes of those that {@link exchanges} matches. */
+    /** Records and bytes of the exchanges that {@link exchanges} matches. */
     readonly volumes: Cluster;
     /** Watermarks and committed offsets of all exchanges before `--until`. */
     readonly offsets: Cluster;
   };
   readonly matches = new Matches(this.cluster.limits);
-  /** When the request of a response began, unless it was quick: `--since` compares the times of requests. */
+  /** The start of the request for each response that was not quick ({@link QUICK_MILLIS}). `--since` compares the times of requests. */
   readonly slowRequests = new WeakMap<PacketTime, PacketTime>();
-  /** The first packet that has a time, from which `+30s` counts. */
+  /** The first packet that has a timestamp. Offsets such as `+30s` count from it. */
   start: PacketPosition | null = null;
-  /** How many the filter left out when findings were last chosen. */
+  /** How many problems the filter left out in the last call of `chosenFindings`. */
   hiddenProblems = 0;
 
   constructor(filter: Filter | null) {
@@ -59,12 +68,12 @@ export class Scope {
     if (filter !== null) this.cluster.limits.priorityOf = (item) => this.#priorityOf(item);
   }
 
-  /** The filtered counts, and last the model. */
+  /** The models with filtered counts, followed by the unfiltered model. */
   get models(): Cluster[] {
     return [...Object.values(this.filteredCounts).filter((counts) => counts !== this.cluster), this.cluster];
   }
 
-  /** The chosen part of the capture's time; nulls where there is none. */
+  /** The part of the capture's time that `--since` and `--until` select; both are null if that part is empty or unknown. */
   get span(): Pick<CaptureState, 'start' | 'end'> {
     const { capture } = this.cluster;
     const { since = null, until = null } = this.filter?.window?.bounds(this.start) ?? {};
@@ -73,7 +82,7 @@ export class Scope {
     return elapsed(start, end) >= 0 ? { start, end } : { start: null, end: null };
   }
 
-  /** No packet, exchange or name matched. To be asked after the queries, which match names too. */
+  /** Whether the filter matched no packet, exchange or name. Call this after the queries, because they also match names. */
   get matchesNothing(): boolean {
     const { filter, exchanges, matches, cluster } = this;
     if (filter === null) return false;
@@ -82,12 +91,12 @@ export class Scope {
     return (exchanges !== null && matches.servers.size === 0) || filter.misses.some(({ hasMatched }) => !hasMatched);
   }
 
-  /** Whether a position in the model is of a chosen exchange. */
+  /** Whether a packet position from the model belongs to a matching exchange. */
   hasPacket(at: PacketTime): boolean {
     return this.exchanges === null || this.matches.packets.has(at);
   }
 
-  /** The same for a row without a resource of its own: its exchange must name one that was chosen. */
+  /** Like {@link hasPacket}, for a row without a resource of its own: the exchange must also name a resource that matches the filter. */
   hasExchange(at: PacketTime): boolean {
     return this.filter?.choosesRows ? this.matches.namingPackets.has(at) : this.hasPacket(at);
   }
@@ -101,7 +110,7 @@ export class Scope {
     return (server === undefined || this.filter?.head.server?.(server) !== false) && this.overlaps(first, last);
   }
 
-  /** Whether some of a span lies in the chosen time. A missing time is an open end. */
+  /** Whether a time span overlaps the selected time window. A null time is an open end. */
   overlaps(first: PacketTime | null, last = first): boolean {
     return this.filter?.window?.overlaps(first, last, this.start) ?? true;
   }
@@ -137,7 +146,7 @@ export class Scope {
     if (typeof topic === 'string') named.push({ type: TOPIC, name: topic });
     if (typeof group === 'string') named.push({ type: GROUP, name: group });
     if (resource) named.push(resourceOf(resource));
-    // Brokers' configs are the defaults of the chosen ones, and a group's lag needs the topics that it reads.
+    // Broker configs are the defaults of the selected resources, and a group's lag needs the topics that the group reads.
     const isNeeded = ({ type, name }: Resource) => type === BROKER || (this.filter?.asksFor(GROUP) && this.matches.topics.has(name));
     if (named.some((each) => this.hasResource(each) || isNeeded(each))) return priority;
     const mayBeNeeded =
@@ -146,7 +155,7 @@ export class Scope {
   }
 }
 
-/** An empty model that shares the names and the transactions of the whole one. */
+/** An empty model that shares the names and the transactions of the unfiltered model. */
 function emptyCounts({ limits, directory, brokers, clients, servers, topics, transactions }: Cluster): Cluster {
   const counts = new Cluster();
   counts.limits.priorityOf = (item) => limits.priorityOf(item);

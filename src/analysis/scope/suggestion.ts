@@ -15,9 +15,9 @@ import { RECOVERY_MILLIS } from '../timings.ts';
 import { resourceOf, statedNames } from './names.ts';
 import { QUICK_MILLIS, type Scope } from './scope.ts';
 
-/** `--since 18:15` means a time within so long after the capture's start. */
+/** A time without a date, such as `--since 18:15`, is unambiguous in a capture of at most this length. */
 const UNAMBIGUOUS_MILLIS = 22 * 3_600_000;
-/** Their exchanges always name their topics. A Fetch in a session doesn't (KIP-227). */
+/** APIs whose exchanges always name their topics. A Fetch in a fetch session doesn't (KIP-227). */
 const topicApis = apiKeysOf(
   'Produce',
   'Metadata',
@@ -30,7 +30,10 @@ const topicApis = apiKeysOf(
   'DeleteTopics',
 );
 
-/** The command that shows a finding's evidence. It begins at the cause, and keeps the user's filters that let the evidence through. */
+/**
+ * The command that shows a finding's evidence. Its time window starts at the cause, and it keeps those of the user's filter options that
+ * match the evidence.
+ */
 export function suggestion(finding: Finding, scope: Scope): Command | null {
   const { evidence, first, last, proof } = finding;
   if (evidence === null) return null;
@@ -53,7 +56,7 @@ export function suggestion(finding: Finding, scope: Scope): Command | null {
     case 'trace':
       return commandOf(['trace'], own, [...filters, ...timeOf(finding, evidence, scope)]);
     default: {
-      // These views sum up a span of time, so a filter's time is kept only if the whole finding lies in it.
+      // These commands summarize a time span, so the user's time window is kept only if the whole finding lies within it.
       const command = 'rows' in evidence ? [evidence.view, '--rows', evidence.rows] : [evidence.view];
       const asOf = 'asOf' in evidence && evidence.asOf ? { until: timeText(Math.ceil(millisOf(evidence.asOf)), scope) } : null;
       return commandOf(command, own, [...filters, ...filterWords(asOf ?? (scope.overlaps(last, first) ? { since, until } : {}))]);
@@ -61,7 +64,7 @@ export function suggestion(finding: Finding, scope: Scope): Command | null {
   }
 }
 
-/** The evidence's own options win over the added ones. */
+/** The evidence's own options take precedence over the added options. */
 function commandOf(command: readonly string[], own: readonly OptionWords[], added: readonly OptionWords[]): Command {
   return { words: command, options: [...own, ...withoutOptions(added, own)] };
 }
@@ -98,12 +101,12 @@ function resourceFilter(resource: NonNullable<Evidence['resource']>): object {
   return { resource: `${type}:${name === '' && typeName === 'BROKER' ? '' : exactPattern(name)}` };
 }
 
-/** A line that is cut to the terminal's width keeps its error and latency, but not addresses, ISRs or settings. */
+/** Adds `--full` if needed. A line cut to the terminal's width keeps its error and latency, but not addresses, ISRs or settings. */
 function widthOf({ errors = [], isUnanswered, slowerThanSeconds }: Evidence): OptionWords[] {
   return errors.length > 0 || isUnanswered || slowerThanSeconds ? [] : [['--full']];
 }
 
-/** For evidence that is no chosen exchange: the filters that the finding's own members pass. */
+/** For evidence that is not a matching exchange: those of the user's client, server and client id options that match the finding. */
 function addressesOf({ client, server, clientId }: Finding, { filter }: Scope): object {
   return {
     ...(client && filter?.head.client?.(client) && { client: filter.options.client }),
@@ -112,32 +115,35 @@ function addressesOf({ client, server, clientId }: Finding, { filter }: Scope): 
   };
 }
 
-/** The only topic of the finding, or of those that were asked for. */
+/** The option that selects the finding's only topic, or else the user's topic options if they match one of the finding's topics. */
 function topicOf(finding: Finding, apis: readonly number[], scope: Scope): OptionWords[] {
   if (apis.length === 0 || !apis.every((apiKey) => topicApis.has(apiKey))) return [];
   const [name, ...others] = statedNames(finding).of(TOPIC);
   if (name === undefined) return [];
   const asked = scope.filter?.topics ? [name, ...others].filter((each) => scope.hasResource({ type: TOPIC, name: each })) : [];
   const { resource, topic } = scope.filter?.options ?? {};
-  if (hasBareIds(scope.cluster) && apis.includes(PRODUCE))
+  if (hasIdOnlyTopics(scope.cluster) && apis.includes(PRODUCE))
     return asked.length === 1 || others.length === 0 ? byNameAndId(asked[0] ?? name, scope) : [];
   return filterWords(asked.length > 0 ? { resource, topic } : { topic: others.length === 0 && exactPattern(name) });
 }
 
-/** A pipe can't be read ahead for the name of a topic id, so the command gives both. */
-const hasBareIds = derived(({ traffic }) => [...traffic.topics()].some(({ isId }) => isId));
+/** Whether some traffic names topics only by id. A pipe can't be read ahead to resolve an id, so the command then gives name and id. */
+const hasIdOnlyTopics = derived(({ traffic }) => [...traffic.topics()].some(({ isId }) => isId));
 
 function byNameAndId(name: string, { cluster: { topics, traffic } }: Scope): OptionWords[] {
   const id = topics.id(name);
   return id === null || exactPattern(name) !== name ? [] : [['--topic', traffic.isId(id) ? `${name},${id}` : name]];
 }
 
-/** From the request of the evidence until clients have had time to recover. An end of the capture needs no option. */
+/**
+ * The `--since` and `--until` options: from the evidence's request until clients have had time to recover. A bound that lies outside the
+ * capture is left out.
+ */
 function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidence, scope: Scope): OptionWords[] {
   const { start, end } = scope.cluster.capture;
   const evidence = proof ?? first;
   if (evidence === null || start === null || end === null || isoTime(evidence) === null) return [];
-  // A trace also shows what led up to the proof.
+  // A trace also shows the steps that led up to the evidence.
   const from = cause ?? (view === 'trace' && first !== null && elapsed(first, evidence) > 0 ? first : evidence);
   const began = millisOf(scope.slowRequests.get(from) ?? from) - QUICK_MILLIS;
   let since = Math.floor(began / QUICK_MILLIS) * QUICK_MILLIS;
@@ -151,7 +157,7 @@ function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidenc
   });
 }
 
-/** A time for `--since` or `--until`: without its date where that is unambiguous. */
+/** Formats a time for `--since` or `--until`. The date is left out if the time is unambiguous without it. */
 function timeText(millis: number, { cluster, filter }: Scope): string {
   const iso = new Date(millis).toISOString().replace(/\.?0{1,3}Z$/, 'Z');
   if (elapsed(cluster.capture.start, cluster.capture.end) > UNAMBIGUOUS_MILLIS) return iso;

@@ -6,7 +6,7 @@ import type { Transaction } from '../model/transaction.ts';
 export interface Aborts {
   readonly transactions: number;
   readonly records: number;
-  /** Null unless all of them ran past this timeout. */
+  /** The transaction timeout that all of them exceeded; null if any was aborted for another reason, or if their timeouts differ. */
   readonly timeoutMillis: number | null;
 }
 

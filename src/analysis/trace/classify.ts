@@ -13,7 +13,7 @@ import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import { isClosed } from '../model/connections.ts';
 import { type Entry, type Folding, foldings } from './step.ts';
 
-/** A response that takes this much longer than its request allowed is a step of its own. */
+/** A response that takes this much longer than its request's maximum wait gets a step of its own. */
 export const SLOW_MILLIS = 1000;
 
 const apisNamed = (pattern: RegExp) => new Set([...apiNames].flatMap(([key, name]) => (pattern.test(name) ? key : [])));
@@ -23,13 +23,16 @@ const runApis = apisNamed(
   /Heartbeat$|OffsetCommit$|^(EndTxn|WriteTxnMarkers|ShareAcknowledge|WriteShareGroupState|BeginQuorumEpoch)$|ToTxn$/,
 );
 const setupApis = apiKeysOf('ApiVersions', 'FindCoordinator', 'DescribeCluster', 'GetTelemetrySubscriptions', 'PushTelemetry');
-/** A harmless error only makes the client ask in another way: MEMBER_ID_REQUIRED (KIP-394), KIP-511, a classic group (KIP-848). */
+/**
+ * In these APIs, a routine error only makes the client retry in another way: MEMBER_ID_REQUIRED (KIP-394), an unsupported ApiVersions
+ * version (KIP-511), or a group that turns out to be classic (KIP-848).
+ */
 const negotiatedApis = apiKeysOf('JoinGroup', 'ApiVersions', 'ConsumerGroupDescribe');
-/** Their responses stay the same until something changes, unlike offsets and sizes. */
+/** APIs whose responses stay the same until the cluster's state changes, unlike responses with offsets and sizes. */
 export const stateApis = apisNamed(
   /^Describe(Configs|Groups|Acls|ClientQuotas|Cluster)$|GroupDescribe$|^(FindCoordinator|BrokerHeartbeat)$/,
 );
-/** What the client or the broker did. For any other reason the capture is to blame. */
+/** Reasons for an incomplete exchange that the client or broker caused. Other reasons, such as a gap in the capture, are not errors. */
 const faults: ReadonlySet<Reason | null> = new Set([
   'connection-closed',
   'connection-reset',
@@ -49,7 +52,7 @@ export function isChangeApi(apiKey: number): boolean {
   return !routineApis.has(apiKey);
 }
 
-/** Decides what an exchange folds with, and what it interrupts. */
+/** Classifies an exchange: which other exchanges it can be folded with into one step, and which steps it ends. */
 export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer: Describer): Entry {
   const { exchange, reason } = decoded;
   const { apiKey, connection, request, response } = exchange;
@@ -59,18 +62,18 @@ export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer:
   const transfer = describer.transfer(decoded, outlines);
   const description = transfer !== null && errorCode === 0 && reason === null ? null : describer.describe(decoded, transfer);
   const latency = latencyMillis(exchange);
-  // Waiting behind an earlier request of the connection, such as a long poll, is that request's time.
+  // Time spent queued behind an earlier request on the connection, such as a long poll, doesn't make this request slow.
   const isSlow = (latency ?? 0) - (exchange.waited?.nanos ?? 0) / 1e6 - (transfer?.waitMillis ?? 0) > SLOW_MILLIS;
   const usual = foldingOf(decoded, errorCode, transfer, description);
   const isLate = isSlow && reason === null && (usual.kind === 'routine' || usual.kind === 'setup');
   const folding = isLate ? foldings.anomaly : usual;
-  // Each request that the end of the capture left open has waited for a time of its own.
+  // Requests still pending at the end of the capture have waited for different times, so those of different connections don't fold.
   const outcome = reason === 'capture-ended' ? connection.stream : reason;
   const isPlain = transfer !== null && description === null && folding === foldings.run;
   return {
     key: isPlain
       ? transfer.group + transfer.settings
-      : `${folding.kind} ${errorCode} ${outcome} ${likenessOf(usual, transfer, description)}`,
+      : `${folding.kind} ${errorCode} ${outcome} ${mergeKeyOf(usual, transfer, description)}`,
     folding,
     first: request.first,
     last: response?.last ?? request.last ?? request.first,
@@ -88,7 +91,7 @@ export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer:
   };
 }
 
-function likenessOf({ kind }: Folding, transfer: Transfer | null, description: Description | null): string {
+function mergeKeyOf({ kind }: Folding, transfer: Transfer | null, description: Description | null): string {
   if (transfer !== null)
     return `${transfer.group} ${transfer.settings} ${transfer.mark} ${transfer.isRefetch} ${transfer.throttleMillis > 0} ${transfer.errors?.text}`;
   if (description === null || kind === 'routine' || kind === 'setup') return description?.api ?? '';
@@ -98,9 +101,9 @@ function likenessOf({ kind }: Folding, transfer: Transfer | null, description: D
 function foldingOf(decoded: DecodedExchange, errorCode: number, transfer: Transfer | null, description: Description | null): Folding {
   const { exchange, reason, forwarded } = decoded;
   const { apiKey } = forwarded ?? exchange;
-  // Clients nearly always have a request under way. The step of a close names it.
-  const isCutShort = (transfer?.kind === 'fetch' && transfer.mark === '') || apiKey === METADATA || heartbeatApis.has(apiKey);
-  if ((isClosed(reason) || reason === 'capture-ended') && isCutShort) return foldings.setup;
+  // Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so losing it is no error. The close's step names it.
+  const isUsuallyInFlight = (transfer?.kind === 'fetch' && transfer.mark === '') || apiKey === METADATA || heartbeatApis.has(apiKey);
+  if ((isClosed(reason) || reason === 'capture-ended') && isUsuallyInFlight) return foldings.setup;
   if (faults.has(reason)) return foldings.error;
   const answered = errorCode === 0 ? null : (forwarded?.response ?? decoded.response);
   if (answered !== null && firstError(answered, (code) => !isRoutineError(apiKey, code)) !== NO_ENTRY) return foldings.error;
@@ -117,7 +120,7 @@ function foldingOfApi(apiKey: number, { request, response, isBad }: Description,
   if (setupApis.has(apiKey)) return setupIf(true);
   if (lookupApis.has(apiKey)) return foldings.lookup;
   if (apiKey === METADATA) return setupIf(request.text === NO_TOPICS);
-  // After version 0 the tokens have no Kafka header, so the handshake is all that shows of the login.
+  // After SaslHandshake v0, the SASL tokens have no Kafka header, so the handshake is the only visible part of the login.
   if (apiKey === SASL_HANDSHAKE) return setupIf(exchange.apiVersion > 0);
   if (apiKey === SASL_AUTHENTICATE) return setupIf(sasl?.mechanism?.startsWith('SCRAM') && response.text !== LOGGED_IN);
   return apiKey === INIT_PRODUCER_ID && request.text === '' ? foldings.setup : foldings.change;

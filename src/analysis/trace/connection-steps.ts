@@ -13,7 +13,7 @@ import { type Membership, memberApis } from './memberships.ts';
 import type { Presence } from './presence.ts';
 import { type ConnectionEvent, type Entry, foldings, happeningEntry } from './step.ts';
 
-/** Time for a TLS handshake and a failed login, but not for work. */
+/** Long enough for a TLS handshake and a failed login, but too short for real work. */
 const BRIEF_MILLIS = 2000;
 
 interface Request extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
@@ -30,13 +30,13 @@ export class ConnectionHistory {
   last: Request | null = null;
   /** The oldest request that the close left without a response. */
   pending: Request | null = null;
-  /** It was used for more than bootstrapping. */
+  /** Whether the connection was used for more than bootstrapping. */
   hasWorked = false;
-  /** It had only admin requests that succeeded, so its close is no news. */
+  /** Whether the connection had only successful admin requests, so that its close is routine. */
   isAdmin = true;
-  /** The last member of a classic group that used it. */
+  /** The last member of a classic group that used the connection. */
   member: Membership | null = null;
-  /** Bytes went missing since the last whole exchange. */
+  /** Whether bytes of the connection have been missing since the last complete exchange. */
   followsGap = false;
 
   note({ folding, description, first, transfer }: Entry, { apiKey, apiVersion, correlationId, request, response, reason }: Exchange): void {
@@ -49,7 +49,7 @@ export class ConnectionHistory {
     if (apiKey === API_VERSIONS && reason === null) this.software ||= description?.request.text ?? '';
   }
 
-  /** The correlation id of a later request that was answered first, which a broker never does. */
+  /** The correlation id of a later request that was answered before this one, or null. Kafka brokers always respond in order. */
   overtakerOf({ request, reason }: Exchange): number | null {
     const { last } = this;
     return reason === null && !this.followsGap && last?.answered && last.streamOffset > request.streamOffset ? last.correlationId : null;
@@ -72,7 +72,7 @@ export function connectEntry({ client, server, tls }: KafkaConnection, at: Packe
   );
 }
 
-/** The first connection of a client that had closed all others. */
+/** The entry for the first new connection of a client that had closed all its connections. */
 export function returnEntry({ client, server }: KafkaConnection, at: PacketPosition, { number, total, awayMillis }: Presence): Entry {
   const text = (count: number) =>
     count === 1
@@ -91,10 +91,10 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
   const pending = history.pending ?? (last?.answered && isAfter(last.answered, at) ? last : null);
   const waited = elapsed(pending?.first ?? null, at);
   const cutsResponse = history.pending?.answering != null && isAfter(at, history.pending.answering);
-  const gaveUp = waited > SLOW_MILLIS || cutsResponse;
+  const abandonedRequest = waited > SLOW_MILLIS || cutsResponse;
   const planned = hasWorked ? (history.isAdmin ? foldings.adminClose : foldings.close) : foldings.setup;
-  const folding = by === 'client' && !gaveUp ? planned : foldings.close;
-  // A broker closes the connection at a version that it doesn't know.
+  const folding = by === 'client' && !abandonedRequest ? planned : foldings.close;
+  // Show the version, because a broker closes the connection when it gets a request version that it doesn't support.
   const api = joined(' ', codeName(apiNames, (pending ?? last)?.apiKey ?? -1), by === 'server' && pending && `v${pending.apiVersion}`);
   const request = cutsResponse ? `the response to ${api}` : api;
   const lastSeen = history.followsGap || !last ? 'unread data' : request;
@@ -106,14 +106,14 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
     return `${who} ${verb} ${connectionsText(count)} ${when}`;
   };
   return happeningEntry(
-    `${folding.kind} ${folding.ends} ${by} ${verb} ${gaveUp}`,
+    `${folding.kind} ${folding.ends} ${by} ${verb} ${abandonedRequest}`,
     folding,
     { client, server, first: at, last: at },
     { text, notes: [moment], member: by === 'client' ? member : null },
   );
 }
 
-/** How far a connection without a readable request had come when it was closed; empty if there is nothing to say. */
+/** Describes the stage at which a connection without a readable request was closed; empty if that is not notable. */
 export function unreadCloseMoment(connection: Connection): string {
   const { attempts, clientBytes, serverBytes, endedBy, first, ended } = connection;
   if (clientBytes + serverBytes === 0) return 'with no data in the capture';

@@ -1,13 +1,13 @@
 const BUCKETS_PER_DOUBLING = 8;
-/** Shorter times share a bucket, so that all times up to a year take under 400 of them. */
+/** All shorter durations share one bucket, so that durations of up to a year need fewer than 400 buckets. */
 const SHORTEST_MILLIS = 0.01;
 
-/** Estimates the median of times as the mean of the bucket that holds it. So a steady interval of 5 s comes out as 5 s. */
+/** Estimates the median of durations as the mean of the bucket that contains it, so a steady interval of 5 s comes out as exactly 5 s. */
 export class Median {
   readonly buckets = new Map<number, { count: number; sum: number }>();
   count = 0;
 
-  /** Ignores NaN and negative times. */
+  /** Ignores NaN and negative durations. */
   add(millis: number): void {
     if (!(millis >= 0)) return;
     const index = Math.round(Math.log2(Math.max(millis, SHORTEST_MILLIS)) * BUCKETS_PER_DOUBLING) | 0;
@@ -20,7 +20,7 @@ export class Median {
     }
   }
 
-  /** NaN without any time. */
+  /** NaN if nothing was added. */
   get millis(): number {
     let below = 0;
     for (const [, { count, sum }] of [...this.buckets].sort(([one], [other]) => one - other)) {

@@ -15,14 +15,14 @@ export const memberApis = apiKeysOf('JoinGroup', 'SyncGroup', 'Heartbeat');
 export interface Membership {
   lastRequest: PacketPosition;
   presence: Presence;
-  /** Those of its presence at that time. A later loss may hide the LeaveGroup. */
+  /** The value of `presence.losses` at the last request. Data that the capture lost after that may have contained the LeaveGroup. */
   losses: number;
   /** False after an error, and for a static member, which does not leave when it closes (KIP-345). */
   isExpectedToLeave: boolean;
   hasLeft: boolean;
 }
 
-/** Follows members by their ids, since a client may join, send heartbeats and leave on different connections. */
+/** Tracks group members by member id, since a client may join, send heartbeats and leave on different connections. */
 export class Memberships {
   readonly #members = new Recent<Membership>();
 
@@ -59,8 +59,8 @@ export class Memberships {
 }
 
 /**
- * Whether a member neither left nor went on after a close, in a trace that lasts until `end` and would have shown either. Where the
- * capture `lacksPackets`, the last ones of a connection that stays open may be missing unnoticed.
+ * Whether a member went away at a close: it sent neither a LeaveGroup nor any later request, although the trace, which lasts until `end`,
+ * would have shown them. If the capture `lacksPackets`, the last packets of a connection that stays open may be missing unnoticed.
  */
 export function hasVanished(member: Membership, closedAt: PacketPosition, end: PacketTime | null, lacksPackets: boolean): boolean {
   const { lastRequest, presence, losses, isExpectedToLeave, hasLeft } = member;

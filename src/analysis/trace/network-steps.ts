@@ -20,7 +20,10 @@ export interface NetworkEntry extends Entry {
 
 type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
 
-/** What only headers show, in order of time: stalls, episodes of delays, TLS alerts, and the connections without a readable request. */
+/**
+ * The entries that come from TCP and TLS rather than from Kafka messages, in order of time: stalls, episodes of delays, TLS alerts, and
+ * connections without a readable request.
+ */
 export function networkEntries(
   cluster: Cluster,
   packets: PacketNames,
@@ -37,7 +40,7 @@ export function networkEntries(
       return carriesKafka(cluster, ends.server) ? entry(ends, foldings.fault, alert.at, alert.at, (count) => times(text, count)) : [];
     }),
     ...unread.flatMap(unreadEntries),
-    // Where requests can be read, their own steps tell a late response from a long poll.
+    // If the requests are readable, their own steps already distinguish a late response from a long poll.
     ...stalls(cluster).flatMap((stall) => {
       if (stall.kind === 'unanswered' && isRead(stall.stream)) return [];
       const folding = stall.kind === 'unanswered' ? foldings.connect : foldings.fault;

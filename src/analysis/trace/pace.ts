@@ -5,19 +5,19 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../instants.ts';
 import { Median } from './median.ts';
 
-/** A smaller or shorter run has no usual interval. */
-const FEWEST_INTERVALS = 3;
+/** A step with fewer intervals, or a shorter one, has no meaningful request interval. */
+const MIN_INTERVALS = 3;
 const SHORTEST_RUN_MILLIS = 500;
 /** Intervals are regular if their median and their mean differ by less than this factor. */
 const REGULAR_FACTOR = 1.5;
-/** A consumer that waits for a response this share of the time spends next to none on its own. */
+/** A consumer that waits for responses for this share of the time spends almost no time on processing. */
 const WAITING_SHARE = 0.8;
 /** Twice the default of `fetch.max.wait.ms`. */
 const LONG_POLL_MILLIS = 1000;
-/** Of heartbeats, commits and lookups, a shorter response time is left out. */
+/** For heartbeats, commits and lookups, a shorter latency is not shown. */
 const NOTABLE_MILLIS = 100;
 
-/** How often the requests of a step came, and how long their responses took. */
+/** The intervals between the requests of a step, and the latencies of their responses. */
 export class Pace {
   readonly intervals = new Median();
   readonly latencies = new Median();
@@ -35,24 +35,24 @@ export class Pace {
     const interval = elapsed(this.#lastRequest, first);
     if (interval > 0) this.#lastRequest = first;
     this.#waitedMillis += latencyMillis ?? 0;
-    // Exchanges arrive when they complete, so a request on another connection may be older than the last.
+    // Exchanges arrive in order of completion, so a request on another connection may be older than the previous request.
     this.intervals.add(Math.max(0, interval));
     this.latencies.add(latencyMillis ?? Number.NaN);
   }
 
-  /** `every 1 s, answered in 16 ms`; empty where it would tell nothing. */
+  /** `every 1 s, answered in 16 ms`; empty if neither figure is informative. */
   text(kind: Transfer['kind'] | undefined, isRecurring: boolean): string {
     const span = elapsed(this.#firstRequest, this.#lastRequest);
     const { count } = this.intervals;
-    if (count < FEWEST_INTERVALS || !(span >= SHORTEST_RUN_MILLIS)) return '';
+    if (count < MIN_INTERVALS || !(span >= SHORTEST_RUN_MILLIS)) return '';
     const [mean, median, latency] = [span / count, this.intervals.millis, this.latencies.millis];
     const isRegular = median * REGULAR_FACTOR > mean && median < mean * REGULAR_FACTOR;
     const interval = isRegular ? median : mean;
     const movesRecords = kind === 'produce' || kind === 'fetch';
-    // The mean of a recurring step includes the times between its rounds.
+    // The mean interval of a recurring step is misleading, because it includes the time between the repetitions.
     if (!isRegular && (isRecurring || !movesRecords)) return '';
     const answered = `answered in ${roundedText(latency)}`;
-    // The interval of a consumer that always waits only follows from the responses, and from its number of brokers.
+    // If a consumer is always waiting, its request interval only reflects the latency and the number of brokers, so leave it out.
     if (kind === 'fetch' && this.#waitedMillis >= WAITING_SHARE * span) return latency < LONG_POLL_MILLIS ? '' : answered;
     return clauses(
       `every ${roundedText(interval)}${isRegular ? '' : ' on average'}`,
@@ -61,7 +61,7 @@ export class Pace {
   }
 }
 
-/** A median below a second is good for two digits. */
+/** Rounds to two significant digits below a second, which is the precision of the estimated median. */
 function roundedText(millis: number): string {
   return durationText(millis < 1000 ? Number(millis.toPrecision(2)) : millis);
 }

@@ -8,12 +8,12 @@ import type { Cluster } from '../model/cluster.ts';
 import { stepRows } from './rows.ts';
 import type { Tracer } from './tracer.ts';
 
-/** Of a row as JSON, without its text and client id. */
+/** The estimated length of a step row as JSON, without its text and client id. */
 const ROW_CHARACTERS = 300;
 
-/** Clients take turns, so that a busy one can't crowd out the others. */
+/** The steps that fit on the page. They are taken from the clients round-robin, so that a busy client can't crowd out the others. */
 export function pageSteps(tracer: Tracer, cluster: Cluster): PageSteps {
-  // As of a single capture: a page must not hold the paths of files.
+  // Use one unnamed capture, because the page must not contain file paths.
   const all = stepRows(tracer, cluster, new PacketNames(['']));
   const turns = [...indexed(all, clientKey).values()].flatMap((steps) => steps.map((step, turn) => ({ step, turn })));
   const kept = new Set<StepRow>();

@@ -2,19 +2,19 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import { elapsed } from '../instants.ts';
 
-/** A client that comes back sooner after a bootstrap, admin requests or an abandoned request only replaces its connection. */
+/** A client that reconnects sooner after a bootstrap, admin requests or an abandoned request has replaced its connection, not restarted. */
 const RECONNECT_MILLIS = 500;
 
-/** The time in which a client has at least one connection: usually one run of its process. */
+/** A period in which a client has at least one open connection: usually one run of its process. */
 export class Presence {
-  /** Counts from 1. */
+  /** The position among the client's presences, from 1. */
   readonly number: number;
-  /** Shared by all presences of the client. */
+  /** The number of the client's presences so far. All of them share this object. */
   readonly total: { count: number };
-  /** Since the end of the one before. */
+  /** The time since the end of the previous presence. */
   readonly awayMillis: number;
   openConnections = 0;
-  /** How often bytes of its connections were missing or not decoded. */
+  /** How often bytes of the client's connections were missing or not decoded. */
   losses = 0;
   /** When the client itself closed the last connection. */
   #closedAt: PacketPosition | null = null;
@@ -33,7 +33,7 @@ export class Presence {
     this.#hasAbandonedRequest = hasAbandonedRequest;
   }
 
-  /** Adds a connection to this presence or to a new one, and returns which. `at` is null without its handshake. */
+  /** Adds a connection to this presence or to a new one, and returns that presence. `at` is null if the TCP handshake wasn't captured. */
   opened(at: PacketPosition | null): Presence {
     const awayMillis = this.openConnections === 0 ? elapsed(this.#closedAt, at) : Number.NaN;
     const isNew = awayMillis >= (this.#hasWorked && !this.#hasAbandonedRequest ? 0 : RECONNECT_MILLIS);

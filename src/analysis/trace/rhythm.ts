@@ -1,11 +1,11 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../instants.ts';
 
-/** Above the 5 s at which consumers commit and send heartbeats by default. */
+/** The shortest pause. It is longer than the 5 s at which consumers commit and send heartbeats by default. */
 export const PAUSE_MILLIS = 6000;
 export const PAUSE_FACTOR = 3;
 
-/** Tells a client's pauses in one API from its usual intervals. An interval that came twice is usual. */
+/** Distinguishes pauses in a client's requests of one API from its usual intervals. An interval that has occurred twice counts as usual. */
 export class Rhythm {
   #last: PacketPosition | null = null;
   #longest = -1;

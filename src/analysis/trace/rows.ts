@@ -25,7 +25,7 @@ import { StepMerger } from './step-merger.ts';
 import { stepText } from './step-text.ts';
 import type { TracedClient, Tracer } from './tracer.ts';
 
-/** Setup requests are a storm from so many on, if they come more than once a second. */
+/** From this many setup requests on, at a rate of at least one a second, the step counts as `routine` instead of `setup`. */
 const STORM_REQUESTS = 100;
 
 const offsetFetchApis = apiKeysOf('OffsetFetch');
@@ -45,14 +45,14 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     const { client, server, apiKey, errorCode, isPending, transfer } = entry;
     const waited = elapsed(first, cluster.capture.end);
     const isLong = isPending && waited > (transfer?.waitMillis ?? 0) + SLOW_MILLIS;
-    // The response may be what the capture lacks, and a rebalance takes its time.
+    // A missing response is no error if the capture lacks packets, or for JoinGroup and SyncGroup, which wait for the rebalance.
     const isOverdue = isLong && !lacksPackets(cluster) && apiKey !== JOIN_GROUP && apiKey !== SYNC_GROUP;
-    const hindsight = {
+    const traceFacts = {
       hasForeignResets: foreign.has(hostOf(client)),
       lacksLeave: [...(step.members ?? [])].some(([member, closedAt]) => hasVanished(member, closedAt, end, lacksPackets(cluster))),
       lacksOffsetAgain: offsetFetchApis.has(apiKey ?? -1) && lacksOffsetAgain(step, `${host} ${clientId}`, withoutOffset),
     };
-    const text = joined('; ', stepText(step, hindsight), isLong && `sent ${durationText(waited)} before the end`);
+    const text = joined('; ', stepText(step, traceFacts), isLong && `sent ${durationText(waited)} before the end`);
     const row: StepRow = {
       type: 'step',
       kind: isOverdue ? 'error' : kindOf(step, isLong, shown),
@@ -70,7 +70,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
       maxLatencyMs: step.maxLatencyMillis,
       text,
     };
-    // The describer has put in the pseudonyms.
+    // `text` is already redacted: the describer has inserted the pseudonyms.
     return withMessages(row, { text: plain(text) });
   };
   return [...tracer.clients.values(), ...networkClients(tracer, cluster, packets)]
@@ -79,7 +79,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     .map(({ client, step }) => rowOf(client, step));
 }
 
-/** `withoutOffset` has the requests of each client that found no committed offset in earlier steps. */
+/** Whether an OffsetFetch found no committed offset again. `withoutOffset` collects each client's requests that found none so far. */
 function lacksOffsetAgain({ descriptions }: Step, client: string, withoutOffset: Set<string>): boolean {
   const keys = [...descriptions].flatMap(([request, { response }]) => (response.text === NO_OFFSET ? `${client} ${request}` : []));
   const isAgain = keys.some((key) => withoutOffset.has(key));
@@ -87,7 +87,7 @@ function lacksOffsetAgain({ descriptions }: Step, client: string, withoutOffset:
   return isAgain;
 }
 
-/** What can be told only of a finished step. `shown` has the last response to each request for topics' metadata. */
+/** The kind of a step, which is known only when the step is complete. `shown` has the last response to each request for topic metadata. */
 function kindOf(
   { entry: { folding, apiKey, transfer }, first, last, count, descriptions }: Step,
   isLong: boolean,
@@ -98,15 +98,18 @@ function kindOf(
   // The last Fetch of a consumer only closes its session.
   if (kind === 'routine' && count === 1 && transfer?.kind === 'fetch' && transfer.partitions.all.length === 0) return 'setup';
   if (!topologyApis.has(apiKey ?? -1)) return kind;
-  let isNews = false;
+  let hasChanged = false;
   for (const { request, response } of descriptions.values()) {
-    isNews ||= shown.get(request.text) !== phraseText(response);
+    hasChanged ||= shown.get(request.text) !== phraseText(response);
     shown.set(request.text, phraseText(response));
   }
-  return kind === 'routine' && !isNews ? 'setup' : kind;
+  return kind === 'routine' && !hasChanged ? 'setup' : kind;
 }
 
-/** A filter that needs requests to judge by keeps the faults of the clients that it chose, and of their hosts. */
+/**
+ * The network steps, by client. If the filter has options that only requests can match, it keeps the network faults of the clients with
+ * matching requests, and of their hosts.
+ */
 function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames): Iterable<Client> {
   const { clientByStream, stoppedAt, scope } = tracer;
   const chosenHosts = new Set([...tracer.clients.values()].flatMap(({ host, folder }) => (folder.steps.length > 0 ? host : [])));

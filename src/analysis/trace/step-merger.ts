@@ -7,73 +7,83 @@ import { addAborts } from './aborts.ts';
 import { Pace } from './pace.ts';
 import { type Entry, Reach, type Step } from './step.ts';
 
-/** Rounds of a loop that get steps of their own. The last of them takes all further rounds. */
+/** In a loop, this many repetitions get steps of their own. All further repetitions are merged into the last of these steps. */
 const SHOWN_ROUNDS = 3;
-/** An event that comes back after this long, and after three times its longest interval, is news again. */
+/** An event gets a new step if it recurs after this long, and after three times its longest interval so far. */
 const QUIET_MILLIS = 60_000;
 const STEP_BYTES = 1500;
 const ITEM_BYTES = 150;
 
-/** The times of events, linked forwards. Exchanges arrive when they complete, so a long poll may arrive after an event that it preceded. */
-interface Cut {
+/**
+ * A linked list of the times of events that end steps, oldest first. The times are needed because exchanges arrive in order of completion,
+ * so a long poll may arrive after an event that it preceded.
+ */
+interface Interruption {
   readonly at: PacketPosition | null;
-  next: Cut | null;
+  next: Interruption | null;
 }
 
-/** The latest step of a key. */
-interface Track {
+/** The latest step with a given key, and the state that decides whether the next entry continues it. */
+interface OpenStep {
   readonly step: Step;
-  /** The last cuts before it, of the client and of its API. */
-  readonly cuts: Cut[];
-  /** Its steps since the client last did something new, and the one before that. */
+  /** The last events before the step in the two lists that can end it: the client's events, and the events of the step's API. */
+  readonly interruptions: Interruption[];
+  /**
+   * How many steps this key has had since the client's last new event, counting one before that event. From {@link SHOWN_ROUNDS} on,
+   * repetitions are merged.
+   */
   readonly round: number;
-  readonly era: number;
+  /** The merger's count of new events when the step began. */
+  readonly newEventCount: number;
   longestGapMillis: number;
 }
 
-/** Why an entry doesn't continue its run: a number is a pause in milliseconds. After a `jump`, of offsets or to a new connection, it may still be a round of a loop. */
+/**
+ * Why an entry doesn't continue its step. A number is a pause in milliseconds, and `changed` is a response that differs from the last.
+ * `jump` is a jump in offsets or a new connection; such an entry may still be merged as a repetition of a loop.
+ */
 export type Break = number | 'changed' | 'jump' | null;
 
-/** Folds what one client does into steps. */
+/** Folds the entries of one client into steps. */
 export class StepMerger {
   readonly steps: Step[] = [];
-  readonly #tracks = new Map<Entry['apiKey'], Map<string, Track>>();
-  readonly #lastCuts = new Map<string, Cut>();
-  /** Counts the events that were new. */
-  #era = 0;
+  readonly #tracks = new Map<Entry['apiKey'], Map<string, OpenStep>>();
+  readonly #lastInterruptions = new Map<string, Interruption>();
+  /** The number of new events so far. While it stays the same, the client only repeats itself. */
+  #newEventCount = 0;
 
   latest({ apiKey, key }: Entry): Step | undefined {
     return this.#tracks.get(apiKey)?.get(key)?.step;
   }
 
-  /** Returns an estimate of the memory that it took. */
+  /** Returns an estimate of the additional memory used, in bytes. */
   add(entry: Entry, reason: Break = null): number {
     const track = this.#tracks.get(entry.apiKey)?.get(entry.key);
     const { kind, ends, isHabit } = entry.folding;
     const isEvent = ends !== Reach.none;
-    const isEnded = track === undefined || reason === 'jump' || isCut(track, entry.first);
-    // Where an event ended the run, the pause has its cause; before an error it may be the cause.
+    const isEnded = track === undefined || reason === 'jump' || isInterrupted(track, entry.first);
+    // If an event ended the step, that event explains the pause, so it isn't shown. Before an error it is shown, as a possible cause.
     const pauseMillis = typeof reason === 'number' && (!isEnded || kind === 'error') ? reason : 0;
     const gap = (track && elapsed(track.step.last, entry.first)) || 0;
-    const isBack = track && !isHabit && (isEvent || kind === 'error') && gap > Math.max(QUIET_MILLIS, 3 * track.longestGapMillis);
+    const recursAfterQuiet = track && !isHabit && (isEvent || kind === 'error') && gap > Math.max(QUIET_MILLIS, 3 * track.longestGapMillis);
     if (track !== undefined && gap > track.longestGapMillis) track.longestGapMillis = gap;
-    if (track === undefined || isBack) {
-      if (isEvent) this.#era++;
+    if (track === undefined || recursAfterQuiet) {
+      if (isEvent) this.#newEventCount++;
       return this.#open(entry, track, pauseMillis);
     }
-    const isLoop = track.era === this.#era && (isHabit || track.round >= SHOWN_ROUNDS);
+    const isLoop = track.newEventCount === this.#newEventCount && (isHabit || track.round >= SHOWN_ROUNDS);
     if (reason === 'changed' || (isEnded ? !isLoop : pauseMillis > 0)) return this.#open(entry, track, pauseMillis);
     track.step.isRecurring ||= isEnded;
     if (gap > track.step.longestGapMillis) track.step.longestGapMillis = gap;
     return fold(track.step, entry);
   }
 
-  #open(entry: Entry, before: Track | undefined, pauseMillis: number): number {
+  #open(entry: Entry, before: OpenStep | undefined, pauseMillis: number): number {
     const { key, folding, first, last, apiKey } = entry;
     const isEvent = folding.ends !== Reach.none;
-    for (let reach = Reach.lookups; reach <= folding.ends; reach++) this.#cut(`reach ${reach}`, first);
-    // Within an API, an event ends the routine, and the routine's return ends the event.
-    if (folding.kind !== 'setup') this.#cut(`${apiKey} ${isEvent}`, first);
+    for (let reach = Reach.lookups; reach <= folding.ends; reach++) this.#interrupt(`reach ${reach}`, first);
+    // Within one API, an event ends the routine step, and the next routine request ends the event's step.
+    if (folding.kind !== 'setup') this.#interrupt(`${apiKey} ${isEvent}`, first);
     const step: Step = {
       entry,
       first,
@@ -96,32 +106,32 @@ export class StepMerger {
     if (!this.#tracks.has(apiKey)) this.#tracks.set(apiKey, new Map());
     this.#tracks.get(apiKey)?.set(key, {
       step,
-      cuts: [this.#lastCut(`reach ${folding.endedBy}`), this.#lastCut(`${apiKey} ${!isEvent}`)],
-      round: before === undefined ? 1 : before.era === this.#era ? before.round + 1 : 2,
-      era: this.#era,
+      interruptions: [this.#lastInterruption(`reach ${folding.endedBy}`), this.#lastInterruption(`${apiKey} ${!isEvent}`)],
+      round: before === undefined ? 1 : before.newEventCount === this.#newEventCount ? before.round + 1 : 2,
+      newEventCount: this.#newEventCount,
       longestGapMillis: before?.longestGapMillis ?? 0,
     });
     return STEP_BYTES + key.length + fold(step, entry);
   }
 
-  #lastCut(name: string): Cut {
-    const cut = this.#lastCuts.get(name) ?? { at: null, next: null };
-    this.#lastCuts.set(name, cut);
-    return cut;
+  #lastInterruption(name: string): Interruption {
+    const interruption = this.#lastInterruptions.get(name) ?? { at: null, next: null };
+    this.#lastInterruptions.set(name, interruption);
+    return interruption;
   }
 
-  #cut(name: string, at: PacketPosition): void {
-    const cut = { at, next: null };
-    this.#lastCut(name).next = cut;
-    this.#lastCuts.set(name, cut);
+  #interrupt(name: string, at: PacketPosition): void {
+    const interruption = { at, next: null };
+    this.#lastInterruption(name).next = interruption;
+    this.#lastInterruptions.set(name, interruption);
   }
 }
 
 /** Whether an event lies between the start of a step and `now`. */
-function isCut({ step, cuts }: Track, now: PacketPosition): boolean {
-  for (let index = 0; index < cuts.length; index++) {
-    let { next } = cuts[index] as Cut;
-    for (; next?.at && isAfter(step.entry.first, next.at); next = next.next) cuts[index] = next;
+function isInterrupted({ step, interruptions }: OpenStep, now: PacketPosition): boolean {
+  for (let index = 0; index < interruptions.length; index++) {
+    let { next } = interruptions[index] as Interruption;
+    for (; next?.at && isAfter(step.entry.first, next.at); next = next.next) interruptions[index] = next;
     if (next?.at && !isAfter(next.at, now)) return true;
   }
   return false;
@@ -145,10 +155,10 @@ function fold(step: Step, entry: Entry): number {
     if (entry !== step.entry) addTransfer(step.entry.transfer, transfer);
     if (transfer.partitions.all.some(hasRecords)) step.lastRecords = last;
   }
-  return (itemsOf(step) - before) * ITEM_BYTES + (transfer === null && description !== null ? keep(step, description) : 0);
+  return (itemsOf(step) - before) * ITEM_BYTES + (transfer === null && description !== null ? addDescription(step, description) : 0);
 }
 
-function keep(step: Step, description: Description): number {
+function addDescription(step: Step, description: Description): number {
   const { request, response } = description;
   const earlier = step.descriptions.get(request.text);
   step.descriptions.set(request.text, description);

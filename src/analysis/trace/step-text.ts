@@ -13,20 +13,20 @@ import { PAUSE_FACTOR, PAUSE_MILLIS } from './rhythm.ts';
 import type { Step } from './step.ts';
 
 const SHOWN_REQUESTS = 2;
-/** Of a run of fetches, an empty end is mentioned from this length on. */
-const DRY_MILLIS = 30_000;
+/** If a run of fetches ends with no records for longer than this, the text says so. */
+const NO_RECORDS_MILLIS = 30_000;
 
-/** What only the rest of the trace tells of a step. */
-export interface Hindsight {
+/** Facts about a step that only the rest of the trace shows. */
+export interface TraceFacts {
   readonly hasForeignResets: boolean;
-  /** Of a close: a group member went away with it. */
+  /** For a close: a group member went away without a LeaveGroup. */
   readonly lacksLeave: boolean;
-  /** Of an OffsetFetch: an earlier step of the client found no offset either. */
+  /** For an OffsetFetch: an earlier step of the client found no committed offset either. */
   readonly lacksOffsetAgain: boolean;
 }
 
 /** `Fetch ×3 signups-0 → 5 records @0-4` */
-export function stepText(step: Step, { hasForeignResets, lacksLeave, lacksOffsetAgain }: Hindsight): string {
+export function stepText(step: Step, { hasForeignResets, lacksLeave, lacksOffsetAgain }: TraceFacts): string {
   const { entry, count, notes, pauseMillis, isRecurring, maxLatencyMillis } = step;
   const { happening, transfer, description, apiKey, isLate } = entry;
   const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${countText(count)}`);
@@ -48,7 +48,7 @@ function arrow(request: string, response: string): string {
   return joined(' ', request, '→', response);
 }
 
-/** Of several requests only the first shown keeps its details, unless they differ. */
+/** The requests of a step, grouped by response. A response's detail is left out if it repeats that of the first response. */
 function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boolean): string {
   const alike = grouped(descriptions.values(), ({ response }) => phraseText(response));
   const shown = alike.slice(0, SHOWN_REQUESTS).map((same, index) => {
@@ -63,12 +63,12 @@ function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boole
 
 function runText({ entry, count, first, last, lastRecords, longestGapMillis, isRecurring }: Step, transfer: Transfer): string {
   const { description, folding } = entry;
-  const dryMillis = elapsed(lastRecords, last);
+  const noRecordsMillis = elapsed(lastRecords, last);
   const hasGaps = !isRecurring && longestGapMillis > Math.max(PAUSE_MILLIS, (PAUSE_FACTOR * elapsed(first, last)) / count);
   const result = clauses(
     phraseText(transferPhrase(transfer, count > 1)),
     description?.shortfall,
-    transfer.kind === 'fetch' && dryMillis > DRY_MILLIS && `none in the last ${durationText(dryMillis)}`,
+    transfer.kind === 'fetch' && noRecordsMillis > NO_RECORDS_MILLIS && `none in the last ${durationText(noRecordsMillis)}`,
     folding.kind === 'routine' && description === null && hasGaps && `up to ${durationText(longestGapMillis)} apart`,
   );
   return arrow(phraseText(transferRequest(transfer, count > 1)), result);

@@ -6,17 +6,17 @@ import type { Aborts } from './aborts.ts';
 import type { Membership } from './memberships.ts';
 import type { Pace } from './pace.ts';
 
-/** How far an event reaches into a client's other activity. Each ends what the ones before it end. */
+/** Which of a client's other steps an event ends. Each level also ends the steps that the lower levels end. */
 export const Reach = { none: 0, lookups: 1, runs: 2, session: 3 } as const;
 export type Reach = (typeof Reach)[keyof typeof Reach];
 
-/** How steps of one sort fold. */
+/** How entries of one class are folded into steps: which steps such an entry ends, and which events end its own step. */
 export interface Folding {
   readonly kind: StepRow['kind'];
-  /** Anything but `none` also ends the steps of its own API. */
+  /** Any value but `none` also ends the routine steps of the entry's own API. */
   readonly ends: Reach;
   readonly endedBy: Reach;
-  /** Its returns are no news. */
+  /** Repetitions are routine: they are merged from the first on, and also after a long gap. */
   readonly isHabit?: boolean;
 }
 
@@ -36,18 +36,18 @@ export const foldings = {
   fault: { kind: 'error', ends: Reach.none, endedBy: Reach.session },
 } as const satisfies Record<string, Folding>;
 
-/** An event of TCP or TLS. */
+/** An event that is not a decoded exchange, such as a TCP connect, a close, a stall or a TLS alert. */
 export interface ConnectionEvent {
-  /** The text for so many of them, with the notes of all. */
+  /** The text for `count` such events, given the notes of all of them. */
   text(count: number, notes: readonly string[], hasForeignResets: boolean): string;
   readonly notes: readonly string[];
-  /** Of a close by the client: the group member that used the connection. */
+  /** For a close by the client: the group member that used the connection. */
   readonly member?: Membership | null;
 }
 
 /** An exchange or an event, before folding. */
 export interface Entry {
-  /** Only entries of one API with the same key fold. */
+  /** Entries are folded together only if they have the same API and the same key. */
   readonly key: string;
   readonly folding: Folding;
   readonly first: PacketPosition;
@@ -57,11 +57,11 @@ export interface Entry {
   readonly apiKey: number | null;
   readonly errorCode: number;
   readonly latencyMillis: number | null;
-  /** Routine but for its latency. */
+  /** The exchange would be routine, except that its response was slow. */
   readonly isLate: boolean;
-  /** The capture ended before its response did. */
+  /** The capture ended before the response was complete. */
   readonly isPending: boolean;
-  /** What else is odd about it. */
+  /** Text on any other anomaly, such as a response out of order; usually empty. */
   readonly remark: string;
   readonly aborts?: Aborts;
   readonly transfer: Transfer | null;
@@ -71,7 +71,7 @@ export interface Entry {
 }
 
 export interface Step {
-  /** Its transfer is the sum of all. */
+  /** The step's first entry. Its `transfer` accumulates the transfers of all entries. */
   readonly entry: Entry;
   first: PacketPosition;
   last: PacketPosition;
@@ -81,18 +81,18 @@ export interface Step {
   /** The last description of each distinct request. */
   readonly descriptions: Map<string, Description>;
   readonly notes: Set<string>;
-  /** Responses to one request differed. */
+  /** Whether the same request got different responses. */
   hasVaried: boolean;
-  /** It goes on past events that would have ended it, because they come in a loop. */
+  /** Whether the step continues past events that would have ended it, because those events repeat in a loop. */
   isRecurring: boolean;
-  /** The pause that ended the run before it, and the longest inside it. */
+  /** The pause that ended the previous step. `longestGapMillis` is the longest gap inside this step. */
   readonly pauseMillis: number;
   longestGapMillis: number;
   lastRecords: PacketPosition | null;
   aborts: Aborts | null;
-  /** From its second exchange on. */
+  /** Null until the step has a second exchange. */
   pace: Pace | null;
-  /** Of closes: the group members that used the connections, and when each was closed. */
+  /** For closes: the group members that used the connections, and when each connection was closed. */
   members: Map<Membership, PacketPosition> | null;
 }
 

@@ -1,3 +1,10 @@
+// This folder folds each client's exchanges and connection events into the steps of `trace`. A step is one line of output, such as a run of
+// fetches. `classify.ts` decides what an exchange folds with and which steps it ends, `step-merger.ts` does the folding, and `phrases/`
+// supplies the words. `presence.ts` separates the runs of a client's process, and `memberships.ts` tracks group members across connections.
+//
+// For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `Say`
+// (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
+
 import { many } from '../../base/text/quantities.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import { hostOf } from '../../contract/address.ts';
@@ -25,7 +32,7 @@ import { type Break, StepMerger } from './step-merger.ts';
 
 export interface TracerOptions extends DescriberOptions {
   readonly apis?: ReadonlySet<number> | 'all' | undefined;
-  /** Estimated memory at which the trace ends; {@link MAX_TRACE_BYTES} where not given. */
+  /** The estimated memory use at which the trace ends. The default is {@link MAX_TRACE_BYTES}. */
   readonly maxBytes?: number;
 }
 
@@ -39,7 +46,7 @@ export interface TracedClient {
   presence: Presence;
 }
 
-class Link extends ConnectionHistory {
+class TracedConnection extends ConnectionHistory {
   client: TracedClient | null = null;
   clientId: Uint8Array | null = null;
   presence: Presence | null = null;
@@ -50,17 +57,20 @@ const CLIENT_BYTES = 1000;
 const ALERT_BYTES = 400;
 const STREAM_BYTES = 16;
 
-/** Turns exchanges, connects and closes into each client's steps. It sees all of them, so that a filter changes no fact. */
+/**
+ * Turns exchanges, connects and closes into each client's steps. It also gets those that the filter rejects, so that a filter only hides
+ * steps and doesn't change what they say.
+ */
 export class Tracer {
   readonly #apis: ReadonlySet<number> | 'all';
   readonly clients = new Map<string, TracedClient>();
-  /** Of the connections with a request; null where the filter excludes the client. */
+  /** The client of each TCP stream that had a request; null if the filter excludes the client. */
   readonly clientByStream: (TracedClient | null)[] = [];
   readonly alerts: (ConnectionName & { alert: TlsAlert })[] = [];
-  /** Where its limit ended the trace. */
+  /** The packet at which the memory limit ended the trace. */
   stoppedAt: PacketPosition | null = null;
   readonly #describer: Describer;
-  readonly #links = new WeakMap<KafkaConnection, Link>();
+  readonly #tracedConnections = new WeakMap<KafkaConnection, TracedConnection>();
   readonly #states = new Recent<string>();
   readonly #memberships = new Memberships();
   readonly scope: Scope;
@@ -79,20 +89,20 @@ export class Tracer {
     const { exchange } = decoded;
     const { connection, apiKey } = exchange;
     const chosen = this.#apis !== 'all' && !this.#apis.has(apiKey) ? null : filter === null ? decoded : filter.apply(decoded);
-    const link = this.#linkOf(connection);
-    const client = this.#clientOn(link, connection, exchange.clientId, exchange.request.first);
+    const traced = this.#tracedConnectionOf(connection);
+    const client = this.#clientOn(traced, connection, exchange.clientId, exchange.request.first);
     let entry = entryOf(chosen ?? decoded, outlines, this.#describer);
     if (aborted !== null) entry = { ...entry, aborts: abortsOf(aborted) };
-    const overtaker = link.overtakerOf(exchange);
+    const overtaker = traced.overtakerOf(exchange);
     if (overtaker !== null) {
       const remark = `out of order: correlation id ${exchange.correlationId} was answered after ${overtaker}`;
       entry = { ...entry, key: `${entry.key} overtaken`, folding: foldings.error, remark };
     }
-    const reason = this.#breakBefore(entry, client, link, connection);
-    link.note(entry, exchange);
-    link.member = this.#memberships.note(decoded, entry.errorCode, client.presence) ?? link.member;
+    const reason = this.#breakBefore(entry, client, traced, connection);
+    traced.note(entry, exchange);
+    traced.member = this.#memberships.note(decoded, entry.errorCode, client.presence) ?? traced.member;
     if (chosen === null) return;
-    if (!link.isChosen) this.#connect(client, connection, link);
+    if (!traced.isChosen) this.#connect(client, connection, traced);
     if (entry.transfer !== null) client.lastTransfer = entry.first;
     if (reason === 'changed' && entry.folding === foldings.setup) entry = { ...entry, folding: foldings.background };
     this.#add(client, entry, reason);
@@ -101,7 +111,7 @@ export class Tracer {
   /** A request of an API that Apache Kafka doesn't have. */
   unknown({ connection, clientId, apiKey, first, response }: Call): void {
     if (this.stoppedAt !== null) return;
-    const client = this.#clientOn(this.#linkOf(connection), connection, clientId, first);
+    const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, clientId, first);
     if (!this.#isInWindow(first) || !this.choosesAllOf(connection, client.clientId)) return;
     const text = (count: number) => `${many(count, 'request')} of the unknown API ${apiKey} → ${response ? 'not decoded' : 'no response'}`;
     const entry = happeningEntry(text(1), foldings.lookup, { ...connection, first, last: response?.last ?? first }, { text, notes: [] });
@@ -109,27 +119,27 @@ export class Tracer {
   }
 
   gap(connection: KafkaConnection): void {
-    const link = this.#linkOf(connection);
-    link.followsGap = true;
-    if (link.presence !== null) link.presence.losses++;
+    const traced = this.#tracedConnectionOf(connection);
+    traced.followsGap = true;
+    if (traced.presence !== null) traced.presence.losses++;
   }
 
   tls({ stream, client, server, alert }: TlsFacts): void {
     if (alert === null || this.stoppedAt !== null) return;
     this.alerts.push({ stream, client, server, alert });
-    this.#charge(ALERT_BYTES, alert.at);
+    this.#countMemory(ALERT_BYTES, alert.at);
   }
 
   closed(connection: KafkaConnection, closing: Closing): void {
-    const link = this.#links.get(connection);
-    if (!link?.client || this.stoppedAt !== null) return;
+    const traced = this.#tracedConnections.get(connection);
+    if (!traced?.client || this.stoppedAt !== null) return;
     const kept = { ...closing, at: copyPosition(closing.at) };
-    link.presence?.closed(kept, link.hasWorked && !link.isAdmin, link.pending !== null);
-    if (this.#isInWindow(kept.at) && (link.isChosen || this.choosesAllOf(connection, link.client.clientId)))
-      this.#add(link.client, closeEntry(connection, kept, link));
+    traced.presence?.closed(kept, traced.hasWorked && !traced.isAdmin, traced.pending !== null);
+    if (this.#isInWindow(kept.at) && (traced.isChosen || this.choosesAllOf(connection, traced.client.clientId)))
+      this.#add(traced.client, closeEntry(connection, kept, traced));
   }
 
-  /** Whether the filter asks only who and when, and admits this connection. */
+  /** Whether the filter selects this connection as a whole: it tests only who connects and when, and the connection passes. */
   choosesAllOf(connection: KafkaConnection, clientId: string | null): boolean {
     const { filter } = this.scope;
     return this.#isByClient && filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
@@ -140,21 +150,21 @@ export class Tracer {
     return this.#apis === 'all' && (filter === null || (filter.isHeadOnly && !filter.options.slowerThan && !filter.options.apiVersion));
   }
 
-  /** Counts a connection at its first request, which names its client. */
-  #enter(client: TracedClient, connection: KafkaConnection, link: Link): void {
+  /** Adds a connection to its client's presence. This happens at the first request, because only a request has the client id. */
+  #enter(client: TracedClient, connection: KafkaConnection, traced: TracedConnection): void {
     const { opened = null } = connection;
     const presence = client.presence.opened(opened);
     if (presence !== client.presence && opened !== null && this.#isInWindow(opened) && this.choosesAllOf(connection, client.clientId))
       this.#add(client, returnEntry(connection, opened, presence), 'jump');
     client.presence = presence;
-    link.presence = presence;
+    traced.presence = presence;
   }
 
-  /** A connection that a working client opens is no part of its start. */
-  #connect(client: TracedClient, connection: KafkaConnection, link: Link): void {
-    link.isChosen = true;
+  /** Adds the step for an opened connection. If the client has transferred data since its last connect step, a new step begins. */
+  #connect(client: TracedClient, connection: KafkaConnection, traced: TracedConnection): void {
+    traced.isChosen = true;
     if (!connection.opened || !this.#isInWindow(connection.opened)) return;
-    const entry = connectEntry(connection, connection.opened, link);
+    const entry = connectEntry(connection, connection.opened, traced);
     const before = client.folder.latest(entry);
     this.#add(client, entry, before && client.lastTransfer && isAfter(client.lastTransfer, before.last) ? 'jump' : null);
   }
@@ -164,26 +174,26 @@ export class Tracer {
   }
 
   #add({ folder }: TracedClient, entry: Entry, reason: Break = null): void {
-    this.#charge(folder.add(entry, reason), entry.first);
+    this.#countMemory(folder.add(entry, reason), entry.first);
   }
 
-  #charge(bytes: number, at: PacketPosition): void {
+  #countMemory(bytes: number, at: PacketPosition): void {
     this.#bytesLeft -= bytes;
     if (this.#bytesLeft < 0) this.stoppedAt ??= at;
   }
 
-  #linkOf(connection: KafkaConnection): Link {
-    let link = this.#links.get(connection);
-    if (link === undefined) {
-      link = new Link();
-      this.#links.set(connection, link);
+  #tracedConnectionOf(connection: KafkaConnection): TracedConnection {
+    let traced = this.#tracedConnections.get(connection);
+    if (traced === undefined) {
+      traced = new TracedConnection();
+      this.#tracedConnections.set(connection, traced);
     }
-    return link;
+    return traced;
   }
 
-  #clientOn(link: Link, connection: KafkaConnection, id: Uint8Array | null, at: PacketPosition): TracedClient {
-    // A request that was cut before its client id has none.
-    if (link.client !== null && (link.clientId === id || id === null)) return link.client;
+  #clientOn(traced: TracedConnection, connection: KafkaConnection, id: Uint8Array | null, at: PacketPosition): TracedClient {
+    // A request that was truncated before its client id has no id. It belongs to the connection's previous client.
+    if (traced.client !== null && (traced.clientId === id || id === null)) return traced.client;
     const host = hostOf(connection.proxiedFor ?? connection.client);
     const clientId = id && utf8Text(id);
     const key = `${host} ${JSON.stringify(clientId)}`;
@@ -199,15 +209,20 @@ export class Tracer {
     const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
     const isNew = isWanted && !this.clients.has(key);
     if (isNew) this.clients.set(key, client);
-    this.#charge((link.client === null ? STREAM_BYTES : 0) + (isNew ? CLIENT_BYTES + 2 * key.length : 0), at);
+    this.#countMemory((traced.client === null ? STREAM_BYTES : 0) + (isNew ? CLIENT_BYTES + 2 * key.length : 0), at);
     this.clientByStream[connection.stream] = isWanted ? client : null;
-    if (link.client === null) this.#enter(client, connection, link);
-    link.clientId = id;
-    link.client = client;
+    if (traced.client === null) this.#enter(client, connection, traced);
+    traced.clientId = id;
+    traced.client = client;
     return client;
   }
 
-  #breakBefore(entry: Entry, { host, clientId, rhythms, folder }: TracedClient, { followsGap }: Link, { opened }: KafkaConnection): Break {
+  #breakBefore(
+    entry: Entry,
+    { host, clientId, rhythms, folder }: TracedClient,
+    { followsGap }: TracedConnection,
+    { opened }: KafkaConnection,
+  ): Break {
     const { apiKey, transfer, description } = entry;
     if (apiKey === null) return null;
     if (description !== null && !description.isBad && stateApis.has(apiKey)) {
@@ -223,13 +238,16 @@ export class Tracer {
     if (pauseMillis > 0) return pauseMillis;
     const run = description === null && entry.folding === foldings.run ? folder.latest(entry) : undefined;
     if (run === undefined) return null;
-    // The close of the old connection is reported only once both sides have closed it.
+    // The close of the old connection is reported only once both sides have closed it, so detect a reconnect from the new connection.
     const hasReconnected = opened !== undefined && isAfter(opened, run.last) && run.servers.has(entry.server);
     return hasReconnected || jumps(run.entry, entry) ? 'jump' : null;
   }
 }
 
-/** A fetch from beyond where the run stands or before where it began, or records that got lower offsets than earlier ones. */
+/**
+ * Whether the offsets jump: a Fetch starts beyond the run's position or before its start, or produced records get lower offsets than
+ * earlier records did.
+ */
 function jumps(run: Entry, { transfer, client }: Entry): boolean {
   if (run.transfer === null || transfer === null || transfer.group !== '') return false;
   for (const { topic, partition, offset, first } of transfer.partitions.all) {
@@ -237,7 +255,8 @@ function jumps(run: Entry, { transfer, client }: Entry): boolean {
     if (sum === undefined) continue;
     if (transfer.kind === 'produce' && client === run.client && first >= 0 && first < sum.next) return true;
     const position = Math.max(sum.offset, sum.next);
-    // Between the two, records are marked as fetched again, or another consumer of the same id reads them.
+    // An offset between the start and the position is no jump: the records are marked as fetched again, or another consumer with the same
+    // client id reads them.
     if (offset >= 0 && position >= 0 && (offset > position || offset < Math.min(sum.first < 0 ? position : sum.first, sum.offset)))
       return true;
   }

@@ -4,18 +4,18 @@ import { AXIS_INTERVALS } from '../../model/activity.ts';
 import type { CaptureState } from '../../model/cluster.ts';
 import type { Counter } from '../../model/series.ts';
 
-/** Rates over less than a second are noise: only a capture that is shorter than this gets finer intervals. */
+/** Rates over less than a second are noisy, so only a capture of at most this many seconds gets finer intervals. */
 const SHORT_SECONDS = 16;
 const FINEST_SECONDS = 1 / 256;
 
-/** Whole milliseconds since 1970; null where there is no time, or none that a calendar has. */
+/** Whole milliseconds since 1970; null if the time is missing or outside the range of valid dates. */
 export function millisOf(at: PacketTime | null): number | null {
   return at !== null && Math.abs(at.seconds) < MAX_SECONDS ? at.seconds * 1000 + Math.floor(at.nanos / 1e6) : null;
 }
 
-/** Cuts the capture's time into intervals that line up with the buckets of the model's series. */
+/** The time axis of the page. It divides the capture into intervals that line up with the buckets of the model's time series. */
 export class Axis {
-  /** In seconds; empty where the capture has no times. */
+  /** The boundaries of the intervals, in seconds since 1970; empty if the capture has no timestamps. */
   readonly edges: readonly number[] = [];
   readonly #step: number = 1;
 
@@ -25,7 +25,7 @@ export class Axis {
     const [start, end] = [first / 1000, (last + 1) / 1000];
     const least = Math.max(FINEST_SECONDS, (end - start) / AXIS_INTERVALS, Math.min(1, (end - start) / SHORT_SECONDS / 2));
     const step = 2 ** Math.ceil(Math.log2(least));
-    // A sliver at either end would show a false peak or dip in a rate, so it is part of its neighbour.
+    // A very short interval at either end would show a false peak or dip in a rate, so it is merged into its neighbour.
     const inner = Array.from({ length: AXIS_INTERVALS }, (_, index) => (Math.ceil(start / step + 0.5) + index) * step);
     this.edges = [start, ...inner.filter((edge) => edge <= end - step / 2), end];
     this.#step = step;
@@ -44,7 +44,7 @@ export class Axis {
     return Math.min(this.edges.length - 2, Math.max(0, Math.floor((time - (this.edges[1] ?? 0)) / this.#step) + 1));
   }
 
-  /** What the counters counted in each interval; none where there are no counters. A bucket that spans several is shared among them. */
+  /** The sum of the counters in each interval; empty without counters. A bucket that spans several intervals is split among them. */
   sums(counters: readonly Counter[], what: 'records' | 'bytes' = 'records'): number[] {
     if (counters.length === 0 || this.edges.length === 0) return [];
     const sums = this.map(() => 0);

@@ -5,7 +5,7 @@ export function band(tone: Band['tone'], text: string, start: number, end: numbe
   return { tone, text, start, end };
 }
 
-/** What shows of layers on a ground, with outages on top. */
+/** Flattens overlapping bands into one sequence. An outage (`down`) covers any other band, and `ground` fills the gaps. */
 export function flattened(layers: readonly Band[], ground: Band): Band[] {
   const cuts = layers.flatMap(({ start, end }) => [start, end]).filter((cut) => cut > ground.start && cut < ground.end);
   const byTime = new Intervals(layers, ({ start, end }) => [start, end]);

@@ -9,13 +9,13 @@ import { band, flattened } from './bands.ts';
 import { type Canvas, OTHERS_LABEL } from './canvas.ts';
 
 const BROKER_LANES = 6;
-/** A broker counts as up for so long around a response: idle clients send a heartbeat every 3 to 5 seconds. */
+/** A broker counts as up for this long before and after a response: idle clients send a heartbeat every 3 to 5 seconds. */
 const UP_MILLIS = 5000;
 const outageTexts: Readonly<Record<Outage['kind'], string>> = { shutdown: 'shut down', stopped: 'down', unresponsive: 'not responding' };
 
-/** Each broker with all its listeners. Beside brokers, a controller's listener is drawn only where a problem names it. */
+/** Each broker with all its listeners. A controller's listener is included only if a problem names it, or if there are no brokers. */
 function brokersOf(canvas: Canvas, { servers }: Activity) {
-  // Listeners that failed together are one broker, also where no message says so.
+  // Listeners that failed together count as one broker, even if no message shows that they have the same node id.
   const failed = new Map(outages(canvas.cluster).flatMap((outage) => outage.servers.map((server) => [server, outage])));
   const labelOf = (server: Server) => canvas.broker(failed.get(server)?.seenAt ?? server, failed.get(server)?.nodeId);
   const all = Array.from(servers, ([server, series]) => ({
@@ -39,7 +39,10 @@ export function latencyChart(canvas: Canvas, activity: Activity): Chart[] {
   return canvas.chart('latency', candidates);
 }
 
-/** Down during an outage, up around its responses, and else unknown. Brokers that fared alike share a lane. */
+/**
+ * A broker is shown as down during an outage, as up around its responses, and otherwise as unknown. Brokers with identical bands share a
+ * lane, unless a problem names them.
+ */
 export function brokerLanes(canvas: Canvas, activity: Activity): Lane[] {
   const edges = canvas.axis.millis;
   if (edges.length === 0) return [];

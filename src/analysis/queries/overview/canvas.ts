@@ -11,9 +11,9 @@ import type { Axis } from './axis.ts';
 export interface OverviewOptions {
   readonly captures: readonly string[];
   readonly scope: Scope;
-  /** Every name and value from the capture passes through this. */
+  /** Turns a message into text, and applies `--redact`. Every name and value from the capture must go through this. */
   readonly show: (message: Message) => string;
-  /** The same for a whole row. */
+  /** Applies `--redact` to a whole row. */
   readonly showRow: <Row extends object>(row: Row) => Row;
 }
 
@@ -21,24 +21,24 @@ export type Label = Pick<Series, 'name' | 'subject'>;
 
 export const OTHERS_LABEL: Label = { name: '(others)', subject: 'others' };
 
-/** Something that competes for a place on the page. */
+/** A series, lane or table row for which the page may have no room. Those with more weight are preferred. */
 export interface Candidate extends Label {
   readonly weight: number;
 }
 
-/** The page has so many colours. */
+/** The number of chart colours that the page has. */
 const CHART_LINES = 5;
 /** A topic's name has at most 249 characters (`Topic.MAX_NAME_LENGTH`). */
 const LONGEST_VALUE = 256;
 
-/** What the parts of an overview share: the axis, how names are shown, and who gets a place where there isn't room for all. */
+/** State shared by all parts of an overview: the time axis, the formatting of names, and the ranking of items when not all of them fit. */
 export class Canvas {
   readonly cluster: Cluster;
   readonly scope: Scope;
   readonly traffic: TrafficQuery['chosen'];
   readonly axis: Axis;
   readonly omitted: Record<string, number> = {};
-  /** What the problems are about, by the place of the first that is. */
+  /** The subjects of problems, each with a rank that follows the order of the first problem that names it. */
   readonly #featured = new Map<SubjectKey, number>();
   readonly #show: (message: Message) => string;
 
@@ -64,7 +64,7 @@ export class Canvas {
     return this.cluster.traffic.isId(topic) && this.cluster.topics.name(topic) === topic;
   }
 
-  /** The node behind a server, or another node of its cluster. */
+  /** The label of the broker at `server`, or with `nodeId` of that node in the same cluster. */
   broker(server: Server, nodeId: number | null = null): Label {
     return this.brokerLabel(nodeId === null ? brokerAt(this.cluster, server) : brokerWithId(this.cluster, nodeId, server));
   }
@@ -85,21 +85,21 @@ export class Canvas {
     return this.#featured.has(subject);
   }
 
-  /** The subjects of problems first, so that a small topic in trouble isn't lost among large ones; then by weight. */
+  /** Sorts the subjects of problems first, so that a small topic with a problem isn't lost among large topics; then by weight. */
   ranked<Item extends Omit<Candidate, 'name'>>(items: readonly Item[]): Item[] {
     const place = ({ subject }: Item) => this.#featured.get(subject) ?? this.#featured.size;
     return items.toSorted((one, other) => place(one) - place(other) || other.weight - one.weight);
   }
 
-  /** The first of the items; the others are counted under a singular noun. */
+  /** The first `count` items. The number of the others is added to `omitted` under `noun`, which is singular. */
   take<Item>(items: readonly Item[], count: number, noun: string): Item[] {
     if (items.length > count) this.omitted[noun] = (this.omitted[noun] ?? 0) + items.length - count;
     return items.slice(0, count);
   }
 
-  /** None where it would have no values. */
+  /** A chart of the highest-ranked candidates; empty if it would have no values. */
   chart(kind: Chart['kind'], candidates: readonly (Candidate & { values(): Values })[]): Chart[] {
-    // That a client is part of a problem doesn't make its DescribeConfigs matter.
+    // A client's DescribeConfigs requests don't matter more because a problem names the client, so rank them by weight alone.
     const ranked = kind === 'describes' ? candidates.toSorted((one, other) => other.weight - one.weight) : this.ranked(candidates);
     const drawn = ranked.slice(0, CHART_LINES);
     const series = drawn.map(({ name, subject, values }) => ({ name, subject, values: values() }));

@@ -29,7 +29,7 @@ import { millisOf } from './axis.ts';
 import type { Canvas } from './canvas.ts';
 
 const CONFIG_LANES = 8;
-/** More would be narrower than a pixel. */
+/** With more bands in a lane, they would be narrower than a pixel. */
 const LANE_BANDS = 400;
 
 interface Event {
@@ -40,16 +40,21 @@ interface Event {
   label?(): Message;
 }
 
-/** A creation is an operation, and a change of a default is one change however many resources follow it. */
-function isOwn({ op, by, inherited }: ConfigChange): boolean {
+/**
+ * Whether a change is shown by itself. A topic's creation is shown as an admin operation instead, and a change of a default is shown once,
+ * not for each resource that inherits it.
+ */
+function isShownSeparately({ op, by, inherited }: ConfigChange): boolean {
   return op !== 'CREATE' && (by !== null || inherited.length === 0);
 }
 
-/** Config changes and other admin operations in order of time. Where there are too many, those that findings point to stay. */
+/**
+ * Config changes and other admin operations, in order of time. If there are too many, harmful ones and those cited by findings are kept.
+ */
 export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): Mark[] {
   const { scope, cluster } = canvas;
   const operations = adminOperations(canvas.cluster).filter(({ origin }) => scope.hasRequest(origin));
-  const own = chosenChanges(scope).filter(isOwn);
+  const own = chosenChanges(scope).filter(isShownSeparately);
   const effective = own.filter(({ effect }) => effect !== 'none');
   const harmful = new Set(effective.filter((change) => change.effect === 'not-applied' || isHarmful(change, cluster)));
   const identity = (change: ConfigChange) => {
@@ -99,7 +104,7 @@ export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): M
     }));
 }
 
-/** Between brokers and controllers the client id is the node id. Anybody may choose such an id, so the host must be that node's too. */
+/** Between brokers and controllers, the client id is the node id. Any client may use such an id, so the host must also be that node's. */
 function senderName(canvas: Canvas, by: Origin): string {
   const { id, host, nodeId } = by.client;
   if (nodeId !== null) return canvas.broker(by.server, nodeId).name;
@@ -116,7 +121,10 @@ function changeLabel(changes: Changes): Message {
   return message`${keysMessage(changes)}${values}${note}, ${resourcesMessage(changes)}`;
 }
 
-/** `changed retention.ms of topic "orders" from 7 days to 1 hour`. Several keys are alike only as deletions of what may never have been set. */
+/**
+ * `changed retention.ms of topic "orders" from 7 days to 1 hour`. Changes of different keys are grouped only if they are deletions of keys
+ * that may never have been set.
+ */
 function changeMessage(alike: Changes): Message {
   const [change] = alike;
   const note = change.effect === 'not-applied' ? ', with no effect' : '';
@@ -124,7 +132,7 @@ function changeMessage(alike: Changes): Message {
   return message`${verbOf(alike)} ${keysMessage(alike)} of ${resourcesMessage(alike)}${values}${note}`;
 }
 
-/** One lane for each changed config; resources whose config changed alike share one. */
+/** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
 export function configLanes(canvas: Canvas): Lane[] {
   const { cluster, axis } = canvas;
   if (axis.edges.length === 0) return [];
@@ -139,13 +147,13 @@ export function configLanes(canvas: Canvas): Lane[] {
   const chosen = new Set(chosenChanges(canvas.scope));
   const lanes = grouped(
     histories.filter((steps) =>
-      steps.some((step) => isOwn(step) && chosen.has(step) && (!isBlindDelete(step) || isHarmful(step, cluster))),
+      steps.some((step) => isShownSeparately(step) && chosen.has(step) && (!isBlindDelete(step) || isHarmful(step, cluster))),
     ),
     (steps) => [steps[0].resource.type, steps[0].key, steps[0].broker, steps.map(stepKey)],
   ).map((alike) => {
     const [{ key, resource, by }] = alike[0];
-    const isInTrouble = resource.type === TOPIC && canvas.isFeatured(canvas.label('topic', resource.name).subject);
-    return { alike, subject: `config ${canvas.text(plain(key))}` as const, weight: isInTrouble ? 2 : by === null ? 0 : 1 };
+    const hasProblem = resource.type === TOPIC && canvas.isFeatured(canvas.label('topic', resource.name).subject);
+    return { alike, subject: `config ${canvas.text(plain(key))}` as const, weight: hasProblem ? 2 : by === null ? 0 : 1 };
   });
   return canvas.take(canvas.ranked(lanes), CONFIG_LANES, 'config lane').map(({ alike, subject }) => {
     const [steps] = alike;
@@ -156,7 +164,7 @@ export function configLanes(canvas: Canvas): Lane[] {
   });
 }
 
-/** The request, also one that changed a default; else the first sight of the new value. */
+/** When a change took effect: at its request (which may have changed an inherited default), or else when the new value was first seen. */
 function startOf({ at, by, inherited }: ConfigChange): number | null {
   return millisOf(by === null ? (inherited.at(-1)?.write.first ?? at) : at);
 }

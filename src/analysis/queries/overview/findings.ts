@@ -9,7 +9,7 @@ import type { Found } from '../findings.ts';
 import { millisOf } from './axis.ts';
 import type { Canvas } from './canvas.ts';
 
-/** The findings of `summary`, in its order. Where there are too many, causes stay before symptoms. */
+/** The findings of `summary`, in the same order. If there are too many, symptoms are dropped before causes. */
 export function findingsOf(canvas: Canvas, all: readonly Found[]): OverviewFinding[] {
   const rank = ({ rule, cause }: Linked) => (rule.code === 'capture-incomplete' ? 0 : cause ? 2 : 1);
   const ranked = all.toSorted((one, other) => rank(one.linked) - rank(other.linked));

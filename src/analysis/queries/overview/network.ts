@@ -12,10 +12,13 @@ import { band, flattened } from './bands.ts';
 import type { Canvas } from './canvas.ts';
 
 const NETWORK_LANES = 5;
-/** Of the axis: a reset takes no time, and must show all the same. */
-const LEAST_SHARE = 0.005;
+/** The minimum width of a band, as a share of the axis. A reset has no duration, but must still be visible. */
+const MIN_BAND_SHARE = 0.005;
 
-/** A lane for each client host whose paths had a fault, the gravest first; else one for all. Only `harmful` faults are red. */
+/**
+ * A lane for each client host with a network fault, the most severe first; without faults, one lane for all hosts. Only the faults in
+ * `harmful`, and silent servers, are drawn red.
+ */
 export function networkLanes(canvas: Canvas, harmful: ReadonlySet<Subject>): Lane[] {
   const [start, end] = [canvas.axis.millis[0], canvas.axis.millis.at(-1)];
   if (start === undefined || end === undefined) return [];
@@ -29,19 +32,19 @@ export function networkLanes(canvas: Canvas, harmful: ReadonlySet<Subject>): Lan
     .map((stall) => ({ ...stall, path: paths(canvas.cluster).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
   const layers = [...faults, ...silences].flatMap(({ path, first, millis, text, isHarmful }) => {
     const from = millisOf(first) ?? start;
-    const to = from + Math.max(millis || 0, LEAST_SHARE * (end - start));
+    const to = from + Math.max(millis || 0, MIN_BAND_SHARE * (end - start));
     const isShown = path && chosen.has(path) && from < end && to > start;
     return isShown ? { path, layer: band(isHarmful ? 'down' : 'notice', text, from, to) } : [];
   });
   if (layers.length === 0) {
-    const isJudged = [...chosen].some(({ toServer, toClient }) => toServer.isSeen && toClient.isSeen);
-    return isJudged ? [{ name: 'network', subject: 'others', detail: '', bands: [ground] }] : [];
+    const seesBothDirections = [...chosen].some(({ toServer, toClient }) => toServer.isSeen && toClient.isSeen);
+    return seesBothDirections ? [{ name: 'network', subject: 'others', detail: '', bands: [ground] }] : [];
   }
   const hosts = grouped(layers, ({ path }) => path.host);
   return canvas.take(hosts, NETWORK_LANES, 'network lane').map((own) => {
     const servers = new Set(own.map(({ path }) => canvas.broker(path.server).name));
-    const gravestLast = own.map(({ layer }) => layer).reverse();
-    return { ...canvas.label('host', own[0].path.host), detail: `↔ ${[...servers].join(', ')}`, bands: flattened(gravestLast, ground) };
+    const mostSevereLast = own.map(({ layer }) => layer).reverse();
+    return { ...canvas.label('host', own[0].path.host), detail: `↔ ${[...servers].join(', ')}`, bands: flattened(mostSevereLast, ground) };
   });
 }
 
@@ -54,14 +57,14 @@ function faultText({ kind, episodes, paths }: PathFault): string {
   return `${faultNames[kind]}: ${segments} retransmitted${paths.length > 1 ? ` on ${paths.length} paths` : ''}`;
 }
 
-/** Stalls have times of their own: hours may lie between the resets of one fault. */
+/** A fault with stalls is drawn at the time of each stall, since hours may lie between the resets of one fault. */
 function occurrencesOf({ paths, stalls, first, millis }: PathFault) {
   if (stalls.length === 0) return paths.map((path) => ({ path, first, millis }));
   const byKey = new Map(paths.map((path) => [pathKey({ client: path.host, server: path.server }), path]));
   return stalls.map((stall) => ({ ...stall, path: byKey.get(pathKey(stall)) }));
 }
 
-/** TCP payload by client host, which needs no keys. */
+/** TCP payload bytes by client host. This chart needs no TLS keys. */
 export function bytesChart(canvas: Canvas): Chart[] {
   const candidates = grouped(chosenPaths(canvas.scope), ({ host }) => host).map((paths) => {
     const counters = paths.flatMap(({ toServer, toClient }) => [...toServer.counters, ...toClient.counters]);

@@ -1,3 +1,6 @@
+// This folder computes the data of the `report` page from the model: findings, lanes (states over time, drawn as coloured bands) and chart
+// series. The exchanges that are the evidence for the findings are collected in a second pass over the captures (`library/report.ts`).
+
 import { sumOf } from '../../../base/collections.ts';
 import { plain } from '../../../contract/message.ts';
 import type { Chart, ClientProfile, Overview } from '../../../contract/overview.ts';
@@ -22,7 +25,7 @@ import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.t
 
 /** What the page of `report` shows. */
 export function overviewOf(cluster: Cluster, activity: Activity, options: OverviewOptions): Overview {
-  // Outside a chosen time, charts would show a silence that wasn't there.
+  // The axis covers only the selected time window. Outside it, the charts would wrongly suggest that there was no traffic.
   const canvas = new Canvas(cluster, new Axis(options.scope.span), options);
   const found = findingsIn(options.scope, new PacketNames(options.captures));
   const findings = findingsOf(canvas, found);
@@ -44,7 +47,7 @@ export function overviewOf(cluster: Cluster, activity: Activity, options: Overvi
       ...countChart(canvas, 'errors', activity.errorsByCode, errorLabel),
       ...latencyChart(canvas, activity),
       ...lagChart(canvas),
-      // Beside real traffic, an occasional DescribeConfigs would only distract.
+      // If there is Produce or Fetch traffic, a chart of occasional DescribeConfigs requests would only distract.
       ...describes.filter((chart) => throughput.length === 0 || isBusy(chart)),
     ],
     topics: topicTraffic(canvas),

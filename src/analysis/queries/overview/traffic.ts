@@ -6,9 +6,9 @@ import type { Flow } from '../../model/traffic.ts';
 import { knownLagSums } from '../lag-coverage.ts';
 import type { Canvas, Label } from './canvas.ts';
 
-/** The producers and consumers of all topics share so many lines of the table. */
+/** The number of table lines for the producers and consumers of all topics together. */
 const CLIENT_LINES = 4 * MAX_PAGE_ROWS;
-const MOST_LINES_OF_A_CELL = 20;
+const MAX_LINES_PER_CELL = 20;
 
 type Item = Flow | CommittedOffset;
 const flowsIn = (items: readonly Item[], role: Flow['role']) => items.filter((item): item is Flow => 'role' in item && item.role === role);
@@ -18,12 +18,12 @@ const recordsOf = (items: readonly Item[]) => sumOf(items, (item) => ('records' 
 const volumesOf = (flows: readonly Flow[]) => flows.map(({ volume }) => volume);
 const byTopic = <Each extends Item>(items: readonly Each[]) => [...indexed(items, ({ topic }) => topic).values()];
 
-/** There is one for each topic, and V8 is slow to make and to sort objects that begin with a spread. */
+/** Avoids a spread: there is one candidate for each topic, and V8 is slow to create and to sort objects that begin with a spread. */
 function candidate<Own extends readonly Item[]>({ name, subject }: Label, own: Own) {
   return { name, subject, weight: recordsOf(own), own };
 }
 
-/** What was produced to each topic, or what was consumed where the capture has no producers. */
+/** The records produced to each topic, or the records consumed if the capture has no producers. */
 export function throughputChart(canvas: Canvas): Chart[] {
   const chartOf = (kind: Chart['kind'], role: Flow['role']) => {
     const active = flowsIn(canvas.traffic.flows, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
@@ -53,7 +53,7 @@ export function topicTraffic(canvas: Canvas): TopicTraffic[] {
   const all = [...traffic.flows.filter(({ role }) => role !== 'follower'), ...traffic.lags];
   const candidates = byTopic(all).map((own) => candidate(canvas.label('topic', own[0].topic), own));
   const topics = canvas.take(canvas.ranked(candidates), MAX_PAGE_ROWS, 'topic');
-  const lines = Math.min(MOST_LINES_OF_A_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
+  const lines = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
   const clientLabel = (item: Item) => {
     if ('committed' in item) return canvas.label('group', item.group);
     const group = traffic.groupOf(item);
@@ -79,7 +79,7 @@ export function topicTraffic(canvas: Canvas): TopicTraffic[] {
   });
 }
 
-/** By id, for the exchanges that have no more than that. */
+/** Topic names by topic id, for exchanges that contain only the id. */
 export function topicNames(canvas: Canvas): Record<string, string> {
   const { topics } = canvas.cluster;
   const named = byTopic(canvas.traffic.flows).filter(([{ topic }]) => topics.id(topic) !== null);
@@ -87,7 +87,7 @@ export function topicNames(canvas: Canvas): Record<string, string> {
   return Object.fromEntries(kept.map(({ own, name }) => [topics.id(own[0].topic), name]));
 }
 
-/** At the end of each interval. */
+/** The lag at the end of each interval. */
 function lagValues({ axis, cluster, traffic }: Canvas, lags: readonly CommittedOffset[]): Values {
   return lags.length === 0 ? [] : knownLagSums(cluster, traffic.offsets, lags, axis.edges.slice(1));
 }

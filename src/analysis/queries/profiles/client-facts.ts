@@ -13,7 +13,7 @@ import type { Commits, Profile } from '../../model/profiles.ts';
 import type { Flow } from '../../model/traffic.ts';
 import { positionsOf } from '../../rules/consumers/shared/consumers.ts';
 
-/** The largest topics that a client writes, and that it reads, are looked at one by one. Further ones count only in the sums. */
+/** How many of a client's largest topics are examined individually, for writes and for reads. Further topics count only in the sums. */
 export const LISTED_TOPICS = 1000;
 
 /** What a client wrote to one topic, or read from it. */
@@ -26,20 +26,20 @@ export interface TopicUse {
 export interface TopicRead extends TopicUse {
   readonly group: string | null;
   readonly recordsAgain: number;
-  /** Null where it sent none and the capture might not have shown one. */
+  /** Null if the client sent no commit, but the capture might have missed one. */
   readonly commits: Pick<Commits, 'sent' | 'refused'> | null;
 }
 
-/** A profile, joined with what the other parts of the model have about its client. */
+/** A client's profile, joined with the client's traffic, group memberships and errors from the other parts of the model. */
 export interface ClientFacts {
   readonly profile: Profile;
-  /** Each largest first. */
+  /** These three lists have the largest topic first. */
   readonly writes: readonly TopicUse[];
   readonly reads: readonly TopicRead[];
   readonly replicates: readonly TopicUse[];
-  /** Its stays in groups. */
+  /** The periods in which this client was a member of a consumer group. */
   readonly members: readonly Member[];
-  /** Without throttles, and without the errors that are a step of the protocol. */
+  /** The client's errors, without throttling and without errors that are a normal step of the protocol. */
   readonly failures: readonly Failure[];
   readonly stages: readonly Stage[];
 }
@@ -48,7 +48,7 @@ const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }
 const membersByClient = derived(({ groups }) => indexed(groups.members(), ({ latest }) => latest.client));
 const failuresByClient = derived(({ errors }) => indexed(errors.all(), ({ origin }) => origin.client));
 const positionsByClient = derived((cluster) => indexed(positionsOf(cluster), ({ origin }) => origin.client));
-/** Hosts with a commit for a group and topic. In a transaction the producer commits, which may have another client id than the consumer. */
+/** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
 const committingHosts = derived(
   (cluster) =>
     new Set(lagsOf(cluster).flatMap(({ committer, group, topic }) => (committer ? `${committer.client.host} ${topic} ${group}` : []))),
@@ -94,7 +94,10 @@ function readsOf(cluster: Cluster, profile: Profile, members: readonly Member[],
   });
 }
 
-/** A member commits on its connection to the coordinator. A member of a share group acknowledges records instead (KIP-932). */
+/**
+ * Whether the capture would show a commit by this client. A member commits on its connection to the coordinator. A member of a share group
+ * acknowledges records instead (KIP-932).
+ */
 function wouldShowCommit(cluster: Cluster, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
   const own = members.filter(({ groupId }) => groupId === group);
   if (own.length === 0 || profile.isPartial || flow.shareGroup !== null) return false;
@@ -103,8 +106,8 @@ function wouldShowCommit(cluster: Cluster, profile: Profile, members: readonly M
 }
 
 /**
- * The records that it received, minus the distinct offsets that it received. That is a lower bound, since compaction and transaction
- * markers leave offsets without records.
+ * How many records the client received more than once: the records received, minus the distinct offsets received. This is a lower bound,
+ * since compaction and transaction markers leave offsets without records.
  */
 function recordsAgain({ records }: Flow, positions: readonly FetchPosition[]): number {
   const given = positions.filter(({ furthest }) => furthest >= 0);

@@ -3,9 +3,9 @@ import type { Trait } from '../../../contract/profile-row.ts';
 
 /** One sentence of a profile. */
 export interface Line {
-  /** With its capital letter, and without its full stop. */
+  /** The sentence, without its full stop. */
   readonly text: Message;
-  /** What is unusual about it. */
+  /** The unusual traits that the sentence reports. */
   readonly traits: readonly Trait[];
 }
 

@@ -1,3 +1,6 @@
+// This folder describes each client. It joins what `model/profiles.ts` records (settings, timing, starts) with the client's traffic, group
+// memberships and errors (`client-facts.ts`), and writes one sentence on each subject (the `*-lines.ts` files).
+
 import { sumOf } from '../../../base/collections.ts';
 import { type Message, messageText, plain, typed, withMessages } from '../../../contract/message.ts';
 import { type ProfileRow, type TopicWrites, traits } from '../../../contract/profile-row.ts';
@@ -9,17 +12,18 @@ import { isAfter, type PacketNames } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { LISTED_VALUES, type Profile } from '../../model/profiles.ts';
 import type { Scope } from '../../scope/scope.ts';
+import { hostText } from '../host-text.ts';
 import { type ClientFacts, factsOf, LISTED_TOPICS, type TopicUse } from './client-facts.ts';
 import { progressLines } from './progress-lines.ts';
 import { timeLines, timingOf } from './time-lines.ts';
 import { workLines } from './work-lines.ts';
 
-/** Settings whose values are names, with the kind of pseudonym that they get. Other texts from a request are hidden by `--redact`. */
+/** Settings whose values are names, with the kind of pseudonym that `--redact` gives them. It hides any other text from a request. */
 const nameKinds = new Map([['group.id', 'group' as const]]);
-/** Values that the protocol or a well-known assignor defines. */
+/** Values that the protocol or a well-known assignor defines. `--redact` keeps them. */
 const STANDARD_VALUE =
   /^(all|-?\d+|true|false|none|gzip|snappy|lz4|zstd|read_(un)?committed|consumer|streams|PLAIN|GSSAPI|OAUTHBEARER|SCRAM-SHA-(256|512)|uniform|((range|roundrobin|(cooperative-)?sticky|stream)(,|$))+)$/;
-/** Settings that name something, even where their value looks like one of those. */
+/** Settings whose value is a name, and so is redacted even if it looks like a standard value. */
 const NAMING_KEY = /\.id$|\.rack$/;
 
 /** The profiles of the clients that a filter matched, the one with the most requests first. */
@@ -41,7 +45,7 @@ export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNa
   const row: ProfileRow = {
     type: 'profile',
     clientId: client.id,
-    client: client.host.includes(':') ? `[${client.host}]` : client.host,
+    client: hostText(client.host),
     principal: principals[0] ?? null,
     software: software.length === 0 ? null : software,
     configs: configsOf(facts),
@@ -86,7 +90,10 @@ function configsOf(facts: ClientFacts): ProfileRow['configs'] {
   return withMessages(configs, messages);
 }
 
-/** librdkafka and franz-go send a batch uncompressed if compression doesn't shrink it. Only of the Java client does that show the setting. */
+/**
+ * The `compression.type` setting, inferred from the client's batches. librdkafka and franz-go send a batch uncompressed if compression
+ * doesn't shrink it, so an uncompressed batch implies `none` only for the Java client.
+ */
 function compressionOf({ writes, profile }: ClientFacts): [string, string[]][] {
   const used = codecsText(writes.reduce((bits, { flow }) => bits | flow.codecs, 0))?.split(',') ?? [];
   const isJava = profile.software.length > 0 && profile.software.every(({ name }) => name === 'apache-kafka-java');

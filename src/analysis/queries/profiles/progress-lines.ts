@@ -22,15 +22,15 @@ import type { ClientFacts } from './client-facts.ts';
 import { type Line, line } from './line.ts';
 import { repeats } from './work-lines.ts';
 
-// How far a client got, how often it started, and how it ended.
+// The sentences of a profile on the client's errors, how far it got, how often it started, and how it ended.
 
-/** A close so soon after a response is worth mentioning with it. */
+/** A close within this time after the last fetched records is reported relative to that response. */
 const RIGHT_AFTER_MILLIS = 2000;
-/** A client that has just started, or has just joined, needs some time for its next step. */
+/** A client that is still connected isn't reported as stopped early until this long after its first request. */
 const NEXT_STEP_MILLIS = 10_000;
-/** A consumer sends a request every few seconds. A producer need not, so this only says what was seen. */
+/** A longer silence is reported. A consumer sends a request every few seconds, but a producer need not, so the text draws no conclusion. */
 const SILENCE_MILLIS = 60_000;
-/** The steps before a client's work, the latest first. */
+/** The requests that precede producing or consuming, from the last step to the first. */
 const LAST_STEPS = [
   [INIT_PRODUCER_ID, 'asking for a producer id'],
   [FIND_COORDINATOR, 'asking for its coordinator'],
@@ -39,13 +39,16 @@ const LAST_STEPS = [
 ] as const;
 
 const reportable = derived((cluster) => new Set(reportableErrors(cluster).map(({ failure }) => failure)));
-/** A request that is too large or malformed is in no profile. */
+/** Clients with an unanswered request other than a setup request. A request that is too large or malformed appears in no profile. */
 const withUnansweredWork = derived(
   ({ connections }) =>
     new Set(connections.unanswered.all().flatMap(({ origin }) => (preparingApis.has(origin.apiKey) ? [] : origin.client))),
 );
 
-/** A capture at one broker lacks what a client does at the others. One with a single client host was probably taken there. */
+/**
+ * Whether the capture shows clients' traffic to all brokers. A capture taken at one broker lacks the traffic to the others. A capture with
+ * a single client host was probably taken on that host.
+ */
 const wouldShowAllBrokers = derived((cluster) => {
   const hosts = new Set(Array.from(cluster.profiles.all(), ({ client }) => client.host));
   if (hosts.size === 1 && ![...hosts].some(isLoopback)) return true;
@@ -54,7 +57,7 @@ const wouldShowAllBrokers = derived((cluster) => {
 });
 
 export function progressLines(cluster: Cluster, facts: ClientFacts): Line[] {
-  return [errorLine(cluster, facts), lastStepLine(cluster, facts), lifeLine(cluster, facts)].filter((each) => each !== null);
+  return [errorLine(cluster, facts), lastStepLine(cluster, facts), lifecycleLine(cluster, facts)].filter((each) => each !== null);
 }
 
 function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
@@ -70,7 +73,7 @@ function errorLine(cluster: Cluster, { failures }: ClientFacts): Line | null {
   return line(message`Got ${say.listed(texts)}`, byError.some(({ isUnusual }) => isUnusual) && 'errors');
 }
 
-/** How far a client got that started in the capture, and neither wrote nor fetched. */
+/** For a client that neither produced nor fetched: the last step that it reached. */
 function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFacts): Line | null {
   const { requests, runs, client } = profile;
   const isWorking = [PRODUCE, FETCH, SHARE_FETCH].some((apiKey) => requests.has(apiKey));
@@ -90,7 +93,7 @@ function lastStepLine(cluster: Cluster, { profile, members, stages }: ClientFact
   return stopped(message`Got as far as ${plain(step)}${where}; the capture shows no Produce or Fetch from it`);
 }
 
-function lifeLine(cluster: Cluster, facts: ClientFacts): Line | null {
+function lifecycleLine(cluster: Cluster, facts: ClientFacts): Line | null {
   const { runs, client } = facts.profile;
   const restarts = runs.starts - (runs.wasRunning ? 0 : 1);
   const started = runs.wasRunning ? message`started again ${say.times(restarts)}` : message`started ${say.times(runs.starts)}`;
@@ -103,7 +106,7 @@ function lifeLine(cluster: Cluster, facts: ClientFacts): Line | null {
     ending?.text,
   );
   if (clauses.length === 0) return null;
-  // Tools and scripts come and go, and a broker is no application.
+  // Restarts and closes are unusual only for applications. They are normal for tools and scripts, and brokers don't count either.
   const isApplication = client.nodeId === null && facts.writes.length + facts.reads.length + facts.members.length > 0;
   return line(clauses, ...(isApplication ? [restarts > 0 && ('restarted' as const), ...(ending?.traits ?? [])] : []));
 }
@@ -132,7 +135,7 @@ function endingOf(cluster: Cluster, { profile, members }: ClientFacts): Line | n
   return line(message`closed ${connections}${moment}, without leaving its group`, isStreams ? 'ended' : 'closed-without-leaving');
 }
 
-/** A static member stays in its group on purpose (KIP-345). */
+/** Whether a missing LeaveGroup is meaningful. It isn't for a static member, which stays in its group on purpose (KIP-345). */
 function wouldShowLeaving(cluster: Cluster, { end, instanceId, hasLostCoordinator, latest }: Member): boolean {
   return end === null && instanceId === null && !hasLostCoordinator && wouldShow(cluster, latest, latest.last, null);
 }

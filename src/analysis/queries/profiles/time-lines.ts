@@ -9,15 +9,16 @@ import type { Pace } from '../../model/pace.ts';
 import type { Profile } from '../../model/profiles.ts';
 import { type Line, line } from './line.ts';
 
-// Whose time it is: the broker's, a wait that the client asked for, or the client's own.
+// The sentences of a profile on where the time of each request cycle goes: to the broker, to a wait that the client asked for, or to the
+// client itself.
 
-/** Parts of the time with a smaller share are left out, except for the broker's and the client's. */
+/** A part of the request cycle with a smaller share is left out, except for the broker's and the client's time. */
 const NOTABLE_SHARE = 0.1;
-/** A mean of fewer requests is mostly that of the first one, which is slow while the broker loads its state. */
-const FEWEST_REQUESTS = 5;
+/** The mean of fewer requests is dominated by the first request, which is slow while the broker loads its state. */
+const MIN_REQUESTS = 5;
 /** Brokers usually respond within milliseconds. */
 const SLOW_BROKER_MILLIS = 500;
-/** Libraries fetch again at once, unless the application hasn't taken the last records. */
+/** Client libraries fetch again at once, unless the application hasn't consumed the previous records yet. */
 const LONG_PAUSE_MILLIS = 1000;
 
 export function timingOf(apiKey: number, pace: Pace): RequestTiming {
@@ -45,7 +46,7 @@ function timeLine(apiKey: number, pace: Pace): Line | [] {
   const asked = ifNotable(askedWaitMs);
   const parts: [number | null, string][] = [
     [asked, isFetch ? 'waiting for records' : 'waiting behind its own Fetch'],
-    // Within the wait for records, the broker's work can't be told from that wait.
+    // If a Fetch waited for records, the broker's processing time can't be separated from that wait.
     [isFetch && askedWaitMs ? ifNotable(brokerMs) : brokerMs, 'at the broker'],
     [ifNotable(transitMs), 'in transit'],
     [ifNotable(throttledMs), 'throttled'],
@@ -56,7 +57,7 @@ function timeLine(apiKey: number, pace: Pace): Line | [] {
   const where = pace.connections > 1 ? ' per connection' : '';
   const subject = pauseMs === null ? message`Each ${say.api(apiKey)}` : message`One ${say.api(apiKey)} every ${duration(cycle)}${where}`;
   const pipelined = pace.pipelined > pace.successors / 2 && plain('most are sent before the previous response');
-  const isEnough = pace.responses >= FEWEST_REQUESTS;
+  const isEnough = pace.responses >= MIN_REQUESTS;
   const isHeld = pace.heldWithRecords > pace.withRecords / 2;
   const held = isHeld && plain('records come only when the wait is over, since they stay below fetch.min.bytes');
   return line(

@@ -8,15 +8,15 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
 import { type Line, line } from './line.ts';
 
-// What a client wrote, read and asked for.
+// The sentences of a profile on what a client produced, consumed and requested.
 
-/** Groups that get a line each. */
+/** The number of consumer groups that get a sentence each. */
 const LISTED_GROUPS = 3;
 /** Longer than the default commit interval of any library; that of Kafka Streams, 30 s, is the longest. */
 const COMMIT_DUE_MILLIS = 45_000;
-/** A rebalance repeats the few records since the last commit. */
-const UNUSUAL_SHARE_AGAIN = 0.25;
-/** Any client sends these, whatever its work is. */
+/** A larger share of records read twice is unusual. A rebalance repeats only the few records since the last commit. */
+const UNUSUAL_REREAD_SHARE = 0.25;
+/** Every client sends these requests, whatever else it does. */
 const housekeepingApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'GetTelemetrySubscriptions', 'PushTelemetry');
 
 export function workLines(cluster: Cluster, facts: ClientFacts): Line[] {
@@ -38,7 +38,7 @@ export function workLines(cluster: Cluster, facts: ClientFacts): Line[] {
   return [line(message`Sent ${say.listed(sent)}`)];
 }
 
-/** ` ×3`; nothing for one. */
+/** ` ×3`; empty for a count of 1. */
 export function repeats(count: number): Message {
   return count > 1 ? message` ×${say.number(count)}` : [];
 }
@@ -79,7 +79,7 @@ function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
   return line(
     message`Read ${where}: ${say.joined('; ', volume, commits?.text)}`,
     ...(commits?.traits ?? []),
-    again > records * UNUSUAL_SHARE_AGAIN && 'read-again',
+    again > records * UNUSUAL_REREAD_SHARE && 'read-again',
     aborted > 0 && !dropsAborted && 'aborts',
   );
 }
