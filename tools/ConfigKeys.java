@@ -56,7 +56,7 @@ public class ConfigKeys {
         return (Boolean) get(find("PER_BROKER_CONFIGS|PerBrokerConfigs", DYNAMIC), "contains", name) ? "per-broker" : "cluster-wide";
     }
 
-    /** As `ConfigHelper` finds the synonyms for a DescribeConfigs response. */
+    /** Finds a key's synonyms in the same way as `ConfigHelper` does for a DescribeConfigs response. */
     static Object fallbacks(String owner, String name) throws Exception {
         if (owner.equals("group")) {
             Object synonyms = find("ALL_GROUP_CONFIG_SYNONYMS", KAFKA + "coordinator.group.GroupConfig");
@@ -90,7 +90,7 @@ public class ConfigKeys {
         return null;
     }
 
-    /** Calls a method or reads a field, private ones too, which Scala prefixes with their class. */
+    /** Calls a method or reads a field. Private fields are included; Scala prefixes their names with the class name. */
     static Object get(Object target, String names, Object... arguments) throws Exception {
         if (target instanceof Set<?> set) return set.contains(arguments[0]);
         Class<?> type = target instanceof Class<?> given ? given : target.getClass();

@@ -1,17 +1,17 @@
-// Builds, unless the last build is newer than all it is made of. Plain JavaScript, because it runs before anything is compiled.
+// Builds, unless the last build is newer than all its sources. Plain JavaScript, because it runs before anything is compiled.
 import { spawnSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 const modified = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
-/** A folder's own time shows that a file was deleted. */
+/** Folders count too, because a folder's modification time changes when a file in it is deleted. */
 function latestChange(path) {
   const names = statSync(path).isDirectory() ? readdirSync(path).filter((name) => name !== 'node_modules') : [];
   return Math.max(modified(path), ...names.map((name) => latestChange(join(path, name))));
 }
 
-// The compiler's output and the build's last file: a build that failed has no last file.
+// Check both the compiler's output and the last file that a build writes, which a failed build lacks.
 const built = Math.min(modified('dist/src/index.js'), modified('dist/bundle/fill-page.cjs'));
 const sources = ['src', 'test', 'tools', 'package.json', 'package-lock.json', 'tsconfig.json'];
 if (sources.some((path) => latestChange(path) >= built)) {

@@ -4,13 +4,17 @@ import { join, resolve } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'rolldown';
 import { writeRecordSchemas } from './record-schemas.ts';
 
-// Makes what is installed of what was compiled: the command and the library in a few files, in dist/bundle. To load each of some hundred and forty
-// modules takes half of the time of a small capture, and a tenth of that of a gigabyte: `npm run bench -- --only start-up mix-1500`.
+// Bundles the command and the library into a few files in dist/bundle, as part of `npm run build`. That folder is what gets installed, and
+// what `bin/` runs. Loading every module separately would take half of the run time for a small capture, and a tenth for a gigabyte
+// (`npm run bench -- --only start-up mix-1500`).
+//
+// The command's files are CommonJS, and the library's are ES modules. The command's bundle includes yargs, with its licence. yargs only
+// parses the arguments: the help is generated from the option tables.
 
 const PACKAGE = /^(?:node:)?[\w@][\w/.-]*$/;
 const shared: BuildOptions = { platform: 'node', external: PACKAGE, logLevel: 'warn' };
 
-/** yargs measures text only for its own help, which is not used, and string-width takes longer to load than all of yargs. */
+/** Loads string-width lazily. yargs needs it only for its own help, which is not used, and it takes longer to load than all of yargs. */
 const lateStringWidth: Plugin = {
   name: 'late-string-width',
   resolveId: (source) => (source === 'string-width' ? '\0string-width' : null),
@@ -37,17 +41,17 @@ const licenses: Plugin = {
 writeRecordSchemas();
 await build({
   ...shared,
-  // Every run needs yargs, which loads five times as fast from one file.
+  // Every run needs yargs, so it is bundled: it loads five times as fast from one file.
   external: (id, importer = '') => PACKAGE.test(id) && !/^yargs\b/.test(id) && (!importer.includes('node_modules') || isBuiltin(id)),
   plugins: [lateStringWidth, licenses],
-  // Only yargs' config files, which aren't used, need these. `process.cwd()` throws in a folder that was deleted.
+  // Only yargs' support for config files, which isn't used, needs these two. `process.cwd()` throws in a folder that was deleted.
   transform: { define: { 'import.meta.resolve': 'require.resolve', 'process.cwd': '(() => __dirname)' } },
   input: 'src/cli/main.ts',
   output: {
-    // CommonJS, as are packages loaded from it: Node's loader of ES modules takes longer to begin than `--version` takes besides.
+    // CommonJS, also for packages that the bundle loads: Node's ES module loader takes longer to start than all the rest of `--version`.
     format: 'cjs',
     dynamicImportInCjs: false,
-    // Where `src/cli/version.ts` ends up, package.json must be three folders above.
+    // The bundled `src/cli/version.ts` expects package.json three folders above its own file.
     dir: 'dist/bundle/cli',
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].cjs',
@@ -56,7 +60,8 @@ await build({
     cleanDir: true,
     codeSplitting: {
       groups: [
-        // What `--version` needs, too; and with all that it imports what every dissection does, which a file for each use of it would cut in thirty.
+        // `start` has the modules that even `--version` needs. `run` has those that every dissection needs, with all their imports;
+        // automatic splitting would spread them over about thirty files.
         { name: 'start', test: /cli.(execute|io.process-streams|arguments.command-line)\.ts$/, priority: 1 },
         { name: 'run', test: /cli.commands.dissect\.ts$/ },
       ],

@@ -6,7 +6,7 @@ import { grouped } from '../src/base/collections.ts';
 import { mavenLibraries } from '../test/live/libraries.ts';
 import { KAFKA_RELEASES, kafkaLibrary } from './kafka-releases.ts';
 
-/** With `KAFKA_RELEASES`, every minor release since 1.1, which brought synonyms and dynamic broker configs (KIP-226). */
+/** Together with `KAFKA_RELEASES`, every minor release since 1.1, which introduced synonyms and dynamic broker configs (KIP-226). */
 const OLDER = '1.1.1 2.0.1 2.1.1 2.2.2 2.3.1 2.4.1 2.5.1 2.6.3 2.7.2 3.0.2 3.1.2 3.2.3 3.3.2 3.4.1 3.5.2 3.6.2 3.7.2 3.8.1';
 const byVersion = new Intl.Collator('en', { numeric: true }).compare;
 const releases = [...OLDER.split(' '), ...KAFKA_RELEASES].sort(byVersion);
@@ -17,7 +17,7 @@ function jarsOf(release: string): string {
   return dirname(mavenLibraries(`configs-${release}`, kafkaLibrary(`kafka_${scala}`, release)));
 }
 
-/** A line of ConfigKeys.java. */
+/** Parses one line of the output of ConfigKeys.java. */
 function parse(line: string) {
   const [release, owner = '', name = '', type, byDefault, valid = '', update, fallbacks, isInternal] = line.split('\t');
   return {

@@ -55,7 +55,7 @@ write('messages.ts', KAFKA_RELEASES, [
   '];',
 ]);
 
-// The newest release alone: brokers read what older ones wrote.
+// Only the newest release is needed here, because brokers can read the records that older releases wrote.
 const [newest] = KAFKA_RELEASES;
 const ownRecords = OWN_TOPICS.map(([topic, library]) => ({
   topic,

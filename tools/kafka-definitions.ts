@@ -3,7 +3,7 @@ import { strFromU8, unzipSync } from 'fflate';
 import jsonc from 'jsonc-parser';
 import type { FieldDefinition, MessageDefinition } from '../src/protocol/schema/definition.ts';
 
-/** What the files leave out, or write in more than one way. */
+/** A field as Kafka's JSON files define it. They omit some members, and write defaults with various types. */
 interface FieldFile extends Omit<FieldDefinition, 'versions' | 'default' | 'fields'> {
   readonly versions?: string;
   readonly default?: string | number | boolean;
@@ -16,8 +16,8 @@ interface MessageFile extends Omit<MessageDefinition, 'flexibleVersions' | 'fiel
 }
 
 /**
- * All message definitions in a jar of Kafka's but those of messages that the release dropped (`validVersions` is `none`).
- * The files are JSON with comments, read as leniently as Kafka reads them: one of 2.8 has a brace too many.
+ * All message definitions in a Kafka jar, except those of messages that the release dropped (`validVersions` is `none`). The files are JSON
+ * with comments, and are parsed as leniently as Kafka parses them: one file in 2.8 has an extra brace.
  */
 export function readKafkaDefinitions(jar: string): MessageDefinition[] {
   const files = unzipSync(readFileSync(jar), { filter: ({ name }) => /^common\/(message|metadata)\/\w+\.json$/.test(name) });

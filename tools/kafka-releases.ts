@@ -1,8 +1,8 @@
 import type { FieldDefinition, MessageDefinition } from '../src/protocol/schema/definition.ts';
 
 /**
- * Releases whose definitions make the union, newest first: 3.9 is the last that has every version from 0 on, the newer ones add what came,
- * and went, since; 2.8 tells former names.
+ * The releases whose message definitions are merged, newest first. 3.9 is the last release that has every version from 0 on. The newer
+ * releases add later versions, including any that were removed again. 2.8 supplies former names.
  */
 export const KAFKA_RELEASES = ['4.4.0', '4.3.0', '4.2.0', '4.1.0', '4.0.0', '3.9.1', '2.8.2'] as const;
 
@@ -11,12 +11,12 @@ export function kafkaClients(release: string): string {
   return kafkaLibrary('kafka-clients', release);
 }
 
-/** The same of any of its libraries. */
+/** Maven coordinates of any library of a release. */
 export function kafkaLibrary(artifact: string, release: string): string {
   return `org.apache.kafka:${artifact}:${release}`;
 }
 
-/** Versions that clients send before a release of Kafka has them, made from the newest release's definitions. */
+/** Message versions that clients already send although no Kafka release has them yet, derived from the newest release's definitions. */
 export function aheadOf(newest: readonly MessageDefinition[]): MessageDefinition[] {
   // KIP-1242: franz-go opens its connections with ApiVersions 5. Its response is laid out as version 4.
   const added: FieldDefinition[] = [
@@ -32,12 +32,12 @@ export function aheadOf(newest: readonly MessageDefinition[]): MessageDefinition
     }));
 }
 
-/** Whether the generated data has a message: all but the headers, which are kept by hand, with their texts. */
+/** Whether a message is generated. The headers are not: they are maintained by hand, with their descriptions. */
 export function isGenerated({ type }: MessageDefinition): boolean {
   return type !== 'header';
 }
 
-/** Kafka's own topics, and the libraries of a release that define what their records hold. */
+/** Kafka's internal topics, each with the library that defines the format of its records. */
 export const OWN_TOPICS = [
   ['__cluster_metadata', 'kafka-metadata'],
   ['__consumer_offsets', 'kafka-group-coordinator'],

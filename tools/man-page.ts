@@ -60,7 +60,7 @@ function optionItem([name, option]: [string, Option]): string[] {
   return ['.TP', `${short}\\fB\\-\\-${escaped(name)}\\fR${value}`, escaped(optionDescription(option))];
 }
 
-/** Text as roff takes it for text: no escapes, no requests, and hyphens that can be copied as such. */
+/** Escapes text for roff, so that backslashes and leading dots or quotes are literal, and hyphens can be copied as ASCII. */
 function escaped(text: string): string {
   return text
     .replaceAll('\\', '\\e')

@@ -1,6 +1,6 @@
 /**
- * Says when a newer release of Kafka is out than the newest one whose messages are taken in (KAFKA_RELEASES): `node dist/tools/newer-kafka.js`.
- * It is a note for those who maintain this, no failure: its exit code is always 0.
+ * Reports whether Kafka has a newer release than the newest in KAFKA_RELEASES: `node dist/tools/newer-kafka.js`. This is only a notice for
+ * maintainers, so the exit code is always 0.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { KAFKA_RELEASES, kafkaClients } from './kafka-releases.ts';
 
 const TIMEOUT_MS = 60_000;
 
-/** The release that Maven's registry calls the newest; null where it can't be asked. */
+/** The newest release according to the Maven repository; null if the repository can't be reached. */
 function newestRelease(): string | null {
   const folder = mkdtempSync(join(tmpdir(), 'kafka-release-'));
   try {
@@ -26,6 +26,6 @@ function newestRelease(): string | null {
 const [known] = KAFKA_RELEASES;
 const newest = newestRelease();
 if (newest === null) console.log("Kafka's newest release can't be told: Maven gave no answer");
-// An older line may get a release last.
+// Maven's newest release may be a patch of an older release line.
 else if (newest.localeCompare(known, 'en', { numeric: true }) <= 0) console.log(`Kafka ${known} is the newest release`);
 else console.log(`Kafka ${newest} is out: put it first in tools/kafka-releases.ts and run npm run messages`);

@@ -7,10 +7,16 @@ import { grouped } from '../src/base/collections.ts';
 import { toBase85 } from '../src/base/text/base85.ts';
 import { withoutManual } from './without-manual.ts';
 
-// Makes the page that `kafka-dissect report` fills: one file, without data, in dist/page.html. Its policy names its one script and its one style by
-// their hashes, so that nothing else can run in it.
+// Builds dist/page.html, the single file without data that `kafka-dissect report` fills. The page's worker runs the same stages as the
+// command. It uses pako for gzip, because `DecompressionStream` doesn't report where a gzip member ends.
+//
+// The Content Security Policy allows the page's one script and one style by their hashes and forbids everything else, so text from a
+// capture can't run as code, and no data leaves the page.
+//
+// To keep the file below 500 KB, the worker is stored as zstd in base85, without the texts that only `explain` prints
+// (tools/without-manual.ts).
 
-/** Their licenses go with every copy. */
+/** The licence files of the bundled packages, which every copy of the page must include. */
 const BUNDLED = [
   'preact/LICENSE',
   'preact-render-to-string/LICENSE',
@@ -23,7 +29,7 @@ const BUNDLED = [
 const ZSTD_LEVEL = 19;
 const platform = resolve('src/base/platform');
 
-/** What only Node can give stands in src/base/platform; a file of the same name in src/base/platform/browser takes its place here. */
+/** Code that needs Node is in src/base/platform. In the page, a file of the same name in src/base/platform/browser replaces it. */
 const browser: Plugin = {
   name: 'browser',
   resolveId(source, importer) {
@@ -53,7 +59,7 @@ function textOf(path: string): string {
   return readFileSync(path, 'utf8').trim();
 }
 
-/** Each package's copyright notice, and after those that have the same terms, these once. */
+/** Each package's copyright notice. Packages with identical licence terms are grouped, and the terms follow once for each group. */
 function licenses(): string {
   const all = BUNDLED.map((path) => {
     const [notice, ...terms] = textOf(join('node_modules', path)).split(/(?=Permission is hereby granted)/);
@@ -91,7 +97,7 @@ const parts: Readonly<Record<string, string>> = {
   LICENSES: licenses(),
   POLICY: policy,
   VERSION: version,
-  // A seventh smaller than by gzip, whose window is 32 KiB.
+  // zstd is a seventh smaller here than gzip, whose window is only 32 KiB.
   WORKER: toBase85((await Zstd.load()).compress(Buffer.from(worker), ZSTD_LEVEL)),
 };
 const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|WORKER)\b/g;
@@ -99,7 +105,7 @@ writeFileSync(
   'dist/page.html',
   readFileSync('src/page/page.html', 'utf8').replaceAll(places, (place) => parts[place] as string),
 );
-// The same views for the command. A bundle of its own keeps Preact, and with it the types of the DOM, out of the command's code.
+// The command renders the same views. A separate bundle keeps Preact, and with it the DOM types, out of the command's code.
 await build({
   input: 'src/page/fill-page.tsx',
   platform: 'node',

@@ -17,7 +17,7 @@ export function writeRecordSchemas(): void {
   const declarations = readdirSync(DECLARATIONS, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.d.ts'));
   if (declarations.every((path) => modified(`${DECLARATIONS}/${path}`) < modified(OUTPUT))) return;
 
-  // 2.4.0 is the last release for Node 20.
+  // ts-json-schema-generator 2.4.0 is its last release that supports Node 20.
   const { createGenerator }: typeof import('ts-json-schema-generator') = createRequire(import.meta.url)('ts-json-schema-generator');
   const union = createGenerator({
     path: `${DECLARATIONS}/contract/json-schema/printed-record.d.ts`,
@@ -37,7 +37,7 @@ function alternatives(schema: Definition): Definition[] {
   return (schema.anyOf as Definition[] | undefined)?.flatMap(alternatives) ?? [schema];
 }
 
-/** Doesn't require `@added` members, and ties the bodies of an exchange to its API. */
+/** Adapts a generated schema for publication: `@added` members become optional, and the bodies of an exchange are tied to its API. */
 function published(generated: Definition): Definition {
   const { added: _, ...schema }: Definition & { added?: unknown } = asMap(withNullAsType(generated));
   const { items, additionalProperties, anyOf, required } = schema;
@@ -55,7 +55,7 @@ function published(generated: Definition): Definition {
   return schema;
 }
 
-/** `type: [T, "null"]` for `anyOf: [T, null]`, so that a member's keywords are in the same place whether or not it may be null. */
+/** Rewrites `anyOf: [T, null]` as `type: [T, "null"]`, so that a member's keywords are in the same place whether or not it may be null. */
 function withNullAsType(schema: Definition): Definition {
   const { anyOf: _, ...annotations } = schema;
   const [value, other, ...more] = alternatives(schema);
@@ -63,7 +63,7 @@ function withNullAsType(schema: Definition): Definition {
   return { ...value, ...annotations, type: [value.type, 'null'], ...(value.enum && { enum: [...value.enum, null] }) };
 }
 
-/** A `Partial<Record<Code, T>>` has T once, and not for each code. */
+/** Rewrites the schema of a `Partial<Record<Code, T>>` so that it has T once, instead of once for each code. */
 function asMap(schema: Definition): Definition {
   const { properties = {}, ...rest } = schema;
   const [first, ...others] = Object.values(properties);

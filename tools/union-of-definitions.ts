@@ -1,10 +1,10 @@
 import type { FieldDefinition, MessageDefinition } from '../src/protocol/schema/definition.ts';
 import { hasVersion, parseVersions } from '../src/protocol/schema/versions.ts';
 
-/** Where messages without a key are sorted. */
+/** The sort key of messages without an API key, which come last. */
 const LAST_KEY = 0x7fff;
 
-/** A field in the versions found so far. */
+/** A field, with the message versions in which it has been found so far. */
 interface UnionField {
   readonly name: string;
   readonly type: string;
@@ -14,7 +14,7 @@ interface UnionField {
   readonly versions: Set<number>;
   readonly nullable: Set<number>;
   readonly tagged: Set<number>;
-  /** Versions in which the field itself is flexible; undefined where it follows its message. */
+  /** The versions in which the field itself is flexible; undefined if the field follows its message in that. */
   readonly flexible: Set<number> | undefined;
 }
 
@@ -31,9 +31,9 @@ interface UnionMessage {
 }
 
 /**
- * The union of several releases' definitions, newest release first: each version of a message is laid out as in the newest release that has
- * it, so newer field names win, and so do the final layouts of versions that older releases had as a preview. Throws where releases can't
- * be put into one definition (a field whose versions have a hole, fields in another order).
+ * Merges the definitions of several releases, given newest first. Each version of a message is laid out as in the newest release that has
+ * it. So newer field names take precedence, as do the final layouts of versions that older releases had as a preview. Throws if the
+ * releases can't be merged into one definition (a gap in a field's versions, or fields in a different order).
  */
 export function unionOfDefinitions(releases: readonly (readonly MessageDefinition[])[]): MessageDefinition[] {
   const messages = new Map<string, UnionMessage>();
@@ -48,7 +48,7 @@ export function unionOfDefinitions(releases: readonly (readonly MessageDefinitio
     };
     messages.set(key, message);
     if (definition.name !== message.newest.name) message.formerNames.add(definition.name);
-    // From the last version down, so that the order of fields is the newest one's.
+    // Go from the last version down, so that the newest version determines the order of the fields.
     const { first, last } = parseVersions(definition.validVersions);
     for (let version = last; version >= first; version--) addVersion(message, definition, version);
   }
@@ -81,18 +81,18 @@ function addVersion(message: UnionMessage, definition: MessageDefinition, versio
   addStruct('', definition.fields);
 }
 
-/** Adds one version's fields to a struct, each new one behind the field it follows. */
+/** Adds one version's fields to a struct. A new field is inserted after the field that precedes it in this version. */
 function mergeFields(union: UnionField[], present: readonly FieldDefinition[], version: number, where: string): void {
-  let behind = 0;
+  let nextIndex = 0;
   for (const field of present) {
     let index = union.findIndex((known) => isSameField(known, field));
     if (index < 0) {
-      index = behind;
+      index = nextIndex;
       union.splice(index, 0, newField(field));
     }
-    if (index < behind) throw new Error(`${where}: ${field.name} stands elsewhere in a newer version`);
+    if (index < nextIndex) throw new Error(`${where}: ${field.name} stands elsewhere in a newer version`);
     const known = union[index] as UnionField;
-    behind = index + 1;
+    nextIndex = index + 1;
     known.versions.add(version);
     for (const member of ['nullable', 'tagged', 'flexible'] as const) {
       if (hasVersion(field[`${member}Versions`], version)) known[member]?.add(version);

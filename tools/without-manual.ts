@@ -2,12 +2,12 @@ import type { Plugin } from 'rolldown';
 import { Visitor } from 'rolldown/utils';
 
 const RULE_TEXTS = new Set(['title', 'what', 'routineWhen']);
-/** How many texts follow the meaning of an error of each kind. Its config keys come after them. */
+/** For each kind of error in error-table.ts, the number of text arguments between its meaning and its config keys. */
 const ERROR_TEXTS = new Map(Object.entries({ success: 1, retriable: 2, failure: 1 }));
 
 /**
- * Empties the texts that only `explain` prints, since a bundler can't drop unused members. The page shows a rule's `action` and an error's
- * `meaning`; test/page/page.test.ts holds its reports to those of the command.
+ * Empties the texts that only `explain` prints, since a bundler can't drop unused members. The page still shows a rule's `action` and an
+ * error's `meaning`. test/page/page.test.ts checks that the page's reports match those of the command.
  */
 export const withoutManual: Plugin = {
   name: 'without-manual',

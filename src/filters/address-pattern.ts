@@ -1,7 +1,7 @@
 import ipaddr from 'ipaddr.js';
 import { FilterError } from '../errors.ts';
 
-/** Whether one end of a connection (`192.0.2.1:51234`, `[2001:db8::1]:9092`) is one that was asked for. */
+/** Whether an endpoint (`192.0.2.1:51234`, `[2001:db8::1]:9092`) matches the filter. */
 export type EndpointTest = (endpoint: string) => boolean;
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
@@ -11,17 +11,17 @@ interface Endpoint {
   readonly port: number;
 }
 
-/** Address in brackets with or without a port, or a prefix's length behind either; and addresses with a port, but for bare IPv6 ones. */
+/** An address or network in brackets, with an optional port. `WITH_PORT` matches the form without brackets, which can't be IPv6. */
 const BRACKETED = /^\[([^\]]+)\](?::(\d+))?$/;
 const WITH_PORT = /^([^:]*):(\d+)$/;
 const MAX_PORT = 65_535;
-/** Endpoints whose answer is remembered: connections are few, exchanges many. */
-const REMEMBERED = 1024;
+/** The number of endpoints whose result is cached. There are far fewer connections than exchanges. */
+const CACHED_ENDPOINTS = 1024;
 
 /**
- * Reads what an option asks for: an address (`10.0.0.2`, `2001:db8::1`), a network (`10.0.0.0/8`, `2001:db8::/32`), a port (`9092` or `:9092`), an
- * address or network with a port (`10.0.0.2:9092`, `[2001:db8::1]:9092`), or several separated by commas. An IPv4-mapped IPv6 address is
- * the IPv4 address that it holds.
+ * Parses an option's value: an address (`10.0.0.2`, `2001:db8::1`), a network (`10.0.0.0/8`, `2001:db8::/32`), a port (`9092` or `:9092`),
+ * an address or network with a port (`10.0.0.2:9092`, `[2001:db8::1]:9092`), or several of these separated by commas. An IPv4-mapped IPv6
+ * address is treated as its IPv4 address.
  */
 export function parseEndpoints(option: string, asked: string): EndpointTest {
   const tests = asked.split(',').map((part) => endpointTest(option, part.trim()));
@@ -31,7 +31,7 @@ export function parseEndpoints(option: string, asked: string): EndpointTest {
     if (answer !== undefined) return answer;
     const endpoint = readEndpoint(text);
     const matches = endpoint !== null && tests.some((test) => test(endpoint));
-    if (known.size === REMEMBERED) known.clear();
+    if (known.size === CACHED_ENDPOINTS) known.clear();
     known.set(text, matches);
     return matches;
   };
@@ -64,7 +64,7 @@ function networkTest(option: string, asked: string, host: string): (address: Add
   return (other) => other.kind() === address.kind() && other.match(address, length);
 }
 
-/** ipaddr.js also reads forms that nobody means here, such as octal parts and single numbers. */
+/** Accepts IPv4 only as four decimal parts. ipaddr.js would also parse octal parts and single numbers, which users don't intend here. */
 function parseAddress(text: string): Address | null {
   if (ipaddr.IPv4.isValidFourPartDecimal(text)) return ipaddr.IPv4.parse(text);
   return ipaddr.IPv6.isValid(text) ? ipaddr.process(text) : null;
@@ -76,7 +76,7 @@ function portOf(option: string, digits: string): number {
   return port;
 }
 
-/** An address without a port has none that was asked for. Null for a host name. */
+/** Null for a host name. An address without a port gets the port NaN, which matches no port in a filter. */
 function readEndpoint(text: string): Endpoint | null {
   const [, host = text, port] = BRACKETED.exec(text) ?? WITH_PORT.exec(text) ?? [];
   const address = parseAddress(host);

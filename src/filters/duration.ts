@@ -12,7 +12,7 @@ const NANOS: Readonly<Record<string, number>> = {
   d: 86_400e9,
 };
 
-/** Reads `200ms`, `1.5s`, `1h30m` as nanoseconds; null where it is none of that. */
+/** Parses `200ms`, `1.5s` or `1h30m` as nanoseconds; null if the text is not a duration. */
 export function durationNanos(text: string): number | null {
   if (!/^(\d+(\.\d+)?[a-zµ]+)+$/.test(text)) return null;
   let nanos = 0;
@@ -24,7 +24,7 @@ export function durationNanos(text: string): number | null {
   return Math.round(nanos);
 }
 
-/** Reads an option's duration as nanoseconds. */
+/** Parses an option's duration as nanoseconds. Throws a {@link FilterError} if it is invalid. */
 export function parseDuration(option: string, text: string): number {
   const nanos = durationNanos(text);
   if (nanos === null)

@@ -1,4 +1,4 @@
-/** What is asked for, each in the words of the command line's option. What isn't given holds for all. */
+/** The filter options, each in the syntax of the command-line option of the same name. An option that isn't given matches everything. */
 export interface FilterOptions {
   /** Client ids: texts, globs, a /regex/. */
   readonly clientId?: string | undefined;
@@ -7,12 +7,12 @@ export interface FilterOptions {
   readonly server?: string | undefined;
   /** `topic:orders`, `broker:1`, `orders*`. */
   readonly resource?: string | undefined;
-  /** Topics and groups by name: texts, globs, a /regex/. Short for `resource`; any one of the three must match. */
+  /** Topics and groups by name: texts, globs, a /regex/. Short for `resource`. A match of any one of these three options is enough. */
   readonly topic?: string | undefined;
   readonly group?: string | undefined;
-  /** Config keys: texts, globs, a /regex/. Other configs are left out, and exchanges without one of these. */
+  /** Config keys: texts, globs, a /regex/. Other configs are left out, and so are exchanges without a matching key. */
   readonly key?: string | undefined;
-  /** Only configs that somebody set. */
+  /** Only configs that were set explicitly. */
   readonly nonDefault?: boolean | undefined;
   /** Codes or names; `true` or empty for any error. */
   readonly error?: string | boolean | undefined;
@@ -21,10 +21,10 @@ export interface FilterOptions {
   readonly apiVersion?: string | undefined;
   /** `200ms` */
   readonly slowerThan?: string | undefined;
-  /** Times (ISO 8601), or offsets from the first packet (`+30s`); `since` belongs to the span, `until` doesn't. */
+  /** Times (ISO 8601), or offsets from the first packet (`+30s`). `since` is inclusive, `until` is exclusive. */
   readonly since?: string | undefined;
   readonly until?: string | undefined;
-  /** Numbers of TCP connections. */
+  /** TCP stream numbers, and ranges of them. */
   readonly stream?: string | undefined;
   /** Times without a zone are local, not UTC. */
   readonly localTime?: boolean | undefined;

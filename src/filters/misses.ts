@@ -6,7 +6,7 @@ const LISTED = 4;
 /** `Topic.MAX_NAME_LENGTH` is 249. */
 const LONGEST_NAME = 256;
 
-/** The names that one option of a filter rejected, for as long as it has accepted none. */
+/** Collects the names that one filter option rejected, until the option matches a name. They become hints if it matches nothing. */
 export class Misses {
   readonly #noun: string;
   readonly #asked: readonly string[];
@@ -22,14 +22,14 @@ export class Misses {
     return this.#rejected === null;
   }
 
-  /** Notes the result of a test, and returns it. */
+  /** Records the result of a test, and returns it. */
   note(name: string, isMatch: boolean): boolean {
     if (isMatch) this.#rejected = null;
     else if (this.#rejected !== null && this.#rejected.size < MAX_TOPIC_NAMES && name.length <= LONGEST_NAME) this.#rejected.add(name);
     return isMatch;
   }
 
-  /** A sentence with the names that may have been meant; none where the option matched, or met no name. */
+  /** A sentence that suggests the names the user may have meant; empty if the option matched, or was never tested against a name. */
   hints(): string[] {
     const names = [...(this.#rejected ?? [])].filter((name) => name !== '');
     const near = new Set(
@@ -49,7 +49,7 @@ function listed(names: readonly string[]): string {
   return shown.join(', ') + (names.length > LISTED ? ` and ${names.length - LISTED} more` : '');
 }
 
-/** A test that notes its results in new `Misses`, which it adds to `all`. */
+/** Wraps a test so that it records its results in a new `Misses`, which is added to `all`. */
 export function watched(all: Misses[], noun: string, asked: readonly string[], test: TextTest, shown = (name: string) => name): TextTest {
   const misses = new Misses(noun, asked);
   all.push(misses);

@@ -8,17 +8,17 @@ import { NO_ENTRY } from '../protocol/decode/walk.ts';
 import { ALTER_CONFIGS, CREATE_TOPICS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { GROUP, TOPIC } from '../protocol/schema/enums.ts';
 
-/** APIs that name the resources of configs themselves. */
+/** APIs whose messages list config resources directly. */
 const configApis: ReadonlySet<number> = new Set([CREATE_TOPICS, DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS]);
 
-/** A topic that a message refers to by its id has that too, and as its name where none is known. */
+/** `id` is set for a topic that the message refers to by id. If the topic's name is unknown, `name` is the id too. */
 export interface NamedResource extends ResourceEntry {
   readonly id?: string;
 }
 
 /**
- * The resources that a message names, at any depth: of configs, and in other APIs topics, by their ids too, and groups. The entry of each is the
- * struct that says something of it.
+ * The resources that a message names, at any depth: config resources in the config APIs, and topics (also by id) and groups in all other
+ * APIs. The `index` of each result is the struct that holds the resource's data.
  */
 export function* namedResources(message: Decoded, context: MessageContext | null): Generator<NamedResource> {
   if (configApis.has(message.plan.apiKey)) {

@@ -1,6 +1,6 @@
 import { FilterError } from '../errors.ts';
 
-/** Reads whole numbers and ranges of them, separated by commas: `3`, `0-2,4`. */
+/** Parses whole numbers and ranges of them, separated by commas: `3`, `0-2,4`. */
 export function parseNumbers(option: string, asked: string): (value: number) => boolean {
   const ranges = asked.split(',').map((part) => {
     const [, first, last = first] = /^\s*(\d+)(?:-(\d+))?\s*$/.exec(part) ?? [];

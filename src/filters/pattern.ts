@@ -1,14 +1,14 @@
 import { FilterError } from '../errors.ts';
 
-/** Whether a text is one that was asked for. */
+/** Whether a text matches the filter. */
 export type TextTest = (text: string) => boolean;
 
 const REGEX = /^\/(.*)\/([a-z]*)$/s;
 const REGEX_FLAGS = /^[imsu]*$/;
 
 /**
- * Reads what an option asks for: a text, a glob (`*` any characters, `?` one), a regular expression between slashes (`/^a|b$/i`), or
- * several of them separated by commas, of which any may hold. A regular expression stands alone: it may have commas of its own.
+ * Parses an option's value: a text, a glob (`*` is any characters, `?` is one), or several of these separated by commas, of which any may
+ * match. Or a regular expression between slashes (`/^a|b$/i`), which can't be part of a list because it may contain commas.
  */
 export function parseTexts(option: string, asked: string): TextTest {
   const [, source, flags = ''] = REGEX.exec(asked) ?? [];

@@ -8,12 +8,12 @@ import { type Moment, momentSpan, nanosSince, parseMoment } from './moment.ts';
 export class TimeWindow implements AskedTime {
   readonly #begin: Moment | null;
   readonly #end: Moment | null;
-  /** Whether anything lies between the two; null where only the capture's start tells. */
-  readonly #isSpan: boolean | null;
+  /** Whether `--until` is later than `--since`; null if that depends on the capture's start. */
+  readonly #isNonEmpty: boolean | null;
   #start: PacketPosition | null = null;
   #latestSeconds = Number.NEGATIVE_INFINITY;
 
-  /** Null where neither is given. Throws a {@link FilterError} for what can't be understood, or met. */
+  /** Null if neither option is given. Throws a {@link FilterError} for an invalid time or an empty window. */
   static of({ since, until, localTime = false }: FilterOptions): TimeWindow | null {
     if (since === undefined && until === undefined) return null;
     const begin = since === undefined ? null : parseMoment('--since', since, localTime);
@@ -25,33 +25,38 @@ export class TimeWindow implements AskedTime {
     this.#begin = begin;
     this.#end = end;
     const span = begin === null || end === null ? Number.POSITIVE_INFINITY : momentSpan(begin, end);
-    this.#isSpan = span === null ? null : span > 0;
-    if (this.#isSpan === false) throw emptySpan();
+    this.#isNonEmpty = span === null ? null : span > 0;
+    if (this.#isNonEmpty === false) throw emptySpan();
   }
 
-  /** Throws a {@link FilterError} where the capture's start shows that nothing lies between the two. */
+  /** Whether a packet lies in the window. Throws a {@link FilterError} if the capture's start shows that the window is empty. */
   has(at: PacketTime, start: PacketPosition | null): boolean {
     this.#start = start;
     if (at.seconds > this.#latestSeconds) this.#latestSeconds = at.seconds;
-    if (this.#isSpan === null) this.#check(start);
+    if (this.#isNonEmpty === null) this.#check(start);
     if (this.#begin !== null && !(nanosSince(this.#begin, at, start) >= 0)) return false;
     return this.#end === null || this.nanosBehind(at, start) < 0;
   }
 
-  /** A missing time is an open end. What was there before the capture began counts as seen at its start. */
+  /**
+   * Whether a time span overlaps the window. A null time is an open end. A span that ended before the capture counts as seen at its start.
+   */
   overlaps(first: PacketTime | null, last: PacketTime | null, start: PacketPosition | null): boolean {
     const isEarly = (at: PacketTime | null) => this.#begin !== null && at !== null && nanosSince(this.#begin, at, start) < 0;
     const isLate = first !== null && this.nanosBehind(first, start) >= 0;
     return !isLate && !(isEarly(last) && isEarly(start));
   }
 
-  /** The capture's times, to the second, by what {@link has} was asked. `last` is null where reading may have stopped after `--until`. */
+  /**
+   * The capture's first and last time, to the second, among the packets given to {@link has}. `last` is null if reading may have stopped
+   * early after `--until`.
+   */
   get seen(): Record<'first' | 'last', PacketPosition | null> {
     const last = this.#start && { ...this.#start, seconds: this.#latestSeconds };
     return { first: this.#start, last: last && this.nanosBehind(last, this.#start) < 0 ? last : null };
   }
 
-  /** The two times in a capture that starts at `start`. */
+  /** The absolute times of `--since` and `--until` in a capture that starts at `start`. */
   bounds(start: PacketPosition | null): Record<'since' | 'until', (PacketTime & { readonly fine: boolean }) | null> {
     const timeOf = (moment: Moment | null) => {
       if (moment === null || start === null) return null;

@@ -3,14 +3,17 @@ import { unjudgedExchanges } from '../protocol/decode/unnamed-topics.ts';
 import { TOPIC } from '../protocol/schema/enums.ts';
 import type { ResourceTest } from './resource-pattern.ts';
 
-/** 16 bytes in base64url. */
+/** A topic id: 16 bytes in base64url. */
 const ID = /^[\w-]{21}[AQgw]$/;
 const TOPIC_TYPE = /^(topic|2):/i;
 const ANY_TYPE = /^[^/]*:/;
-/** A diagnostic names a few of them. */
+/** The most unresolved topic ids that are kept. The diagnostic lists a few of them. */
 const REMEMBERED_IDS = 1000;
 
-/** Which topics `--resource` asks for, by name or by id, and what it couldn't judge for want of a name. */
+/**
+ * Matches topics against `--resource` and `--topic`, by name or by id. It also counts the exchanges that could not be matched because the
+ * name of a topic id was unknown.
+ */
 export class TopicChoice implements TopicFilter {
   readonly #test: ResourceTest;
   /** Ids, names and patterns. */
@@ -26,7 +29,7 @@ export class TopicChoice implements TopicFilter {
     this.needsNames = !this.#asked.includes('*') && this.#asked.some((part) => !ID.test(part) || part === part.toLowerCase());
   }
 
-  /** Patterns are for names: `a*` would match ids by chance. */
+  /** Patterns apply only to names, since `a*` would match ids by chance. */
   has(name: string | null, id: string | null): boolean {
     if (id !== null && this.#asked.includes(id)) return true;
     return name === null ? this.#asked.includes('*') : this.#test({ type: TOPIC, name });
@@ -36,12 +39,12 @@ export class TopicChoice implements TopicFilter {
     return ID.test(topic);
   }
 
-  /** Whether the topic with this id might be asked for by its name. */
+  /** Whether the filter needs the name of the topic with this id to decide. */
   needsNameOf(id: string): boolean {
     return this.needsNames && !this.#asked.includes(id);
   }
 
-  /** An exchange wasn't chosen, and has an id without a name. */
+  /** Records that an exchange was rejected, and has a topic id whose name is unknown. */
   passedOver(exchange: object, id: string): void {
     if (!this.needsNameOf(id)) return;
     if (exchange !== this.#lastUnjudged) this.#unjudged++;

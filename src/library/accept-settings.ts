@@ -10,7 +10,7 @@ const KNOWN: readonly (keyof ReadSettings)[] = [
   ...(['signal', 'onDiagnostic', 'onProgress', 'onSummary'] as const),
 ];
 
-/** Warns of the settings that will have no effect, and makes what `redact` asks for. `own` are those that only this function takes. */
+/** Warns about settings that will have no effect, and creates the redactor. `own` lists the additional settings of the calling function. */
 export function acceptSettings(settings: ReadSettings, own: readonly string[] = []): { readonly redactor: Redactor | null } {
   const { filter = {}, redact = false } = settings;
   const known = [...KNOWN, ...own, ...FILTER_NAMES.map((name) => `filter.${name}`)];

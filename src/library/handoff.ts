@@ -1,17 +1,16 @@
-/** Hands items from a producer that pushes to a consumer that asks, and lets the producer wait until all were taken. */
+/** A queue from a producer that pushes items to a consumer that iterates. For backpressure, the producer can wait until it is empty. */
 export class Handoff<Item> {
   #items: Item[] = [];
   #ended = false;
   #wakeConsumer: () => void = () => {};
   #wakeProducer: () => void = () => {};
 
-  /** Offers an item. */
   give(item: Item): void {
     this.#items.push(item);
     this.#wakeConsumer();
   }
 
-  /** Fulfilled once every item was taken and the next is asked for, or {@link end} was called. */
+  /** Resolves once the consumer has taken every item and asks for the next, or once {@link end} is called. */
   async drained(): Promise<void> {
     while (!this.#ended && this.#items.length > 0) {
       await new Promise<void>((resolve) => {
@@ -20,17 +19,17 @@ export class Handoff<Item> {
     }
   }
 
-  /** No more items come, or none is wanted. May be called again. */
+  /** Ends the queue. Either side may call this, also more than once. */
   end(): void {
     this.#ended = true;
     this.#wakeConsumer();
     this.#wakeProducer();
   }
 
-  /** The items in the order in which they were given, until the end. For one consumer. */
+  /** Yields the items in order, until the queue has ended. Only one consumer may iterate. */
   async *items(): AsyncGenerator<Item, void, void> {
     for (;;) {
-      // Those given meanwhile are met as well.
+      // The loop also yields the items that are added while it is suspended.
       for (const item of this.#items) yield item;
       this.#items = [];
       if (this.#ended) return;

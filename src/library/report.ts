@@ -18,7 +18,7 @@ import type { Redactor } from '../redact/redactor.ts';
 import { observation } from './answer.ts';
 import type { Pass } from './reading.ts';
 
-/** Keeps exchanges for the page, above all those that prove what it says. */
+/** Keeps a sample of exchanges for the page. It prefers those that are the evidence for findings and changes. */
 interface Sample extends DecodedExchangeSink {
   prove(claims: readonly (Overview['findings'][number] | Overview['marks'][number])[]): void;
 }
@@ -29,15 +29,15 @@ interface ReportSource {
   readonly filter?: Filter | null;
   readonly redactor?: Redactor | null;
   read(pass: Pass): Promise<SummaryRecord>;
-  /** Called between the passes. The scope must not be kept: it holds the model. */
+  /** Called between the two passes. Don't keep the scope, or the model's memory can't be freed. */
   onAnalysed?(scope: Scope): void;
-  /** Null where they can be read only once. */
+  /** Null if the captures can be read only once, as from a pipe. */
   readonly readAgain: ((pass: Pass) => Promise<unknown>) | null;
 }
 
 /**
- * Which exchanges prove the findings is known only at the end, so files are read a second time for the sample and the steps. Of a pipe,
- * the proofs are looked for among the exchanges that were kept on the way.
+ * Reads the data of a report. Which exchanges are the evidence for the findings is known only at the end, so files are read a second time
+ * for the sample and the trace steps. For a pipe, the evidence is looked up among the exchanges that were sampled in the only pass.
  */
 export async function readReport(source: ReportSource, sample: Sample): Promise<{ record: SummaryRecord; overview: Overview & PageSteps }> {
   const { filter = null, redactor, readAgain } = source;
@@ -54,11 +54,11 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
   return { record, overview: { ...overview, steps: steps.map((step) => redactor?.row(step) ?? step), stepsNote } };
 }
 
-/** Builds the model of `summary`, and the series of the charts. It lives only during this call, so that the sample can have its memory. */
+/** Builds the model of `summary` and the chart series. With files, the model is dropped on return, which frees memory for the sample. */
 async function analyse({ captures, filter = null, redactor, read, onAnalysed }: ReportSource, tracer: Tracer | null, pass: Pass) {
   const activity = new Activity();
   const scope = tracer?.scope ?? new Scope(filter);
-  // Charts count the chosen exchanges, as tables do.
+  // Like the tables, the charts count only the exchanges that match the filter.
   const charts = activityReader(activity);
   const readers = tracer ? [...allReaders, stepReader(tracer)] : allReaders;
   const { observer, report } = observation(scope, filter ? readers : [...readers, charts], { ...allCountReaders, requests: [charts] });

@@ -1,32 +1,32 @@
 import type { DiagnosticRecord, SummaryRecord } from '../contract/records.ts';
 import type { FilterOptions } from '../filters/filter-options.ts';
 
-/** How far reading has come. */
+/** The progress of reading. */
 export interface Progress {
-  /** Read so far, of all captures. */
+  /** The packets read so far, from all captures. */
   readonly packets: number;
-  /** Taken so far from files and streams: compressed bytes where they are compressed, so that a file's size is the end. */
+  /** The bytes read so far from files and streams. Compressed input counts before decompression, so this ends at the files' total size. */
   readonly inputBytes: number;
 }
 
-/** What every function that reads captures may be told. An unknown setting gives a process warning. */
+/** The settings of every function that reads captures. An unknown setting causes a process warning. */
 export interface ReadSettings {
-  /** Which exchanges, in the words of the command line's options. */
+  /** Selects exchanges, in the syntax of the command-line options. */
   readonly filter?: FilterOptions;
-  /** Give pseudonyms for names, addresses and values, as `--redact` does. A string is a key, which gives the same pseudonyms each time. */
+  /** Replace names, addresses and values with pseudonyms, as `--redact` does. A string is a key: the same key gives the same pseudonyms. */
   readonly redact?: boolean | string | undefined;
-  /** Give sensitive values. SASL tokens are never given. */
+  /** Include sensitive values. SASL tokens are never included. */
   readonly showSecrets?: boolean;
-  /** Frames that claim more bytes are given up; 100 MiB where not given, Kafka's own limit. */
+  /** Frames with a larger size prefix are not read. The default is 100 MiB, Kafka's own limit. */
   readonly maxFrameBytes?: number;
-  /** Paths of key logs to decrypt TLS with. Secrets that a pcapng holds are used without asking. */
+  /** Paths of key logs to decrypt TLS with. Secrets embedded in a pcapng file are used automatically. */
   readonly keyLogs?: readonly string[];
-  /** Ends the reading and closes the files when it is aborted; what was asked for then rejects with its reason. */
+  /** Aborting it stops reading and closes the files. The pending promise or iteration then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
-  /** Called with each diagnostic: what was lost, skipped, cut or suspicious. What it throws ends the reading. */
+  /** Called with each diagnostic: data that was lost, skipped, truncated or suspicious. If it throws, reading stops. */
   readonly onDiagnostic?: (diagnostic: DiagnosticRecord) => void;
-  /** Called after each read of at most 256 KiB. What it throws ends the reading. */
+  /** Called after each read of at most 256 KiB. If it throws, reading stops. */
   readonly onProgress?: (progress: Progress) => void;
-  /** Called once, when all was read, with what was read, found and lost. Not called where reading ended early. */
+  /** Called once at the end, with the totals of what was read, found and lost. Not called if reading stopped early. */
   readonly onSummary?: (summary: SummaryRecord) => void;
 }

@@ -11,7 +11,8 @@ import { type Answer, answerRows, observation } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 
 /**
- * Says what is in captures, and who did what: the rows of the command `summary`, in its order. Rejects and throws as {@link dissect} does.
+ * Summarizes the traffic in captures, and what each client did: the rows of the command `summary`, in the same order. Rejects and throws as
+ * {@link dissect} does.
  *
  * ```ts
  * const storms = (await summary('capture.pcap')).filter((row) => row.type === 'client' && row.storm);
@@ -22,7 +23,7 @@ export async function summary(captures: GivenCapture | readonly GivenCapture[], 
   return answerRows(inputs, settings, summaryAnswer(inputs.map(inputName), settings));
 }
 
-/** Finds the rows of `summary` in one dissection of the captures with these names. Throws a `FilterError` for a filter that can't be understood. */
+/** Prepares one pass that gives the rows of `summary`. `captures` are the captures' names. Throws a `FilterError` for an invalid filter. */
 export function summaryAnswer(
   captures: readonly string[],
   { filter: options, showSecrets = false }: Pick<ReadSettings, 'filter' | 'showSecrets'>,

@@ -4,7 +4,7 @@ import { produces } from '../analysis/read/produce.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import type { TopicNamer } from '../dissection/interfaces.ts';
 
-/** Infers names with the readers of `traffic` and `summary`, so that all views arrive at the same ones. */
+/** Infers the names of topic ids with the readers of `traffic` and `summary`, so that all commands infer the same names. */
 export function createTopicNamer(): TopicNamer {
   const scope = new Scope(null);
   return {

@@ -17,14 +17,15 @@ import { apisOf } from './dissect.ts';
 import type { Pass } from './reading.ts';
 import type { ReadSettings } from './settings.ts';
 
-/** What {@link trace} may be told. */
+/** The settings of {@link trace}. */
 export interface TraceSettings extends ReadSettings {
-  /** APIs by name or key; all where not given. */
+  /** APIs by name or key. The default is all APIs. */
   readonly apis?: readonly (string | number)[] | 'all';
 }
 
 /**
- * What clients did, in order of time, with routine folded: the rows of the command `trace`. Rejects and throws as {@link dissect} does.
+ * Returns what clients did, in order of time, with routine requests folded into single steps: the rows of the command `trace`. Rejects and
+ * throws as {@link dissect} does.
  *
  * ```ts
  * const steps = await trace('capture.pcap', { filter: { clientId: 'billing' } });
@@ -38,11 +39,15 @@ export async function trace(captures: GivenCapture | readonly GivenCapture[], se
 }
 
 interface TraceAnswer extends Answer<StepRow>, Omit<Pass, keyof Answer<StepRow>> {
-  /** Of the client that all steps belong to, once they were read. Null unless it was asked for, and there is one such client. */
+  /**
+   * The profile of the client that all steps belong to; call it after reading. Null without `withProfile`, or unless there is exactly one.
+   */
   profile(): ProfileRow | null;
 }
 
-/** Finds the rows of `trace` in one dissection of the captures with these names. The model gives brokers' ids and the network. */
+/**
+ * Prepares one pass that gives the rows of `trace`. `captures` are the captures' names. The model supplies broker ids and network faults.
+ */
 export function traceAnswer(captures: readonly string[], filter: Filter | null, options: TracerOptions, withProfile = false): TraceAnswer {
   const scope = new Scope(filter);
   const tracer = new Tracer(scope, options);

@@ -21,8 +21,8 @@ import { type Answer, answerRows, observation } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 
 /**
- * Says who produces to and consumes from which topic, and how far each group is behind: the rows of the command `traffic`, each type
- * largest first. Rejects and throws as {@link dissect} does.
+ * Returns who produces to and consumes from each topic, and each group's lag: the rows of the command `traffic`, the largest first within
+ * each type. Rejects and throws as {@link dissect} does.
  *
  * ```ts
  * const producers = (await traffic('capture.pcap')).filter((row) => row.type === 'flow' && row.role === 'producer');
@@ -33,11 +33,11 @@ export async function traffic(captures: GivenCapture | readonly GivenCapture[], 
 }
 
 export interface TrafficAnswer extends Answer<TrafficRow> {
-  /** Of what was read so far. */
+  /** A query over the traffic that has been read so far. */
   query(record: SummaryRecord): TrafficQuery;
 }
 
-/** Finds the rows of `traffic` in one dissection. Throws a `FilterError` for a filter that can't be understood. */
+/** Prepares one pass that gives the rows of `traffic`. Throws a `FilterError` for an invalid filter. */
 export function trafficAnswer(
   { filter: options = {} }: Pick<ReadSettings, 'filter'>,
   readers: readonly Reader[] = [partitionStates, produces, fetchedVolumes, commits, groupMembers, transactions],
@@ -57,7 +57,7 @@ export function trafficAnswer(
     },
     rows(record) {
       const asked = query(record);
-      // Sheets go through the rows several times, and would have to keep those of a generator.
+      // CSV output iterates over the rows several times, and would have to buffer the rows of a plain generator.
       return { [Symbol.iterator]: () => asked.rows() };
     },
   };
@@ -65,13 +65,13 @@ export function trafficAnswer(
 
 function reportUnnamed({ traffic, topics }: Cluster, filter: Filter | null, diagnostics: DiagnosticSink): void {
   const all = [...traffic.topics()];
-  // Kafka's internal topics have only followers, and hardly any message names them: no reason to warn of every capture.
+  // Kafka's internal topics are fetched only by followers, and few messages name them. Warning about them would affect every capture.
   const ofClients = all.filter(({ flows }) => itemsOf(flows).some(({ role }) => role !== 'follower'));
   const isUnnamed = ({ topic }: { topic: string }) => traffic.isId(topic) && topics.name(topic) === topic;
   const unnamed = (ofClients.length > 0 ? ofClients : all).filter(isUnnamed);
   const unjudged = all.filter(isUnnamed).filter(({ topic }) => filter?.topics?.needsNameOf(topic));
   const ids = (each: typeof unnamed) => each.map(({ topic }) => topic);
-  // An exchange counts for each of its topics.
+  // An exchange is counted once for each of its topics, so the sum is an upper bound.
   const count = sumOf(
     unjudged.flatMap(({ flows }) => itemsOf(flows)),
     ({ requests }) => requests,

@@ -20,7 +20,7 @@ const QUOTA_KINDS = new Map<string, 'user' | 'client' | 'host'>([
 /** `DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED` */
 const MATCH_ANY = 2;
 
-/** Topics, ACLs and quotas. */
+/** Phrases for the APIs that manage topics, ACLs and quotas. */
 export const adminPhrases: Phrases = {
   CreateTopicsRequest({ topics }, context) {
     const texts = topics.map(({ name, numPartitions, replicationFactor, assignments, configs }) => {

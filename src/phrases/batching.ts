@@ -9,11 +9,11 @@ const UNCOMPRESSED = 1;
 export class Batching {
   #batches = 0;
   #records = 0;
-  /** A bit for each code of `compressionTypes`: in the first exchange with records, and only in later ones. */
+  /** Bit sets of `compressionTypes` codes: the codecs of the first exchange with records, and the codecs that appeared only later. */
   #codecs = 0;
   #laterCodecs = 0;
 
-  /** The records of one partition, which are `batches` batches. */
+  /** Adds the records of one partition, which came in `batches` batches. */
   count({ records, codecs }: Batches, batches: number): void {
     this.#batches += batches;
     this.#records += records;

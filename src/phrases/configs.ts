@@ -36,7 +36,10 @@ function alteredText(
   return listed(texts, String, '; ');
 }
 
-/** `retention.ms=1000, delete segment.ms`. Later descriptions show the keys that were named here, even at their defaults. */
+/**
+ * `retention.ms=1000, delete segment.ms`. It also remembers the keys, so that later DescribeConfigs phrases show them even at their
+ * defaults.
+ */
 export function writtenText(type: number, all: readonly WrittenConfig[], context: Context): string {
   const isDeletion = ({ configOperation = 0 }: WrittenConfig) => configOperations.get(configOperation) === 'DELETE';
   const configs = all.length > LISTED_CONFIGS ? all.filter((config) => !isDeletion(config)) : all;
@@ -62,7 +65,9 @@ function settingText({ key, value, isSensitive }: DescribedConfig, { say, showSe
   return `${term(key)}=${isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : say.value('value', value)}`;
 }
 
-/** DescribeConfigs, as far as it was decoded: `topic orders`, `12 topics, all keys`, `broker 1: log.retention.ms`. */
+/**
+ * The phrase for a DescribeConfigs request, as far as it was decoded: `topic orders`, `12 topics, all keys`, `broker 1: log.retention.ms`.
+ */
 export function askedConfigsPhrase({ message, say }: Context): Phrase {
   const resources = [...resourceEntries(message)];
   const [first] = resources;
@@ -83,7 +88,10 @@ function keysText(request: Decoded, resource: number): string {
   return keys.length === 0 ? ', an empty list of keys' : `: ${listed(keys, term, ', ', LISTED_CONFIGS)}`;
 }
 
-/** Few configs with their values; of many the count, and those that are set dynamically. */
+/**
+ * The phrase for a DescribeConfigs response. A few configs are listed with their values. For many, it gives their number, and lists those
+ * that are set dynamically or were written earlier in the capture.
+ */
 export function describedConfigsPhrase(context: Context): Phrase {
   const { message, decoded, say } = context;
   const results = [...resourceEntries(message)];
@@ -138,7 +146,7 @@ function notableText({ index }: ResourceEntry, leftOut: ReadonlySet<number> | nu
   );
 }
 
-/** How many configs of a list weren't decoded whole: decoding stopped inside the list, which then is the last of the tape. */
+/** How many configs of a list were not fully decoded. If decoding stopped inside the list, the list extends to the end of the tape. */
 function missingConfigs(response: Decoded, list: number): number {
   const stopped = response.error && /\.configs\[(\d+)\]/.exec(response.error.path);
   return stopped && nextAt(response, list) === response.tapeLength ? auxAt(response, list) - Number(stopped[1]) : 0;

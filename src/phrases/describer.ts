@@ -1,3 +1,6 @@
+// This folder describes a request and its response in a few words, such as `orders-0: 5 records`. Most files have the phrases for one
+// family of APIs. `transfer.ts` handles Produce, Fetch and commits, and `fields.ts` is the fallback for all other messages.
+
 import { utf8Text } from '../base/wire/text.ts';
 import { hostOf } from '../contract/address.ts';
 import { missingReason, reasonText } from '../contract/reasons.ts';
@@ -28,7 +31,10 @@ export interface DescriberOptions {
   readonly show?: Show | undefined;
 }
 
-/** Puts exchanges into a few words, for lines, steps and the page. It says what changed, so it takes each exchange once, in order. */
+/**
+ * Describes exchanges in a few words, for the line format, trace steps and the page. It reports changes since earlier exchanges, so it must
+ * get each exchange exactly once, in order.
+ */
 export class Describer {
   readonly #say: Say;
   readonly #showSecrets: boolean;
@@ -42,7 +48,7 @@ export class Describer {
     this.#showSecrets = showSecrets;
   }
 
-  /** The part of {@link describe} that makes no text. */
+  /** The first half of {@link describe}: summarizes a Produce, Fetch or commit without formatting it. Null for other APIs. */
   transfer(decoded: DecodedExchange, outlines?: Outlines): Transfer | null {
     this.#say.topicNames = decoded.context?.topics;
     const transfer = transferOf(decoded, this.#say, outlines);

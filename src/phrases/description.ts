@@ -4,14 +4,14 @@ import type { Bodies } from '../protocol/decode/views.ts';
 import type { Recent } from './recent.ts';
 import { joined, type Say } from './words.ts';
 
-/** One side of an exchange in a few words. They may hold bytes from the wire: whoever prints them escapes them. */
+/** A request or a response in a few words. The text may contain bytes from the wire, so it must be escaped when it is printed. */
 export interface Phrase {
   readonly text: string;
-  /** What goes first where room is short: timeouts, the broker's error message. */
+  /** Secondary information, which is dropped first if space is short: timeouts, the broker's error message. */
   readonly detail?: string;
-  /** The text without what a narrow line can spare: the sources of configs, and keys that the response repeats. */
+  /** A shorter `text` for narrow lines, without the sources of configs and without keys that the response repeats. */
   readonly brief?: string;
-  /** It differs from what an earlier response said. */
+  /** Whether the message is or reports a change, such as a new leader, a new assignment or an aborted transaction. */
   readonly isChange?: boolean;
 }
 
@@ -20,15 +20,15 @@ export interface Description {
   readonly api: string;
   readonly request: Phrase;
   readonly response: Phrase;
-  /** What is missing of the exchange, and why: the end of the response's text. */
+  /** What is missing from the exchange, and why. The response's text ends with this. */
   readonly shortfall: string;
-  /** An error, or less than a response. */
+  /** Whether the response has an error, or is missing or incomplete. */
   readonly isBad: boolean;
 }
 
-/** What a response said of a topic. */
+/** A topic's state in a Metadata or DescribeTopicPartitions response. */
 export interface TopicState {
-  /** Of its bytes: most responses repeat the last one. */
+  /** The checksum of the topic's bytes in the response. Most responses repeat the previous one, and then need no comparison. */
   readonly checksum: number;
   readonly id: string | undefined;
   /** In order of their indexes. */
@@ -42,7 +42,7 @@ export interface PartitionState {
   readonly isUnderReplicated: boolean;
 }
 
-/** What the phrase of a message may draw on. */
+/** The data that is available for building the phrase of a message. */
 export interface Context {
   readonly decoded: DecodedExchange;
   readonly message: Decoded;
@@ -51,18 +51,18 @@ export interface Context {
   /** Host and client id. */
   readonly client: string;
   readonly topicStates: Recent<TopicState>;
-  /** Config keys that somebody wrote. */
+  /** The config keys that earlier requests wrote. */
   readonly writtenKeys: Recent<true>;
 }
 
-/** By message; each gets only bodies that were decoded to their end. */
+/** A phrase function for each message name. Each is called only for bodies that were fully decoded. */
 export type Phrases = { readonly [Name in keyof Bodies]?: (body: Bodies[Name], context: Context) => Phrase | string };
 
 export function phraseText({ text, detail }: Phrase): string {
   return detail ? joined(' ', text, `(${detail})`) : text;
 }
 
-/** The API and what it was asked. DescribeConfigs, the default API of lines and trees, goes without saying. */
+/** The API name and the request's phrase. The name DescribeConfigs is left out, since it is the default API of lines and trees. */
 export function askedText({ api, request }: Description, text = request.text): string {
   return api === 'DescribeConfigs' ? text : joined(' ', api, text);
 }

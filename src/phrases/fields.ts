@@ -13,12 +13,13 @@ import { Kind } from '../protocol/schema/plan.ts';
 import type { Context, Phrase } from './description.ts';
 import { clauses, joined, LISTED, listed, partitionsText, type Say } from './words.ts';
 
-// What can be said of any message, from the roles and values of its fields.
+// Generic phrases for any message, built from the roles and values of its fields.
 
 const SHOWN_FIELDS = 4;
-const UNTELLING = /^(throttleTimeMs|timeoutMs|memberId|clusterId|responsePartitionLimit)$|error(Code|Message)$|authorizedOperations$/i;
+const UNINFORMATIVE_FIELD =
+  /^(throttleTimeMs|timeoutMs|memberId|clusterId|responsePartitionLimit)$|error(Code|Message)$|authorizedOperations$/i;
 
-/** `group billing orders-[0-2]`, `topics a, b, c +4`; empty where the message names nothing. */
+/** `group billing orders-[0-2]`, `topics a, b, c +4`; empty if the message names no resource. */
 export function subjectText({ message, say }: Context): string {
   const { names, partitions } = mentionsOf(message);
   const places = partitions.filter(({ resource }) => resource?.typeName === 'TOPIC');
@@ -48,7 +49,7 @@ function partsText(parts: readonly Part[], say: Say): string {
   );
 }
 
-/** For a message without a phrase of its own: what it names, and its first fields that are set. */
+/** The fallback for a message without a phrase function: the resources that it names, and its first fields that are set. */
 export function fieldsText(context: Context): string {
   const { message, decoded, say } = context;
   const subject = subjectText(context);
@@ -59,7 +60,7 @@ export function fieldsText(context: Context): string {
   return clauses(!isEcho && subject, fields) || (message.error === null ? 'no error' : 'cut');
 }
 
-/** In wire order, and of an array of structs the first element only, which `…` then marks. */
+/** The first fields that are set, in wire order. Only the first element of an array of structs is used. `…` marks any omission. */
 function informativeFields(message: Decoded, say: Say): string[] {
   const fields: string[] = [];
   let hasMore = false;
@@ -72,7 +73,7 @@ function informativeFields(message: Decoded, say: Say): string[] {
         if (field + ENTRY_WORDS < nextAt(message, field)) visit(field + ENTRY_WORDS);
         else if (auxAt(message, field) === 0 && message.plan.side === 'response') fields.push(`${jsonName}=[]`);
         hasMore ||= auxAt(message, field) > 1 && fields.length > before;
-      } else if (!UNTELLING.test(jsonName) && !mayBeSecret(message.plan.apiKey, jsonName)) {
+      } else if (!UNINFORMATIVE_FIELD.test(jsonName) && !mayBeSecret(message.plan.apiKey, jsonName)) {
         const value = valueText(message, field, say);
         if (value !== '') fields.push(`${jsonName}=${value}`);
       }
@@ -82,7 +83,7 @@ function informativeFields(message: Decoded, say: Say): string[] {
   return hasMore || fields.length > SHOWN_FIELDS ? [...fields.slice(0, SHOWN_FIELDS), '…'] : fields;
 }
 
-/** Empty for names, which the subject has, and for what stands for "not set": null, -1, and false in a request. */
+/** Empty for names, which the subject already shows, and for values that mean "not set": null, -1, and false in a request. */
 function valueText(message: Decoded, field: number, say: Say): string {
   const { kind, names, holdsNames } = nodeAt(message, field);
   const aux = auxAt(message, field);

@@ -3,7 +3,7 @@ import { type Bodies, entryOf, viewOf } from '../protocol/decode/views.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
 import { clauses, joined, listed, partitionsText, term } from './words.ts';
 
-/** The assignors that ship with Kafka and its clients. The name of any other may tell whose application it is. */
+/** The assignors that ship with Kafka and its clients. Any other name may identify an application, so `--redact` hides it. */
 const STOCK_ASSIGNOR = /^(range|roundrobin|RoundRobinAssigner|sticky|cooperative-sticky|stream|uniform|default|compatible|sessioned)$/;
 const UUID_SUFFIX = /-([\da-f]{4})[\da-f]{4}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
@@ -62,7 +62,7 @@ export const groupPhrases: Phrases = {
   DeleteGroupsResponse: () => 'deleted',
 };
 
-/** Undefined for another protocol than that of consumers, and for redacted bytes. */
+/** Decodes the consumer protocol data in a bytes field. Undefined for other protocols, and for redacted bytes. */
 function embedded<Name extends keyof Bodies>(entry: number, { decoded, message }: Context): Bodies[Name] | undefined {
   return viewOf<Name>(decoded.context?.consumerData(message, entry)?.data ?? null) ?? undefined;
 }
@@ -78,12 +78,12 @@ function assignorText(name: string, { say }: Context): string {
   return STOCK_ASSIGNOR.test(name) ? name : say.value('text', name);
 }
 
-/** A member id is the client id and a UUID, of which the start is enough to tell members apart. */
+/** A member id is the client id followed by a UUID. The start of the UUID is enough to distinguish members. */
 function memberText(id: string, { say }: Context): string {
   return say.value('text', id).replace(UUID_SUFFIX, '-$1…');
 }
 
-/** Epoch 0 joins, a negative one leaves, and a field is null while it is unchanged (KIP-848). */
+/** Member epoch 0 means a join, a negative epoch means a leave, and a field is null while it is unchanged (KIP-848). */
 function heartbeatPhrase(body: HeartbeatRequest, context: Context): Phrase {
   const { groupId, memberEpoch, subscribedTopicNames, subscribedTopicRegex, serverAssignor, topicPartitions } = body;
   const { say } = context;

@@ -9,7 +9,10 @@ import { clauses, joined, LISTED, listed, numbersText, partitionsText, type Say 
 
 type Topic = Bodies['MetadataResponse']['topics'][number];
 
-/** A response with more topics is compared with its broker's last one, not its client's: there is no room for a cluster per client. */
+/**
+ * A response with more topics is compared with the broker's previous response instead of the client's, because a copy of a large cluster's
+ * state for each client would take too much memory.
+ */
 const MANY_TOPICS = 1000;
 const PARTITION_BYTES = 80;
 
@@ -22,7 +25,7 @@ export const metadataPhrases: Phrases = {
   MetadataResponse({ brokers, topics, clusterId }, context) {
     const addresses = brokersText(brokers, context.say);
     if (topics.length === 0) return wantsAllTopics(context) ? { text: many(0, 'topic'), detail: addresses } : addresses;
-    // A lone broker that advertises the address at which it was reached is no news.
+    // Leave out the address of a single broker that advertises the address which the client connected to.
     const isObvious = brokers.length === 1 && `${brokers[0]?.host}:${brokers[0]?.port}` === context.decoded.exchange.connection.server;
     return { ...topicsPhrase(topics, clusterId, context), detail: isObvious ? '' : addresses };
   },
@@ -59,7 +62,7 @@ export const metadataPhrases: Phrases = {
     clauses(isFenced ? 'fenced' : 'unfenced', !isCaughtUp && 'not caught up', shouldShutDown && 'may shut down'),
 };
 
-/** What the controller of a ZooKeeper cluster tells a broker. */
+/** The leaders and ISRs that the controller of a ZooKeeper cluster sends to a broker. */
 function leadersText(
   { topicStates = [], ungroupedPartitionStates = [] }: Bodies['LeaderAndIsrRequest' | 'UpdateMetadataRequest'],
   { say }: Context,
@@ -77,7 +80,7 @@ function leaderText(leader: number): string {
   return leader < 0 ? 'none' : `${leader}`;
 }
 
-/** `broker 1 at kafka-1:9092, 2 at kafka-2:9092`; of many only the ids. */
+/** `broker 1 at kafka-1:9092, 2 at kafka-2:9092`; only the ids if there are many addresses. */
 function brokersText(brokers: readonly { nodeId: number; host: string; port: number }[], say: Say): string {
   const ids = (some: typeof brokers) => numbersText(some.map(({ nodeId }) => nodeId));
   const byAddress = grouped(
@@ -91,13 +94,13 @@ function brokersText(brokers: readonly { nodeId: number; host: string; port: num
   return where === '' ? 'no brokers' : `${plural(new Set(brokers.map(({ nodeId }) => nodeId)).size, 'broker')} ${where}`;
 }
 
-/** A broker leaves out the topics that the client may not describe, so an empty answer to such a request is worth saying. */
+/** A broker leaves out the topics that the client may not describe, so an empty response to a request for all topics is worth showing. */
 function wantsAllTopics({ decoded, message }: Context): boolean {
   const request = viewOf<'MetadataRequest'>(decoded.request);
   return request !== null && (request.topics === null || (message.plan.version === 0 && request.topics.length === 0));
 }
 
-/** What changed since the client's last response, or else the state. */
+/** The changes since the client's last response, or the topics' state if nothing changed. */
 function topicsPhrase(topics: readonly Topic[], cluster: string | null | undefined, context: Context): Phrase {
   const { message, say, topicStates, client, decoded } = context;
   const { bytes, origin, tape } = message;

@@ -8,7 +8,7 @@ import type { Context, Phrases } from './description.ts';
 import { subjectText } from './fields.ts';
 import { dateText, joined, listed, partitionsText } from './words.ts';
 
-/** `ListOffsetsRequest.java` */
+/** The names of the special timestamps -1, -2 and so on (`ListOffsetsRequest.java`). */
 const TIMES = ['latest', 'earliest', 'max timestamp', 'earliest local', 'latest tiered', 'earliest pending upload'];
 
 export const NO_OFFSET = 'no offset';

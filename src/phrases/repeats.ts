@@ -15,35 +15,35 @@ export interface Peer {
   lastRequest: PacketPosition;
 }
 
-/** Offsets that were delivered without a break, half-open. */
+/** A contiguous range of offsets that a connection has fetched: from `first` up to, but not including, `next`. */
 interface Delivered {
   readonly peer: Peer;
   first: number;
   next: number;
-  /** To fetch before this is to go back further than the connection's last response. */
+  /** A Fetch below this offset is a rewind: it goes back further than the connection's last response. */
   latest: number;
 }
 
-/** An entry may keep the peer of a closed connection alive. */
+/** Counted for each entry, because an entry may keep the `Peer` of a closed connection in memory. */
 const PEER_BYTES = 300;
 
-/** Notices records that are fetched or sent again, and commits that go back. */
+/** Detects records that are fetched or produced again, and commits that move an offset backwards. */
 export class Repeats {
   readonly #delivered = new Recent<Delivered>();
   readonly #commits = new Recent<number>();
   readonly #resends = new Resends();
 
-  /** Empty for routine. Takes each exchange once, in order. */
+  /** A remark such as `fetched again`; empty for a routine transfer. Must get each exchange exactly once, in order. */
   markOf(transfer: Transfer, decoded: DecodedExchange, peer: Peer): string {
     const { kind, group, partitions } = transfer;
     const { apiKey, connection } = decoded.exchange;
-    // Members of a share group get whole batches of which they acquire a part (KIP-932).
+    // ShareFetch is not checked: members of a share group get whole batches, of which they acquire only a part (KIP-932).
     if (kind === 'fetch') return apiKey === FETCH ? this.#fetched(transfer, connection.stream, peer) : '';
     let mark = '';
-    for (const moved of partitions.all) {
-      if (kind === 'produce') mark = this.#sent(moved, decoded, peer) || mark;
+    for (const entry of partitions.all) {
+      if (kind === 'produce') mark = this.#sent(entry, decoded, peer) || mark;
       else if (kind === 'commit' && decoded.response?.hasErrorCode === false)
-        mark = this.#committed(moved, `${connection.server} ${group}`) || mark;
+        mark = this.#committed(entry, `${connection.server} ${group}`) || mark;
     }
     return mark;
   }
@@ -52,15 +52,15 @@ export class Repeats {
     let hasOld = false;
     let hasNew = false;
     let isRewind = false;
-    for (const moved of transfer.partitions.all) {
-      if (moved.bytes === 0) continue;
-      const { next } = moved;
-      const first = Math.max(moved.first, moved.offset);
-      const known = this.#deliveredTo(peer, stream, moved);
+    for (const entry of transfer.partitions.all) {
+      if (entry.bytes === 0) continue;
+      const { next } = entry;
+      const first = Math.max(entry.first, entry.offset);
+      const known = this.#deliveredTo(peer, stream, entry);
       const isOld = first < known.next && next > known.first;
       const goesBack = isOld && first < known.latest;
       const isAdjacent = first <= known.next && next >= known.first;
-      if (isOld) transfer.refetched += recordsAmong(moved, Math.min(next, known.next) - Math.max(first, known.first));
+      if (isOld) transfer.refetched += recordsAmong(entry, Math.min(next, known.next) - Math.max(first, known.first));
       hasOld ||= isOld;
       hasNew ||= first < known.first || next > known.next;
       isRewind ||= goesBack;
@@ -73,7 +73,10 @@ export class Repeats {
     return hasNew ? PARTLY_AGAIN : 'fetched again';
   }
 
-  /** A connection continues another of its client only if that one has been silent since: consumers may share host and id. */
+  /**
+   * A new connection inherits the range of its client's earlier connection only if that connection has sent no request since the new one
+   * began. Otherwise they may be two consumers with the same host and client id.
+   */
   #deliveredTo(peer: Peer, stream: number, { topic, partition }: PartitionTransfer): Delivered {
     const key = `${stream} ${partition} ${topic}`;
     const own = this.#delivered.get(key);
@@ -89,9 +92,9 @@ export class Repeats {
     return delivered;
   }
 
-  #sent(moved: PartitionTransfer, { reason, exchange }: DecodedExchange, { client }: Peer): string {
-    const { topic, partition, first: baseOffset, checksum, maxTimestamp, errorCode } = moved;
-    if (moved.bytes === 0 || reason === 'no-answer-asked') return '';
+  #sent(entry: PartitionTransfer, { reason, exchange }: DecodedExchange, { client }: Peer): string {
+    const { topic, partition, first: baseOffset, checksum, maxTimestamp, errorCode } = entry;
+    if (entry.bytes === 0 || reason === 'no-answer-asked') return '';
     const { stream } = exchange.connection;
     const sentAt = millisOf(exchange.request.first);
     const answeredAt = millisOf(exchange.response?.last);
@@ -110,7 +113,7 @@ export class Repeats {
   }
 }
 
-/** The records in so many of the fetched offsets; NaN if some offsets hold no record. */
+/** The number of records in `offsets` of the fetched offsets; NaN if that is unknown because some offsets hold no record. */
 function recordsAmong({ records, first, next }: PartitionTransfer, offsets: number): number {
   if (offsets === next - first) return records;
   return records === next - first ? offsets : Number.NaN;

@@ -5,7 +5,7 @@ import { clauses, joined, listed, term } from './words.ts';
 
 export const LOGGED_IN = 'logged in';
 
-/** Handshakes, logins and transactions. */
+/** Phrases for handshakes, logins and transactions. */
 export const sessionPhrases: Phrases = {
   ApiVersionsRequest: ({ clientSoftwareName, clientSoftwareVersion }) => term(joined(' ', clientSoftwareName, clientSoftwareVersion)),
   ApiVersionsResponse: ({ apiKeys }) => `${apiKeys.length} APIs`,

@@ -7,7 +7,7 @@ import { clauses, dateText, joined, LISTED, listed, partitionsText } from './wor
 const DAY_MILLIS = 86_400_000;
 export const PARTLY_AGAIN = 'partly fetched again';
 
-/** `orders-0: 5 records`, `group billing orders-0 @125`. A run of fetches that got records leaves the offsets to its result. */
+/** `orders-0: 5 records`, `group billing orders-0 @125`. For a run of fetches that got records, only the result shows the offsets. */
 export function transferRequest(
   { kind, group, settings, age, newSessions, batching, partitions: { all } }: Transfer,
   isRun = false,
@@ -38,13 +38,13 @@ function ageText({ millis, timestamp }: NonNullable<Transfer['age']>, isRun: boo
   return `timestamps ${isRun ? 'up to ' : ''}${durationText(Math.abs(millis))} ${millis < 0 ? 'ahead' : 'old'}`;
 }
 
-/** The result of a transfer or of a run of them, after the errors of some of its partitions. */
+/** The result of a transfer or of a run of transfers, preceded by the errors of any failed partitions. */
 export function transferPhrase(transfer: Transfer, isRun = false): Phrase {
   const { kind, throttleMillis, partitions, errors, isConfirmed, refetched, batching } = transfer;
   const hasResult = (errors === null && isConfirmed) || (kind === 'fetch' && partitions.all.some(hasRecords));
   const throttle = throttleMillis > 0 && `throttled ${durationText(throttleMillis)}`;
   const mark = refetched > 0 ? transfer.mark.replace(PARTLY_AGAIN, refetchedText(transfer)) : transfer.mark;
-  // A consumer has no say in the size of batches, so single records are not worth a mention.
+  // A consumer doesn't control the batch size, so batches of single records are not worth mentioning.
   const batches = kind === 'fetch' && clauses(isRun && batching?.sizeText(2), batching?.codecText());
   const result = hasResult && joined(' ', transferResult(transfer, isRun), batches && `(${batches})`);
   return { text: clauses(errors?.text, result, mark, throttle), detail: errors?.detail ?? '' };
@@ -54,10 +54,10 @@ function refetchedText({ refetched, partitions }: Transfer): string {
   return `${countText(refetched)} of ${countText(sumOf(partitions.all, ({ records }) => records))} fetched again`;
 }
 
-/** `offset 120`, `orders-0: 5 records @120-124`, of the partitions that didn't fail. */
+/** `offset 120`, `orders-0: 5 records @120-124`, for the partitions that didn't fail. */
 function transferResult({ kind, partitions: { all } }: Transfer, isRun: boolean): string {
   if (kind === 'commit') return 'committed';
-  // It takes effect only if the transaction commits.
+  // A transactional offset commit takes effect only if the transaction commits.
   if (kind === 'txn-commit') return 'accepted';
   const parts = partsOf(all.filter(kind === 'produce' ? ({ first }) => first >= 0 : hasRecords), isRun);
   const isNamed = parts[0]?.length !== all.length;
@@ -81,15 +81,15 @@ export function hasRecords({ bytes, isUncounted }: PartitionTransfer): boolean {
 /** Partitions of one topic, in ascending order. */
 type Part = NonEmpty<PartitionTransfer>;
 
-/** The few partitions of one exchange stand alone; all others by topic. */
+/** Groups partitions by topic. The few partitions of a single exchange are listed separately instead. */
 function partsOf(all: readonly PartitionTransfer[], isRun: boolean): Part[] {
   const isByTopic = isRun || all.length > LISTED;
   const parts: Part[] = [];
   let part: Part | null = null;
-  for (const moved of all.length < 2 ? all : all.toSorted(compare)) {
-    if (isByTopic && part !== null && part[0].topic === moved.topic) part.push(moved);
+  for (const entry of all.length < 2 ? all : all.toSorted(compare)) {
+    if (isByTopic && part !== null && part[0].topic === entry.topic) part.push(entry);
     else {
-      part = [moved];
+      part = [entry];
       parts.push(part);
     }
   }
@@ -114,11 +114,11 @@ function nameOf(part: Part): string {
 }
 
 /** `@5, 7` in the order of the partitions; empty for many, or if one is unknown. */
-function offsetsText(part: Part, textOf: (moved: PartitionTransfer) => string): string {
+function offsetsText(part: Part, textOf: (entry: PartitionTransfer) => string): string {
   if (part.length > LISTED) return '';
   let all = '';
-  for (const moved of part) {
-    const text = textOf(moved);
+  for (const entry of part) {
+    const text = textOf(entry);
     if (text === '') return '';
     all += (all === '' ? '@' : ', ') + text;
   }

@@ -10,27 +10,30 @@ import { Batching } from './batching.ts';
 import type { Phrase } from './description.ts';
 import { clauses, type Say } from './words.ts';
 
-/** Records or offsets that one exchange moved, or a run of them. These are nearly all exchanges, so they become text only when printed. */
+/**
+ * The records or offsets of one Produce, Fetch or commit, or of a run of them. Nearly all exchanges are of these APIs, so the text is built
+ * only when it is printed.
+ */
 export interface Transfer {
   readonly kind: 'produce' | 'fetch' | 'commit' | 'txn-commit';
   /** `group billing`, or empty. */
   readonly group: string;
-  /** The settings that explain its behaviour: `acks=all, idempotent`. */
+  /** The client settings that explain the behaviour: `acks=all, idempotent`. */
   readonly settings: string;
-  /** What isn't routine about it: `fetched again`. */
+  /** A remark on anything unusual, such as `fetched again`; otherwise empty. */
   mark: string;
-  /** It fetched the last response's records once more, as some consumers do by themselves. */
+  /** Whether the Fetch got the previous response's records again, which some consumers do as a matter of routine. */
   isRefetch: boolean;
-  /** Records that had been delivered before; NaN where offsets don't tell, as in a compacted topic. */
+  /** The number of records that had been fetched before; NaN if the offsets don't determine it, as in a compacted topic. */
   refetched: number;
   /** Null for a commit. */
   readonly batching: Batching | null;
-  /** Of the produced batch whose timestamp is furthest from the capture's clock; null if all are near. */
+  /** The age of the produced batch whose timestamp is furthest from the capture time; null if all timestamps are close to it. */
   age: { readonly millis: number; readonly timestamp: number } | null;
   /** How long the broker may hold the request. */
   readonly waitMillis: number;
   throttleMillis: number;
-  /** Fetch requests with session epoch 0 (KIP-227). */
+  /** The number of Fetch requests with session epoch 0, which asks for a new fetch session (KIP-227). */
   newSessions: number;
   readonly partitions: Partitions;
   /** The response was decoded to its end. */
@@ -38,29 +41,29 @@ export interface Transfer {
   errors: Phrase | null;
 }
 
-/** An offset that isn't known is -1. */
+/** One partition's part of a transfer. Unknown offsets are -1. */
 export interface PartitionTransfer {
   readonly topic: string;
   readonly partition: number;
-  /** Fetched from, or committed. */
+  /** The fetch offset, or the committed offset. */
   offset: number;
   records: number;
-  /** Those of the fetched records that a read_committed consumer drops. */
+  /** How many of the fetched records a read_committed consumer drops. */
   abortedRecords: number;
-  /** Some more couldn't be counted. */
+  /** Whether there may be more records, which could not be counted. */
   isUncounted: boolean;
   bytes: number;
-  /** The records' offsets, half-open. */
+  /** The records' offsets: from `first` up to, but not including, `next`. */
   first: number;
   next: number;
-  /** Of the produced batches. */
+  /** The checksum and the maximum timestamp of the produced batches. */
   checksum: number;
   maxTimestamp: number;
-  /** Of a Produce; null without a response. */
+  /** The error code of a Produce; null without a response. */
   errorCode: number | null;
 }
 
-/** Of a caller that has made them already. */
+/** The outlines of an exchange, if the caller has already computed them. */
 export interface Outlines {
   readonly requestOutline: Outline | null;
   readonly responseOutline: Outline | null;
@@ -69,11 +72,11 @@ export interface Outlines {
 const TXN_OFFSET_COMMIT = 28;
 /** Far more than a producer usually lingers. */
 const NOTABLE_AGE_MILLIS = 1000;
-/** A fetch that may wait less than this polls rather than waits. */
+/** A Fetch with a shorter maximum wait is busy polling rather than a long poll, so its settings are shown. */
 const SHORT_WAIT_MILLIS = 100;
 const SCANNED_PARTITIONS = 8;
 
-/** In order of their first mention. Few are searched, many are indexed. */
+/** The partitions of a transfer, in order of first appearance. Lookups use a linear search for a few partitions, and an index for many. */
 export class Partitions {
   readonly all: PartitionTransfer[] = [];
   #index: Map<string, PartitionTransfer> | null = null;
@@ -91,7 +94,7 @@ export class Partitions {
   ensure(topic: string, partition: number): PartitionTransfer {
     const known = this.find(topic, partition);
     if (known !== undefined) return known;
-    const moved = {
+    const entry = {
       topic,
       partition,
       offset: -1,
@@ -105,13 +108,13 @@ export class Partitions {
       maxTimestamp: -1,
       errorCode: null,
     };
-    this.all.push(moved);
-    this.#index?.set(`${partition} ${topic}`, moved);
-    return moved;
+    this.all.push(entry);
+    this.#index?.set(`${partition} ${topic}`, entry);
+    return entry;
   }
 }
 
-/** Null for other APIs than those that produce, fetch or commit. */
+/** Null for APIs that don't produce, fetch or commit. */
 export function transferOf(decoded: DecodedExchange, say: Say, known?: Outlines): Transfer | null {
   const { request, response } = decoded;
   if (request === null) return null;
@@ -130,15 +133,15 @@ export function addTransfer(run: Transfer, later: Transfer): void {
   run.refetched += later.refetched;
   run.newSessions += later.newSessions;
   run.throttleMillis += later.throttleMillis;
-  for (const moved of later.partitions.all) {
-    const sum = run.partitions.ensure(moved.topic, moved.partition);
-    if (moved.offset >= 0) sum.offset = moved.offset;
-    if (moved.first >= 0 && (sum.first < 0 || moved.first < sum.first)) sum.first = moved.first;
-    sum.next = Math.max(sum.next, moved.next);
-    sum.records += moved.records;
-    sum.abortedRecords += moved.abortedRecords;
-    sum.isUncounted ||= moved.isUncounted;
-    sum.bytes += moved.bytes;
+  for (const entry of later.partitions.all) {
+    const sum = run.partitions.ensure(entry.topic, entry.partition);
+    if (entry.offset >= 0) sum.offset = entry.offset;
+    if (entry.first >= 0 && (sum.first < 0 || entry.first < sum.first)) sum.first = entry.first;
+    sum.next = Math.max(sum.next, entry.next);
+    sum.records += entry.records;
+    sum.abortedRecords += entry.abortedRecords;
+    sum.isUncounted ||= entry.isUncounted;
+    sum.bytes += entry.bytes;
   }
 }
 
@@ -146,12 +149,12 @@ function eachPartition(
   outline: Outline | null,
   into: Partitions,
   say: Say,
-  read: (moved: PartitionTransfer, said: PartitionOutline) => void,
+  read: (entry: PartitionTransfer, outlined: PartitionOutline) => void,
 ): void {
   if (outline === null) return;
   for (const { topic, isId, partitions } of outline.topics) {
     const name = say.topic(topic, isId);
-    for (const said of partitions) read(into.ensure(name, said.partition), said);
+    for (const outlined of partitions) read(into.ensure(name, outlined.partition), outlined);
   }
 }
 
@@ -161,26 +164,26 @@ function produced({ exchange, request, response }: DecodedExchange, asked: Outli
   let mode = '';
   let age: Transfer['age'] = null;
   const now = exchange.request.first.seconds * 1e3 + exchange.request.first.nanos / 1e6;
-  eachPartition(asked, partitions, say, (moved, { records }) => {
+  eachPartition(asked, partitions, say, (entry, { records }) => {
     const batches = batchesAt(request, records, Boolean(exchange.request.omittedBytes));
     const { maxTimestamp } = batches;
-    moved.records = batches.records;
-    moved.isUncounted = batches.problem !== null || records === NO_ENTRY;
-    moved.bytes = batches.bytes;
-    moved.checksum = batches.checksum;
-    // A producer sends one batch for a partition, which in the old formats is a set of messages.
+    entry.records = batches.records;
+    entry.isUncounted = batches.problem !== null || records === NO_ENTRY;
+    entry.bytes = batches.bytes;
+    entry.checksum = batches.checksum;
+    // A producer sends one batch for each partition. In the old record formats, a message set counts as one batch.
     batching.count(batches, Math.min(1, batches.count));
-    moved.maxTimestamp = maxTimestamp;
+    entry.maxTimestamp = maxTimestamp;
     if (batches.count > 0) mode = asked.transactionalId ? 'transactional' : batches.producerId < 0 ? 'not idempotent' : 'idempotent';
     const millis = maxTimestamp < 0 ? 0 : now - maxTimestamp;
     if (Math.abs(millis) >= Math.abs(age?.millis ?? NOTABLE_AGE_MILLIS)) age = { millis, timestamp: maxTimestamp };
   });
-  eachPartition(answered, partitions, say, (moved, { errorCode, offset }) => {
-    moved.isUncounted ||= request?.error !== null && moved.bytes === 0;
-    moved.errorCode = errorCode;
+  eachPartition(answered, partitions, say, (entry, { errorCode, offset }) => {
+    entry.isUncounted ||= request?.error !== null && entry.bytes === 0;
+    entry.errorCode = errorCode;
     if (errorCode !== 0 || offset < 0) return;
-    moved.first = offset;
-    moved.next = offset + (moved.records || 1);
+    entry.first = offset;
+    entry.next = offset + (entry.records || 1);
   });
   const settings = clauses(asked.acks === -1 ? 'acks=all' : Boolean(asked.acks) && `acks=${asked.acks}`, mode);
   const throttleMillis = answered?.throttleTimeMs ?? 0;
@@ -204,32 +207,33 @@ function produced({ exchange, request, response }: DecodedExchange, asked: Outli
 
 function fetched({ exchange, request, response }: DecodedExchange, asked: Outline, answered: Outline | null, say: Say): Transfer {
   const partitions = new Partitions();
-  eachPartition(asked, partitions, say, (moved, { offset }) => {
-    moved.offset = offset;
+  eachPartition(asked, partitions, say, (entry, { offset }) => {
+    entry.offset = offset;
   });
   const batching = new Batching();
   let bytes = 0;
-  eachPartition(answered, partitions, say, (moved, said) => {
-    const { records, acquiredRecords } = said;
+  eachPartition(answered, partitions, say, (entry, outlined) => {
+    const { records, acquiredRecords } = outlined;
     const batches = batchesAt(response, records, Boolean(exchange.response?.omittedBytes));
-    // A broker sends whole batches, and the client skips what lies before its offset. With holes from compaction, how much is unknown.
+    // A broker sends whole batches, and the client skips the records before its fetch offset. If compaction left gaps in the offsets, the
+    // number of skipped records is unknown.
     const isDense = batches.nextOffset - batches.firstOffset === batches.records;
-    const skipped = isDense && moved.offset < batches.nextOffset ? Math.max(0, moved.offset - batches.firstOffset) : 0;
-    moved.records = acquiredRecords || batches.records - skipped;
-    if (response !== null && said.abortedTransactions !== NO_ENTRY && moved.records > 0)
-      moved.abortedRecords = Math.min(
-        moved.records,
-        skippedBatchesOf(response, said, Boolean(exchange.response?.omittedBytes)).abortedRecords,
+    const skipped = isDense && entry.offset < batches.nextOffset ? Math.max(0, entry.offset - batches.firstOffset) : 0;
+    entry.records = acquiredRecords || batches.records - skipped;
+    if (response !== null && outlined.abortedTransactions !== NO_ENTRY && entry.records > 0)
+      entry.abortedRecords = Math.min(
+        entry.records,
+        skippedBatchesOf(response, outlined, Boolean(exchange.response?.omittedBytes)).abortedRecords,
       );
-    moved.isUncounted = batches.problem !== null || records === NO_ENTRY;
-    moved.bytes = batches.bytes;
-    moved.first = batches.firstOffset + skipped;
-    moved.next = batches.nextOffset;
+    entry.isUncounted = batches.problem !== null || records === NO_ENTRY;
+    entry.bytes = batches.bytes;
+    entry.first = batches.firstOffset + skipped;
+    entry.next = batches.nextOffset;
     batching.count(batches, batches.count);
     bytes += batches.bytes;
   });
   const { maxBytes, maxWaitMs } = asked;
-  // The first batch is sent even if it is larger (KIP-74).
+  // A response can exceed `maxBytes`, because the first batch is sent even if it is larger (KIP-74).
   const size = exchange.response?.size ?? 0;
   const mark = maxBytes !== null && (response?.error ? size : bytes) > maxBytes ? `${size} bytes, above the ${maxBytes} asked for` : '';
   const settings = request?.error === null ? fetchSettings(asked) : '';

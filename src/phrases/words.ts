@@ -6,13 +6,13 @@ import type { TopicNames } from '../protocol/decode/topic-names.ts';
 /** Gives the text to show for a value from a capture: the value, or its pseudonym. */
 export type Show = (kind: ValueKind, value: string) => string;
 
-/** Items of a list that are spelled out. */
+/** How many items of a list are shown. */
 export const LISTED = 3;
 /** The longest legal topic name (`Topic.MAX_NAME_LENGTH`). Longer texts are cut. */
 const LONGEST_VALUE = 249;
 const ENTITY_KINDS: Readonly<Record<string, ValueKind>> = { TOPIC: 'topic', GROUP: 'group', TRANSACTIONAL_ID: 'text', USER: 'user' };
 
-/** Every text from a capture passes through here on its way into a description, so that `--redact` covers it. */
+/** Formats names and values from a capture. Every such text must go through this class, so that `--redact` covers it. */
 export class Say {
   topicNames: TopicNames | undefined;
   readonly #show: Show;
@@ -47,7 +47,10 @@ export class Say {
   }
 }
 
-/** A text that `--redact` keeps: a config key, a mechanism, a client's software. Joined anew, since a slice keeps the whole string alive. */
+/**
+ * Truncates a text that `--redact` keeps: a config key, a SASL mechanism, a client's software. The result is copied by `join`, because a
+ * slice would keep the whole original string in memory.
+ */
 export function term(text: string): string {
   return text.length > LONGEST_VALUE ? [...text.slice(0, LONGEST_VALUE), '…'].join('') : text;
 }
@@ -59,7 +62,7 @@ export function listed<Item>(items: readonly Item[], textOf: (item: Item) => str
   return items.length > most ? `${text} +${items.length - most}` : text;
 }
 
-/** The parts that aren't empty. */
+/** Joins the parts that aren't empty. */
 export function joined(separator: string, ...parts: readonly (string | false | null | undefined)[]): string {
   let text = '';
   for (const part of parts) if (part) text += text === '' ? part : separator + part;
@@ -91,7 +94,7 @@ export function partitionsText(topic: string, partitions: readonly number[]): st
   return partitions.length === 1 ? `${topic}-${partitions[0]}` : `${topic}-[${numbersText(partitions)}]`;
 }
 
-/** Milliseconds since 1970 in ISO 8601; the number itself where it is no date. */
+/** Formats milliseconds since 1970 in ISO 8601; returns the number itself if it is not a valid date. */
 export function dateText(millis: number): string {
   return new Date(millis).toJSON() ?? String(millis);
 }
