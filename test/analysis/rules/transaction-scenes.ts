@@ -29,7 +29,7 @@ export const transactionScenes: Scene[] = [
     code,
     about: 'a producer that keeps writing, not one whose transaction is younger than the timeout',
     trigger: [job(init(0), write(1, 0), write(9, 3), write(15, 6), write(18, 9, 0, OLD_EPOCH))],
-    says: /for 17 s, .* is 10 s\. The coordinator aborted it, with 9 records .* Produce then failed with INVALID_PRODUCER_EPOCH\.$/,
+    says: /for 17 s, .* is 10 s\. The coordinator probably aborted it, with 9 records .* Produce then failed with INVALID_PRODUCER_EPOCH\.$/,
     also: ['records-refused'],
     nearMiss: [job(init(0), write(1, 0), commit(9), write(15, 4), write(18, 7, 0, OLD_EPOCH))],
   },

@@ -22,7 +22,7 @@ export const transactionTimedOut: Rule = {
   find: (cluster) => timeoutsOf(cluster).map((timeouts) => describe(cluster, timeouts)),
 };
 
-/** The times are those of one transaction: the first that caused an error. */
+/** The durations in the text are those of one transaction: the first that caused an error, or else the first of all. */
 function describe(cluster: Cluster, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
   const { producer, origin, latest, ended, hasMarker, refusals, timeoutMillis } =
@@ -38,14 +38,16 @@ function describe(cluster: Cluster, timeouts: Timeouts): Finding {
   const transaction = message`${count === 1 ? 'the' : 'one'} transaction of ${say.client(client)} (transactional.id ${say.quoted(producer.transactionalId)})`;
   const setting = message`${say.configKey('transaction.timeout.ms')} is ${timeout}`;
   const held = records > 0 ? message`, with ${say.counted(records, 'record')} in ${say.topics(topics)}` : '';
+  // The abort is only inferred, unless a marker showed the end of each transaction.
+  const isAbortSeen = transactions.every((each) => each.hasMarker);
   const error = refusals && message`${say.api(refusals.first.apiKey)} then failed with ${say.error(refusals.errorCode)}`;
   return {
     title: message`${count === 1 ? 'a transaction' : say.counted(count, 'transaction')} of ${say.client(client)} ran past the timeout of ${timeout}`,
     text: [
       message`${transaction} had no commit or abort for ${say.duration(millis)}, and ${setting}`,
       pause > millis / 2 && message`the producer added nothing to it for the last ${say.duration(pause)}`,
-      message`the coordinator aborted ${count === 1 ? 'it' : message`all ${count} transactions`}${held}`,
-      // Without the marker, a producer outside the capture may have taken the id first.
+      message`the coordinator ${isAbortSeen ? '' : 'probably '}aborted ${count === 1 ? 'it' : message`all ${count} transactions`}${held}`,
+      // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
       error && message`that is ${hasMarker ? '' : 'probably '}why ${error}`,
     ],
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
@@ -57,7 +59,7 @@ function describe(cluster: Cluster, timeouts: Timeouts): Finding {
     evidence: { view: 'trace', clients: [client] },
     // Without an error, the producer may just have been stopped.
     harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis },
-    // Not the client: a later fencing of it has another cause.
+    // The client is not a subject: if it is fenced later, that has another cause.
     subjects: [timeouts],
   };
 }
