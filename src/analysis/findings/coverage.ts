@@ -10,35 +10,39 @@ import type { Server } from '../model/server.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { type Interval, Intervals, interval } from './intervals.ts';
 
-/** A server, or with `endpoint` one connection to it. An {@link Origin} is its connection. */
+/** A server or, if `endpoint` is set, one client connection to that server. An {@link Origin} can be passed as its connection. */
 export interface Place {
   readonly server: Server;
   readonly endpoint?: string;
 }
 
-/** Intervals that only touch don't overlap. */
+/** Shrinks a span at both ends, so that intervals that only touch it don't count as overlapping. */
 const TOUCH_MILLIS = 0.001;
 
 /**
- * Whether the capture would have shown traffic between two times; `to` is null for its end. Ask before saying that something did not
- * happen.
+ * Whether the capture would have shown traffic between two times; a null `to` means the end of the capture. A rule must check this before
+ * it claims that something did not happen.
  *
- * - A server was captured throughout, with its responses. Single packets may be missing, so this suits what would have happened repeatedly.
- * - A connection also lacks no byte in either direction.
+ * - For a server: it was captured throughout, including its responses. Single packets may still be missing, so use this only for events
+ *   that would have happened repeatedly.
+ * - For a connection: in addition, no byte is missing in either direction.
  */
 export function wouldShow(cluster: Cluster, { server, endpoint }: Place, from: PacketTime, to: PacketTime | null): boolean {
   const span = interval(from, to ?? cluster.capture.end, -TOUCH_MILLIS, -TOUCH_MILLIS);
-  const blind = blindTimes(cluster).get(server);
-  if (blind === undefined || blind.findLast(span) !== undefined) return false;
+  const uncaptured = uncapturedPeriods(cluster).get(server);
+  if (uncaptured === undefined || uncaptured.findLast(span) !== undefined) return false;
   return endpoint === undefined || !hasHole(cluster, endpoint, server, span);
 }
 
-/** The same for the response to one request. Its size is enough, which a snapshot length leaves. */
+/** Whether the capture would have shown the response to a request. Its size prefix is enough, so a short snapshot length doesn't matter. */
 export function wouldShowResponse(cluster: Cluster, { server, endpoint, first }: Origin, to: PacketTime | null): boolean {
   return !lacksPackets(cluster) || !hasHole(cluster, endpoint, server, interval(first, to));
 }
 
-/** An export of the packets that Wireshark displays as Kafka has no FIN or RST, so every connection in it seems to stay open. */
+/**
+ * Whether the capture would show connections being closed. A Wireshark export of only the packets displayed as Kafka has no FIN or RST, so
+ * every connection in it seems to stay open.
+ */
 export const wouldShowClosing = derived((cluster) => tcpConnections(cluster).some(({ hasBareSegment }) => hasBareSegment));
 
 const pathsByServer = derived((cluster) => indexed(pathFacts(cluster), ({ server }) => server));
@@ -46,18 +50,24 @@ const pathsByServer = derived((cluster) => indexed(pathFacts(cluster), ({ server
 /** A sentence for the findings about a server that {@link lacksTcpEvidence}. */
 export const NO_TCP_EVIDENCE = message`the capture lacks the TCP evidence to tell the broker from the network`;
 
-/** An extract lacks the ACKs, retransmissions and TTLs that show whose turn a wait was, and who sent a reset. */
+/**
+ * Whether the TCP headers of a server's traffic are missing, as in an extract. Without ACKs, retransmissions and TTLs, we can't tell
+ * whether the broker or the network caused a wait, or who sent a reset.
+ */
 export function lacksTcpEvidence(cluster: Cluster, server: Server): boolean {
   const paths = pathsByServer(cluster).get(server.address);
   return paths?.every(({ toServer, toClient }) => !toServer.isSeen && !toClient.isSeen) === true;
 }
 
-/** The end of the captures, or of this server's if those of other hosts go on. */
+/** When the capture of this server ended. That is before the overall end if the captures of other hosts continue. */
 export function capturedUntil(cluster: Cluster, server: Server): Instant | null {
   return capturedSpans(cluster).get(server)?.last ?? cluster.capture.end;
 }
 
-/** Only a later packet reveals a hole. So where any packets are missing, the last ones of a connection may be missing unnoticed. */
+/**
+ * Whether the capture lost any packets. A gap is only revealed by a later packet, so in such a capture the last packets of a connection may
+ * be missing unnoticed.
+ */
 export const lacksPackets = derived((cluster) => {
   const lost = captureLosses(cluster);
   return lost['tcp-gap'] !== undefined || lost['packets-dropped'] !== undefined;
@@ -70,17 +80,20 @@ function hasHole({ connections }: Cluster, endpoint: string, server: Server, [fr
     .some((hole) => hole[0] <= to && hole[1] >= from);
 }
 
-/** When each server that ever responded was not captured. */
-const blindTimes = derived((cluster) => {
+/** For each server that ever responded, the periods in which its traffic was not captured. */
+const uncapturedPeriods = derived((cluster) => {
   const { connections, servers } = cluster;
-  const holed = indexed(connections.holes.connections(), ({ server }) => server);
+  const connectionsWithHoles = indexed(connections.holes.connections(), ({ server }) => server);
   const late = indexed(connections.late.values(), ({ origin }) => origin.server);
-  const blind = new Map<Server, Intervals<Interval>>();
+  const uncaptured = new Map<Server, Intervals<Interval>>();
   for (const [server, silences] of indexed(servers.silences(), (each) => each.server)) {
     if (servers.of(server).lastResponse === null) continue;
-    const holes = new Intervals(holed.get(server)?.flatMap((each) => each.holes) ?? [], ({ from, to }) => interval(from, to));
+    const holes = new Intervals(connectionsWithHoles.get(server)?.flatMap((each) => each.holes) ?? [], ({ from, to }) =>
+      interval(from, to),
+    );
     const waits = new Intervals(late.get(server) ?? [], ({ origin }) => interval(origin.first, origin.last));
-    // A silence with a hole in it is the capture's, as where a rotated file is missing, unless a late response confirms it.
+    // If a server's silence contains a TCP gap, the capture missed that period (a rotated file may be missing, for example). The exception
+    // is a late response that spans the silence, which proves that the server really was silent.
     const pauses = silences.flatMap(({ from, to }) => {
       const [start, end] = interval(from ?? cluster.capture.start, to ?? cluster.capture.end);
       const middle: Interval = [(start + end) / 2, (start + end) / 2];
@@ -89,14 +102,14 @@ const blindTimes = derived((cluster) => {
     });
     const { first, last } = capturedSpans(cluster).get(server) ?? {};
     const edges = [...(first ? [interval(null, first, 0, -SILENCE_MILLIS)] : []), ...(last ? [interval(last, null, -SILENCE_MILLIS)] : [])];
-    blind.set(server, new Intervals([...pauses, ...edges], (each) => each));
+    uncaptured.set(server, new Intervals([...pauses, ...edges], (each) => each));
   }
-  return blind;
+  return uncaptured;
 });
 
 /**
- * By server, where its capture begins later or ends sooner than another; else null. Only the captures of several hosts overlap: rotated
- * files follow each other.
+ * For each server, the start and end of its capture. Each is null unless another capture was running at that time. That happens only with
+ * captures from several hosts, since rotated files don't overlap.
  */
 const capturedSpans = derived((cluster) => {
   const { captureSpans } = cluster.connections;

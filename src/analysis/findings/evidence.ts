@@ -6,19 +6,22 @@ import type { Client, Origin } from '../model/clients.ts';
 import type { NamedResource } from '../model/errors.ts';
 import type { Server } from '../model/server.ts';
 
-/** Which view shows the evidence of a finding, and of what. scope/suggestion.ts makes a command of it, and adds the time and the user's filters. */
+/**
+ * The view that shows the evidence for a finding, and what to select in it. scope/suggestion.ts turns this into a suggested command, and
+ * adds the time range and the user's filters.
+ */
 export type Evidence = View & Selection;
 
 type View =
-  /** One line for each exchange of these API keys, or of all. */
+  /** One line per exchange of these API keys, or of all APIs if `apis` is absent. */
   | { readonly view: 'lines'; readonly apis?: Iterable<number> }
-  /** `trace` also has the connects, closes and stalls that no exchange shows. */
+  /** `trace` also shows connects, closes and stalls, which are not exchanges. */
   | { readonly view: 'trace' | 'timeline' }
-  /** Tables show offsets as they were at the end of the capture, or `asOf` an earlier time. */
+  /** Tables show offsets as of the end of the capture, or as of the earlier time `asOf`. */
   | { readonly view: 'traffic' | 'summary'; readonly rows: string; readonly asOf?: Instant | null };
 
 export interface Selection {
-  /** Chosen by their client id, if they all have the same one. */
+  /** The command filters by client id if all these clients have the same id. */
   readonly clients?: readonly Pick<Client, 'id'>[];
   /** A client's address, with or without its port. */
   readonly host?: string | undefined;
@@ -35,7 +38,9 @@ export interface Selection {
 
 const envelopes = apiKeysOf('Envelope');
 
-/** The requests of one API that one client sent, or the Envelopes where only those were captured. */
+/**
+ * Evidence that lists the requests with the same API and client as this one. If only the forwarded copy was captured, lists the Envelopes.
+ */
 export function requestsLike({ apiKey, client, endpoint }: Origin): Evidence {
   return endpoint === client.host ? { view: 'lines', apis: envelopes } : { view: 'lines', apis: [apiKey], clients: [client] };
 }

@@ -12,7 +12,7 @@ const ranks = {
   // A change after which records may be lost.
   'data-at-risk': 2,
   'secrets-exposed': 3,
-  // Requests failed that hold up nobody's records.
+  // Requests failed, but no producer or consumer was blocked.
   failed: 4,
   // The capture can't show whether there was harm.
   unseen: 5,
@@ -20,20 +20,23 @@ const ranks = {
 
 interface Blocked {
   readonly kind: 'blocked' | 'records-refused';
-  /** Producers and consumers that were held up. */
+  /** The number of producers and consumers that were blocked. */
   readonly clients: number;
-  /** NaN in a capture without times. */
+  /** NaN in a capture without timestamps. */
   readonly millis: number;
 }
 
 interface Counted {
   readonly kind: Exclude<keyof typeof ranks, Blocked['kind']>;
-  /** Records, requests or resources, as the kind says. */
+  /** A number of records, requests or resources, depending on `kind`. */
   readonly count: number;
 }
 
 export type Harm = (Blocked | Counted) & {
-  /** A sentence for the text of a cause that has no harm of its own: `group "a" fell 500 records behind`. */
+  /**
+   * A sentence that is appended to the text of this finding's cause, if the cause has no harm of its own: `group "a" fell 500 records
+   * behind`.
+   */
   readonly effect?: Message;
 };
 
@@ -44,13 +47,13 @@ export function countClients(origins: readonly Origin[]): number {
   return new Set(origins.map(({ client }) => client)).size;
 }
 
-/** The senders of some requests were blocked from the first of them to the last. */
+/** The harm to the senders of these requests: they were blocked from the first request to the last. */
 export function blockedDuring(origins: readonly Origin[]): Blocked {
   const { first, last } = spanOf(origins);
   return { kind: 'blocked', clients: countClients(origins), millis: elapsed(first, last) };
 }
 
-/** For sorting, worst first: by kind, then by how many were hurt for how long. */
+/** Sorts the worst harm first: by kind, then by count, or by the number of blocked clients times the duration. */
 export function compareHarm(one: Harm | null | undefined, other: Harm | null | undefined): number {
   if (!one || !other) return Number(!one) - Number(!other);
   return ranks[one.kind] - ranks[other.kind] || sizeOf(other) - sizeOf(one);

@@ -1,24 +1,27 @@
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 
-/** Seconds since 1970, with both ends. An end may be infinite. */
+/** Seconds since 1970. Both ends are inclusive, and either may be infinite. */
 export type Interval = readonly [from: number, to: number];
 
-/** An end that is null, or has no time, is open. The margins widen the interval. */
+/** An end that is null or has no timestamp becomes infinite. `millisBefore` and `millisAfter` widen the interval. */
 export function interval(from: PacketTime | null, to: PacketTime | null, millisBefore = 0, millisAfter = 0): Interval {
   const seconds = (time: PacketTime | null, open: number) =>
     time === null || Number.isNaN(time.seconds) ? open : time.seconds + time.nanos / 1e9;
   return [seconds(from, Number.NEGATIVE_INFINITY) - millisBefore / 1000, seconds(to, Number.POSITIVE_INFINITY) + millisAfter / 1000];
 }
 
-/** Finds items by their time in logarithmic time: an interval tree over a sorted array (Cormen et al., 3rd edition, section 14.3). */
+/**
+ * Finds the items that overlap an interval in logarithmic time: an interval tree over a sorted array (Cormen et al., 3rd edition, section
+ * 14.3).
+ */
 export class Intervals<Item> {
-  /** `reach` is the latest end in the subtree of an entry. */
-  readonly #entries: { readonly item: Item; readonly span: Interval; reach: number }[];
+  /** Sorted by start. `maxEnd` is the latest end in the entry's subtree. */
+  readonly #entries: { readonly item: Item; readonly span: Interval; maxEnd: number }[];
 
   constructor(items: Iterable<Item>, intervalOf: (item: Item) => Interval) {
-    this.#entries = Array.from(items, (item) => ({ item, span: intervalOf(item), reach: 0 }));
+    this.#entries = Array.from(items, (item) => ({ item, span: intervalOf(item), maxEnd: 0 }));
     this.#entries.sort((one, other) => one.span[0] - other.span[0] || 0);
-    this.#setReach(0, this.#entries.length);
+    this.#setMaxEnd(0, this.#entries.length);
   }
 
   /** Of the items that overlap an interval and pass a test, the one that began last. */
@@ -26,14 +29,14 @@ export class Intervals<Item> {
     const search = (low: number, high: number): Item | undefined => {
       const middle = (low + high) >>> 1;
       const entry = low < high ? this.#entries[middle] : undefined;
-      if (entry === undefined || entry.reach < from) return undefined;
+      if (entry === undefined || entry.maxEnd < from) return undefined;
       if (entry.span[0] > to) return search(low, middle);
       return search(middle + 1, high) ?? (entry.span[1] >= from && test(entry.item) ? entry.item : search(low, middle));
     };
     return search(0, this.#entries.length);
   }
 
-  /** In the order in which they began. */
+  /** The items that overlap an interval, sorted by start. */
   overlapping(span: Interval): Item[] {
     const found: Item[] = [];
     this.findLast(span, (item) => {
@@ -43,11 +46,11 @@ export class Intervals<Item> {
     return found.reverse();
   }
 
-  #setReach(low: number, high: number): number {
+  #setMaxEnd(low: number, high: number): number {
     const middle = (low + high) >>> 1;
     const entry = low < high ? this.#entries[middle] : undefined;
     if (entry === undefined) return Number.NEGATIVE_INFINITY;
-    entry.reach = Math.max(entry.span[1], this.#setReach(low, middle), this.#setReach(middle + 1, high));
-    return entry.reach;
+    entry.maxEnd = Math.max(entry.span[1], this.#setMaxEnd(low, middle), this.#setMaxEnd(middle + 1, high));
+    return entry.maxEnd;
   }
 }

@@ -10,7 +10,10 @@ export interface Linked {
   readonly symptoms: Linked[];
 }
 
-/** Puts symptoms behind their causes, and orders the causes by the worst harm in their chain. */
+/**
+ * Links each finding to its cause, and returns all findings with each cause followed by its symptoms. A cause inherits the worst harm of
+ * its symptoms, and findings are sorted by that harm.
+ */
 export function link(found: readonly Pick<Linked, 'rule' | 'finding'>[]): Linked[] {
   const all = found.map((each): Linked => ({ ...each, cause: null, symptoms: [] }));
   const causeCodes = new Set(all.flatMap(({ rule }) => rule.causedBy ?? []));
@@ -23,25 +26,28 @@ export function link(found: readonly Pick<Linked, 'rule' | 'finding'>[]): Linked
   }
   const indexes = new Map<Subject, Intervals<Linked>>();
   const causesAbout = (subject: Subject) => {
-    if (bySubject.has(subject) && !indexes.has(subject)) indexes.set(subject, new Intervals(bySubject.get(subject) ?? [], reachOf));
+    if (bySubject.has(subject) && !indexes.has(subject)) indexes.set(subject, new Intervals(bySubject.get(subject) ?? [], symptomWindow));
     return indexes.get(subject);
   };
   for (const symptom of all) {
     symptom.cause = causeOf(symptom, causesAbout);
     symptom.cause?.symptoms.push(symptom);
   }
-  return ordered(all.filter(({ cause }) => cause === null));
+  return sortedByHarm(all.filter(({ cause }) => cause === null));
 }
 
-/** The time in which its symptoms may begin. */
-function reachOf({ finding: { first, last, until = last } }: Linked): Interval {
+/** The period in which a symptom of this finding may begin. */
+function symptomWindow({ finding: { first, last, until = last } }: Linked): Interval {
   return interval(first, until, EARLY_MILLIS, RECOVERY_MILLIS);
 }
 
-/** The latest finding of the best code that shares a subject with the symptom, and during which it began. */
+/**
+ * Finds the cause of a symptom: a finding that shares a subject with it and was in progress when it began. The codes in `causedBy` are
+ * tried in order, and the latest match wins. With `explainedBy`, the time doesn't matter.
+ */
 function causeOf({ rule, finding }: Linked, causesAbout: (subject: Subject) => Intervals<Linked> | undefined): Linked | null {
   const began = finding.explainedBy ? interval(null, null) : interval(finding.first, finding.beganBy ?? finding.first);
-  // In a capture without times, only a known mechanism links findings.
+  // In a capture without timestamps, findings are linked only through `explainedBy`.
   if (!finding.explainedBy && !Number.isFinite(began[0])) return null;
   for (const code of rule.causedBy ?? []) {
     for (const subject of finding.explainedBy ?? finding.subjects ?? []) {
@@ -52,9 +58,9 @@ function causeOf({ rule, finding }: Linked, causesAbout: (subject: Subject) => I
   return null;
 }
 
-function ordered(siblings: readonly Linked[]): Linked[] {
+function sortedByHarm(siblings: readonly Linked[]): Linked[] {
   const chains = siblings.map((linked): [Linked, ...Linked[]] => {
-    const symptoms = ordered(linked.symptoms);
+    const symptoms = sortedByHarm(linked.symptoms);
     linked.finding = withHarm(linked.finding, symptoms[0]?.finding.harm);
     return [linked, ...symptoms];
   });

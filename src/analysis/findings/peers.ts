@@ -9,19 +9,19 @@ import type { Server } from '../model/server.ts';
 import type { Sentences } from './rule.ts';
 import * as say from './say.ts';
 
-// Compares clients that failed with a peer that succeeded at the same thing. The rules choose who is comparable.
+// Compares clients that failed with a peer: a client that succeeded at the same operation. Each rule decides which clients are comparable.
 
-/** So many candidates are looked at for one finding, and so many comparable ones compared. That keeps the work linear in the number of findings. */
+/** Limits per finding on the candidates examined and on the peers compared. They keep the work linear in the number of findings. */
 const MAX_CANDIDATES = 5000;
 const MAX_PEERS = 100;
 /** More would make the sentence too long. */
 const MAX_DIFFERENCES = 3;
-/** What brokers accept as the name and the version of software (`ApiVersionsRequest.isValid`), and as a mechanism. */
+/** The characters that brokers accept in a software name or version (`ApiVersionsRequest.isValid`). Also used for SASL mechanisms. */
 const PLAIN_NAME = /^[\w.-]{1,80}$/;
 
-/** What a client tried, with or without success. A fact that is absent or null isn't known, and isn't compared. */
+/** An operation that a client attempted, successfully or not. Members that are absent or null are unknown, and are not compared. */
 export interface Attempt {
-  /** Null where no request could be read. */
+  /** Null if no request of the client could be decoded. */
   readonly client: Client | null;
   readonly host: string;
   readonly server: Server;
@@ -32,17 +32,19 @@ export interface Attempt {
   readonly principal?: string | null;
 }
 
-/** Who sent a request, with the software that its profile has. */
+/** Describes the sender of a request, with the software from its client profile. */
 export function attemptOf(cluster: Cluster, { client, server, principal }: Pick<Origin, 'client' | 'server' | 'principal'>): Attempt {
   return { client, host: client.host, server, principal, software: onlyOne(cluster.profiles.of(client)?.software) };
 }
 
-/** Processes may share a client id, so one of several values need not be that of a request. */
+/**
+ * The value if there is exactly one, otherwise null. Processes may share a client id, so with several values we can't tell which applies.
+ */
 export function onlyOne<Value>(values: readonly Value[] = []): Value | null {
   return values.length === 1 ? (values[0] as Value) : null;
 }
 
-/** Each as the object of "used". */
+/** The properties in which attempts are compared. Each phrase completes the sentence "it used ...". */
 const traits: readonly ((attempt: Attempt) => Message | null | undefined)[] = [
   ({ software }) => software && message`${name(software.name)} ${name(software.version)}`,
   ({ server }) => plain(server.isIpv6 ? 'IPv6' : 'IPv4'),
@@ -56,8 +58,8 @@ function name(text: string): Message {
 }
 
 /**
- * Says that a peer succeeded, and how it differs from all the attempts that `failed`. Nothing without a peer. `toPeer` returns null for a
- * candidate that is not comparable, and `success` is the predicate of the sentence: `logged in as the same user`.
+ * Sentences that say that a peer succeeded, and how it differs from all the `failed` attempts. Empty if there is no peer. `toPeer` returns
+ * null for a candidate that is not comparable. `success` gives the predicate of the sentence: `logged in as the same user`.
  */
 export function comparedWithPeer<Candidate>(
   failed: NonEmpty<Attempt>,
@@ -75,13 +77,13 @@ export function comparedWithPeer<Candidate>(
   const common = traits.map((trait) => onlyOne(distinct(failed.map(trait))));
   const spans = failed.flatMap(({ span }) => span ?? []);
   const failing = spans.length > 0 ? spanOf(spans) : undefined;
-  // What the most similar peer has in common with them can't be why they fail.
+  // Choose the most similar peer: whatever it has in common with the failed attempts can't be the reason for their failure.
   const { peer, when, differences } = peers
     .map((each) => ({
       peer: each,
       when: timeOf(each.span, failing),
       differences: differencesOf(each, common),
-      unknown: unknownOf(each, common),
+      unknown: countUnknownTraits(each, common),
     }))
     .reduce((best, other) => (distanceOf(other) < distanceOf(best) ? other : best));
   const hasSameId = failed.some(({ client }) => client?.id === peer.client?.id);
@@ -106,21 +108,21 @@ function differencesOf(peer: Attempt, common: readonly (Message | null)[]): { ow
 
 type When = 'before the first failure' | 'after the last failure' | null;
 
-/** Null where the times overlap, or one isn't known. */
+/** When the peer succeeded, relative to the failures. Null if the periods overlap, or if either is unknown. */
 function timeOf(peer: Span | undefined, failing: Span | undefined): When {
   if (peer === undefined || failing === undefined) return null;
   if (isAfter(failing.first, peer.last)) return 'before the first failure';
   return isAfter(peer.first, failing.last) ? 'after the last failure' : null;
 }
 
-/** How many of the facts that are known of the failed attempts are not known of a peer. */
-function unknownOf(peer: Attempt, common: readonly (Message | null)[]): number {
+/** The number of traits that are known for the failed attempts but unknown for the peer. */
+function countUnknownTraits(peer: Attempt, common: readonly (Message | null)[]): number {
   return traits.filter((trait, at) => common[at] && !trait(peer)).length;
 }
 
 /**
- * The cluster may have changed between two times, so a peer of the same time is nearer than any other. An unknown fact counts as more
- * than a difference, since it tells less.
+ * How poorly a peer compares; lower is better. A concurrent peer always beats one from another time, since the cluster may have changed in
+ * between. An unknown trait costs more than a difference, because it is less informative.
  */
 function distanceOf({ when, differences, unknown }: { when: When; differences: readonly unknown[]; unknown: number }): number {
   return differences.length + 2 * unknown + (when === null ? 0 : 2 * traits.length + 1);
@@ -140,7 +142,7 @@ function failedName(failed: NonEmpty<Attempt>, hasSameId: boolean): Message {
   return isOne && !hasSameId ? nameOf(failed[0], false) : plain('the failed attempts');
 }
 
-/** The version in which a server last answered a client's request without an error; null if it never did. */
+/** The API version of the latest request of this client that the server answered without an error; null if there was none. */
 export function servedApi(
   cluster: Cluster,
   { client, server }: Pick<Origin, 'client' | 'server'>,
@@ -150,7 +152,7 @@ export function servedApi(
   return version === undefined ? null : { key, version };
 }
 
-/** By server and API key. */
+/** The profiles of the clients whose requests succeeded, by server and API key. */
 const servedProfiles = derived(({ profiles }) => {
   const all = [...profiles.all()].flatMap((profile) =>
     [...(profile.served ?? [])].flatMap(([server, versions]) =>
@@ -160,7 +162,9 @@ const servedProfiles = derived(({ profiles }) => {
   return indexed(all, ({ key }) => key);
 });
 
-/** Compares with a client, other than the `failing` ones, for which the same API succeeded at the same listener. */
+/**
+ * Compares the failed attempts with a client whose requests of the same API succeeded at the same listener. `failing` clients are excluded.
+ */
 export function comparedWithServed(cluster: Cluster, failed: NonEmpty<Attempt>, apiKey: number, failing: readonly Client[]): Sentences {
   const [{ server }] = failed;
   const excluded = new Set(failing);

@@ -2,13 +2,15 @@ import type { Message } from '../../contract/message.ts';
 import type { Linked } from './link.ts';
 import { joined } from './say.ts';
 
-/** The words of a finding. They stay messages, so that the page and `--redact` can replace the names in them. */
+/** The title and text of a finding. They remain `Message`s, so that the page and `--redact` can replace the names in them. */
 export interface Wording {
   readonly title: Message;
   readonly text: Message;
 }
 
-/** The only place where a finding becomes text: the terminal, NDJSON, the page and `--redact` all show this. */
+/**
+ * The only place where a finding becomes text. The terminal, NDJSON, the page and `--redact` all show the result, and no code parses it.
+ */
 export function render({ finding, cause }: Linked): Wording {
   const { title, text, doubt, harm } = finding;
   const sentences = [...text, !harm && cause === null && doubt].map((words) => words && sentence(words));
@@ -19,7 +21,7 @@ export function sentence(words: Message): Message {
   return [...capitalized(words), '.'];
 }
 
-/** Only our own words: a config key or a name from the capture keeps its case. */
+/** Capitalizes only our own words. A config key or a name from the capture keeps its case. */
 function capitalized(words: Message): Message {
   const [first, ...rest] = words.filter((part) => part !== '');
   if (typeof first !== 'string' || !/^[a-z]+(?![.=\w])/.test(first)) return words;

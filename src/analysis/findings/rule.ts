@@ -14,10 +14,20 @@ import type { Server } from '../model/server.ts';
 import type { Evidence } from './evidence.ts';
 import type { Harm } from './harm.ts';
 
-/** Finds one kind of thing. */
+// Defines rules and findings. The other files of this folder are what all rules use:
+//
+// - A rule reports the harm that it observed, not a severity. link.ts puts symptoms under their causes, and a cause is a problem if it or
+//   any of its symptoms has harm. harm.ts ranks the kinds of harm.
+// - Before a rule claims that something did not happen, it asks coverage.ts whether the capture would have shown it.
+// - peers.ts compares clients that fail with one that succeeds. Each rule decides which clients are comparable.
+// - A finding is data until render.ts builds its title and text, for the terminal, NDJSON, the page and `--redact` alike.
+// - A sentence is a `Message` (contract/message.ts): our own words, and typed values from the capture. `--redact` replaces the values,
+//   and the compiler rejects a bare string in a template. say.ts has the phrases that name brokers, topics, clients and other entities.
+
+/** Detects the findings of one code. */
 export interface Rule {
   readonly code: FindingCode;
-  /** For `explain CODE` and the manual: a name in Kafka's words, and whole sentences. */
+  /** For `explain CODE` and the manual. The title uses Kafka's terms, and the other members are whole sentences. */
   readonly docs: { readonly title: string; readonly what: string; readonly routineWhen: string; readonly action: string };
   /** Codes of the findings that can explain this one, the best explanation first. */
   readonly causedBy?: readonly FindingCode[];
@@ -27,7 +37,7 @@ export interface Rule {
 /** What a cause and its symptom have in common: an entity, or another object of the model. */
 export type Subject = object;
 
-/** Who and what a finding concerns. Filters, the page and suggested commands go by this, never by its words. */
+/** The entities that a finding concerns. Filters, the page and suggested commands use these, and never parse the finding's text. */
 export interface About {
   readonly brokers?: readonly Broker[];
   readonly servers?: readonly Server[];
@@ -45,45 +55,48 @@ export interface About {
   readonly configKeys?: readonly string[];
 }
 
-/** Each without its full stop; those that are false or null are left out. */
+/** Sentences without their final full stop. Entries that are false, null or undefined are left out. */
 export type Sentences = readonly (Message | false | null | undefined)[];
 
-/** What a rule found, as data: render.ts makes its words. `client`, `server` and the like go into its row, and name only the first of each. */
+/**
+ * What a rule found, as data; render.ts turns it into text. `client`, `server` and similar members are copied to the output row. If several
+ * clients or servers are involved, they name only the first.
+ */
 export interface Finding extends Pick<FindingRow, 'client' | 'clientId' | 'principal' | 'resourceTypeName' | 'resourceName'> {
   readonly server?: Server;
   /** What was observed, in about a dozen words. */
   readonly title: Message;
-  /** The facts, and then the cause, with the strength that the evidence has. */
+  /** The facts first, then the cause, worded only as firmly as the evidence allows. */
   readonly text: Sentences;
-  /** A sentence on why the capture can't tell whether it is a problem. It is said unless the finding has harm or a cause. */
+  /** A sentence on why the capture can't show whether this is a problem. It is left out if the finding has harm or a cause. */
   readonly doubt?: Message | null;
   readonly about: About;
-  /** Broker and topic configs that bear on it. Their values are added to the text where the capture has them. */
+  /** The keys of relevant broker and topic configs. Their values are added to the text if the capture has them. */
   readonly showValuesOf?: readonly string[];
   readonly count: number;
-  /** The packet with which it began, or a time where there is none. */
+  /** The packet with which the finding began, or just a time if no packet marks the start. */
   readonly first: PacketPosition | Instant | null;
   readonly last: Instant | null;
-  /** A packet of the exchange that proves it, where `first` is none: the last commit of a group that stopped, for example. */
+  /** A packet of the exchange that proves the finding, if `first` is not such a packet: for example, the last commit of a stalled group. */
   readonly proof?: PacketPosition | null;
-  /** What the suggested command shows; null for none. */
+  /** What the suggested command shows; null if there is no command to suggest. */
   readonly evidence: Evidence | null;
-  /** With harm it is a problem, else a notice. */
+  /** A finding with harm is reported as a problem, and one without as a notice. */
   readonly harm?: Harm | null;
-  /** What it may share with its causes and symptoms. */
+  /** The objects through which link.ts matches this finding with its causes and symptoms. */
   readonly subjects?: readonly Subject[];
   /**
-   * Set by a rule that knows the cause, such as an outage: the finding with one of these among its `subjects` is the cause. Without it, a cause
-   * must share a subject with this finding and be going on when it begins.
+   * Set by a rule that knows the cause, such as an outage. The cause is then the finding that has one of these objects in its `subjects`.
+   * Without `explainedBy`, a cause must share a subject with this finding and be in progress when this finding begins.
    */
   readonly explainedBy?: readonly Subject[];
-  /** The latest time at which it may have begun, if `first` is only the earliest. */
+  /** The latest possible start, if the exact start is unknown and `first` is the earliest possible one. */
   readonly beganBy?: Instant;
-  /** Until when it can cause others, if that is later than `last`. */
+  /** The time until which this finding can cause others, if that is later than `last`. */
   readonly until?: Instant | null;
 }
 
-/** The members of a finding that say who sent a request. */
+/** The fields of a finding that identify the sender of a request. */
 export function sentBy({ client, endpoint, server, principal }: Origin): Pick<Finding, 'client' | 'server' | 'clientId' | 'principal'> {
   return { client: endpoint, server, clientId: client.id, principal };
 }
@@ -92,7 +105,7 @@ export function aboutResource({ typeName, name }: NamedResource): Pick<Finding, 
   return { resourceTypeName: typeName, resourceName: name };
 }
 
-/** The latest of some requests, as the proof of a finding. */
+/** The first packet of the latest of these requests, for use as a finding's `proof`. */
 export function latestRequest(origins: readonly Origin[]): PacketPosition | null {
   return origins.length === 0 ? null : spanOf(origins.map(({ first }) => first)).last;
 }

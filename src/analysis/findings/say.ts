@@ -14,8 +14,8 @@ import type { Server } from '../model/server.ts';
 
 // The phrases that findings' titles and sentences are made of.
 
-const LISTED = 3;
-/** Default ids of client libraries. They decide how a client is described, never a verdict. */
+const MAX_LISTED = 3;
+/** The default client ids of client libraries. They affect only how a client is named in a sentence, never what a rule concludes. */
 const DEFAULT_ID = /^(adminclient|consumer|producer|rdkafka|sarama|kgo|kafkajs|kafka-python|aiokafka|segmentio|kafka-node-client)\b/;
 
 export const principal = (name: string) => typed('principal', name);
@@ -27,7 +27,7 @@ export function server({ address, name, isShared }: Server): Message {
   return isShared && name !== null ? message`${typed('host', name, safeName(name))} at ${endpoint(address)}` : endpoint(address);
 }
 
-/** Without quotes where it can't be taken for our own words. */
+/** Quotes a name, unless it has only characters that can't make it look like part of our sentence. */
 function safeName(name: string): string {
   return /^[\w.:@/=-]+$/.test(name) ? name : JSON.stringify(name);
 }
@@ -53,13 +53,13 @@ export function resource(typeName: string, name: string): Message {
   return message`${plain(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? node(name) : typed(kind, name)}`;
 }
 
-/** `client "till"`; with its host where the id names nobody: `client "rdkafka" on 10.0.0.8`. */
+/** `client "till"`. Adds the host if the id is missing or a library default: `client "rdkafka" on 10.0.0.8`. */
 export function client({ id, host: address }: Pick<Client, 'id' | 'host'>): Message {
   if (!id) return message`a client without an id on ${host(address)}`;
   return message`client ${clientId(id)}${DEFAULT_ID.test(id) ? message` on ${host(address)}` : ''}`;
 }
 
-/** `client "till" on 10.0.0.8`, where the host tells several processes apart. */
+/** `client "till" on 10.0.0.8`, for sentences that need the host to distinguish processes. */
 export function clientOnHost({ id, host: address }: Pick<Client, 'id' | 'host'>): Message {
   return id ? message`client ${clientId(id)} on ${host(address)}` : client({ id, host: address });
 }
@@ -77,7 +77,7 @@ export function clients(all: readonly Pick<Client, 'id' | 'host'>[]): Message {
   return message`${plural(byId.length, 'client')} ${listed(names)}`;
 }
 
-/** Who changed something: `client "terraform" (User:ops)`. Any client may choose its id, so the principal is said wherever there is one. */
+/** Who changed something: `client "terraform" (User:ops)`. A client can choose any id, so the principal is added whenever it is known. */
 export function actor({
   client: sender,
   principal: name,
@@ -109,7 +109,7 @@ export function partitions(all: readonly Partition[]): Message {
   if (others.length > 0) return message`${counted(each.length, 'partition')} of ${counted(others.length + 1, 'topic')}`;
   const indexes = each.map(({ index }) => index).sort((one, other) => one - other);
   const which =
-    each.length > LISTED
+    each.length > MAX_LISTED
       ? counted(each.length, 'partition')
       : message`${plural(each.length, 'partition')} ${listed(indexes.map((index) => message`${index}`))}`;
   return message`${which} of ${topic(first)}`;
@@ -131,7 +131,10 @@ export function brokers(all: readonly Broker[]): Message {
   return message`${plural(each.length, 'broker')} ${listed(each.flatMap(({ nodeId, servers }) => (nodeId === null ? servers.map(server) : [node(nodeId)])))}`;
 }
 
-/** `broker 3 (10.0.0.3:9092)`, `broker 10.0.0.3:9092`; `server 10.0.0.3:9093` where nothing proves it a broker. Titles omit the address if they can. */
+/**
+ * `broker 3 (10.0.0.3:9092)`, `broker 10.0.0.3:9092`; `server 10.0.0.3:9093` if nothing proves that it is a broker. The `short` form, for
+ * titles, omits the address if the node id is known.
+ */
 export function listener(cluster: Cluster, at: Server, form: 'full' | 'short' = 'full'): Message {
   const { nodeId } = brokerAt(cluster, at);
   if (nodeId === null) return message`${cluster.servers.states.has(at) ? 'broker' : 'server'} ${server(at)}`;
@@ -167,12 +170,14 @@ export function bytes(count: number): Message {
   return plain(quantities.sizeText(count));
 }
 
-/** `a, b, c and 7 more`, each once. */
+/** `a, b, c and 7 more`, without duplicates. */
 export function listed(items: readonly Message[]): Message {
   if (items.length === 1) return items[0] as Message;
   const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
   const shown =
-    all.length > LISTED + 1 ? [...all.slice(0, LISTED), message`${all.length - LISTED} more${omitted(all.slice(LISTED))}`] : all;
+    all.length > MAX_LISTED + 1
+      ? [...all.slice(0, MAX_LISTED), message`${all.length - MAX_LISTED} more${omitted(all.slice(MAX_LISTED))}`]
+      : all;
   return shown.flatMap((item, index) => [index === 0 ? '' : index === shown.length - 1 ? ' and ' : ', ', ...item]);
 }
 

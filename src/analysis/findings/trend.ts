@@ -2,21 +2,24 @@ import { byTime, type Point } from '../model/series.ts';
 
 /** A shorter rise is a burst. */
 export const MIN_RISE_SECONDS = 10;
-/** Within this part of its height, a series is at the foot or at the top of a rise. */
+/** Points within this fraction of the rise's height from its lowest or highest value count as its bottom or top. */
 const MARGIN = 0.1;
-/** Keeps the search linear. */
+/** How many sudden jumps are skipped at most. The limit keeps the search linear. */
 const MAX_JUMPS = 3;
 
-/** A lasting rise of a series. */
+/** A sustained rise of a time series. */
 export interface Rise {
   readonly from: Point;
   readonly peak: Point;
-  /** Where it was back at the foot; null if it never was. */
+  /** The first point at which the series was back at the bottom; null if it never was. */
   readonly end: Point | null;
   readonly latest: Point;
 }
 
-/** The rise to the highest point, if it was gradual. A jump, as after a pause or a burst, is no trend, and a later rise is looked for. */
+/**
+ * The rise to the series' highest point, if that rise was gradual. A sudden jump, as after a pause or a burst, is not a trend; in that case
+ * the search continues after the jump.
+ */
 export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | null {
   const latest = points.at(-1);
   if (latest === undefined) return null;
@@ -36,7 +39,10 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
   return trough === peak || jumpsLeft === 0 ? null : riseOf(after.slice(after.indexOf(trough)), jumpsLeft - 1);
 }
 
-/** The sum of series, at each of their points. Before its first point a series counts with its first value. */
+/**
+ * Adds up several series, with a point at every time at which any of them has one. Before its first point, a series counts with its first
+ * value.
+ */
 export function summed(series: readonly (readonly Point[])[]): Point[] {
   let sum = series.reduce((total, points) => total + (points[0]?.value ?? 0), 0);
   const steps: Point[] = [];

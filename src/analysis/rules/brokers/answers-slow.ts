@@ -20,7 +20,7 @@ import { type Wait, waitsByFault } from './shared/waits.ts';
 
 /** Fewer late responses may come from a broker that was busy for a moment. */
 const MIN_RESPONSES = 5;
-/** A healthy broker responds to these within milliseconds; admin operations may take their time. */
+/** A healthy broker responds to these APIs within milliseconds. Admin operations may legitimately take longer. */
 const promptApis = apiKeysOf(
   'Produce',
   'Fetch',
@@ -52,7 +52,7 @@ export const answersSlow: Rule = {
       if (wait !== undefined) yield delayedByNetwork(cluster, fault, [wait, ...others]);
     }
     for (const [cause, all] of waitsByCause(cluster)) {
-      // The finding of an outage says what was late at the broker itself.
+      // Late responses of a broker that had an outage are already reported in the finding about that outage.
       const counts = ({ origin }: Wait) =>
         cause instanceof Server ? promptApis.has(origin.apiKey) : !cause.servers.includes(origin.server);
       const [wait, ...others] = all.filter((each) => isLate(each) && counts(each));
@@ -121,7 +121,10 @@ function describeLate(cluster: Cluster, group: NonEmpty<Wait>) {
   return { words, fields: { ...fields, evidence } };
 }
 
-/** A leader responds as soon as the follower that it waits for is out of the ISR, and clients see that at their next metadata refresh. */
+/**
+ * The partition states in which the ISR shrank around the end of a wait. A leader responds as soon as the slow follower is out of the ISR,
+ * but clients see the new ISR only at their next metadata refresh.
+ */
 function shrunkAfter(cluster: Cluster, { origin }: Wait): PartitionState[] {
   const explains = ({ from, to }: PartitionChange) =>
     to.isr.length < from.isr.length &&
@@ -134,7 +137,10 @@ function shrunkAfter(cluster: Cluster, { origin }: Wait): PartitionState[] {
     .map(({ to }) => to);
 }
 
-/** Why the ISR was smaller than min.insync.replicas during a wait: the high watermark stands still then (KIP-966). */
+/**
+ * The causes of NOT_ENOUGH_REPLICAS errors during a wait. While the ISR is smaller than min.insync.replicas, the high watermark doesn't
+ * advance (KIP-966).
+ */
 function belowMinIsr(cluster: Cluster, { origin }: Wait) {
   return reportableErrors(cluster)
     .filter(

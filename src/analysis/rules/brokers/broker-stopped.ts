@@ -62,7 +62,7 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
       text: [message`${listener} asked for a controlled shutdown${stops.length > 0 ? ', and stopped' : ''}`],
     };
   }
-  // A leader doesn't see how its follower went down.
+  // The capture shows only the leader's side, which doesn't reveal how the follower went down.
   if (stops.length === 0) {
     return {
       title: message`${broker} stopped replicating from its leader`,
@@ -100,7 +100,7 @@ function describeStop(cluster: Cluster, outage: Outage, broker: Message, listene
 /** The servers that transferred records. */
 const recordServers = derived((cluster) => [...cluster.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)));
 
-/** Whether others may have taken over without harm: other brokers after a handover, or the other voters from a controller. */
+/** Whether a failover may have been harmless: other brokers took over after a handover, or other voters took over from a controller. */
 function mayHaveFailedOver(cluster: Cluster, outage: Outage, failedAttempts: number): boolean {
   const wasIdle = outage.stops.length > 0 && !outage.stops.some(({ wasBusy }) => wasBusy);
   const isServedElsewhere =

@@ -26,7 +26,7 @@ export const brokerUnresponsive: Rule = {
     action: 'Look for a long garbage collection, a stalled disk, or a paused VM or container on that broker.',
   },
   *find(cluster) {
-    // Listeners of one host that fall silent together are one process.
+    // Listeners of one host that fall silent together are assumed to belong to one process.
     for (const ofHost of grouped(inOrder(serverSilences(cluster).flat()), ({ server }) => server.host))
       for (const run of runsOf(ofHost, -EARLY_MILLIS)) yield inferredFromTcp(cluster, run);
     for (const outage of outages(cluster)) if (outage.kind === 'unresponsive') yield unresponsiveBroker(cluster, outage);
@@ -61,12 +61,12 @@ function unresponsiveBroker(cluster: Cluster, outage: Outage): Finding {
   };
 }
 
-/** For servers whose Kafka can't be read. */
+/** The finding for servers whose Kafka traffic can't be decoded. */
 function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
   const [{ server }] = run;
   const servers = unique(run, (stall) => stall.server);
   const hosts = unique(run, ({ host }) => host);
-  // The snapshot length may have cut an id off.
+  // The snapshot length may have truncated a client id, which is then null.
   const clients = clientsOf(cluster, run).filter(({ id }) => id !== null);
   const millis = maxOf(run, (stall) => stall.millis);
   const senders =
@@ -93,7 +93,7 @@ function inferredFromTcp(cluster: Cluster, run: NonEmpty<Stall>): Finding {
 function likelyCause(run: NonEmpty<Stall>): Message {
   const names = new Set(run.flatMap(({ server }) => (server.isShared ? (server.name ?? []) : [])));
   if (names.size > 1) return message`these names share one address, so the process there, a proxy or a broker, was probably frozen`;
-  // All requests of one host may be JoinGroups, or have acks=all.
+  // If only one client host waits, all its requests may be JoinGroups or Produce requests with acks=all.
   return unique(run, pathKey).length > 1
     ? message`the server was probably frozen`
     : message`the server was either frozen, or waiting for a follower or a rebalance`;

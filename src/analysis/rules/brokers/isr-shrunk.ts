@@ -74,7 +74,7 @@ function isPartOfReassignment({ state, before }: OutOfSyncPeriod, requested: Pac
   if (!isAfter(state.since, requested)) return false;
   // A new replica may take hours to catch up.
   if (before === null) return true;
-  // When it has caught up, it takes the old one's place in the ISR.
+  // Once a new replica has caught up, it replaces the old one in the ISR.
   const isReplaced = state.isr.some((nodeId) => !before.isr.includes(nodeId));
   return isReplaced || elapsed(requested, state.since) < PROPAGATION_MILLIS;
 }

@@ -52,7 +52,7 @@ interface Move {
   readonly from: PartitionState;
   readonly to: PartitionState;
   readonly first: PacketPosition;
-  /** When it had a leader again. */
+  /** When the partition next had a leader. */
   readonly back: PacketPosition | undefined;
 }
 
@@ -67,7 +67,7 @@ function detectMoves(cluster: Cluster): Move[] {
   );
 }
 
-/** For moves that all end with a leader, or all without. */
+/** Either all of `moves` end with a leader, or none does. */
 function describe(cluster: Cluster, moves: NonEmpty<Move>): Pick<Finding, 'title' | 'text' | 'about' | 'harm'> {
   const leadersOf = (side: 'from' | 'to') => unique(moves, (move) => brokerWithId(cluster, move[side].leader, move[side].server));
   const partitions = unique(moves, ({ partition }) => partition);
@@ -96,13 +96,16 @@ function describe(cluster: Cluster, moves: NonEmpty<Move>): Pick<Finding, 'title
   };
 }
 
-/** Kafka gives each new leader a new epoch. WarpStream names another leader to each client without one. */
+/**
+ * Whether the leader really changed. Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client
+ * under the same epoch.
+ */
 function isMove(from: PartitionState, to: PartitionState): boolean {
   const isSameEpoch = to.leaderEpoch >= 0 && to.leaderEpoch === from.leaderEpoch;
   return from.leader >= 0 && from.leader !== to.leader && (to.leader < 0 || !isSameEpoch);
 }
 
-/** When the partition had a leader, from one of its states on. */
+/** When the partition first had a leader, searching from the state at index `from`. */
 function nextLeader(states: readonly PartitionState[], from: number): PacketPosition | undefined {
   let index = from;
   while ((states[index]?.leader ?? 0) < 0) index++;

@@ -56,7 +56,7 @@ export const brokersDisagree: Rule = {
   },
 };
 
-/** A time in which one broker reported one value. `isOnly`: it never reported another. */
+/** A period in which one broker reported one value. `isOnly` means that the broker never reported another value. */
 type BrokerRun = Run & { readonly server: Server; readonly isOnly: boolean };
 
 interface Disagreement {
@@ -93,7 +93,7 @@ function* disagreements(cluster: Cluster, resource: ConfigResource): Generator<D
   }
 }
 
-/** For longer than a change takes to reach all brokers. */
+/** Whether two runs overlap for longer than a change takes to reach all brokers. */
 function overlap(one: Run, other: Run): boolean {
   return [one, other].every(({ first }) => [one, other].every(({ last }) => elapsed(first, last) >= PROPAGATION_MILLIS));
 }
@@ -111,7 +111,10 @@ const kafkaServers = derived(({ configs }) => {
   return servers;
 });
 
-/** On Apache Kafka only a restart changes it. Redpanda reports the same sources for defaults that change while it runs. */
+/**
+ * Whether a broker always reported the same static or default value. On Apache Kafka only a restart changes such a value, but Redpanda
+ * reports the same sources for defaults that change while it runs.
+ */
 function isStatic({ entry, isOnly }: BrokerRun): boolean {
   return isOnly && (entry.source === STATIC_BROKER_CONFIG || entry.source === DEFAULT_CONFIG);
 }

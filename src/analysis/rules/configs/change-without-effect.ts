@@ -53,7 +53,7 @@ export const changeWithoutEffect: Rule = {
       yield {
         ...changeFinding(cluster, changes),
         ...(contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes)),
-        // Without a request it is a leftover in the metadata log, which nobody is waiting for.
+        // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
         harm: by === null ? null : { kind: 'failed', count: changes.length },
       };
     }
@@ -65,7 +65,10 @@ export const changeWithoutEffect: Rule = {
   },
 };
 
-/** A topic's complete description has every key that the broker knows, set or not. Other resources list some keys only once they are set. */
+/**
+ * Whether an accepted key is missing from a later complete description. A topic's description has every key that the broker knows, set or
+ * not. Other resources list some keys only once they are set.
+ */
 function isMissing({ resource, key, to, effect, evidence, next, notAfter, server }: ConfigChange, cluster: Cluster): boolean {
   if (!to.isSet || next !== null || effect === 'none' || effect === 'not-applied' || resource.type === BROKER_LOGGER) return false;
   if (!evidence.includes('accepted') || evidence.includes('described')) return false;
@@ -85,7 +88,7 @@ function describeIgnored(changes: Changes) {
   };
 }
 
-/** A broker went on reporting the old value. */
+/** Describes changes after which a broker kept reporting the old value. */
 function describeContradicted(changes: Changes) {
   const [{ resource, key, from, to, isSecret, notAfter, contradictedAt }] = changes;
   const isOneValue = to.isSet && !isSecret && changes.every((change) => change.to.value === to.value);

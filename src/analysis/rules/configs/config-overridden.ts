@@ -12,7 +12,10 @@ import { changeFinding } from './shared/change-finding.ts';
 import { authorMessage, resourcesInShort, resourcesMessage, unconfirmedSentence, valueMessage } from './shared/config-changes.ts';
 import { alterations } from './shared/config-harm.ts';
 
-/** Brokers create these with the overrides that they need, such as the compaction that keeps committed offsets (`GroupCoordinatorService`). */
+/**
+ * Kafka's internal topics. Brokers create them with the overrides that they need, such as the compaction that keeps committed offsets
+ * (`GroupCoordinatorService`).
+ */
 const KAFKA_TOPICS: ReadonlySet<string> = new Set([
   '__consumer_offsets',
   '__transaction_state',
@@ -72,7 +75,7 @@ function* hiddenDefaults(cluster: Cluster): Generator<HiddenDefault> {
   }
 }
 
-/** The resources that had another value of their own when the default was set, and still have at the end. */
+/** The resources that overrode the default with a different value when it was set, and still do at the end of the capture. */
 function overridesOf({ to, notAfter, server }: ConfigChange, type: number, key: string, { configs }: Cluster) {
   return [...configs.resources(type)].flatMap((resource) => {
     if (isClusterDefault(resource) || KAFKA_TOPICS.has(resource.name)) return [];

@@ -50,7 +50,7 @@ export const configsReset: Rule = {
   },
 };
 
-/** Leaving a key out is the only way in which a client of this API can take back an override. */
+/** Whether a reset was an intentional undo. With AlterConfigs, leaving a key out is the only way to remove an override. */
 function isDeliberateUndo({ isUndo, by, previous }: ConfigChange, named: ConfigWrite['edits']): boolean {
   const isOwnOverride = by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client;
   return isUndo && (isOwnOverride || named.length === 0);

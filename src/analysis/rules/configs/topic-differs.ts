@@ -19,16 +19,16 @@ import { resourcesInShort, resourcesMessage, valueMessage } from './shared/confi
 import { sourcedMessage } from './shared/config-values.ts';
 
 const [TOPIC_ALREADY_EXISTS] = errorCodesOf('TOPIC_ALREADY_EXISTS');
-/** Further differences are only named. */
+/** This many differences get a sentence each. Further ones are only named. */
 const DESCRIBED_DIFFERENCES = 4;
 
 interface Difference {
-  /** Null for partitions and replicas. */
+  /** The config key; null for the partition count and the replication factor. */
   readonly key: string | null;
-  /** What differs, in a word or two. */
+  /** The name of the setting that differs. */
   readonly setting: Message;
   readonly sentence: Message;
-  /** Retention applies to records that the client means to keep. */
+  /** Retention will delete records that the client meant to keep by compaction. */
   readonly losesRecords?: boolean;
 }
 
@@ -73,12 +73,12 @@ export const topicDiffers: Rule = {
   },
 };
 
-/** The creations of each client whose topics differ in the same way. */
+/** The CreateTopics requests whose topics differ from what was requested, grouped by client and by the differences. */
 function mismatches(cluster: Cluster) {
   const found = new Map<string, { readonly writes: ConfigWrite[]; readonly differences: readonly Difference[] }>();
   for (const { writes } of cluster.configs.resources(TOPIC)) {
     const creations = writes.filter((write) => isCreation(write) && (write.errorCode === TOPIC_ALREADY_EXISTS || isAccepted(write)));
-    // An application may ask again and again: the first request stands for all.
+    // An application may repeat the same request many times. Only the first is compared.
     for (const repeats of grouped(creations, ({ client, errorCode, edits, layout, server }) => [
       client.serial,
       errorCode,
@@ -106,7 +106,7 @@ function* configDifferences(write: ConfigWrite, { configs }: Cluster): Generator
   for (const { key, value } of edits) {
     const found = isAccepted(write) ? created?.get(key) : configs.valueAt(resource, key, last, server);
     if (value === null || !found?.value || isSameValue(found.value, value) || isSecretConfig(resource.type, key)) continue;
-    // A reconciler goes on to alter what it finds.
+    // A reconciler alters the existing topic afterwards, so the difference is only temporary.
     const latest = configs.history.changesOf(resource, key, server).at(-1);
     if (latest?.by?.client.id === client.id && isAfter(latest.at, first)) continue;
     const deletes = (policy: string) => listItems(policy).includes('delete');
@@ -125,7 +125,7 @@ function* configDifferences(write: ConfigWrite, { configs }: Cluster): Generator
   }
 }
 
-/** The topics whose last known layout says nothing about an earlier one. */
+/** The topics whose partitions or replicas were changed, or that were deleted. Their last known layout says nothing about earlier ones. */
 const reshapedTopics = derived((cluster) => {
   const reshapings = adminOperations(cluster).flatMap((each) =>
     each.kind === 'partitions-added' || each.kind === 'reassigned' || each.kind === 'topic-deleted' ? each : [],

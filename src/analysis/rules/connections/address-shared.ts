@@ -28,7 +28,7 @@ export const addressShared: Rule = {
   *find(cluster) {
     const { sharedAddresses, brokersAt, clustersAt } = cluster.bootstraps;
     for (const [address, { nodeIds, origin }] of sharedAddresses) yield advertisedBySeveral(cluster, address, nodeIds, origin);
-    // A broker that was replaced has two ids too, but the first never comes back.
+    // An address whose broker was replaced also shows two ids, but they don't alternate.
     for (const [server, sightings] of brokersAt) if (sightings.alternates) yield leadsToSeveral(cluster, server, 'broker', sightings);
     for (const [server, sightings] of clustersAt) if (sightings.alternates) yield leadsToSeveral(cluster, server, 'cluster', sightings);
   },

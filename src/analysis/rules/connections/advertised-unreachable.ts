@@ -15,7 +15,7 @@ import type { Server } from '../../model/server.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../timings.ts';
 import { clientsInBrief, hostsInBrief } from './shared/per-server.ts';
 
-/** A client that can't reach a broker asks again within seconds; others wait for minutes (`metadata.max.age.ms`). */
+/** A client that can't reach a broker requests metadata again within seconds. Other clients wait for minutes (`metadata.max.age.ms`). */
 const MIN_REQUESTS = 5;
 const RETRY_MILLIS = 5000;
 const showValuesOf = ['advertised.listeners'];
@@ -51,7 +51,7 @@ const usedServers = derived((cluster) => {
   return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ origin }) => origin.server)]));
 });
 
-/** Those of the cluster of a bootstrap server. */
+/** The servers to which a host sent Produce or Fetch, in the cluster of a bootstrap server. */
 function serversUsedBy(cluster: Cluster, host: string, bootstrapServer: Server): Server[] {
   return (
     usedServers(cluster)
@@ -63,10 +63,10 @@ function serversUsedBy(cluster: Cluster, host: string, bootstrapServer: Server):
 function neverLeftBootstrap(cluster: Cluster, { origin, advertised, isRemote, requests, last }: Bootstrap): boolean {
   const { client, server } = origin;
   if (advertised.length === 0) return false;
-  // `localhost` works through a forwarded port, but then some remote client gets past its bootstrap.
+  // An advertised `localhost` can work through a forwarded port, but in that case some remote client gets past its bootstrap.
   if (advertised.every(({ isLoopback }) => isLoopback)) return isRemote && !cluster.bootstraps.reached.has(server);
   const keepsAsking = requests >= MIN_REQUESTS && elapsed(origin.last, last) < requests * RETRY_MILLIS;
-  // If another client of the host works with this listener, the names resolve there, and this one is a probe.
+  // If another client on the host uses this listener, the names do resolve there, and this client is only a probe.
   const isReachable = serversUsedBy(cluster, client.host, server).some((used) => advertised.some(({ port }) => port === used.port));
   return keepsAsking && !isReachable && advertised.every(({ isName }) => isName);
 }
@@ -102,12 +102,12 @@ function unresolved(cluster: Cluster, group: NonEmpty<FailedLookup>, waiting: re
   const count = sumOf(group, (each) => each.count);
   const [names, hosts] = [unique(group, ({ name }) => name), unique(group, ({ host }) => host)];
   const errors = say.listed(group.map(({ error }) => plain(error)));
-  // An idempotent producer gets its id from the bootstrap server, so its bootstrap counts as finished.
+  // An idempotent producer gets its producer id from the bootstrap server, so its bootstrap counts as finished even if it is stuck.
   const idle = hosts
     .filter((host) => serversUsedBy(cluster, host, origin.server).length === 0)
     .flatMap((host) => cluster.network.useOf(host, origin.server)?.clients ?? []);
   const stuck = [...new Set([...waiting.map((each) => each.origin.client), ...idle])];
-  // On Kubernetes a broker's name is gone while its pod restarts.
+  // On Kubernetes a broker's DNS name disappears while its pod restarts, so a short failure is harmless.
   const isHarmful = stuck.length > 0 || elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
   const which = names.length === 1 ? message`the advertised name ${say.host(group[0].name)}` : say.counted(names.length, 'advertised name');
   return {

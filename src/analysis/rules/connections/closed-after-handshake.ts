@@ -6,7 +6,7 @@ import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 import { unexplainedTls } from './shared/short-connections.ts';
 
-/** The server's flight of the handshake, and its alert. */
+/** The responses of a handshake that fails: the server's handshake flight, and its alert. */
 const HANDSHAKE_RESPONSES = 2;
 
 export const closedAfterHandshake: Rule = {

@@ -16,7 +16,7 @@ export const clustersMixed: Rule = {
   *find({ bootstraps }) {
     for (const [client, { ids, alternates }] of bootstraps.clustersOf) {
       const servers = ids.map(({ origin }) => origin.server);
-      // One address that leads to several clusters is `address-shared`.
+      // The rule `address-shared` reports a single address that leads to several clusters.
       if (ids.length < 2 || client.id === null || servers.some((server) => bootstraps.clustersAt.get(server)?.alternates)) continue;
       const clusters = say.listed(ids.map(({ id, origin }) => message`${typed('cluster', id)} (${say.server(origin.server)})`));
       yield {

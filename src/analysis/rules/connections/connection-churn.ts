@@ -7,7 +7,7 @@ import { elapsed, spanOf } from '../../instants.ts';
 import { perServer } from './shared/per-server.ts';
 import { shortConnections } from './shared/short-connections.ts';
 
-/** So many within a minute are more than a cron job, a probe or a deployment makes. */
+/** This many connections within a minute are more than a cron job, a probe or a deployment opens. */
 const MIN_CONNECTIONS = 30;
 const WINDOW_MILLIS = 60_000;
 
@@ -32,7 +32,7 @@ export const connectionChurn: Rule = {
       const { first, last } = spanOf(group);
       const time = say.duration(elapsed(first, last));
       const single = group.filter(({ stream }) => cluster.network.byStream.get(stream)?.produces === 1).length;
-      // A producer also connects to bootstrap, and to get its producer id.
+      // A third is enough, because a producer also connects to bootstrap and to get its producer id.
       const isProducerPerRecord = single >= group.length / 3;
       return {
         title: message`${briefHosts} opened ${connections} to ${briefServer} in ${time}`,

@@ -33,7 +33,7 @@ export const connectionRefused: Rule = {
   ],
 };
 
-/** When the latest of some connections to each server began. */
+/** For each server, when the latest of these connections began. */
 function latestByServer(connections: readonly Connection[]) {
   return new Map(connections.map(({ server, first }) => [server, first]));
 }
@@ -74,7 +74,7 @@ function outageOf(cluster: Cluster, group: NonEmpty<Connection>): Outage | undef
   );
 }
 
-/** The SYNs were answered by resets. */
+/** Describes connections whose SYNs were answered with RST. */
 function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): Description {
   const [{ server }] = group;
   const broker = brokerAt(cluster, server);
@@ -99,7 +99,10 @@ function describeRefused(cluster: Cluster, words: ConnectionWords, group: NonEmp
   };
 }
 
-/** A proxy accepts a connection and reads the server name before it finds that the broker is down. Then it can only close. */
+/**
+ * Describes connections that were closed after the ClientHello. A proxy must accept a connection and read the server name before it finds
+ * that the broker is down, so it can only close the connection, not refuse it.
+ */
 function describeClosed(cluster: Cluster, words: ConnectionWords, group: NonEmpty<Connection>): Description {
   const { first, last } = spanOf(group);
   const outage = outageOf(cluster, group);

@@ -46,12 +46,12 @@ function otherProtocols(cluster: Cluster): Finding[] {
   });
 }
 
-/** A size below 16 MiB, and the key of an API. */
+/** Whether the bytes begin like a Kafka request: a size below 16 MiB, followed by a known API key. */
 function isKafkaRequest(bytes: Uint8Array): boolean {
   return bytes.length >= 12 && bytes[0] === 0 && int32(bytes, 0) >= 8 && apiNames.has(int16(bytes, 4));
 }
 
-/** Only a controller has no Metadata API. */
+/** Finds clients that bootstrap from a KRaft controller, which is recognized by having no Metadata API. */
 function controllers(cluster: Cluster): Finding[] {
   const withoutMetadata = [...cluster.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
   const abandoned = withoutMetadata.map(({ origin }) => origin).filter((origin) => hasGivenUp(cluster, origin));
@@ -76,7 +76,10 @@ function controllers(cluster: Cluster): Finding[] {
   );
 }
 
-/** Brokers connect to a controller too. They send further requests after ApiVersions, unless the connection or the capture ends first. */
+/**
+ * Whether a client stopped after ApiVersions. Brokers connect to a controller too, but send further requests unless the connection or the
+ * capture ends first.
+ */
 function hasGivenUp(cluster: Cluster, origin: Origin): boolean {
   const hasLeft = connectionOf(cluster, origin)?.endedBy === 'client' || elapsed(origin.last, cluster.capture.end) > TIMEOUT_MILLIS;
   return hasLeft && elapsed(origin.first, origin.last) < TIMEOUT_MILLIS;

@@ -7,7 +7,7 @@ import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
-/** A client closes as soon as it has read the size. */
+/** A client closes the connection as soon as it has read the size of the response. */
 const CLOSE_MILLIS = 250;
 /** librdkafka's `reconnect.backoff.max.ms`. */
 const RETRY_MILLIS = 10_000;
@@ -27,7 +27,7 @@ export const responseTooLarge: Rule = {
       .filter((each) => each.kind === 'large-response')
       .filter(({ origin, at }) => {
         const connection = connectionOf(cluster, origin);
-        // franz-go cancels a fetch by closing, and the response then runs into a reset.
+        // The close must follow the response: franz-go cancels a fetch by closing the connection, and the later response then gets a reset.
         const millis = elapsed(at, connection?.ended ?? null);
         return connection?.endedBy === 'client' && millis >= 0 && millis < CLOSE_MILLIS;
       });
@@ -35,11 +35,11 @@ export const responseTooLarge: Rule = {
       const [{ origin, bytes, maxBytes }] = group;
       const { client } = origin;
       const span = spanOf(group.map((each) => each.origin));
-      // A broker sends the first batch whole, however little was asked for (KIP-74).
+      // A broker sends the first batch whole, even if it exceeds the requested maximum (KIP-74).
       const isOversized = maxBytes !== null && bytes > maxBytes;
       const wasUnread =
         group.some(({ isCut }) => isCut) || (group.length > 2 && group.every((each) => connectionOf(cluster, each.origin)?.isReset));
-      // A tool that runs now and then also closes after the same response, and once may be a shutdown.
+      // Require quick retries. A tool that runs periodically also closes after the same response, and a single close may be a shutdown.
       const isRetried = group.length > 1 && elapsed(span.first, span.last) < group.length * RETRY_MILLIS;
       if (!isRetried || !(isOversized || wasUnread)) continue;
       const times = say.times(group.length);

@@ -29,7 +29,7 @@ export const secretsReadable: Rule = {
     const [first] = exposures;
     if (first === undefined) return;
     const clients = unique(exposures, ({ client }) => client);
-    // Hidden only because Apache Kafka doesn't define them: a vendor's setting, a typo, or a plugin's password.
+    // Keys that are treated as secret only because Apache Kafka doesn't define them: a vendor's setting, a typo, or a plugin's password.
     const unknownKeys = exposures.flatMap(({ key, apiName }) => (key === null || isSuspect(key) || !SETS_CONFIGS.test(apiName) ? [] : key));
     const isCertain = unknownKeys.length < exposures.length;
     const logins = exposures.filter(({ apiName }) => /^sasl/i.test(apiName)).length;

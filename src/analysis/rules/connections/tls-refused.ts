@@ -34,7 +34,7 @@ function* readableAlerts(cluster: Cluster): Generator<Finding> {
       text: [
         message`TLS failed on ${connections} from ${clients} to ${say.listener(cluster, server)}`,
         message`the ${alert.from} ${plain(alert.words)} (alert ${plain(alert.name)})`,
-        // Which other hosts failed is not kept, so none of them can be called a peer.
+        // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
         ...(hasOtherHosts ? [] : comparedConnections(cluster, [{ host, server, stream, first, last }])),
       ],
       about: { brokers: [brokerAt(cluster, server)], servers: [server], hosts: hasOtherHosts ? [] : [host] },

@@ -31,7 +31,10 @@ export const beganAtEnd: Rule = {
   },
 };
 
-/** `endOffsets` and `currentLag` ask for the end without going there: only the first Fetch shows where a consumer began. */
+/**
+ * Whether the consumer skipped existing records. `endOffsets` and `currentLag` also ask for the end offset, without seeking to it, so only
+ * the first Fetch shows where the consumer began.
+ */
 function skipsRecords(cluster: Cluster, start: GroupStart): boolean {
   const { origin, topic, partition, end } = start;
   if (end === null || end <= (partitionOf(cluster, topic, partition, origin.server)?.logStartOffset ?? 0)) return false;

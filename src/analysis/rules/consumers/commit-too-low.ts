@@ -12,9 +12,9 @@ import { committedPartition, lagsByGroup } from './shared/consumers.ts';
 import { positionsOfGroup } from './shared/readers.ts';
 import { fullNames } from './shared/wording.ts';
 
-/** One or two records may just have taken long. */
+/** With only one or two signs, the last record may just have taken long to process. */
 const MIN_SIGNS = 3;
-/** The default of `auto.commit.interval.ms`: until then the next commit may still come. */
+/** The default of `auto.commit.interval.ms`. Within this time, the next commit may still correct the offset. */
 const COMMIT_SECONDS = 5;
 
 interface LowCommits {
@@ -22,7 +22,7 @@ interface LowCommits {
   readonly example: CommittedOffset;
   readonly committer: Origin;
   readonly rereads: number;
-  /** Rereads, and low commits that were not soon corrected. */
+  /** The number of rereads, plus the low commits that were not corrected soon. */
   readonly signs: number;
 }
 
@@ -52,7 +52,7 @@ export const commitTooLow: Rule = {
 /** `all` are a group's offsets in one topic. */
 function detect(cluster: Cluster, all: readonly CommittedOffset[]): LowCommits | null {
   const short = all.filter((lag) => endsOneShort(cluster, lag));
-  // In a topic with transactions the last offset is a marker.
+  // In a topic with transactions the last offset is a marker, so a commit that is one short is normal.
   if (short.length === 0 || all.some((lag) => logOf(cluster, lag)?.skipped || everCaughtUp(cluster, lag))) return null;
   const lags = short.filter((lag) => hasFetchedLast(cluster, lag));
   const [example] = lags;
@@ -61,7 +61,7 @@ function detect(cluster: Cluster, all: readonly CommittedOffset[]): LowCommits |
   return example?.committer && signs >= MIN_SIGNS ? { lags, example, committer: example.committer, rereads, signs } : null;
 }
 
-/** The first value may be older than the bug, or than any record. */
+/** Whether a commit ever reached the high watermark. The first value is ignored: it may predate the bug, or any record. */
 function everCaughtUp(cluster: Cluster, lag: CommittedOffset): boolean {
   const { committed } = lag;
   const log = logOf(cluster, lag);
@@ -69,12 +69,12 @@ function everCaughtUp(cluster: Cluster, lag: CommittedOffset): boolean {
   return committed.points().some(({ time, value }, at) => at > 0 && value >= (log?.highWatermark.at(time) ?? Number.NaN));
 }
 
-/** The latest commit names what was the last record of the log. */
+/** Whether the latest commit is the offset of the log's last record at that time, rather than the next offset. */
 function endsOneShort(cluster: Cluster, lag: CommittedOffset): boolean {
   return logOf(cluster, lag)?.highWatermark.at(secondsAt(lag.committer?.last)) === (lag.committed.value ?? 0) + 1;
 }
 
-/** The consumer got that record and did not seek back to it, and none of its commits is missing. */
+/** Whether the consumer fetched the record at the committed offset and did not seek back to it, and the capture has all its commits. */
 function hasFetchedLast(cluster: Cluster, lag: CommittedOffset): boolean {
   const { committed, committer } = lag;
   const next = (committed.value ?? 0) + 1;
@@ -83,7 +83,10 @@ function hasFetchedLast(cluster: Cluster, lag: CommittedOffset): boolean {
   return hasFetched && committer !== null && wouldShow(cluster, committer, instantAt(committed.first?.time ?? 0), null);
 }
 
-/** Commits of the last record's offset that stood until the log grew. */
+/**
+ * Counts the commits of the last record's offset that were left uncorrected: the log then did not grow for COMMIT_SECONDS, or the next
+ * commit was for the very next record.
+ */
 function countLastingCommits(cluster: Cluster, lag: CommittedOffset): number {
   const log = logOf(cluster, lag);
   const end = secondsAt(cluster.capture.end);
@@ -94,7 +97,7 @@ function countLastingCommits(cluster: Cluster, lag: CommittedOffset): number {
   }).length;
 }
 
-/** Connections that began with the record at the committed offset, after which that offset was committed again. */
+/** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
 function countRereads(cluster: Cluster, lag: CommittedOffset): number {
   const { committed, committer } = lag;
   return positionsOfGroup(cluster, lag).filter(

@@ -62,7 +62,7 @@ export const consumerStopped: Rule = {
   },
 };
 
-/** Why the capture can't tell that something is wrong; null if it can. */
+/** A sentence on why the capture can't show that the stall is a problem; null if it can. */
 function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
   const { state, usualSeconds, owner, isFetching, lag } = stall;
   if (state === 'resumed')
@@ -77,7 +77,10 @@ function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
   return message`the capture is too short to tell this from ${isGone ? 'a restart' : 'a slow poll or a pause'}`;
 }
 
-/** The consumer before a pause left, or was no member and came back on another connection. */
+/**
+ * Whether a pause may be the time between two runs of a job: the consumer left the group, or was not a member and came back on another
+ * connection.
+ */
 function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
   if (stall.lag.pause === null) return false;
   const { before, endedBy } = stall.lag.pause;
@@ -85,7 +88,10 @@ function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
   return hasGone && mayBeJob(cluster, stall, before.member, before.committer);
 }
 
-/** A job exits once it has read all records. A service keeps running after that, and one that hangs exits long after its last commit. */
+/**
+ * Whether the consumer may be a batch job, which exits once it has read all records. A service keeps running after that, and a hung
+ * consumer exits long after its last commit.
+ */
 function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
   const since = Math.max(knownSince(cluster, lag) ?? 0, secondsAt(owner?.origin.first));
@@ -95,7 +101,9 @@ function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | 
   return !isService && goneAt - from < RESTART_SECONDS;
 }
 
-/** For most of the stall the group waited at the last stable offset. Whether that is a problem is for `transaction-open` to say. */
+/**
+ * Whether the group waited at the last stable offset for most of the stall. The rule `transaction-open` judges whether that is a problem.
+ */
 function isHeldBack(cluster: Cluster, stall: CommitStall): boolean {
   const overlapWith = ({ first, until }: Wait) => Math.min(stall.to, secondsAt(until.last)) - Math.max(stall.from, secondsAt(first));
   return positionsOfGroup(cluster, stall.lag)
@@ -109,7 +117,7 @@ function harmOf(cluster: Cluster, stalls: NonEmpty<CommitStall>, effect: Message
   return { kind: 'blocked', clients: new Set(stalls.map(({ owner }) => owner)).size, millis: lengthOf(longest) * 1000, effect };
 }
 
-/** `stalls` are of one group and have one verdict. The longest is first. */
+/** `stalls` belong to one group and have the same verdict. The longest is first. */
 function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   const [stall] = stalls;
   const { group, from, to, offset, usualSeconds, lag } = stall;
@@ -147,13 +155,19 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   };
 }
 
-/** The last commit that moved the offset, unless the partition was idle for long after it. Never later than the proof. */
+/**
+ * Where the evidence begins: at the last commit that moved the offset, unless the partition was idle for long after it. Never later than
+ * `proof`.
+ */
 function evidenceStart({ state, lag, from }: CommitStall, proof: Instant | null): Instant {
   const lastMove = state === 'resumed' ? (lag.pause?.from ?? from) : movedAt(lag);
   return instantAt(Math.min(Math.max(lastMove, from - MIN_STALL_SECONDS), proof === null ? from : secondsAt(proof)));
 }
 
-/** The owners of the partitions. Without an owner or a committer: the members that may have been assigned them before the capture began. */
+/**
+ * The owners of the stalled partitions. If neither an owner nor a committer is known: the members that may have been assigned the
+ * partitions before the capture began.
+ */
 function membersConcerned(cluster: Cluster, stalls: NonEmpty<CommitStall>): Member[] {
   const [{ owner, lag, group, state }] = stalls;
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);

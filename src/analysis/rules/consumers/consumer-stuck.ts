@@ -17,10 +17,10 @@ import { partitionAt, positionsOf, readerKey } from './shared/consumers.ts';
 import { lagsOfReader, positionsOfReader } from './shared/readers.ts';
 import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
 
-/** Rebalances and a few retries read an offset less often, or for a shorter time. */
+/** Rebalances and ordinary retries read the same offset fewer times than this, or for a shorter time. */
 const MIN_READS = 5;
 const MIN_MILLIS = 5000;
-/** Retries that got past the record sooner did their job. */
+/** Retries that get past the record within this time are harmless. */
 const RETRY_MILLIS = 30_000;
 
 interface Stuck extends Reread {
@@ -81,7 +81,9 @@ function* seekingBack(cluster: Cluster): Generator<Stuck> {
   }
 }
 
-/** Connections that follow each other are taken for one consumer. Those that overlap are processes that share a client id. */
+/**
+ * Splits rereads by process. Consecutive connections are assumed to be one consumer; overlapping ones are processes that share a client id.
+ */
 function byProcess<Item extends Reread>(same: NonEmpty<Item>): NonEmpty<Item>[] {
   const overlap = inOrder(same).some(({ last }, at) => isAfter(last, same[at + 1]?.first ?? last));
   return overlap ? same.map((each) => [each]) : [same];
@@ -92,12 +94,15 @@ function committedAt(lags: readonly CommittedOffset[], offset: number, time: Pac
   return others.length === 0 ? lag : undefined;
 }
 
-/** Each rebalance sends a consumer back to its committed offset. */
+/** Whether rebalances explain the rereads: each rebalance sends a consumer back to its committed offset. */
 function isRebalancing(cluster: Cluster, group: string | null, { origin }: FetchPosition, reads: number): boolean {
   return group !== null && (memberships(cluster).get(groupAt(cluster, group, origin.server))?.rebalances?.count ?? 0) >= reads / 2;
 }
 
-/** A consumer that crashes on a record begins at its group's committed offset on each new connection, whatever its client id. */
+/**
+ * Finds crash loops. A consumer that crashes on a record starts at its group's committed offset on each new connection, whatever its client
+ * id.
+ */
 function* restarting(cluster: Cluster): Generator<Stuck> {
   const served = positionsOf(cluster).filter(({ behind, firstOffset }) => behind !== null && firstOffset >= 0);
   const repeated = [...indexed(served, ({ topic }) => topic).values()]
@@ -109,7 +114,7 @@ function* restarting(cluster: Cluster): Generator<Stuck> {
     const position = same.at(-1) ?? same[0];
     const offset = position.firstOffset;
     const span = spanOf(same.map(({ origin }) => origin.last));
-    // One that commits the last record's own offset gets that record at each start, and is done with it.
+    // A consumer that commits the offset of its last record, instead of the next, gets that record at each start. It is not stuck on it.
     const isCommitted =
       lag.committer !== null && lag.committed.value === offset && isAfter(lag.committer.first, (same[1] ?? position).origin.last);
     if (position.deliveredTo - nextRecord(logOf(cluster, lag)?.skipped, offset) <= (isCommitted ? 1 : 0)) continue;

@@ -8,12 +8,12 @@ import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type Tally } from '../
 import { clientOrCount } from './shared/wording.ts';
 
 const MIN_SPINS = 100;
-/** A client with correct settings may spin for a moment while it looks for a new leader. */
+/** A correctly configured client may spin for up to this long while it looks for a new leader. */
 const MOMENT_MILLIS = 5000;
 
 /** The empty responses of one connection, and the settings of its latest Fetch. */
 interface Loop extends Tally, FetchRound {
-  /** What its client library calls `maxWaitMs`. */
+  /** The name of the config that sets `maxWaitMs` in the client's library. */
   readonly waitKey: string;
 }
 

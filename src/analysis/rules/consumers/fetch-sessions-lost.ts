@@ -12,7 +12,7 @@ import { clientOrCount } from './shared/wording.ts';
 
 /** A connection loses a session or two when a broker restarts or its consumer pauses. */
 const MIN_LOSSES = 3;
-/** A client that opens this many sessions and continues none leaks them. */
+/** A client that opens this many sessions and never reuses one is leaking them. */
 const MIN_LEAKED = 10;
 
 /** How often one connection lost its session. */
@@ -23,7 +23,7 @@ interface Losses extends Tally {
 interface Cause {
   readonly errorCode: number;
   readonly sentence: Message;
-  /** Those that the sentence blames. */
+  /** The clients that the sentence blames. */
   readonly clients: readonly Client[];
   readonly configKeys: readonly string[];
 }
@@ -61,7 +61,10 @@ function lossesOf(fetchers: readonly Fetcher[], kind: 'sessionsEvicted' | 'wrong
   return fetchers.flatMap(({ [kind]: tally, latest: { origin } }) => (tally && tally.count >= MIN_LOSSES ? { ...tally, origin } : []));
 }
 
-/** Only a new session evicts another (`FetchSessionCacheShard.tryEvict`). */
+/**
+ * Explains evictions. A session is evicted only when a new one is created (`FetchSessionCacheShard.tryEvict`), so look for clients that
+ * leak them.
+ */
 function evictionCause(fetchers: readonly Fetcher[]): Cause {
   const opened = (some: readonly Fetcher[]) => sumOf(some, ({ sessionsAdded }) => sessionsAdded);
   const leaking = [...indexed(fetchers, ({ latest }) => latest.origin.client)].filter(

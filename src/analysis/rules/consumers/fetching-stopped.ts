@@ -57,12 +57,12 @@ function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
   const from = Math.max(secondsAt(lastRead), end.passed(Math.max(deliveredTo, position.offset)) ?? to);
   if (to - from < allowedSeconds || !wouldShow(cluster, origin, lastRead, closed) || !grewAt(cluster, position, from, to)) return null;
 
-  // With commits in the capture, `consumer-stopped` decides.
+  // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
   if (lagsOfReader(cluster, position).length > 0 || mayBeReassigned(cluster, position, secondsAt(lastRead))) return null;
   return { position, from, to, records: (end.at(to) ?? 0) - deliveredTo };
 }
 
-/** After a time, another connection began to read the partition, or the consumer's group rebalanced. */
+/** Whether, after `since`, another connection began to read the partition or the consumer's group rebalanced. */
 function mayBeReassigned(cluster: Cluster, position: FetchPosition, since: number): boolean {
   const { group } = consumerOf(cluster, position);
   const rebalancedAt = secondsAt(group && memberships(cluster).get(group)?.rebalances?.last);

@@ -20,19 +20,21 @@ import { positionsOf } from './shared/consumers.ts';
 import { lagsOfReader } from './shared/readers.ts';
 import { shortName } from './shared/wording.ts';
 
-/** Lag must grow by what is produced in so many seconds, and by so many records: less is the jitter of polls and batches. */
+/**
+ * Lag must grow by at least this many seconds' worth of produced records, and by this many records. Less is jitter from polls and batches.
+ */
 const MIN_GROWTH_SECONDS = 3;
 const MIN_GROWTH_RECORDS = 10;
-/** A consumer that keeps up may have one poll in process and the next prefetched. */
+/** A consumer that keeps up may still be processing one poll and have the next one prefetched. */
 const BUFFERED_POLLS = 2;
 /** A partition with more than this share of the growth may be a hot one. */
 const DOMINANT_SHARE = 0.8;
 
-/** A group or a consumer in one topic. */
-interface Reading {
+/** The lag of one group, or of one consumer, in one topic. */
+interface TopicLag {
   readonly origins: NonEmpty<Origin>;
   readonly group: string | null;
-  /** As the model has it: there is a reading for each of perhaps 50,000 topics, and few need their entity. */
+  /** The topic's name or id as the model has it, not an entity: there may be 50,000 topics, and few of them need resolving. */
   readonly topic: string;
   readonly partitions: readonly { readonly log: PartitionLog | undefined; readonly lag: readonly Point[] }[];
 }
@@ -40,7 +42,7 @@ interface Reading {
 interface Growth extends Rise {
   /** Records that were written during the rise. */
   readonly produced: number;
-  /** More than half of the growth is gone again. */
+  /** The lag has since fallen by more than half of the growth. */
   readonly isRecovering: boolean;
 }
 
@@ -68,14 +70,14 @@ export const lagGrowing: Rule = {
     'partition-hot',
   ],
   *find(cluster) {
-    for (const reading of readings(cluster)) {
-      const growth = detectGrowth(reading);
-      if (growth !== null) yield describe(cluster, reading, growth);
+    for (const topicLag of topicLags(cluster)) {
+      const growth = detectGrowth(topicLag);
+      if (growth !== null) yield describe(cluster, topicLag, growth);
     }
   },
 };
 
-function detectGrowth({ partitions }: Reading): Growth | null {
+function detectGrowth({ partitions }: TopicLag): Growth | null {
   const points = summed(partitions.map(({ lag }) => lag));
   const rise = riseOf(points);
   if (rise === null) return null;
@@ -88,7 +90,7 @@ function detectGrowth({ partitions }: Reading): Growth | null {
   return isGrowing ? { ...rise, produced, isRecovering: latest.value < (from.value + peak.value) / 2 } : null;
 }
 
-function* readings(cluster: Cluster): Generator<Reading> {
+function* topicLags(cluster: Cluster): Generator<TopicLag> {
   yield* byCommits(cluster);
   yield* byFetches(cluster);
 }
@@ -97,8 +99,8 @@ function endAt(log: PartitionLog | undefined, time: number): number {
   return log?.highWatermark.at(time) ?? log?.highWatermark.first?.value ?? 0;
 }
 
-/** Between two commits the lag of any group rises: only what a commit leaves behind counts. */
-function* byCommits(cluster: Cluster): Generator<Reading> {
+/** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
+function* byCommits(cluster: Cluster): Generator<TopicLag> {
   const lags = lagsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(cluster, lag) !== null);
   for (const same of groupedWithin(
     lags,
@@ -116,8 +118,11 @@ function* byCommits(cluster: Cluster): Generator<Reading> {
   }
 }
 
-/** A capture at one broker has the commits of only those groups that it coordinates. */
-function* byFetches(cluster: Cluster): Generator<Reading> {
+/**
+ * Measures lag at each Fetch, for consumers without captured commits. A capture at one broker has the commits of only those groups that the
+ * broker coordinates.
+ */
+function* byFetches(cluster: Cluster): Generator<TopicLag> {
   const positions = positionsOf(cluster).filter((position) => position.behind?.first?.time !== position.behind?.last?.time);
   const byClientId = groupedWithin(
     positions,
@@ -137,33 +142,33 @@ function* byFetches(cluster: Cluster): Generator<Reading> {
   }
 }
 
-/** Connections that read one partition at the same time are processes that share a client id. */
+/** Splits positions by process. Connections that read the same partition at the same time are processes that share a client id. */
 function byProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[] {
   const overlap = (same: readonly FetchPosition[]) =>
     same.some(({ behind }, at) => elapsed(same[at + 1]?.origin.first ?? null, behind?.seen ?? null) > 0);
   return grouped(positions, ({ partition }) => partition).some(overlap) ? grouped(positions, ({ origin }) => origin.endpoint) : [positions];
 }
 
-/** The number of the partition that has most of the growth, if one has. */
-function dominantPartition({ partitions }: Reading, { from, peak }: Growth): number | undefined {
+/** The index of the partition that accounts for most of the growth, if there is one. */
+function dominantPartition({ partitions }: TopicLag, { from, peak }: Growth): number | undefined {
   const growthOf = (lag: readonly Point[]) => maxOf(lag, ({ value }) => value) - (lag[0]?.value ?? 0);
   return partitions.find(({ lag }) => growthOf(lag) > DOMINANT_SHARE * (peak.value - from.value))?.log?.partition;
 }
 
-function describe(cluster: Cluster, reading: Reading, growth: Growth): Finding {
-  const { origins } = reading;
+function describe(cluster: Cluster, topicLag: TopicLag, growth: Growth): Finding {
+  const { origins } = topicLag;
   const [origin] = origins;
   const { from, peak, end, latest, produced, isRecovering } = growth;
-  const topic = topicAt(cluster, reading.topic, origin.server);
-  const group = reading.group === null ? null : groupAt(cluster, reading.group, origin.server);
+  const topic = topicAt(cluster, topicLag.topic, origin.server);
+  const group = topicLag.group === null ? null : groupAt(cluster, topicLag.group, origin.server);
   const groups = group === null ? [] : [group];
   const clients = origins.map(({ client }) => client);
-  const dominant = dominantPartition(reading, growth);
+  const dominant = dominantPartition(topicLag, growth);
   const millis = (peak.time - from.time) * 1000;
 
   const who = shortName({ client: origin.client, group });
   const title = message`${who} fell ${say.counted(peak.value, 'record')} behind on ${say.topic(topic)}`;
-  // The tables give the lag at the start and the end of the capture, which differs by what was written since a commit.
+  // The tables show the lag at the start and end of the capture, which also includes the records written since the last commit.
   const measured = group === null ? '' : ', measured at its commits';
   return {
     title,

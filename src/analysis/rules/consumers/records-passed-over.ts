@@ -15,11 +15,13 @@ import { partitionAt, positionsOf, readerKey } from './shared/consumers.ts';
 import { positionsOfReader } from './shared/readers.ts';
 import { aboutConsumers, consumerOf, fullNames, shortName } from './shared/wording.ts';
 
-/** A reset, with what other connections add to it. Offsets that the capture doesn't show are -1. */
+/** An offset reset, completed with information from other connections. Offsets that the capture doesn't show are -1. */
 interface Jump extends Reset {
   readonly topic: string;
   readonly partition: number;
-  /** Which way the consumer was reset. Without a reset: whether the offset is known to be `beyond` the end of the log. */
+  /**
+   * The direction of the reset. If no reset was seen: `beyond` if the offset is known to be past the end of the log, otherwise `unknown`.
+   */
   readonly kind: 'forward' | 'back' | 'beyond' | 'unknown';
   readonly logEnd: number;
 }
@@ -48,7 +50,7 @@ export const recordsPassedOver: Rule = {
   },
 };
 
-/** Null where the same offset was served later: a follower or a new leader was just behind (KIP-392). */
+/** Null if the offset was valid after all, as when it was served later: a follower or a new leader was just behind (KIP-392). */
 function jumpOf(cluster: Cluster, position: FetchPosition): Jump | null {
   const { reset, topic, partition } = position;
   if (reset === null) return null;
@@ -60,7 +62,7 @@ function jumpOf(cluster: Cluster, position: FetchPosition): Jump | null {
   const isInLog = logStart >= 0 && from >= logStart && from <= (log?.highWatermark.at(secondsOf(origin.last)) ?? -1);
   if (to < 0 ? isInLog : to === from) return null;
   const logEnd = log?.highWatermark.at(secondsOf(origin.last)) ?? log?.highWatermark.first?.value ?? -1;
-  // A high watermark from long before proves nothing: the log has grown since.
+  // A high watermark from long before proves nothing, because the log may have grown since.
   const isEndKnown = elapsed(log?.highWatermark.seen ?? null, origin.first) < PROPAGATION_MILLIS;
   const unmoved = isEndKnown && from > Math.max(logEnd, logStart) ? 'beyond' : 'unknown';
   return { ...reset, topic, partition, to, logStart, logEnd, kind: from < 0 || to < 0 ? unmoved : to > from ? 'forward' : 'back' };
@@ -75,7 +77,7 @@ function describe(cluster: Cluster, jumps: NonEmpty<Jump>): Finding {
   const where = say.partitions(jumps.map((each) => partitionAt(cluster, each)));
   const skipped = jump.kind === 'forward' ? sumOf(jumps, ({ from, to, skippedBefore }) => to - from + skippedBefore) : 0;
 
-  // Offsets also count transaction markers and compacted records: hence "up to".
+  // Offsets also count transaction markers and compacted records, so the sentence says "up to".
   const did = skipped > 0 ? message`skipped up to ${say.counted(skipped, 'record')}` : message`fetched an out-of-range offset`;
   const effect = message`${fullNames(consumers)} ${did} in ${where}`;
   return {

@@ -25,7 +25,7 @@ interface Blocked {
   readonly wait: Wait;
   /** The producer that began a transaction at the last stable offset. */
   readonly owner: TransactionalWriter | undefined;
-  /** No producer that can own the transaction went on writing; null where the capture would not show that. */
+  /** True if every producer that may own the transaction has stopped writing. Null if the capture would not show their requests. */
   readonly isAbandoned: boolean | null;
 }
 
@@ -67,7 +67,7 @@ function* blockedIn(cluster: Cluster): Generator<Blocked> {
     const { byPartition, byId } = writersIndex(cluster);
     const owner = writerAt(cluster, position, wait.offset);
     const suspects = (owner ? byId.get(owner.transactionalId) : byPartition.get(partitionAt(cluster, position))) ?? [];
-    // The end may show on another connection only.
+    // The end of the transaction may be visible only on another connection.
     const stable = partitionOf(cluster, position.topic, position.partition, position.origin.server)?.lastStableOffset ?? 0;
     const isOver = wait.isOver || stable > wait.offset;
     yield { position, wait: { ...wait, isOver }, owner, isAbandoned: haveStoppedWriting(cluster, suspects, wait) };
@@ -85,13 +85,13 @@ function writerAt(cluster: Cluster, position: FetchPosition, offset: number): Tr
   return guessByTopic(partition.topic, alike, (writer) => partitionAt(cluster, writer).topic);
 }
 
-/** Null where they seem to have stopped, but the capture would not show their requests. */
+/** Null if the writers seem to have stopped, but the capture would not show their requests. */
 function haveStoppedWriting(cluster: Cluster, writers: readonly TransactionalWriter[], { until }: Wait): boolean | null {
   if (!writers.every(({ origin }) => elapsed(origin.last, until.last) >= MIN_MILLIS)) return false;
   return writers.length > 0 && writers.every(({ origin }) => wouldShow(cluster, origin, origin.last, until.last)) ? true : null;
 }
 
-/** Another transaction in the partition took about as long. */
+/** Whether another transaction in the partition took about as long, so that this duration is normal. */
 function isRegular(wait: Wait): boolean {
   return waitMillis(wait) <= STALL_FACTOR * wait.otherMillis;
 }
@@ -104,7 +104,7 @@ function harmOf(same: NonEmpty<Blocked>): Harm | null {
   return { kind: 'blocked', clients: countClients(same.map(({ position }) => position.origin)), millis };
 }
 
-/** `same` are the consumers that one transaction blocks in one topic. The longest wait is first. */
+/** `same` are the consumers that one transaction blocks in one topic, with the longest wait first. */
 function describe(cluster: Cluster, same: NonEmpty<Blocked>): Finding {
   const [{ position, wait, owner }] = same;
   const { topic } = partitionAt(cluster, position);

@@ -12,14 +12,17 @@ import type { Member } from '../../model/members.ts';
 import { memberName } from '../consumers/shared/consumers.ts';
 import { groupFields } from './shared/group-findings.ts';
 
-/** In an incremental rebalance a new member waits until the others have revoked its partitions: two heartbeat intervals of 5 s (KIP-429, KIP-848). */
+/**
+ * In an incremental rebalance, a new member waits until the others have revoked its partitions. That takes two heartbeat intervals of 5 s
+ * (KIP-429, KIP-848).
+ */
 const HANDOVER_MILLIS = 12_000;
 
 interface IdleMembers {
   readonly idle: readonly [Member, ...Member[]];
-  /** The members that the group had when the last of them got its empty assignment. */
+  /** The size of the group when the last idle member got its empty assignment. */
   readonly memberCount: number;
-  /** Of all subscribed topics; NaN where that isn't known. */
+  /** The total over all subscribed topics; NaN if unknown. */
   readonly partitionCount: number;
 }
 

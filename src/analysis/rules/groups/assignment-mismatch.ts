@@ -12,7 +12,7 @@ import { lagsByGroup, memberName } from '../consumers/shared/consumers.ts';
 import { groupFields } from './shared/group-findings.ts';
 import { type Rebalance, rebalancesOf } from './shared/rebalances.ts';
 
-/** A member that rejects its assignment rejoins at once, and the others follow by their next heartbeat. */
+/** A mismatch must last this long. A member that rejects its assignment rejoins at once, and the others follow at their next heartbeat. */
 const LASTING_MILLIS = 10_000;
 
 /** Partitions of a topic that a member got without subscribing to it. */
@@ -73,7 +73,7 @@ function wrongAssignmentOf(cluster: Cluster, { group, server }: Rebalance, parti
   const names = new Set(topics);
   const given = assignment?.find(({ topic, partitions }) => partitions.length > 0 && !names.has(topic));
   if (topics === undefined || given === undefined) return null;
-  // A member that subscribes by a pattern may read the topic all the same.
+  // A member that subscribes by pattern may read the topic anyway, which its commits show.
   const lags = lagsByGroup(cluster).get(group) ?? [];
   if (lags.some((lag) => lag.member === member && lag.topic === given.topic)) return null;
   const topic = topicAt(cluster, given.topic, server);
@@ -81,7 +81,7 @@ function wrongAssignmentOf(cluster: Cluster, { group, server }: Rebalance, parti
   return { participant, subscribed, topic, partitions: given.partitions.map((index) => topic.partition(index)) };
 }
 
-/** Existing topics that only members other than the leader subscribe to. */
+/** Existing topics that nobody was assigned, and that only members other than the leader subscribe to. */
 function unassignedTopics(cluster: Cluster, { leader, participants, server }: Rebalance): Topic[] {
   if (!leader?.topics || participants.some(({ assignment }) => assignment === undefined)) return [];
   const assigned = participants.flatMap(({ assignment = [] }) => assignment.map(({ topic }) => topic));

@@ -5,7 +5,7 @@ import * as say from '../../findings/say.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
 import { rejoinLoops } from './shared/rejoins.ts';
 
-/** A few members that start one by one cause fewer. */
+/** A few members that start one by one cause fewer rebalances than this. */
 const MANY_REBALANCES = 6;
 
 export const groupStartedOver: Rule = {

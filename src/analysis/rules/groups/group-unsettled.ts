@@ -46,7 +46,7 @@ export const groupUnsettled: Rule = {
   },
 };
 
-/** Each new process commits all that there is to read. */
+/** Whether the consumer restarts each time, and each new process commits all available records. */
 function keepsUp({ drains, rejoins }: Loop): boolean {
   return drains === true && !rejoins.some(({ isSameProcess }) => isSameProcess);
 }
@@ -64,7 +64,10 @@ function whoRejoins(loops: readonly Loop[]): Message {
   return isRenamed ? message`a consumer on ${say.host(host)}, last seen as client ${say.clientId(id)},` : say.clientOnHost({ id, host });
 }
 
-/** A running consumer leaves by itself when its application doesn't poll in time (`AbstractCoordinator.handlePollTimeoutExpiry`). */
+/**
+ * Sentences on why a consumer keeps rejoining. A running consumer leaves by itself if its application doesn't poll in time
+ * (`AbstractCoordinator.handlePollTimeoutExpiry`).
+ */
 function causeOf(rejoins: readonly Rejoin[]): Sentences {
   const stated = rejoins.map(({ before }) => before.end?.reason).find(Boolean);
   const isRunning = mostly(rejoins, ({ isSameProcess }) => isSameProcess);

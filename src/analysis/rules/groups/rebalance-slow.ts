@@ -17,7 +17,7 @@ import { FIRST_GENERATION, type Rebalance, rebalancesOf } from './shared/rebalan
 const SLOW_MILLIS = 10_000;
 const INITIAL_DELAY = 'group.initial.rebalance.delay.ms';
 
-/** What a rebalance can wait for, in the words of the title. */
+/** For each reason, how the title names what the rebalance waited for. */
 const awaited = {
   'missing-sync': 'its leader',
   'slow-assignment': 'its leader',
@@ -34,7 +34,7 @@ const awaited = {
 interface Wait {
   readonly rebalance: Rebalance;
   readonly reason: keyof typeof awaited;
-  /** Those that it waited for. */
+  /** The members that the rebalance waited for. */
   readonly members: readonly Member[];
   readonly millis: number;
 }
@@ -88,7 +88,7 @@ export const rebalanceSlow: Rule = {
   },
 };
 
-/** The longer of the waits for the joins and for the leader's assignment. */
+/** The longer of two waits: for the members to join, and for the leader's assignment. */
 function detectWait(cluster: Cluster, rebalance: Rebalance): Wait | null {
   const forJoins = waitForMembers(rebalance) ?? waitForCoordinator(cluster, rebalance);
   const forLeader = waitForLeader(cluster, rebalance);
@@ -119,7 +119,7 @@ function waitForMembers(rebalance: Rebalance): Wait | null {
   return { rebalance, reason: isAlive ? 'missing-join' : 'session-timeout', members: absent, millis };
 }
 
-/** No member in the capture explains the wait. */
+/** The wait for the JoinGroup responses, for when no member in the capture explains it. */
 function waitForCoordinator(cluster: Cluster, rebalance: Rebalance): Wait | null {
   const { generation, joinedAt, isClassic, participants } = rebalance;
   const joins = participants.flatMap(({ join }) => join ?? []);
@@ -131,7 +131,7 @@ function waitForCoordinator(cluster: Cluster, rebalance: Rebalance): Wait | null
   return { rebalance, reason: mayHaveBeenEmpty ? 'unseen-member-or-delay' : 'unseen-member', members: [], millis };
 }
 
-/** What the leader assigned to static members that had not rejoined. */
+/** The partitions that the leader assigned to static members that had not rejoined. */
 function retainedPartitions(cluster: Cluster, { participants, retained, server }: Rebalance): Partition[] {
   const ids = new Set(retained.map(({ id }) => id));
   return participants

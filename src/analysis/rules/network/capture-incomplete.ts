@@ -7,7 +7,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
 
-/** Each diagnostic that means a loss, in a title and in a list. */
+/** The diagnostics that mean that data is missing, each with a phrase for the title and a phrase for a list. */
 const LOSSES = [
   ['packets-dropped', 'the capturing program dropped packets', 'packets that the capturing program dropped'],
   ['tcp-gap', 'some TCP data is missing', 'bytes that were never captured'],
@@ -32,7 +32,7 @@ export const captureIncomplete: Rule = {
     const { record, start, end } = cluster.capture;
     if (record === null) return;
     const missing = missingPackets(cluster);
-    // A file that is damaged at its beginning has no packets, and its damage says why.
+    // A file that is damaged at its beginning has no packets. The finding about the damage already explains that.
     const unread = record.connections.kafka > 0 || (record.packets === 0 && missing !== null) ? null : nothingRead(record);
     for (const gap of [missing, limitReached(cluster), unread]) {
       if (gap === null) continue;

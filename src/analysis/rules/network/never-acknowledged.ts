@@ -52,7 +52,7 @@ export const neverAcknowledged: Rule = {
 
 function harmOf({ kind, stalls, millis }: PathFault, { clientCount }: Parties): Harm | null {
   if (stalls.length === 1 && stalls.every(isUnconfirmed)) return null;
-  // Forgotten connections may lie far apart.
+  // Drops of idle connections may be far apart in time, so add up the stalls instead of using the whole span of the fault.
   return {
     kind: 'blocked',
     clients: clientCount,
@@ -60,7 +60,7 @@ function harmOf({ kind, stalls, millis }: PathFault, { clientCount }: Parties): 
   };
 }
 
-/** Outages of the server, or of a broker that is the client, as a follower is. */
+/** The outages that explain a fault: of the server, or of a broker that is the client on this path, such as a follower. */
 function outagesBehind(cluster: Cluster, { stalls, first }: PathFault): Outage[] {
   const { server } = longestOf(stalls);
   const nodeIds = [brokerAt(cluster, server).nodeId, ...clientsOf(cluster, stalls).map(({ nodeId }) => nodeId)];
@@ -87,7 +87,7 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
   const bound = longest.outcome !== 'recovered' ? 'at least ' : stalls.length > 1 ? 'up to ' : '';
   const time = message`${bound}${say.duration(longest.millis)}`;
   const retransmissions = sumOf(stalls, (stall) => stall.retransmissions);
-  // Beyond the fault, only the retransmission that arrived can be seen.
+  // A capture taken beyond the point of loss sees only the retransmission that got through, so it can't count the failed ones.
   const hasFailures = stalls.some(({ evidence }) => (evidence?.failedRetransmissions ?? 0) > 0);
   const despite = hasFailures ? message`, despite ${say.counted(retransmissions, 'retransmission')}` : '';
   const hasRecovered = stalls.every(({ outcome }) => outcome === 'recovered') && !signs.includes('fallback');
@@ -101,7 +101,7 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
   };
 }
 
-/** The signs that tell most about the cause. */
+/** A sentence about the sign that says most about the cause. */
 function evidenceSentence(cluster: Cluster, { signs, causes, stalls }: PathFault): Message | false {
   const has = (sign: SignName) => signs.includes(sign);
   const largest = (name: 'icmpMtu' | 'repairBytes') => maxOf(stalls, ({ evidence }) => evidence?.[name] ?? 0);

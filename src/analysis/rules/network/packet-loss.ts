@@ -8,7 +8,7 @@ import { faultFields, otherHosts, type Parties, partiesOf, servedMeanwhile, slow
 import { faultsOf, type PathFault } from './shared/path-faults.ts';
 import { bothWays } from './shared/paths.ts';
 
-/** From this share on, loss shows in the p99 of requests. */
+/** From this loss rate on, loss affects the 99th percentile of request latency. */
 const HARMFUL_LOSS = 0.01;
 
 interface Loss {
@@ -41,7 +41,7 @@ export const packetLoss: Rule = {
         ...describe(cluster, fault, parties, loss),
         count: loss.lost,
         harm: isHeavy && loss.longestMillis >= MIN_RTO_MILLIS ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
-        // Slight loss explains nobody's lag.
+        // Light loss must not be linked as the cause of a client's lag.
         subjects: isHeavy ? fields.subjects : [fault],
       };
     }

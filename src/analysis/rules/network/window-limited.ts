@@ -32,7 +32,7 @@ export const windowLimited: Rule = {
       yield {
         ...fields,
         ...describe(cluster, fault, parties),
-        // A sender that is seldom held has throughput to spare.
+        // A sender that is seldom limited has spare throughput, so the limit explains no other finding.
         subjects: total(fault, 'millis') >= fault.millis / 4 ? fields.subjects : [],
       };
     }

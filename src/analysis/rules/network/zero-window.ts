@@ -5,9 +5,9 @@ import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../timings.ts';
 import { faultFields, fromAndTo, othersServed, partiesOf } from './shared/fault-finding.ts';
 import { faultsOf, longestOf, runsOf } from './shared/path-faults.ts';
 
-/** So many pauses are regular: a consumer that reads only while it polls, or a producer that is throttled. */
+/** From this many pauses on, they are probably by design: a consumer that reads only while it polls, or a throttled producer. */
 const REGULAR_PAUSES = 3;
-/** Stalls that overlap by more than this are one pause of their reader. */
+/** Stalls that overlap by more than this count as one pause of the reading process. */
 const OVERLAP_MILLIS = 1000;
 
 export const zeroWindow: Rule = {
@@ -38,7 +38,7 @@ export const zeroWindow: Rule = {
           othersServed(cluster, fault),
         ],
         harm: isHarmful ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
-        // No broker makes a client stop reading.
+        // A broker's problem can't explain why a client stopped reading.
         ...(sender === 'server' ? { explainedBy: [] } : { subjects: [...fields.subjects, fields.server] }),
       };
     }

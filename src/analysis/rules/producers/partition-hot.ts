@@ -11,9 +11,9 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Flow, PartitionLog } from '../../model/traffic.ts';
 
 const MIN_RECORDS = 200;
-/** A hot partition takes at least this multiple of the records of the next one. */
+/** A hot partition receives at least this multiple of the records of the second busiest. */
 const FACTOR = 3;
-/** Records without a key stick to one partition for `batch.size` bytes (KIP-794); this is many times its default. */
+/** Records without a key stick to one partition for `batch.size` bytes (KIP-794). This is many times the default `batch.size`. */
 const STICKY_BYTES = 256 * 1024;
 const MIN_SECONDS = 5;
 
@@ -35,18 +35,18 @@ export const partitionHot: Rule = {
 interface HotPartition {
   readonly partition: Partition;
   readonly records: number;
-  /** Of the whole topic. */
+  /** The records of the whole topic. */
   readonly totalRecords: number;
   /** The partitions whose traffic the capture would show. */
   readonly seenPartitions: number;
   readonly flows: readonly Flow[];
-  /** A request that wrote to it. */
+  /** A request that wrote to the partition. */
   readonly producer: Origin;
   readonly mayBeSticky: boolean;
 }
 
 function* detectHotPartitions(cluster: Cluster): Generator<HotPartition> {
-  // By name first, so that no entity is made for each of many idle topics.
+  // Filter by topic name first, to avoid creating an entity for each of many idle topics.
   const busy = new Set(partitionsOf(cluster).flatMap((log) => (written(log) >= MIN_RECORDS ? log.topic : [])));
   if (busy.size === 0) return;
   const producersOf = indexed(
@@ -74,7 +74,7 @@ function* detectHotPartitions(cluster: Cluster): Generator<HotPartition> {
 
 function describe({ partition, records, totalRecords, seenPartitions, flows, producer, mayBeSticky }: HotPartition): Finding {
   const { topic } = partition;
-  // A producer with more records than all other partitions took must have written to this one.
+  // A producer that sent more records than all other partitions received must have written to the hot one.
   const certain = flows.filter((flow) => flow.records > totalRecords - records).map(({ origin }) => origin);
   const [origin = producer] = certain;
   const clients = [origin, ...certain].map(({ client }) => client);
@@ -115,7 +115,9 @@ function isHot(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
   return written(hot) >= Math.max(MIN_RECORDS, FACTOR * maxOf(others, grown));
 }
 
-/** The sticky partitioner writes to one partition at a time. */
+/**
+ * Whether another partition was written at the same time. That rules out the sticky partitioner, which writes to one partition at a time.
+ */
 function isWrittenAlongside(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
   const active = ({ highWatermark }: PartitionLog) =>
     new Set(

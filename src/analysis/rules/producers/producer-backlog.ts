@@ -9,7 +9,7 @@ import { instantAt } from '../../model/series.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 
 const MIN_GROWTH_MILLIS = 3000;
-/** Older records would have expired (`message.timeout.ms` of librdkafka): their timestamps are event times. */
+/** Older records would have expired in the producer (`message.timeout.ms` of librdkafka), so their timestamps must be event times. */
 const MAX_QUEUED_MILLIS = 300_000;
 
 export const producerBacklog: Rule = {
@@ -56,7 +56,10 @@ export const producerBacklog: Rule = {
   },
 };
 
-/** Only growth counts, as clocks differ. A producer that hardly waits for the broker has no queue: it copies timestamps from its input. */
+/**
+ * Detects a growing delay between record timestamps and acknowledgments. Only growth counts, because clocks differ. A producer that hardly
+ * waits for the broker has no queue; its delay grows because it copies timestamps from its input.
+ */
 function backlogOf({ origin, delay, waitedMillis }: Sender) {
   const rise = riseOf(delay.points());
   if (rise === null || Math.abs(rise.from.value) > MAX_QUEUED_MILLIS) return null;

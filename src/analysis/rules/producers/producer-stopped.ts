@@ -56,7 +56,7 @@ export const producerStopped: Rule = {
 };
 
 function* silencesAfterErrors(cluster: Cluster) {
-  // After a retriable error the producer may go on at a broker that isn't captured.
+  // After a retriable error the producer may continue at a broker that isn't captured, so only other errors count.
   const failures = reportableErrors(cluster)
     .map(({ failure }) => failure)
     .filter(({ origin, code, recovered }) => origin.apiKey === PRODUCE && !recovered && errorFacts(PRODUCE, code).kind === 'failure');
@@ -78,7 +78,7 @@ function* silencesAfterErrors(cluster: Cluster) {
   }
 }
 
-/** In milliseconds; null for a producer that did not write steadily. */
+/** The longest pause between writes, in milliseconds; null for a producer that did not write steadily. */
 function longestPause({ volume }: Flow): number | null {
   const times = volume.buckets().map(({ time }) => time * 1000);
   const pauses = times.slice(1).map((time, index) => time - (times[index] as number));

@@ -34,7 +34,7 @@ export const timestampsSkewed: Rule = {
       const wrote = message`${say.clients(clients)} wrote ${say.counted(records, 'record')} to ${say.topics(topics)}`;
       const skew = say.duration(Math.abs(skewOf(origin, timestamp)));
       const wrongDate = isAhead(first) ? 'far in the future' : 'in 1970';
-      // Streams deletes old events from its repartition topics on purpose.
+      // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.
       const isLost = unit === 'seconds' && group.some(({ isDeleted }) => isDeleted);
       yield {
         title: message`${say.client(origin.client)} wrote timestamps ${unit ? wrongDate : message`${skew} in the ${isAhead(first) ? 'future' : 'past'}`}`,
@@ -60,7 +60,7 @@ export const timestampsSkewed: Rule = {
 
 const isAhead = ({ origin, timestamp }: SkewedRecords) => skewOf(origin, timestamp) > 0;
 
-/** The unit in which the timestamp would be right. */
+/** The time unit in which the timestamp would be plausible, if there is one. */
 function unitOf({ origin, timestamp }: SkewedRecords) {
   return WRONG_UNITS.find(([, millis]) => !isSkewed(origin, timestamp * millis))?.[0];
 }

@@ -112,7 +112,7 @@ function ofOperation(cluster: Cluster, operation: Operation, failure: Failure): 
   };
 }
 
-/** Why an ACL that doesn't name a client took its access away; null for other changes. */
+/** Explains why an ACL that doesn't name a client locked it out: it was the resource's first ACL. Null for other changes. */
 function lockoutOf(cluster: Cluster, operation: Operation, failure: Failure) {
   const access = refusedAccess(cluster, failure);
   if (access === null || !('acl' in operation) || aclEffect(cluster, operation, failure) !== 'first-acl') return null;

@@ -32,14 +32,20 @@ export const recordsDeleted: Rule = {
   },
 };
 
-/** Other rules report a deletion that made requests fail, and one after which the topic was created again. */
+/**
+ * Whether this rule reports an operation. Other rules report a topic deletion that made requests fail, or after which the topic was created
+ * again.
+ */
 function losesRecords(cluster: Cluster, operation: Operation): boolean {
   if (operation.kind !== 'topic-deleted') return operation.kind === 'records-deleted' || operation.kind === 'unclean-election';
   const isReportedElsewhere = blamedChanges(cluster).has(operation) || neighbours(cluster).get(operation)?.next !== undefined;
   return !isReportedElsewhere && !isTemporaryTopic(cluster, operation);
 }
 
-/** A client that was already connected deleted a topic early in the capture, and nobody else is seen to use it. */
+/**
+ * Whether the client may have created the deleted topic just before the capture: it was already connected, deleted the topic early in the
+ * capture, and no other client was seen using it.
+ */
 function mayBeTemporaryTopic(cluster: Cluster, operation: Operation): boolean {
   const { origin } = operation;
   if (operation.kind !== 'topic-deleted' || neighbours(cluster).get(operation)?.previous !== undefined) return false;

@@ -26,7 +26,7 @@ import { briefClients } from './shared/names.ts';
 import { errorGroups } from './shared/triage.ts';
 
 const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
-/** A broker closes as soon as the append has failed (`KafkaApis.handleProduceRequest`). */
+/** A broker closes the connection as soon as the append has failed (`KafkaApis.handleProduceRequest`). */
 const CLOSE_MILLIS = 1000;
 
 export const recordsRefused: Rule = {

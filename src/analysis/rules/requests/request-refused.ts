@@ -20,7 +20,10 @@ import { hintOf } from './shared/hints.ts';
 import { briefClients } from './shared/names.ts';
 import { errorGroups } from './shared/triage.ts';
 
-/** A refusal of these is a mistake of the tool that sent the request, not a state of the cluster that affects many clients. Instances of one tool share a finding, which names their hosts. */
+/**
+ * APIs whose errors are reported per client id. A refusal of these is a mistake of the tool that sent the request, not a state of the
+ * cluster that affects many clients. Instances of one tool share a finding, which names their hosts.
+ */
 const reportedByClient = apiKeysOf('DescribeConfigs', 'AlterConfigs', 'IncrementalAlterConfigs', 'CreateTopics');
 
 export const requestRefused: Rule = {
@@ -46,19 +49,19 @@ export const requestRefused: Rule = {
   },
 };
 
-/** What the errors of one finding have in common. */
+/** The key by which errors are grouped into findings. */
 function identityOf(cluster: Cluster, failure: Failure): unknown {
   const { origin, code, details } = failure;
   const hint = hintOf(cluster, failure, failure.last)?.sentence;
   if (reportedByClient.has(origin.apiKey)) return [origin.apiKey, code, details.message ?? hint, origin.client.id];
-  // A missing topic fails every API that its clients use.
+  // A missing topic fails every API that its clients use, so these errors are not split by API.
   return unknownTopicErrors.has(code) ? [hint] : [origin.apiKey, code, details.message ?? hint];
 }
 
 function describe(cluster: Cluster, summary: ErrorSummary): Finding {
   const { failure, clients, apis, codes, resources, count } = summary;
   const { origin, code, resource, details } = failure;
-  // A broker's message about configs is specific; that about a coordinator only repeats the error.
+  // A broker's error message about configs is specific enough to need no hint. Its message about a coordinator only repeats the error.
   const hint = details.message !== null && origin.apiKey === DESCRIBE_CONFIGS ? null : hintOf(cluster, failure, failure.last);
   const requests = apis.length === 1 ? say.api(origin.apiKey) : 'requests';
   const subject = resources.count > 0 ? message`for ${resources.brief}` : message`from ${briefClients(clients)}`;

@@ -10,7 +10,7 @@ import { peerSentences } from './shared/error-peers.ts';
 import { briefClients } from './shared/names.ts';
 import { errorsByCause, type ReportableError } from './shared/triage.ts';
 
-/** Beyond so many findings, clients that lack the same operation on different resources are one. */
+/** If there would be more findings than this, clients that lack the same operation on different resources share a finding. */
 const MAX_FINDINGS = 5;
 
 export const rightMissing: Rule = {
@@ -49,7 +49,7 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
   const acls = grouped(needed, (acl) => acl).map(([acl]) => acl);
   const principals = unique(errors, (each) => each.failure.origin.principal).filter((name) => name !== null);
   const refusals = errors.map((each) => refusalOf(cluster, each.failure));
-  // "Lacks an ACL" is not true of a client that a DENY stops, or for which an ALLOW exists.
+  // "Lacks an ACL" would be wrong for a client that a DENY blocks, or for which an ALLOW exists.
   const hasAcl = refusals.every((each) => each?.acl !== undefined);
   const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
   // A change that caused the errors has a finding of its own, which names the ACL.
@@ -78,7 +78,7 @@ function describe(cluster: Cluster, errors: NonEmpty<ReportableError>): Finding 
   };
 }
 
-/** Says in the first sentence which of a finding's refusals is explained. */
+/** If a finding has several refusals, prefixes the first sentence with the one that is being explained. */
 function aboutOneOfSeveral({ access }: Refusal, sentences: Sentences): Sentences {
   const [first, ...others] = sentences.filter(Boolean);
   return first ? [message`for ${aclMessage(access)}, ${first}`, ...others] : [];
@@ -89,7 +89,7 @@ function verbOf(hasAcl: boolean, isPlural: boolean) {
   return isPlural ? 'lack' : 'lacks';
 }
 
-/** The title after its clients. */
+/** The part of the title that follows the clients. */
 function briefAcls(acls: readonly MissingAcl[], hasAcl: boolean, isPlural: boolean): Message {
   const [first] = acls;
   const verb = verbOf(hasAcl, isPlural);

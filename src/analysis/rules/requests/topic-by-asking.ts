@@ -11,13 +11,13 @@ import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { creations } from './shared/operations.ts';
 
-/** A topic that appears later was created in another way. */
+/** A topic that appears more than this long after the request was not auto-created by it. */
 const CREATION_MILLIS = 10_000;
 const AUTO_CREATE = 'auto.create.topics.enable';
 
 interface AutoCreation {
   readonly topic: Topic;
-  /** The Metadata request that found it missing. */
+  /** The Metadata request that found the topic missing. */
   readonly origin: Origin;
 }
 
@@ -32,7 +32,7 @@ export const topicByAsking: Rule = {
   find: (cluster) => grouped(detect(cluster), ({ origin }) => [origin.client.serial, clusterIdOf(cluster, origin.server)]).map(describe),
 };
 
-/** One for each topic, with the first client that asked for it. */
+/** One entry for each auto-created topic, with the first client that asked for it. */
 function detect(cluster: Cluster): AutoCreation[] {
   const requests = cluster.errors.all().flatMap((failure) => {
     const { origin, code, details, first, recovered } = failure;

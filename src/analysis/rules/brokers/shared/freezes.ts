@@ -8,15 +8,15 @@ import { SILENCE_MILLIS, type Silence } from '../../../model/servers.ts';
 import { isrExits } from './isr.ts';
 import { type Wait, waits } from './waits.ts';
 
-/** A listener sent no response at all while requests waited. */
+/** A period in which a listener sent no response at all, although requests were waiting. */
 export interface Freeze extends Silence {
-  /** Its last response, or the first request after that if it was idle. */
+  /** The listener's last response or, if it was idle then, the first request after that. */
   readonly first: PacketPosition;
-  /** False where it may have waited for another broker: then it counts only together with another listener's freeze. */
+  /** False if the listener may have been waiting for another broker. Such a freeze counts only if another listener froze too. */
   readonly isProven: boolean;
 }
 
-/** Without the waits whose end the capture may have missed. */
+/** The waits, except those whose end (a response or a close) the capture may have missed. */
 export const coveredWaits = derived((cluster) =>
   waits(cluster).filter(
     ({ outcome, origin, until }) => outcome === 'late' || (wouldShowClosing(cluster) && wouldShowResponse(cluster, origin, until)),
@@ -24,8 +24,8 @@ export const coveredWaits = derived((cluster) =>
 );
 
 /**
- * Proof takes several waiting connections, one at least for something that needs no other broker. A healthy leader whose follower is frozen
- * holds back acks=all, and responds to everything else.
+ * Finds the freezes of all listeners. A freeze is proven only if several connections wait, and at least one request needs no other broker:
+ * a healthy leader with a frozen follower also delays acks=all, but responds to everything else.
  */
 export function* freezes(cluster: Cluster): Generator<Freeze> {
   const long = indexed(
@@ -33,19 +33,19 @@ export function* freezes(cluster: Cluster): Generator<Freeze> {
     ({ origin }) => origin.server,
   );
   for (const [server, silences] of indexed(cluster.servers.silences(), (each) => each.server)) {
-    // By the silence in which a wait spent its last seconds.
+    // Group the waits by the silence in which they spent their last seconds.
     const silenceOf = ({ until }: Wait) => lastWhere(silences, ({ from }) => from === null || elapsed(from, until) >= SILENCE_MILLIS);
     for (const [silence, all] of indexed(long.get(server) ?? [], silenceOf)) {
       const waiting = all.filter(({ origin }) => elapsed(origin.first, silence?.to ?? cluster.capture.end) >= SILENCE_MILLIS);
-      const asked = waiting[0]?.origin.first;
-      if (!silence || !asked) continue;
-      const first = spanOf([asked, silence.from ?? asked]).last;
-      // A long poll that is still open proves nothing: the capture of this server may just have ended.
+      const firstRequest = waiting[0]?.origin.first;
+      if (!silence || !firstRequest) continue;
+      const first = spanOf([firstRequest, silence.from ?? firstRequest]).last;
+      // A Fetch that is still pending at the end proves nothing: the capture of this server may simply have ended.
       const isSure = waiting.some(({ outcome, origin }) => outcome !== 'overdue' || origin.apiKey !== FETCH);
-      const isHeard = cluster.servers.of(server).apis.size > 0;
-      // The fetches that wait at a broker that froze before the capture began are not in it.
+      const hasDecodedTraffic = cluster.servers.of(server).apis.size > 0;
+      // If the broker froze before the capture began, the pending fetches were not captured. Its leaving the ISR is the evidence then.
       const isAtFault =
-        (isHeard && waiting.some(({ needsIsr }) => !needsIsr)) ||
+        (hasDecodedTraffic && waiting.some(({ needsIsr }) => !needsIsr)) ||
         (silence.from === null && isrExits(cluster, server, first, silence.to).length > 0);
       const areSeveral = unique(waiting, ({ origin }) => origin.endpoint).length > 1;
       const isCovered = silence.from === null || silence.to === null || wouldShow(cluster, { server }, first, silence.to);

@@ -33,7 +33,10 @@ export const outOfSyncPeriods = derived((cluster): OutOfSyncPeriod[] =>
   }).flat(),
 );
 
-/** A replica that a reassignment adds has not fallen behind until it has been in the ISR. Neither has one that it removes. */
+/**
+ * The periods in which a node was out of the ISR. A replica that a reassignment adds doesn't count until it has been in the ISR once, and a
+ * replica that a reassignment removes doesn't count at all.
+ */
 function periodsOf(nodeId: number, states: readonly PartitionState[]) {
   const periods: Pick<OutOfSyncPeriod, 'state' | 'before' | 'back'>[] = [];
   const isInitialReplica = states.find(({ replicas }) => replicas.length > 0)?.replicas.includes(nodeId);
@@ -65,14 +68,14 @@ function isRemoved(nodeId: number, states: readonly PartitionState[], index: num
 
 const byBeginning = derived((cluster) => new Intervals(outOfSyncPeriods(cluster), ({ state: { since } }) => interval(since, since)));
 
-/** Those in the cluster of a server that were first seen within an interval. */
+/** The out-of-sync periods in a server's cluster that were first seen within `span`. */
 export function outOfSyncPeriodsWithin(cluster: Cluster, server: Server, span: Interval): OutOfSyncPeriod[] {
   return byBeginning(cluster)
     .overlapping(span)
     .filter(({ state }) => mayBeOneCluster(cluster, server, state.server));
 }
 
-/** The states with which the broker at an address left ISRs between two times, or soon after. */
+/** The partition states that show the broker at `server` leaving an ISR between two times, or soon afterwards. */
 export function isrExits(cluster: Cluster, server: Server, first: Instant, last: Instant | null): PartitionState[] {
   const own = brokerAt(cluster, server).nodeId;
   const all = own === null ? [] : outOfSyncPeriodsWithin(cluster, server, interval(first, last, 0, PROPAGATION_MILLIS));

@@ -15,7 +15,7 @@ import { describeWaits } from './wait-finding.ts';
 
 const consumedTopics = derived((cluster) => unique(lagsOf(cluster), ({ topic }) => topic));
 
-/** The phrases for an outage, its cost, and the fields that all findings about outages have. */
+/** Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. */
 export function describeOutage(cluster: Cluster, outage: Outage) {
   const { first, back } = outage;
   const broker = brokerOf(cluster, outage);
@@ -29,7 +29,7 @@ export function describeOutage(cluster: Cluster, outage: Outage) {
   const topics = outage.kind === 'shutdown' ? [] : consumedTopics(cluster).filter((topic) => mayHost(cluster, outage, topic));
   return {
     broker: say.broker(broker),
-    /** With its address. */
+    /** The broker with its address. */
     listener: server && broker.nodeId !== null ? message`${say.broker(broker)} (${say.server(server)})` : say.broker(broker),
     clientCount: countClients([...waits.map(({ origin }) => origin), ...cutOff]),
     millis: elapsed(first, back ?? capturedUntil(cluster, outage.seenAt)),

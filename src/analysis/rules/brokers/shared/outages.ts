@@ -19,7 +19,7 @@ import { outOfSyncPeriodsWithin } from './isr.ts';
 import { isNotAccepted, SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
 import { type Wait, waits } from './waits.ts';
 
-// When a broker was down. Each row has a test in test/analysis/findings/outages.test.ts.
+// Determines when a broker was down. Each row has a test in test/analysis/findings/outages.test.ts.
 //
 // | sign                                                                      | verdict              | where            |
 // | ------------------------------------------------------------------------- | -------------------- | ---------------- |
@@ -39,42 +39,47 @@ import { type Wait, waits } from './waits.ts';
 // |   - the connection stays open                                             | unresponsive         |                  |
 // |   - the follower is itself waiting for the leader                         | none                 |                  |
 //
-// Signs of one broker that coincide are one outage. An unproven sign is no outage by itself, but can join that of another listener.
+// Simultaneous signs of the same broker are merged into one outage. An unproven sign is not an outage by itself, but can be merged into
+// the proven outage of another listener.
 
-/** A follower that stops fetching is out of the ISR within one and a half `replica.lag.time.max.ms`. */
+/** A follower that stops fetching is removed from the ISR within 1.5 times `replica.lag.time.max.ms`. */
 export const ISR_MILLIS = 45_000;
-/** Signs of one outage, on several listeners and connections, lie so close together. */
-const SAME_MILLIS = 10_000;
+/** Signs on different listeners belong to the same outage if they are at most this far apart. */
+const SAME_OUTAGE_MILLIS = 10_000;
 
-/** A time in which a broker did not work, whatever its listeners. */
+/** A period in which a broker did not work, across all its listeners. */
 export interface Outage {
-  /** `shutdown`: a controlled one. `stopped`: any other end of the process, or one of unknown kind. */
+  /**
+   * `shutdown`: a controlled shutdown. `stopped`: the process ended in another or an unknown way. `unresponsive`: it was silent, but kept
+   * its connections open.
+   */
   kind: 'shutdown' | 'stopped' | 'unresponsive';
   nodeId: number | null;
-  /** Empty if the broker is seen only as the client of others. */
+  /** The affected listeners. Empty if the capture shows the broker only as a client of other brokers. */
   readonly servers: Server[];
-  /** A server of its cluster. */
+  /** Any server of the broker's cluster, which identifies that cluster. */
   readonly seenAt: Server;
   first: PacketPosition;
   back: PacketPosition | null;
   readonly stops: Stop[];
-  /** The controller responded that its partitions had moved. */
+  /** The controller responded that it had moved the broker's partitions to other leaders. */
   hasHandedOver?: boolean;
 }
 
-/** The outage of one listener. */
+/** Evidence of an outage at one listener. */
 interface Sign extends Outage {
   readonly isProven: boolean;
   readonly lastResponse: PacketPosition | null;
 }
 
-/** In order of time. */
+/** All outages, sorted by time. */
 export const outages = derived((cluster): Outage[] => {
   const all = merged(cluster, signs(cluster));
   const ofListeners = byTime(all);
-  for (const outage of all) outage.nodeId ??= missingNode(cluster, outage, ofListeners);
+  for (const outage of all) outage.nodeId ??= inferNodeId(cluster, outage, ofListeners);
   addShutdowns(all, cluster);
-  // A broker that starts follows others long before it leads anything, and clients connect to it.
+  // A restarted broker fetches as a follower long before it leads a partition and clients connect to it, so a Fetch also shows that it is
+  // back.
   for (const outage of all.filter(({ stops }) => stops.length > 0))
     outage.back ??= silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
   return inOrder([...all, ...silentFollowers(cluster, byTime(all))]);
@@ -96,19 +101,19 @@ function signs(cluster: Cluster): Sign[] {
   const frozen = Array.from(freezes(cluster), ({ server, first, from, to, isProven }): Sign => {
     return { ...at(server), kind: 'unresponsive', first, back: to, stops: [], isProven, lastResponse: from };
   });
-  // A listener under TLS can only join the freeze of another.
-  const unread = stalls(cluster)
+  // The freeze of a listener that can't be decoded, as under TLS, is never proven. It can only be merged into that of another listener.
+  const undecoded = stalls(cluster)
     .filter(({ kind, server, millis }) => kind === 'unanswered' && millis >= SILENCE_MILLIS && cluster.servers.of(server).apis.size === 0)
     .map(({ server, first, last }): Sign => {
       return { ...at(server), kind: 'unresponsive', first, back: last, stops: [], isProven: false, lastResponse: null };
     });
-  return [...stopped, ...frozen, ...unread];
+  return [...stopped, ...frozen, ...undecoded];
 }
 
-/** Joins the listeners of one broker that failed together. */
+/** Merges the signs of those listeners of one broker that failed together. */
 function merged(cluster: Cluster, all: readonly Sign[]): Outage[] {
   const startOf = ({ stops, first }: Outage) => stops[0]?.at ?? first;
-  // The best identified listener comes first, and names the outage.
+  // The most precisely identified listener is sorted first, so that the outage is named after it.
   const vagueness = ({ nodeId, seenAt }: Sign) => Number(nodeId === null) + Number(seenAt.isShared && seenAt.name === null);
   const proven = all.filter(({ isProven }) => isProven).sort((one, other) => vagueness(one) - vagueness(other));
   const index = new Intervals(proven, (sign) => interval(startOf(sign), sign.kind === 'unresponsive' ? sign.back : startOf(sign)));
@@ -117,11 +122,11 @@ function merged(cluster: Cluster, all: readonly Sign[]): Outage[] {
     const { seenAt, kind, isProven } = sign;
     const isSame = (other: Outage) => {
       if (!kept.has(other) || !isOneBroker(sign, other) || !mayBeOneCluster(cluster, other.seenAt, seenAt)) return false;
-      // A connection whose FIN the capture lacks seems to wait for the stopped broker.
+      // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too.
       if (kind === 'unresponsive' && other.kind !== kind) return elapsed(sign.first, startOf(other)) < SILENCE_MILLIS;
       return (kind === 'unresponsive') === (other.kind === 'unresponsive') && !other.servers.includes(seenAt);
     };
-    const margin = isProven ? SAME_MILLIS : EARLY_MILLIS;
+    const margin = isProven ? SAME_OUTAGE_MILLIS : EARLY_MILLIS;
     const same = index.findLast(interval(startOf(sign), startOf(sign), margin, margin), isSame);
     if (same !== undefined) join(same, sign);
     else if (isProven) kept.add(sign);
@@ -129,12 +134,16 @@ function merged(cluster: Cluster, all: readonly Sign[]): Outage[] {
   return [...kept];
 }
 
-/** Without a node id, the listeners of one host are taken for one broker, unless the host routes to brokers by their TLS server names. */
+/**
+ * Whether a sign and an outage concern the same broker. Without a node id, the listeners of one host are assumed to be one broker, unless
+ * the host routes to several brokers by TLS server name.
+ */
 function isOneBroker({ nodeId, seenAt, stops }: Sign, outage: Outage): boolean {
   if (nodeId !== null) return nodeId === outage.nodeId;
   if (seenAt.host !== outage.seenAt.host) return false;
   const isOtherName = seenAt.isShared && seenAt.name !== null && seenAt.name !== outage.seenAt.name;
-  // Where brokers are identified by their names, any other name is for bootstrapping. If nothing accepts connections, one process ended.
+  // If the brokers' server names are known, any other name is a bootstrap name. If connections aren't even accepted, the single process
+  // behind all the names has ended.
   return !isOtherName || outage.nodeId !== null || stops.some(({ failed }) => failed.some(isNotAccepted));
 }
 
@@ -151,7 +160,7 @@ const followerSilences = derived(
   ({ servers }) => new Intervals(servers.followerSilences(), ({ lastFetch: { last } }) => interval(last, last)),
 );
 
-/** The followers that stopped fetching as an outage began. */
+/** The followers that stopped fetching when an outage began. */
 function silencesWith(cluster: Cluster, { first, stops, seenAt }: Outage) {
   return followerSilences(cluster)
     .overlapping(interval(first, stops[0]?.at ?? first, EARLY_MILLIS, EARLY_MILLIS))
@@ -159,9 +168,10 @@ function silencesWith(cluster: Cluster, { first, stops, seenAt }: Outage) {
 }
 
 /**
- * Where brokers are advertised by host name: the only node that working brokers lost as a follower, or else from their ISRs, at that time.
+ * Infers the node id of an outage when brokers are advertised by host name, so that the address doesn't give it. It is the only node that
+ * stopped fetching from working brokers at that time or, if none stopped, the only node that left an ISR.
  */
-function missingNode(cluster: Cluster, outage: Outage, all: Intervals<Outage>): number | null {
+function inferNodeId(cluster: Cluster, outage: Outage, all: Intervals<Outage>): number | null {
   const { servers } = cluster;
   const { first, back, seenAt } = outage;
   const works = (server: Server) =>
@@ -174,39 +184,42 @@ function missingNode(cluster: Cluster, outage: Outage, all: Intervals<Outage>): 
   return (brokerWithId(cluster, nodeId, seenAt).servers[0] ?? seenAt).host === seenAt.host ? nodeId : null;
 }
 
-/** A broker repeats its request to shut down until the controller has moved its leaderships (KIP-631). */
+/**
+ * Adds the controlled shutdowns that brokers requested, or marks the matching stops as such. A broker repeats its request until the
+ * controller has moved its leaderships (KIP-631).
+ */
 function addShutdowns(all: Outage[], cluster: Cluster): void {
   const closings = all.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
   const byClosing = new Intervals(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
   const open = new Map<number, Outage>();
-  // A request without a response is reported late.
+  // A request without a response is recorded late, so the list is not in time order.
   const announcements = cluster.servers.announcements.all().sort((one, other) => compareTimes(one.at, other.at));
   for (const { kind, nodeId, server, at } of announcements) {
     const isOwn = (outage: Outage) => (outage.nodeId ?? nodeId) === nodeId && mayBeOneCluster(cluster, outage.seenAt, server);
-    let going = [open.get(nodeId)].find((outage) => outage && isOwn(outage));
+    let shutdown = [open.get(nodeId)].find((outage) => outage && isOwn(outage));
     if (kind === 'start') {
-      if (going?.servers.length === 0) going.back = at;
-      if (going !== undefined) open.delete(nodeId);
+      if (shutdown?.servers.length === 0) shutdown.back = at;
+      if (shutdown !== undefined) open.delete(nodeId);
       continue;
     }
-    if (going === undefined || elapsed(going.back, at) > 0) {
+    if (shutdown === undefined || elapsed(shutdown.back, at) > 0) {
       const stopped = byClosing.overlapping(interval(at, at)).find(({ outage }) => isOwn(outage))?.outage;
-      going = Object.assign(stopped ?? { servers: [], seenAt: server, back: null, stops: [] }, {
+      shutdown = Object.assign(stopped ?? { servers: [], seenAt: server, back: null, stops: [] }, {
         kind: 'shutdown' as const,
         nodeId,
         first: at,
       });
-      if (stopped === undefined) all.push(going);
-      open.set(nodeId, going);
+      if (stopped === undefined) all.push(shutdown);
+      open.set(nodeId, shutdown);
     }
-    going.hasHandedOver ||= kind === 'handed-over';
+    shutdown.hasHandedOver ||= kind === 'handed-over';
   }
 }
 
-/** Followers that stopped fetching just before their leaders began to hold back what needs the whole ISR. */
+/** Infers outages from followers that stopped fetching just before their leaders began to delay requests that need the whole ISR. */
 function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator<Outage> {
   const held = coveredWaits(cluster).filter(
-    (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && isCertain(cluster, wait) && !delaying(cluster, known, wait),
+    (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && isCertain(cluster, wait) && !outageDelaying(cluster, known, wait),
   );
   const byEndpoint = indexed(waits(cluster), ({ origin }) => origin.endpoint);
   for (const { nodeId, lastFetch, to } of cluster.servers.followerSilences()) {
@@ -224,13 +237,13 @@ function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator
       back: to,
       stops: [],
     };
-    // A follower that waits for its leader is not the one that is silent.
+    // If the follower's last Fetch is itself waiting for a response, the leader is the silent one.
     const isWaiting = byEndpoint
       .get(lastFetch.endpoint)
       ?.some(({ origin, millis }) => origin.first.number === lastFetch.first.number && millis >= SILENCE_MILLIS);
     const millis = elapsed(outage.first, to ?? cluster.capture.end);
     const wait = lastWhere(held, ({ origin }) => elapsed(outage.first, origin.first) < Math.min(millis, ISR_MILLIS));
-    if (millis >= SILENCE_MILLIS && !isWaiting && wait !== undefined && delays(cluster, outage, wait)) yield outage;
+    if (millis >= SILENCE_MILLIS && !isWaiting && wait !== undefined && isDelayedBy(cluster, outage, wait)) yield outage;
   }
 }
 
@@ -238,7 +251,7 @@ export function brokerOf(cluster: Cluster, { nodeId, seenAt }: Outage): Broker {
   return nodeId === null ? brokerAt(cluster, seenAt) : brokerWithId(cluster, nodeId, seenAt);
 }
 
-/** Whether something at a server of the same cluster happened during an outage, or so soon after it. */
+/** Whether an event at a server of the outage's cluster happened during the outage, or at most `graceMillis` after it. */
 export function isDuring(cluster: Cluster, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
   return (
     elapsed(outage.first, at) > -EARLY_MILLIS &&
@@ -247,7 +260,7 @@ export function isDuring(cluster: Cluster, outage: Outage, server: Server, at: I
   );
 }
 
-/** The latest outage that passes a test, during which something happened at a server of its cluster. */
+/** The latest outage in the server's cluster that passes `test` and was in progress at the given time. */
 export function outageAt(
   cluster: Cluster,
   server: Server,
@@ -259,16 +272,16 @@ export function outageAt(
   return outagesByTime(cluster).findLast(interval(at, at, graceMillis), fits);
 }
 
-/** The server's own outage comes before that of a follower. */
-function delaying(cluster: Cluster, all: Intervals<Outage>, wait: Wait): Outage | undefined {
+/** The outage that explains a wait. An outage of the server itself is preferred to that of a follower. */
+function outageDelaying(cluster: Cluster, all: Intervals<Outage>, wait: Wait): Outage | undefined {
   const span = interval(wait.origin.first, wait.until);
-  const fits = (outage: Outage) => delays(cluster, outage, wait);
+  const fits = (outage: Outage) => isDelayedBy(cluster, outage, wait);
   return all.findLast(span, (outage) => outage.servers.includes(wait.origin.server) && fits(outage)) ?? all.findLast(span, fits);
 }
 
 /**
- * Other waits need an outage to confirm them: the request may have queued behind a missed long poll, and a response that is missing
- * at either end of a stream leaves no hole.
+ * Whether the capture alone proves a wait. Other waits count only if an outage confirms them: the request may have been queued behind a
+ * long poll that was not captured, and a response that is missing at the start or end of a stream leaves no TCP gap.
  */
 function isCertain(cluster: Cluster, { outcome, origin, until }: Wait): boolean {
   const connection = connectionOf(cluster, origin);
@@ -276,11 +289,11 @@ function isCertain(cluster: Cluster, { outcome, origin, until }: Wait): boolean 
   return isAtEdge ? !lacksPackets(cluster) : wouldShowResponse(cluster, origin, until);
 }
 
-function delays(cluster: Cluster, outage: Outage, { origin: { server, first }, needsIsr, until, millis }: Wait): boolean {
-  // A request that was sent earlier may have been queued behind others on its connection.
-  const turn = until === null ? first : instantAt(secondsOf(until) - millis / 1000);
-  if (![first, turn].some((at) => isDuring(cluster, outage, server, at))) return false;
-  // A controlled shutdown takes the broker out of every ISR first.
+function isDelayedBy(cluster: Cluster, outage: Outage, { origin: { server, first }, needsIsr, until, millis }: Wait): boolean {
+  // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
+  const processingStart = until === null ? first : instantAt(secondsOf(until) - millis / 1000);
+  if (![first, processingStart].some((at) => isDuring(cluster, outage, server, at))) return false;
+  // A controlled shutdown first removes the broker from every ISR, so it delays no leader.
   return outage.servers.includes(server) || (needsIsr && outage.kind !== 'shutdown' && elapsed(outage.first, first) < ISR_MILLIS);
 }
 
@@ -290,9 +303,9 @@ export function mayHost(cluster: Cluster, { nodeId, seenAt }: Outage, topic: str
   return nodeId === null || replicas.length === 0 || replicas.includes(nodeId);
 }
 
-/** Waits by the outage that explains them, else by their server. */
+/** The proven waits, grouped by the outage that explains them or, if there is none, by their server. */
 export const waitsByCause = derived((cluster) => {
-  const outageOf = (wait: Wait) => delaying(cluster, outagesByTime(cluster), wait);
+  const outageOf = (wait: Wait) => outageDelaying(cluster, outagesByTime(cluster), wait);
   const isConfirmed = (wait: Wait) => (wait.outcome === 'late' ? outageOf(wait) !== undefined : outageOf(wait)?.kind === 'unresponsive');
   const proven = coveredWaits(cluster).filter((wait) => isCertain(cluster, wait) || isConfirmed(wait));
   return indexed(proven, (wait) => outageOf(wait) ?? wait.origin.server);
@@ -304,7 +317,7 @@ export const outageConnections = derived(
     new Set(outages(cluster).flatMap(({ stops }) => stops.flatMap(({ closed, backlog, failed }) => [...closed, ...backlog, ...failed]))),
 );
 
-/** The outage of a node during which a partition got a state. */
+/** The outage of a node that was in progress when a partition changed to this state. */
 export function outageBehind(cluster: Cluster, nodeId: number, { server, since }: PartitionState): Outage | undefined {
   return outageAt(cluster, server, since, (outage) => outage.nodeId === nodeId, PROPAGATION_MILLIS);
 }

@@ -15,15 +15,15 @@ import { SILENCE_MILLIS, type Silence } from '../../../model/servers.ts';
 import { EARLY_MILLIS } from '../../../timings.ts';
 import { outOfSyncPeriodsWithin } from './isr.ts';
 
-/** A broker that stops closes its connections within so much time (`SocketServer.shutdown`). */
+/** A broker that stops closes all its connections within this time (`SocketServer.shutdown`). */
 const STOP_MILLIS = 2000;
-/** Fewer connections may have been closed for reasons of their own. */
+/** Fewer connections may have been closed at the same time by coincidence. */
 const MIN_CONNECTIONS = 3;
 /** A proxy that drops fewer new connections may be enforcing a connection limit. */
 const MIN_DROPPED_ATTEMPTS = 2;
 /** No broker starts faster. */
 const RESTART_MILLIS = 3000;
-/** From the handover of the leaderships to the closing of the listeners. */
+/** The longest time from the handover of a broker's leaderships to the closing of its listeners. */
 export const SHUTDOWN_MILLIS = 30_000;
 /** A broker closes its listeners a heartbeat or two after its partitions have moved (`broker.heartbeat.interval.ms`). */
 export const HANDOVER_MILLIS = 5000;
@@ -32,28 +32,31 @@ export const HANDOVER_MILLIS = 5000;
 interface Closure {
   readonly at: PacketPosition;
   readonly closed: readonly Connection[];
-  /** Connections that it never served as it went down: the kernel accepts them until the listening socket is closed. */
+  /** Connections that the listener never served as it went down. The kernel keeps accepting them until the listening socket is closed. */
   readonly backlog: readonly Connection[];
-  /** Attempts to connect until it was back. */
+  /** The connection attempts that failed before the listener was back. */
   readonly failed: readonly Connection[];
   readonly back: PacketPosition | null;
 }
 
 export interface Stop extends Closure {
   readonly server: Server;
-  /** False where it may have closed idle connections: then it counts only together with another listener's stop. */
+  /** False if the listener may only have closed idle connections. Such a stop counts only if another listener stopped too. */
   readonly isProven: boolean;
-  /** When it sent clients to other leaders just before, if it led nothing at the end. */
+  /**
+   * When the broker redirected clients to other leaders shortly before the stop. Null if it didn't, or if it still led partitions at the
+   * end.
+   */
   readonly handover: PacketPosition | null;
-  /** The requests that were in flight. */
+  /** The requests that were in flight when the connections closed. */
   readonly cutOff: readonly Origin[];
-  /** It served Produce or Fetch to the end, and had left no ISR. */
+  /** The broker served Produce or Fetch until the stop, and had not left any ISR. */
   readonly wasBusy: boolean;
-  /** It was busy, and the capture would have shown it send those clients to other leaders. */
+  /** The broker was busy and redirected no client to another leader, although the capture would have shown that. */
   readonly isAbrupt: boolean;
 }
 
-/** Every stop of every listener. A server that dislikes a client, or closes idle connections, goes on serving others. */
+/** All stops of all listeners. A server that rejects one client or closes idle connections keeps serving others, so that is not a stop. */
 export const stops = derived((cluster): Stop[] => {
   // A connection that is not accepted has no TLS server name, so it counts for every name of its address.
   const notAccepted = indexed(
@@ -67,17 +70,23 @@ export const stops = derived((cluster): Stop[] => {
   });
 });
 
-/** Whether the server fell silent while a connection was open, in a capture that may lack the proof of a stop. */
+/**
+ * Whether a connection may have been ended by a stop that the capture can't prove because it lacks packets: the server fell silent while
+ * the connection was open.
+ */
 export function mayBeOfStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
   return lacksPackets(cluster) && elapsed(first, silenceAt(cluster, server, ended ?? last)?.from ?? null) > -STOP_MILLIS;
 }
 
-/** The latest silence of a server that had begun by the end of a closure. */
+/** The server's latest silence that began no later than STOP_MILLIS after `at`. */
 function silenceAt(cluster: Cluster, server: Server, at: PacketPosition): Silence | undefined {
   return lastWhere(history(cluster).silences.get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
 }
 
-/** A connection whose FIN is missing seems to outlive a stop. Then the server's silence decides. */
+/**
+ * If the capture lacks a connection's FIN, the connection seems to survive the stop. In that case a long silence of the server counts as a
+ * stop.
+ */
 function seemsStopped(cluster: Cluster, server: Server, at: PacketPosition, closed: number): boolean {
   const silence = lacksPackets(cluster) && closed >= MIN_CONNECTIONS ? silenceAt(cluster, server, at) : undefined;
   return Boolean(silence?.from) && elapsed(at, silence?.to ?? cluster.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
@@ -103,19 +112,23 @@ function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
   const ledAgain = elapsed(redirect, lastProduce) >= SILENCE_MILLIS;
   const hasRedirected = elapsed(redirect, at) < SHUTDOWN_MILLIS && !ledAgain;
   const isServing = transfers.length > 0 || (!hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS);
-  // After its handover a broker still gets Fetch: from consumers of its rack (KIP-392), and for partitions without a leader.
+  // After its handover a broker still gets Fetch requests: from consumers in its rack (KIP-392), and for partitions without a leader.
   const wasBusy = isServing && !hasLeftIsr(cluster, server, at, lastProduce);
   const handover = hasRedirected && !wasBusy ? redirect : null;
   const before = { ...at, seconds: at.seconds - HANDOVER_MILLIS / 1000 };
-  const isWhole = (endpoint: string) => wouldShow(cluster, { server, endpoint }, before, at);
-  const isWitnessed = transfers.some(({ endpoint }) => isWhole(endpoint)) || closed.every(({ client }) => isWhole(client));
+  const isFullyCaptured = (endpoint: string) => wouldShow(cluster, { server, endpoint }, before, at);
+  const wouldShowHandover =
+    transfers.some(({ endpoint }) => isFullyCaptured(endpoint)) || closed.every(({ client }) => isFullyCaptured(client));
   const isBackAtOnce = elapsed(at, closure.back) < RESTART_MILLIS;
   const cutOffRecords = transfers.length > 0 && (closed.length >= MIN_CONNECTIONS || !wasBusy);
   const isProven = failed.length > 0 || (!isBackAtOnce && (handover !== null || cutOffRecords));
-  return { ...closure, server, isProven, handover, cutOff, wasBusy, isAbrupt: wasBusy && !hasRedirected && isWitnessed };
+  return { ...closure, server, isProven, handover, cutOff, wasBusy, isAbrupt: wasBusy && !hasRedirected && wouldShowHandover };
 }
 
-/** A controlled shutdown takes a broker out of every ISR while it still runs; a crash does so only afterwards. */
+/**
+ * Whether the broker left an ISR before it stopped. A controlled shutdown removes it from every ISR while it still runs; after a crash,
+ * that happens only later.
+ */
 function hasLeftIsr(cluster: Cluster, server: Server, at: PacketPosition, lastProduce: PacketPosition | null): boolean {
   return outOfSyncPeriodsWithin(cluster, server, interval(at, at, SHUTDOWN_MILLIS)).some(({ nodeId, state, back }) => {
     const wasActiveAgain = elapsed(back, at) > 0 || elapsed(state.since, lastProduce) > EARLY_MILLIS;
@@ -123,7 +136,7 @@ function hasLeftIsr(cluster: Cluster, server: Server, at: PacketPosition, lastPr
   });
 }
 
-/** The moments at which a server closed connections, and none that was open lived on. `all` are in the order in which they began. */
+/** Finds the moments at which a server closed connections and no open connection survived. `all` must be sorted by start time. */
 function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[]): Generator<Closure> {
   const endOf = ({ ended, last }: Connection) => ended ?? last;
   const closings = all
@@ -153,7 +166,7 @@ function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[
     const attempts = all.slice(lastServed + 1, again).filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
     const failed = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS ? attempts : [];
     const backlog = attempts.filter(({ first }) => elapsed(at, first) < STOP_MILLIS);
-    // Connections that came and went within the moment were closed one by one.
+    // Connections that were both opened and closed after `at` were closed individually, not by the stop.
     const open = closed.filter(({ first }) => isAfter(at, first));
     yield { at, closed: failed.length > 0 ? closed : open, backlog, failed, back: all[again]?.first ?? null };
   }
@@ -168,7 +181,7 @@ function isDroppedByProxy({ server, serverBytes, endedBy }: Connection): boolean
   return server.isShared && server.name !== null && serverBytes === 0 && endedBy === 'server';
 }
 
-/** A lone reset is a refusal whose SYN is missing. */
+/** Whether the server accepted the connection and did not just drop it. A lone RST is a refusal whose SYN was not captured. */
 function isServed({ answer, serverBytes, attempts, endedBy, isReset, first, ended }: Connection): boolean {
   const isLoneReset = isReset && first.number === ended?.number;
   return answer === 'accepted' && (serverBytes > 0 || (attempts === 0 && !isLoneReset) || endedBy !== 'server');

@@ -10,12 +10,12 @@ import { TIMEOUT_MILLIS } from '../../../timings.ts';
 import { waitsByCause } from './outages.ts';
 import { type Wait, waitsByFault } from './waits.ts';
 
-/** A title lists so many brokers, and counts them if there are more. */
+/** A title names at most this many brokers. If there are more, it gives their number. */
 const TITLE_BROKERS = 2;
 /** With more client ids, their hosts would make a sentence too long. */
 const CLIENTS_WITH_HOSTS = 2;
 
-/** The phrases for some waits, and the fields of their finding. */
+/** Returns the phrases for a group of waits, and the fields of their finding. */
 export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
   const origins = group.map(({ origin }) => origin);
   const servers = unique(origins, ({ server }) => server);
@@ -33,7 +33,7 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
     responses: message`${say.counted(group.length, 'response')} to ${apis}`,
     apis,
     clients: senders,
-    /** With their addresses. */
+    /** The brokers with their addresses. */
     listeners: say.listed(servers.map((server) => say.listener(cluster, server))),
     /** `10 s`; `up to 10 s` for several waits. */
     duration: message`${isOne ? '' : 'up to '}${say.duration(millis)}`,
@@ -44,7 +44,7 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
   const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: clients.length, millis, effect } as const) : null;
   return {
     words,
-    /** Undefined where there are several. */
+    /** Undefined if the waits were at several servers. */
     server: servers.length === 1 ? servers[0] : undefined,
     fields: {
       count: group.length,
@@ -56,7 +56,7 @@ export function describeWaits(cluster: Cluster, group: NonEmpty<Wait>) {
   };
 }
 
-/** The waits that ended without a response after a common request timeout, described for each outage, network fault or server. */
+/** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by outage, network fault or server. */
 export function* unansweredWaits(cluster: Cluster, test: (wait: Wait) => boolean) {
   for (const [cause, all] of [...waitsByCause(cluster), ...waitsByFault(cluster)]) {
     const [wait, ...others] = all.filter((each) => each.millis >= TIMEOUT_MILLIS && test(each));

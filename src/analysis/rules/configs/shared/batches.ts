@@ -4,17 +4,17 @@ import type { ConfigChange } from '../../../model/configs/facts.ts';
 
 export type Changes = Readonly<NonEmpty<ConfigChange>>;
 
-/** Where a client sets the same keys to more different values than this, they are one batch, which doesn't list the values. */
+/** If a client sets the same keys to more different values than this, the changes form a single batch that doesn't list the values. */
 const MAX_VARIANTS = 5;
 
-/** What one client did to the same keys of one or more resources. */
+/** The changes that one client made to the same keys of one or more resources. */
 export interface Batch {
   readonly changes: Changes;
-  /** The changes to the first resource, which the others repeat; null where the values vary too much to list. */
+  /** The changes to the first resource; the other resources got the same. Null if the values vary too much to list. */
   readonly parts: Changes | null;
 }
 
-/** Groups the changes of each request, then the requests that are alike. In order of time. */
+/** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
 export function batches(changes: readonly ConfigChange[]): Batch[] {
   const requests = indexed(changes, (change) => change.by ?? change);
   const byKeys = grouped(requests.values(), (parts) => [
@@ -37,7 +37,7 @@ export function batches(changes: readonly ConfigChange[]): Batch[] {
     .sort((one, other) => elapsed(other.changes[0].at, one.changes[0].at) || 0);
 }
 
-/** A DELETE of a key that may never have been set: a reconciler deletes all keys that it doesn't want. */
+/** Whether a change deletes a key that may never have been set. A reconciler deletes all keys that are not in its desired state. */
 export function isBlindDelete({ op, effect }: ConfigChange): boolean {
   return op === 'DELETE' && effect === 'unknown';
 }

@@ -10,24 +10,24 @@ import type { Cluster } from '../../../model/cluster.ts';
 import type { ConfigChange, ConfigWrite } from '../../../model/configs/facts.ts';
 import type { NamedResource } from '../../../model/errors.ts';
 
-/** A resource in the cluster of a server. */
+/** A resource, with a server that identifies its cluster. */
 type PlacedResource = Pick<ConfigChange, 'resource' | 'server'>;
 type Event = Pick<ConfigChange, 'resource' | 'server' | 'by' | 'at'>;
 
-/** What a finding's words name besides its changes. */
+/** Resources, keys and clients that a finding's text names in addition to those of its changes. */
 interface Mentioned {
   readonly resources?: readonly PlacedResource[];
   readonly keys?: readonly string[];
   readonly clients?: readonly Client[];
 }
 
-/** All of a finding about some changes, except its words and its harm. The first change gives the members of its row. */
+/** The fields of a finding about config changes, except for its title, text and harm. The output row names the first change. */
 export function changeFinding(cluster: Cluster, changes: readonly ConfigChange[], mentioned: Mentioned = {}) {
   const keys = unique(changes, ({ key }) => key);
   return findingOf(cluster, changes, keys, mentioned);
 }
 
-/** The same for whole requests, of which these keys matter. */
+/** Like {@link changeFinding}, for whole requests. `keys` are the configs that the finding is about. */
 export function writeFinding(cluster: Cluster, writes: readonly ConfigWrite[], keys: readonly string[]) {
   const events = writes.map((write) => ({ by: write, resource: write.resource, at: write.first, server: write.server }));
   return findingOf(cluster, events, keys, {});
@@ -74,7 +74,7 @@ function entitiesOf(cluster: Cluster, all: readonly PlacedResource[]) {
   } satisfies About;
 }
 
-/** The clients that undid the changes, where all of them were undone. */
+/** The clients that undid the changes; empty unless all the changes were undone. */
 export function undoingClients(changes: readonly ConfigChange[]): Client[] {
   return changes.every(({ next }) => next?.isUndo) ? changes.flatMap(({ next }) => next?.by?.client ?? []) : [];
 }

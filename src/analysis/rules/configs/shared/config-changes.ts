@@ -23,12 +23,15 @@ export function isShortValue(value: string): boolean {
   return WORD.test(canonical(value));
 }
 
-/** A value as it was spelled. */
+/** A value in quotes, exactly as it was written, but truncated if it is long. */
 export function quotedValue(value: string): Message {
   return typed('value', value, JSON.stringify(value.length > MAX_SHOWN_LENGTH ? `${value.slice(0, MAX_SHOWN_LENGTH)}…` : value));
 }
 
-/** A value in the unit that its key names: `7 days`, `1 MiB`, `unlimited`; exact where it would look the same as the `rival` beside it. */
+/**
+ * A value in the unit of its key: `7 days`, `1 MiB`, `unlimited`. `rival` is a value that it is compared with; if the two differ but would
+ * look the same, the exact value is shown.
+ */
 export function valueMessage(key: string, value: string, rival: string | null = null): Message {
   const text = canonical(value);
   if (!isShortValue(value)) return quotedValue(value);
@@ -83,18 +86,18 @@ export function keysInShort(items: readonly WithKey[]): Message {
   return length === 1 ? keysMessage(items) : say.counted(length, 'config');
 }
 
-/** Who made a change, to stand before a verb. With "probably" where no response confirms the request. */
+/** The subject of a sentence about a change. It ends in "probably" if no response confirms the request. */
 export function authorMessage({ by }: ConfigChange): Message {
   if (by === null) return plain('somebody whose request was not seen');
   return message`${say.actor(by)}${isAccepted(by) ? '' : ' probably'}`;
 }
 
-/** The reason for that "probably". */
+/** The sentence that explains the "probably" of {@link authorMessage}. */
 export function unconfirmedSentence({ by }: ConfigChange): Message | null {
   return by === null || isAccepted(by) ? null : plain('no response confirms the request');
 }
 
-/** "Changed" needs a known old value. */
+/** "Changed" if the old values are known to have been different, otherwise "set". */
 export function verbOf(changes: readonly ConfigChange[]) {
   return changes.every(({ effect }) => effect === 'changed') ? 'changed' : 'set';
 }
@@ -136,7 +139,7 @@ export function batchSentences({ changes, parts }: Batch, verb: 'changed' | 'set
   ];
 }
 
-/** `client "oncall" undid the change 12 s later`, where all of the changes were undone. */
+/** `client "oncall" undid the change 12 s later`; null unless all the changes were undone. */
 export function undoneSentence(changes: Changes): Message | null {
   const [{ at, next }] = changes;
   if (next === null || !changes.every((change) => change.next?.isUndo)) return null;

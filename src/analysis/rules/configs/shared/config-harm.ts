@@ -23,16 +23,19 @@ export const alterations = derived((cluster) =>
     if (by !== null) return true;
     if (isOnlyDisagreement(change, cluster)) return false;
     const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
-    // An address that keeps going back and forth has several clusters behind it.
+    // If the value keeps going back and forth without requests, the address has several clusters behind it.
     const alternates =
       [previous?.previous, next?.next, previous && next].some((other) => other?.by === null) &&
       (change.isUndo || next?.isUndo || previous?.isUndo);
-    // A broker that starts fetches the metadata log from long ago.
+    // A starting broker fetches the old metadata log, so ignore changes from long before the capture.
     return effect === 'changed' && isDynamic && !alternates && !(elapsed(at, cluster.capture.start) > MAX_LAG_MILLIS);
   }),
 );
 
-/** Two brokers keep reporting different values, and neither was seen to change. Which value is the older one is then unknown. */
+/**
+ * Whether an apparent change is only a disagreement: two brokers keep reporting different values, and neither was seen to change. Then we
+ * can't tell which value is older.
+ */
 function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, previous, next }: ConfigChange, cluster: Cluster): boolean {
   if (resource.type !== TOPIC || previous !== null || next !== null || evidence.includes('metadata-log')) return false;
   const { descriptions = [] } = cluster.configs.get(resource.type, resource.name, server) ?? {};
@@ -58,8 +61,8 @@ const resetsByTopic = derived((cluster) =>
   ),
 );
 
-/** Consumers of the topic fell out of range soon after a change, and none before. */
-function overtookConsumers({ resource, at, server }: ConfigChange, cluster: Cluster): boolean {
+/** Whether consumers of the topic got OFFSET_OUT_OF_RANGE soon after a change, and none did before it. */
+function pushedConsumersOutOfRange({ resource, at, server }: ConfigChange, cluster: Cluster): boolean {
   if (resource.type !== TOPIC) return false;
   const delays =
     resetsByTopic(cluster)
@@ -75,7 +78,7 @@ const flowsByTopic = derived((cluster) => indexed(flowsOf(cluster), ({ topic, or
 
 /**
  * Whether the client is still setting up a topic that it has just created, and that has no records yet. A key that an AlterConfigs request
- * merely leaves out is no part of that.
+ * resets by leaving it out never counts as setup.
  */
 function isTopicSetup({ resource, op, by, at, server }: ConfigChange, cluster: Cluster): boolean {
   if (op === 'RESET') return false;
@@ -92,8 +95,8 @@ export function cutsRetention(change: ConfigChange, cluster: Cluster): boolean {
   const { resource, from, to, isUndo } = change;
   const key = topicKey(change);
   const usual = key === 'retention.ms' || key === 'retention.bytes' ? configKey(TOPIC, key)?.default : null;
-  // kafka-configs doesn't read the value that it replaces.
-  if (isUndo || !usual || !to.value || !(from.value || overtookConsumers(change, cluster))) return false;
+  // kafka-configs doesn't read the value that it replaces. If the old value is unknown, consumers must have fallen out of range.
+  if (isUndo || !usual || !to.value || !(from.value || pushedConsumersOutOfRange(change, cluster))) return false;
   const limit = (value: string) => (Number(value) < 0 || Number(value) >= 2 ** 63 ? Number.POSITIVE_INFINITY : Number(value));
   const deletes = (at?: ConfigChange['at']) =>
     listItems(cluster.configs.valueAt(resource, 'cleanup.policy', at, change.server)?.value ?? 'delete').includes('delete');
@@ -103,7 +106,7 @@ export function cutsRetention(change: ConfigChange, cluster: Cluster): boolean {
 
 /** How a change endangers records. */
 export interface Risk {
-  /** What was done, to stand before "for topic …". */
+  /** What was done. The title continues with "for topic …". */
   readonly title: Message;
   readonly consequence: Message;
 }
@@ -119,7 +122,10 @@ const NO_REMOTE_STORAGE = risk('remote storage was disabled', 'the segments in r
 const DELETION = risk('deletion of old records was enabled', 'retention will then delete old records, even the latest of a key');
 const COMPACTION = risk('compaction was enabled', 'compaction will keep only the latest record of each key');
 
-/** Null if a change endangers no records, only undoes the one before, or fixes failing requests. */
+/**
+ * How a change endangers records. Null if it doesn't, or if it only undoes the previous change, fixes failing requests or sets up a new
+ * topic.
+ */
 export function riskOf(change: ConfigChange, cluster: Cluster): Risk | null {
   const found = riskOfValues(change);
   return found === null || change.isUndo || fixingChanges(cluster).has(change) || isTopicSetup(change, cluster) ? null : found;
@@ -150,26 +156,26 @@ export function isHarmful(change: ConfigChange, cluster: Cluster): boolean {
   return blamedChanges(cluster).has(change) || cutsRetention(change, cluster) || riskOf(change, cluster) !== null;
 }
 
-/** Two clients that undo each other once may have agreed on it. */
+/** Two clients that undo each other's change only once may have coordinated that. */
 const MIN_CONFLICTING_CHANGES = 4;
 
-/** Series of changes in which two clients take turns, and one of them keeps restoring its value. */
+/** Series of changes in which two clients alternate, and at least one of them restores its own value. */
 export const conflictingWrites = derived((cluster): Changes[] => {
   const found: Changes[] = [];
-  const taken = new Set<ConfigChange>();
+  const visited = new Set<ConfigChange>();
   const idOf = (change: ConfigChange | undefined) =>
     change?.by && JSON.stringify([change.by.client.id, change.by.client.host, change.by.principal]);
   for (const first of alterations(cluster)) {
-    if (first.by === null || first.next === null || taken.has(first)) continue;
-    const turns: [ConfigChange, ...ConfigChange[]] = [first];
+    if (first.by === null || first.next === null || visited.has(first)) continue;
+    const series: [ConfigChange, ...ConfigChange[]] = [first];
     for (let next: ConfigChange | null = first.next; next?.by; next = next.next) {
-      if (idOf(next) === idOf(turns.at(-1)) || (turns.length > 1 && idOf(next) !== idOf(turns.at(-2)))) break;
-      turns.push(next);
+      if (idOf(next) === idOf(series.at(-1)) || (series.length > 1 && idOf(next) !== idOf(series.at(-2)))) break;
+      series.push(next);
     }
-    if (turns.length < MIN_CONFLICTING_CHANGES) continue;
-    for (const turn of turns) taken.add(turn);
-    const restores = ({ to }: ConfigChange, index: number) => to.isSet === false || isSameValue(to.value, turns[index]?.to.value ?? null);
-    if (turns.slice(2).some(restores)) found.push(turns);
+    if (series.length < MIN_CONFLICTING_CHANGES) continue;
+    for (const change of series) visited.add(change);
+    const restores = ({ to }: ConfigChange, index: number) => to.isSet === false || isSameValue(to.value, series[index]?.to.value ?? null);
+    if (series.slice(2).some(restores)) found.push(series);
   }
   return found;
 });

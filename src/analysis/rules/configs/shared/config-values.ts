@@ -15,7 +15,7 @@ import { type ConfigValue, isSameValue } from '../../../model/configs/values.ts'
 import type { Server } from '../../../model/server.ts';
 import { resourcesMessage, valueMessage } from './config-changes.ts';
 
-/** The values of so many of a finding's topics are looked up. */
+/** Config values are looked up for at most this many of a finding's topics. */
 const LOOKED_UP_TOPICS = 3;
 
 /** `1 MiB (Kafka's default)` */
@@ -31,7 +31,7 @@ export function sourcedMessage(
   return message`${valueMessage(key, value ?? '', rival)} (${say.joined(', ', plain(origin), remark)})`;
 }
 
-/** A finding, with a sentence on the value and source of each config in its `showValuesOf` that the capture has. */
+/** Returns the finding with added sentences on the value and source of each config in its `showValuesOf` that the capture has. */
 export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
   const { first, proof, server, about, text, showValuesOf = [] } = finding;
   if (showValuesOf.length === 0 || cluster.configs.resources().next().done) return finding;
@@ -47,7 +47,10 @@ export function withConfigValues(cluster: Cluster, finding: Finding): Finding {
   };
 }
 
-/** Where the capture lacks a topic's value, the sentence names the broker's key. A filter for either must keep the finding. */
+/**
+ * A topic key and its broker default. If the capture lacks the topic's value, the sentence names the broker's key, so a filter for either
+ * key must keep the finding.
+ */
 function withFallback(key: string): string[] {
   return [key, ...(configKey(TOPIC, key)?.fallbacks.slice(0, 1) ?? [])];
 }
@@ -58,9 +61,9 @@ interface Place {
   readonly server: Server | undefined;
 }
 
-/** One sentence for each different value of a key. None where the capture lacks it. */
+/** One sentence for each distinct value of a key; none if the capture lacks the key. */
 function valueSentences(key: string, topics: readonly string[], place: Place): Message[] {
-  // Where clients have a key of the same name, theirs may be meant.
+  // If clients have a config of the same name, the finding may mean that one, so don't show the broker's value.
   if (configKeys().get(key)?.some(isClientKey) !== false) return [];
   const topicKey = configKey(TOPIC, key);
   if (topicKey === undefined) return brokerSentences(key, place);
@@ -76,7 +79,7 @@ function valueSentences(key: string, topics: readonly string[], place: Place): M
   );
 }
 
-/** Of the broker that responded, else of another one of its cluster. */
+/** A sentence on the value at the broker that responded, or else the cluster default, or else the value at another broker. */
 function brokerSentences(key: string, place: Place): Message[] {
   const { cluster, server } = place;
   const own = server === undefined ? undefined : cluster.configs.ofBrokerAt(server);
@@ -91,13 +94,13 @@ function brokerSentences(key: string, place: Place): Message[] {
 function valueAt(resource: Resource, key: string, place: Place): Message | null {
   const { cluster, at, server } = place;
   if (cluster.configs.history.secrecy.isSecret(resource.type, key)) return null;
-  // A change without a request happened at some time between two responses.
+  // A change whose request was not captured happened at an unknown time between two responses. In between, use the new value.
   const next = at && cluster.configs.history.changesOf(resource, key, server).find(({ notAfter }) => isAfter(notAfter, at));
   const state = cluster.configs.valueAt(resource, key, next?.by === null && at && isAfter(at, next.notBefore) ? next.notAfter : at, server);
   return state && sourcedMessage(resource, key, state, whenSeen(resource, key, state.value, place));
 }
 
-/** Says so where nothing showed a value shortly before the finding. */
+/** A remark on when the value was observed, if that was only after the finding or long before it; otherwise null. */
 function whenSeen({ type, name }: Resource, key: string, value: string, { cluster: { configs }, at, server }: Place): Message | null {
   const resource = configs.get(type, name, server);
   if (at === undefined || resource === undefined) return null;

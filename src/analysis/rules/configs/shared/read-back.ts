@@ -10,9 +10,9 @@ import { isSameValue } from '../../../model/configs/values.ts';
 import type { PartitionState } from '../../../model/topics.ts';
 import { quotedValue } from './config-changes.ts';
 
-// What responses showed of a change afterwards.
+// What later responses showed about the result of a config change.
 
-/** Whether a broker described the written value in another spelling. */
+/** Whether a broker described the written value with a different spelling. */
 export function isRespelled({ edit, to, shownAt, isSecret }: ConfigChange): boolean {
   if (isSecret || shownAt === null || (edit?.op !== 'SET' && edit?.op !== 'REPLACE_ALL')) return false;
   return edit.value !== to.value && isSameValue(edit.value, to.value);
@@ -31,7 +31,10 @@ const resizes = derived((cluster) =>
   ),
 );
 
-/** Redpanda changes a topic's replicas by the config `replication.factor`, and only Metadata shows the result. */
+/**
+ * The replica counts before and after a change of `replication.factor`. Redpanda changes a topic's replicas through that config, and only
+ * Metadata shows the result.
+ */
 export function replicasAfter(change: ConfigChange, cluster: Cluster): { readonly before: number | null; readonly after: number } | null {
   const { resource, key, to, at, server } = change;
   if (resource.type !== TOPIC || key !== 'replication.factor' || !to.isSet) return null;

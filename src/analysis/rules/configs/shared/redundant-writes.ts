@@ -21,7 +21,7 @@ export const redundantWrites = derived((cluster): ReadonlySet<ConfigWrite | null
   return writes;
 });
 
-/** Those of the changes whose whole request changed nothing, grouped by sender. */
+/** The changes whose whole request changed nothing, grouped by sender. */
 export function repeatsAmong(changes: readonly ConfigChange[], cluster: Cluster): Changes[] {
   const redundant = changes.filter(({ by }) => redundantWrites(cluster).has(by));
   return grouped(redundant, ({ by, resource }) => [by?.client.serial, by?.principal, resource.type]);

@@ -26,10 +26,10 @@ import { shortConnections } from './short-connections.ts';
 const MAX_REQUEST_BYTES = 100 << 20;
 /** The default of `sasl.server.max.receive.size`; nobody sets either limit lower. */
 const LARGE_REQUEST_BYTES = 512 << 10;
-/** A shorter time from the request to the close is not worth saying. */
+/** The time from the request to the close is mentioned only if it is at least this long. */
 const NOTABLE_WAIT_MILLIS = 1000;
 
-/** A request at which the server closed the connection. Only the server's log says why for certain. */
+/** A request after which the server closed the connection instead of responding. `why` is inferred; only the server's log is certain. */
 export interface Closing extends Unanswered {
   readonly why:
     | 'version'
@@ -45,17 +45,17 @@ export interface Closing extends Unanswered {
   readonly afterMillis: number;
 }
 
-/** Nothing in the request gave the server a reason to close. */
-const UNPROVOKED: readonly Closing['why'][] = ['unknown', 'idle', 'stale'];
+/** The reasons in which nothing about the request itself made the server close. */
+const NOT_CAUSED_BY_REQUEST: readonly Closing['why'][] = ['unknown', 'idle', 'stale'];
 
-/** How the client differs from others may matter. */
-const COMPARED: readonly Closing['why'][] = ['unknown', 'login-missing'];
+/** The reasons for which a comparison with a working client may help. */
+const COMPARED_WITH_PEER: readonly Closing['why'][] = ['unknown', 'login-missing'];
 
 const closedRequests = derived(({ connections }) =>
   connections.unanswered.all().filter(({ reason }) => isClosed(reason) || reason === 'frame-too-large'),
 );
 
-/** All that no outage, network fault, connection limit or mismatch of protocols explains. */
+/** The closings that are not explained by an outage, a network fault, a connection limit or a protocol mismatch. */
 export const closings = derived((cluster): Closing[] => {
   const requests = closedRequests(cluster);
   const expired = new Set(requests.filter(({ login }) => login === 'expired').map(({ origin }) => origin.endpoint));
@@ -71,14 +71,14 @@ export const closings = derived((cluster): Closing[] => {
     if (connection.serverBytes === 0 && limited.has(pathKey(connection))) return [];
     if (isTls(connection.serverBegins) && !isTls(connection.clientBegins)) return [];
     if (closedAt(isProxyHeader, connection)) return [];
-    // A broker also drops the responses under way when a login has expired (KIP-368).
+    // When a SASL session has expired, a broker also drops the pending responses (KIP-368).
     const why = expired.has(origin.endpoint) ? 'login-expired' : whyClosed(cluster, request, connection);
     const isDoubtful = mayBeOfStop(cluster, connection) || !wouldShowResponse(cluster, origin, connection.ended);
-    return isDoubtful && UNPROVOKED.includes(why) ? [] : [{ ...request, why, afterMillis }];
+    return isDoubtful && NOT_CAUSED_BY_REQUEST.includes(why) ? [] : [{ ...request, why, afterMillis }];
   });
 });
 
-/** In order of time, by the TCP peer that sent them. */
+/** The requests that ended in a close, by the TCP peer that sent them, sorted by time. */
 const closedRequestsByHost = derived((cluster) =>
   indexed(inOrder(closedRequests(cluster).map(({ origin }) => origin)), ({ endpoint }) => peerHost({ client: endpoint })),
 );
@@ -95,7 +95,7 @@ function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempt
   const { origin, bytes, isSentWhole } = request;
   const server = cluster.servers.of(origin.server);
   if (cluster.requests.belowKafka4.get(versionKey(origin, request.apiVersion))?.answered === 0) return 'old-version';
-  // A broker closes as soon as it has read the size (`NetworkReceive`).
+  // A broker closes the connection as soon as it has read an excessive size (`NetworkReceive`).
   if (bytes > MAX_REQUEST_BYTES || (!isSentWhole && bytes > LARGE_REQUEST_BYTES)) return 'too-large';
   if (request.isUnnegotiated && server.offer === null && origin.apiKey !== API_VERSIONS) return 'unnegotiated';
   if (request.login === 'missing' && !server.servesWithoutLogin) return 'login-missing';
@@ -106,7 +106,7 @@ function whyClosed(cluster: Cluster, request: Unanswered, { serverBytes, attempt
 }
 
 interface Explanation extends Pick<Finding, 'showValuesOf'> {
-  /** Ends the title `broker 1 closed 2 connections …`. */
+  /** The end of the title `broker 1 closed 2 connections …`. */
   readonly occasion: Message;
   readonly cause: Sentences;
 }
@@ -121,7 +121,8 @@ export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first
       const origins = group.map((each) => each.origin);
       const clients = unique(origins, ({ client }) => client);
       const connections = unique(origins, (each) => connectionOf(cluster, each));
-      const mayBeNetwork = UNPROVOKED.includes(why) && connections.some((each) => each?.isReset) && lacksTcpEvidence(cluster, server);
+      const mayBeNetwork =
+        NOT_CAUSED_BY_REQUEST.includes(why) && connections.some((each) => each?.isReset) && lacksTcpEvidence(cluster, server);
       return {
         ...describe(cluster, group, connections.length, mayBeNetwork ? null : explain(group[0])),
         about: { brokers: [brokerAt(cluster, server)], servers: [server], clients },
@@ -135,7 +136,7 @@ export function closedFor(cluster: Cluster, why: Closing['why'], explain: (first
   );
 }
 
-/** Without an explanation, the capture doesn't show who ended the connections. */
+/** `explanation` is null if the capture doesn't show whether the server or the network ended the connections. */
 function describe(cluster: Cluster, group: NonEmpty<Closing>, count: number, explanation: Explanation | null): Description {
   const [{ origin, afterMillis }] = group;
   const [server, briefServer] = [say.listener(cluster, origin.server), say.listener(cluster, origin.server, 'short')];
@@ -151,7 +152,7 @@ function describe(cluster: Cluster, group: NonEmpty<Closing>, count: number, exp
       text: [message`${clients} got no response to ${apis}`, message`a reset ended ${connections} to ${server}`, delay, NO_TCP_EVIDENCE],
     };
   const { occasion, cause, ...rest } = explanation;
-  const compared = COMPARED.includes(group[0].why) ? comparedUnanswered(cluster, group) : [];
+  const compared = COMPARED_WITH_PEER.includes(group[0].why) ? comparedUnanswered(cluster, group) : [];
   return {
     title: message`${briefServer} closed ${connections} ${occasion}`,
     text: [

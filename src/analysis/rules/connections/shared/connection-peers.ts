@@ -10,7 +10,7 @@ import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Unanswered } from '../../../model/connections.ts';
 import { MAX_LOGIN_RESPONSES } from './short-connections.ts';
 
-/** Connections to one server that failed, at least the first of them. */
+/** The members of a failed connection that the comparison needs. */
 type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
 
 /** The latest working connection of each host to each server. */
@@ -25,7 +25,7 @@ const working = derived((cluster) => {
   };
 });
 
-/** Without TLS keys, only more responses than a login takes show that the server accepted a client. */
+/** Whether the server accepted the client. Without TLS keys, the only evidence is that it sent more responses than a login needs. */
 function isWorking(cluster: Cluster, { stream, server, responses, clientBegins, attempts }: Connection): boolean {
   const client = cluster.network.byStream.get(stream)?.client;
   if (client !== undefined) return responses > 0 && cluster.profiles.of(client)?.served?.has(server) === true;
@@ -39,8 +39,8 @@ function connectionAttempt(cluster: Cluster, { stream, host, server, first, last
 }
 
 /**
- * Compares connections that failed with one that worked then or later: from another host to the same server, or else to the same port in
- * the other address family. One that ended before says nothing about the server's state now.
+ * Compares failed connections with one that worked at the same time or later: from another host to the same server, or else to the same
+ * port in the other address family. A connection that ended earlier says nothing about the server's state at the time.
  */
 export function comparedConnections(cluster: Cluster, group: NonEmpty<Failed>): Sentences {
   const [{ server }] = group;
@@ -59,7 +59,7 @@ export function comparedConnections(cluster: Cluster, group: NonEmpty<Failed>): 
   return atServer.length > 0 ? atServer : comparedWithPeer(failed, byPort.get(`${server.port} ${!server.isIpv6}`), toPeer, success);
 }
 
-/** Compares requests to one server that got no response with a client for which the API of the first succeeded there. */
+/** Compares unanswered requests to one server with a client whose requests succeeded there. Only the first request's API is compared. */
 export function comparedUnanswered(cluster: Cluster, group: NonEmpty<Unanswered>): Sentences {
   const { apiKey } = group[0].origin;
   const failed = group

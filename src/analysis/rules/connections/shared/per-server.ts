@@ -24,7 +24,10 @@ export interface ConnectionWords {
 
 export type Description = Required<Pick<Finding, 'title' | 'text'>> & Partial<Finding>;
 
-/** One finding for each server that has such connections. Unless `describe` says otherwise, they blocked their clients, and the evidence is their trace. */
+/**
+ * Groups connections by server, and returns one finding for each. Unless `describe` overrides them, the harm is that the clients were
+ * blocked, and the evidence is their trace.
+ */
 export function perServer(
   cluster: Cluster,
   connections: readonly Connection[],
@@ -60,7 +63,7 @@ export function perServer(
 
 /** `clients "a" and "b" on 10.0.0.9`; only the hosts if some of them have no known client. */
 export function clientsAndHosts(all: readonly Client[], hosts: readonly string[]): Message {
-  // The snapshot length may have cut an id off.
+  // The snapshot length may have truncated a client id, which is then null.
   const clients = all.filter(({ id }) => id !== null);
   const where = say.listed(hosts.map(say.host));
   if (unique(clients, ({ host }) => host).length < hosts.length) return message`${say.plural(hosts.length, 'host')} ${where}`;

@@ -7,24 +7,30 @@ import { elapsed, isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { TIMEOUT_MILLIS } from '../../../timings.ts';
 
-/** Fewer connections may have ended for reasons of their own. */
+/** Fewer connections may have ended in the same way by coincidence. */
 const MIN_REPEATS = 3;
-/** A broker that is over the creation rate of an address closes after a second at most (KIP-612). */
+/** When an address exceeds its connection creation rate, the broker closes the connection after a second at most (KIP-612). */
 const REJECTION_MILLIS = 1500;
-/** Of a refused client's connections, the server closes about half first. */
+/**
+ * The server must have been the first to close in at least this fraction of the connections. When it refuses a login, it is first in about
+ * half.
+ */
 const MIN_DISMISSED_SHARE = 0.2;
-const TLS_RECORD_HEAD = 5;
-/** With their record heads: an encrypted alert, and a Finished with SHA-256 (RFC 8446, sections 4.4.4 and 5.2). */
+const TLS_RECORD_HEADER_BYTES = 5;
+/** The sizes of an encrypted alert and of a Finished with SHA-256, including their record headers (RFC 8446, sections 4.4.4 and 5.2). */
 const [ALERT_BYTES, FINISHED_BYTES] = [24, 58];
-/** Two flights of the handshake, a session ticket, ApiVersions, SaslHandshake and the two rounds of SCRAM. */
+/** The responses of a complete login: two handshake flights, a session ticket, ApiVersions, SaslHandshake and the two rounds of SCRAM. */
 export const MAX_LOGIN_RESPONSES = 7;
-/** With a certificate chain or a Kerberos ticket. */
+/** The most bytes that a client sends to log in, allowing for a certificate chain or a Kerberos ticket. */
 const MAX_LOGIN_BYTES = 16 << 10;
 
 /**
- * Why a connection ended within seconds, as far as sizes and times tell. `rejected`: by a server that served older ones of that host.
- * `aborted`: by a client that did not finish the TLS handshake. `dismissed`: by the server, no later than a login would end.
- * `done`: by the client, after responses.
+ * Why a connection ended within seconds, as far as sizes and times show:
+ *
+ * - `rejected`: the server closed it without sending data, but kept older connections of that host open.
+ * - `aborted`: the client did not finish the TLS handshake.
+ * - `dismissed`: the server closed it after no more data than a login needs.
+ * - `done`: the client closed it after getting responses.
  */
 type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
 
@@ -37,13 +43,13 @@ const byEnding = derived((cluster) => {
       if (connection.serverBytes > 0 && outlives(connection, older)) older = connection;
       return ending;
     });
-    joinRefused(endings);
+    mergeRefusedLogins(endings);
     return [...endings].filter(([, group]) => group.length >= MIN_REPEATS);
   });
   return indexed(groups, ([ending]) => ending);
 });
 
-/** The connections between each TCP peer and server that repeatedly ended in one way. */
+/** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
 export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<Connection>[] {
   return (
     byEnding(cluster)
@@ -57,10 +63,10 @@ function outlives({ ended }: Connection, other: Connection | null): boolean {
 }
 
 /**
- * A refused client may be the first to close. Its connections are as long as those that the server closed. Where the server closed only a few
- * of these, it refused none.
+ * Moves refused logins from `done` to `dismissed`. A refused client may be the first to close; such connections are recognized by having
+ * about as many server bytes as those that the server closed. If the server closed only a few of all these, it refused no login.
  */
-function joinRefused(endings: Map<Ending | null, NonEmpty<Connection>>): void {
+function mergeRefusedLogins(endings: Map<Ending | null, NonEmpty<Connection>>): void {
   const [dismissed, done] = [endings.get('dismissed'), endings.get('done')];
   if (dismissed === undefined || done === undefined || dismissed.length < MIN_REPEATS) return;
   const alike = indexed(done, ({ serverBytes }) => Math.abs(serverBytes - dismissed[0].serverBytes) <= FINISHED_BYTES);
@@ -74,7 +80,7 @@ function joinRefused(endings: Map<Ending | null, NonEmpty<Connection>>): void {
   else endings.set('done', others);
 }
 
-/** `older` is the earlier connection from that peer that the server kept open longest. */
+/** `older` is the earlier connection of the same peer that the server kept open longest. */
 function endingOf(cluster: Cluster, connection: Connection, older: Connection | null): Ending | null {
   const { attempts, answer, first, ended, endedBy, serverBytes, clientBegins, serverBegins } = connection;
   const millis = elapsed(first, ended);
@@ -87,7 +93,7 @@ function endingOf(cluster: Cluster, connection: Connection, older: Connection | 
 }
 
 function bytesAfterHello({ clientBytes, clientBegins }: Connection): number {
-  return clientBytes - TLS_RECORD_HEAD - uint16(clientBegins, 3);
+  return clientBytes - TLS_RECORD_HEADER_BYTES - uint16(clientBegins, 3);
 }
 
 /** Whether the client began a TLS handshake, and sent too little to have finished it. */
@@ -98,15 +104,15 @@ export function isHandshakeUnfinished(connection: Connection): boolean {
 function encryptedEnding(connection: Connection): Ending | null {
   const { clientBytes, endedBy, firstToAlert, responses } = connection;
   if (isHandshakeUnfinished(connection)) return bytesAfterHello(connection) >= ALERT_BYTES ? 'aborted' : null;
-  // The FIN that answers a close_notify may come before that of its sender (RFC 8446, section 6.1).
+  // The FIN that answers a close_notify may come before the FIN of the alert's sender (RFC 8446, section 6.1), so the first alert decides.
   const closedBy = endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
-  // A health check ends with the handshake.
+  // A health check ends right after the handshake, with fewer responses.
   if (closedBy === 'client') return responses > 3 ? 'done' : null;
   return closedBy === 'server' && responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES ? 'dismissed' : null;
 }
 
 function isRejected({ first, ended, endedBy }: Connection, older: Connection): boolean {
-  // A server that shuts down closes the older ones next.
+  // A server that is shutting down closes the older connections soon afterwards.
   const isOlderKept = older.ended === null || elapsed(ended, older.ended) > (older.endedBy === 'server' ? TIMEOUT_MILLIS : 0);
   return endedBy === 'server' && elapsed(first, ended) < REJECTION_MILLIS && isOlderKept;
 }
@@ -115,12 +121,12 @@ function isRejected({ first, ended, endedBy }: Connection, older: Connection): b
 function beginsValidly(cluster: Cluster, { clientBegins, clientBytes, server }: Connection, older: Connection): boolean {
   if (clientBytes === 0) return true;
   if (!speaksPlaintextKafka(cluster, server)) return isTls(clientBegins);
-  // A broker before 0.10 closes at ApiVersions.
+  // A broker before Kafka 0.10 closes the connection when it receives ApiVersions.
   const acceptsApiVersions = older.attempts === 0 || cluster.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
   return acceptsApiVersions && uint16(clientBegins, 0) === 0 && uint16(clientBegins, 4) === API_VERSIONS;
 }
 
-/** The same connections, where no TLS alert between their host and server could be read. */
+/** The connections of {@link shortConnections}, except groups in which a TLS alert could be read. */
 export function unexplainedTls(cluster: Cluster, ending: Ending): Connection[] {
   const { alerted } = cluster.network;
   return shortConnections(cluster, ending).flatMap((group) => (group.some(({ stream }) => alerted.has(stream)) ? [] : group));

@@ -5,7 +5,7 @@ import { derived } from '../../../model/cluster.ts';
 import { outageConnections } from '../../brokers/shared/outages.ts';
 import { shortConnections } from './short-connections.ts';
 
-/** Reasons for which records were seen, and not decrypted. */
+/** The reasons which mean that TLS records were seen, but could not be decrypted. */
 const ENCRYPTED: readonly (TlsReason | null)[] = ['no-key-log', 'no-secret', 'no-handshake'];
 
 /** Addresses that replied to a ClientHello, or sent encrypted records. */
@@ -16,8 +16,8 @@ const tlsAddresses = derived(({ connections }) => {
 });
 
 /**
- * The connections that a server closed at their ClientHello, without a reply, where no outage or connection limit explains that.
- * `atTlsListeners` went to an address that uses TLS on other connections; the listeners of `others` may be plaintext ones.
+ * The connections that a server closed after the ClientHello without a reply, unless an outage or a connection limit explains that.
+ * `atTlsListeners` went to an address that uses TLS on other connections. `others` may have gone to plaintext listeners.
  */
 export const unansweredHellos = derived((cluster) => {
   const limited = new Set(shortConnections(cluster, 'rejected').map(([{ server }]) => server));

@@ -11,23 +11,26 @@ import { instantAt, secondsAt, secondsOf } from '../../../model/series.ts';
 import { IDLE_MILLIS } from '../../../timings.ts';
 import { rebalancesOf } from '../../groups/shared/rebalances.ts';
 
-// Whether the capture would have shown a commit, a request of a member, or a new member.
+// Checks whether the capture would have shown a commit, a request of a group member, or a new member.
 
-/** The time of the first missing packet is searched for among this many points in time. */
+/** The number of points in time that are searched to find when packets first went missing. */
 const SEARCH_STEPS = 32;
 
-/** Until when the offset is known to be unchanged: it was listed or repeated, or the member that has the partition sent no commit. */
+/**
+ * The time, in seconds since 1970, until which a committed offset is known to be unchanged: it was fetched or committed again with the same
+ * value, or the partition's owner was fully captured and sent no commit.
+ */
 export function confirmedUntil(cluster: Cluster, lag: CommittedOffset, owner: Member | null): number {
   const { seen } = lag.committed;
   if (owner === null || seen === null || secondsOf(owner.steadySince) > secondsOf(seen)) return secondsAt(seen);
-  // In a transaction the producer commits, on a connection of its own.
+  // With transactions, the producer commits the offsets, on a connection of its own.
   const places = [owner.latest, ...(lag.member === owner && lag.committer ? [lag.committer] : [])];
   const [from, to] = [secondsOf(seen), Math.max(secondsOf(seen), secondsOf(owner.latest.last))];
   const times = Array.from({ length: SEARCH_STEPS }, (_, step) => to - ((to - from) * (SEARCH_STEPS - 1 - step)) / SEARCH_STEPS);
   return lastWhere(times, (time) => places.every((place) => wouldShow(cluster, place, seen, instantAt(time)))) ?? from;
 }
 
-/** A consumer's requests also vanish from a capture when its coordinator moves or stops. */
+/** Whether the capture would show further requests of the consumer. They also vanish from a capture when its coordinator moves or stops. */
 export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner: Member | null): boolean {
   const latest = owner?.latest ?? lag.committer;
   if (latest === null) return false;
@@ -36,7 +39,7 @@ export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner:
   return !owner?.hasLostCoordinator && wouldShow(cluster, latest, lag.committed.seen ?? latest.last, null);
 }
 
-/** Whether the capture has all members of the group with these offsets, and would show a new one. */
+/** Whether the capture has all members of the group that owns these offsets, and would show a new member. */
 export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
   const [{ server, group }] = lags;
   return (
@@ -44,7 +47,7 @@ export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOf
   );
 }
 
-/** The servers at which the capture was taken, rather than at one of their clients. */
+/** The servers on whose own host the capture seems to have been taken, because it has loopback traffic or several client hosts. */
 const capturedServers = derived((cluster) => {
   const byServer = [...indexed(tcpConnections(cluster), ({ server }) => server).values()];
   const own = byServer.filter((all) => all.some(({ server, host }) => server.isLoopback || host !== all[0].host));

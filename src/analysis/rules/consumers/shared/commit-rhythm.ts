@@ -1,9 +1,9 @@
 import { type CommittedOffset, knownSince, logOf } from '../../../entities/traffic.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 
-// How often a consumer usually commits. Times are seconds since 1970, as in series.
+// Estimates how often a consumer usually commits. Times are seconds since 1970, as in the model's time series.
 
-/** Intervals that are needed to know the usual one. */
+/** The number of commit intervals that are needed to know the usual interval. */
 export const MIN_INTERVALS = 3;
 /** A stall lasts more than this multiple of the longest other interval. */
 export const STALL_FACTOR = 3;
@@ -28,7 +28,10 @@ export function movedAt({ committed }: CommittedOffset): number {
   return committed.last?.time ?? 0;
 }
 
-/** The longest time that the offset stood still before it moved, not counting the time in which no records waited. */
+/**
+ * The longest time, in seconds, between two changes of the offset. Time in which no records were waiting doesn't count, and neither do
+ * intervals that overlap `except`.
+ */
 export function longestWait(cluster: Cluster, lag: CommittedOffset, except: Span | null): number {
   const highWatermark = logOf(cluster, lag)?.highWatermark;
   let longest = 0;
@@ -43,7 +46,7 @@ export function longestWait(cluster: Cluster, lag: CommittedOffset, except: Span
   return longest;
 }
 
-/** Whether there are enough commits to know the usual interval. A few quick commits of a backlog don't show it. */
+/** Whether there are enough commits to know the usual interval. A few quick commits while catching up on a backlog are not enough. */
 export function showsUsualInterval(cluster: Cluster, lag: CommittedOffset): boolean {
   const [first, ...moves] = lag.committed.points();
   if (first === undefined || moves.length < MIN_INTERVALS) return false;

@@ -22,11 +22,11 @@ import {
 import { grewAt, lagsByGroup, MARKERS, ownerOf } from './consumers.ts';
 import { positionsOfGroup, startsIn } from './readers.ts';
 
-// Finds committed offsets that stood still while records waited. Times are seconds since 1970, as in series.
+// Finds committed offsets that did not advance although records were waiting. Times are seconds since 1970, as in the model's series.
 //
 // An offset is stalled if at least MIN_RECORDS waited, for at least MIN_STALL_SECONDS and more than STALL_FACTOR times as long as
-// they did otherwise. Only time in which the capture would have shown a commit counts, except in the rows with a star.
-// The first row that fits decides; test/analysis/rules/progress.test.ts has a capture for each.
+// records usually do. Only time in which the capture would have shown a commit counts, except in the rows with a star.
+// The first row that matches decides; test/analysis/rules/progress.test.ts has a capture for each.
 //
 //   signs                                                                                   verdict
 //   --------------------------------------------------------------------------------------  ----------------------
@@ -36,7 +36,7 @@ import { positionsOfGroup, startsIn } from './readers.ts';
 //   Nobody is known to own the partition, and it has few commits or none                    no stall: no longer read
 //   The consumer left or sends nothing, the group no longer fetches the partition, and
 //     the group rebalanced since, or a consumer of no known group began to fetch it         decided by the rows below
-//   * nobody listed the offset since, and the group may have members outside the capture    left or silent, unconfirmed
+//   * no OffsetFetch showed it since, and the group may have members outside the capture    left or silent, unconfirmed
 //   * otherwise                                                                             left or silent
 //   The consumer committed records of other partitions that were written much later         overtaken
 //   The consumer committed only older records of other partitions                           no stall: it has a backlog
@@ -47,8 +47,8 @@ import { positionsOfGroup, startsIn } from './readers.ts';
 
 export const MIN_RECORDS = 5;
 
-/** A time in which the offset of one partition stood still. */
-interface Standstill extends Span {
+/** A period in which the committed offset of one partition did not advance. */
+interface PartitionStall extends Span {
   readonly lag: CommittedOffset;
   readonly offset: number;
   /** The verdict of the table above. */
@@ -57,20 +57,20 @@ interface Standstill extends Span {
   readonly isUnconfirmed?: boolean;
 }
 
-/** The partitions of a topic that stood still at one consumer, with the times of the longest standstill. */
-export interface CommitStall extends Standstill {
+/** The stalled partitions of one topic at one consumer. The times are those of the longest stall. */
+export interface CommitStall extends PartitionStall {
   readonly group: Group;
   readonly lags: readonly CommittedOffset[];
   readonly owner: Member | null;
   readonly records: number;
-  /** The longest that records waited otherwise; null where the capture has too few commits to tell. */
+  /** The longest time that records waited outside this stall; null if the capture has too few commits to tell. */
   readonly usualSeconds: number | null;
   readonly isFetching: boolean;
 }
 
 interface GroupState {
   readonly isEmpty: boolean;
-  /** It is empty, and the capture would show any other member. */
+  /** The group is empty, and the capture would have shown any other member. */
   readonly isCertainlyEmpty: boolean;
   readonly rebalancedAt: number;
   /** Whether a member with an unknown assignment may read a topic. Groups keep the offsets of topics that they no longer read. */
@@ -79,17 +79,17 @@ interface GroupState {
 
 interface ConsumerState {
   readonly group: GroupState;
-  /** Null if it is no member, or the capture doesn't show which. */
+  /** Null if the consumer is not a group member, or if the capture doesn't show which member it is. */
   readonly owner: Member | null;
-  /** When it last advanced in any partition. */
+  /** When the consumer last advanced its offset in any partition. */
   readonly advancedAt: number;
-  /** When the newest record that it committed was written. */
+  /** When the newest record that the consumer has committed was produced. */
   readonly newestWrittenAt: number;
 }
 
 export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
   for (const lags of lagsByGroup(cluster).values()) {
-    const candidates = new Set(lags.filter((lag) => mayStillStand(cluster, lag) || pastStandstill(cluster, lag)));
+    const candidates = new Set(lags.filter((lag) => mayStillBeStalled(cluster, lag) || pastStall(cluster, lag)));
     if (candidates.size === 0) continue;
     const group = stateOfGroup(cluster, lags);
     for (const [memberOrEndpoint, own] of indexed(lags, (lag) => ownerOf(cluster, lag) ?? lag.committer?.endpoint)) {
@@ -97,23 +97,26 @@ export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
       const owner = typeof memberOrEndpoint === 'object' ? memberOrEndpoint : null;
       const consumer = { group, owner, ...progressOf(cluster, memberOrEndpoint === undefined ? lags : own) };
       for (const ofTopic of indexed(own, ({ topic }) => topic).values()) {
-        const standing = ofTopic.filter((lag) => candidates.has(lag));
-        const current = standing.flatMap((lag) => currentStandstill(cluster, lag, consumer) ?? []);
-        const past = standing.flatMap((lag) => pastStandstill(cluster, lag) ?? []);
-        for (const same of indexed([...current, ...past], ({ state }) => state).values()) yield* unusual(cluster, same, owner, ofTopic);
+        const stalled = ofTopic.filter((lag) => candidates.has(lag));
+        const current = stalled.flatMap((lag) => currentStall(cluster, lag, consumer) ?? []);
+        const past = stalled.flatMap((lag) => pastStall(cluster, lag) ?? []);
+        for (const same of indexed([...current, ...past], ({ state }) => state).values())
+          yield* unusuallyLong(cluster, same, owner, ofTopic);
       }
     }
   }
 }
 
-/** A cheap first test: the offset has not moved for unusually long at the end of the capture. */
-function mayStillStand(cluster: Cluster, lag: CommittedOffset): boolean {
+/** A cheap first check: at the end of the capture, the offset has not moved for an unusually long time. */
+function mayStillBeStalled(cluster: Cluster, lag: CommittedOffset): boolean {
   if (lag.unsettledCommits > 0) return false;
   const span = whileWaiting(cluster, lag, firstWaiting(cluster, lag), movedAt(lag), secondsAt(cluster.capture.end));
   return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(cluster, lag, null);
 }
 
-/** The part of a time in which records from an offset on were waiting; null if it is short. */
+/**
+ * The part of the period from `since` to `to` in which records beyond `offset` were waiting; null if it is shorter than MIN_STALL_SECONDS.
+ */
 function whileWaiting(cluster: Cluster, lag: CommittedOffset, offset: number, since: number, to: number): Span | null {
   const end = logOf(cluster, lag)?.highWatermark;
   if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MARKERS) return null;
@@ -143,20 +146,20 @@ function progressOf(cluster: Cluster, lags: readonly CommittedOffset[]): Pick<Co
   return { advancedAt: maxOf(moved, movedAt), newestWrittenAt: maxOf(moved, writtenAt) };
 }
 
-/** The standstill of an offset that did not move again. */
-function currentStandstill(cluster: Cluster, lag: CommittedOffset, consumer: ConsumerState): Standstill | null {
+/** The stall of an offset that did not move again before the capture ended. */
+function currentStall(cluster: Cluster, lag: CommittedOffset, consumer: ConsumerState): PartitionStall | null {
   const { group, owner } = consumer;
-  if (!mayStillStand(cluster, lag)) return null;
+  if (!mayStillBeStalled(cluster, lag)) return null;
   if (owner === null && lag.commits <= MIN_INTERVALS && !group.mayRead(lag.topic)) return null;
 
   const offset = firstWaiting(cluster, lag);
   const confirmed = confirmedUntil(cluster, lag, owner);
   const idleSince = Math.max(movedAt(lag), consumer.advancedAt);
-  const heardAt = secondsAt((owner?.latest ?? lag.committer)?.last);
+  const lastRequestAt = secondsAt((owner?.latest ?? lag.committer)?.last);
   const logSeen = secondsAt(logOf(cluster, lag)?.highWatermark.seen);
   const hasLeft = owner?.end?.how === 'left';
-  const isAbsent = (hasLeft || logSeen - heardAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, lag, owner);
-  const hasRebalanced = !group.isEmpty && group.rebalancedAt > heardAt;
+  const isAbsent = (hasLeft || logSeen - lastRequestAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, lag, owner);
+  const hasRebalanced = !group.isEmpty && group.rebalancedAt > lastRequestAt;
 
   const absence = isAbsent && !hasRebalanced ? whileWaiting(cluster, lag, offset, idleSince, logSeen) : null;
   if (absence !== null && ceasedFetching(cluster, lag, absence, hasLeft)) {
@@ -173,9 +176,12 @@ function currentStandstill(cluster: Cluster, lag: CommittedOffset, consumer: Con
   return ofConsumer && { ...ofConsumer, lag, offset, state: hasLeft ? 'left' : isAbsent && owner !== null ? 'silent' : 'present' };
 }
 
-/** The group fetched nothing. Unless its member left, the log must have grown at a broker that the group used to fetch from. */
+/**
+ * Whether the group stopped fetching the partition. Unless its member left, the log must have grown at a broker that the group used to
+ * fetch from; otherwise the group may just be fetching elsewhere.
+ */
 function ceasedFetching(cluster: Cluster, lag: CommittedOffset, span: Span, hasLeft: boolean): boolean {
-  // A Fetch names no group, so a consumer of no known group that began since may have replaced the member.
+  // A Fetch names no group, so a consumer of an unknown group that started after the last commit may have replaced the member.
   const isReplaced = startsIn(cluster, lag).latestWithoutGroup > movedAt(lag);
   const hasGrown = positionsOfGroup(cluster, lag).some((position) => grewAt(cluster, position, span.from, span.to));
   return (hasLeft || hasGrown) && !isReplaced && !isFetching(cluster, lag, span);
@@ -186,8 +192,8 @@ function isFetching(cluster: Cluster, lag: CommittedOffset, span: Span): boolean
   return positionsOfGroup(cluster, lag).some(({ behind, offset }) => secondsAt(behind?.seen) > middleOf(span) || offset === logEnd);
 }
 
-/** The longest standstill after which the offset moved again. */
-function pastStandstill(cluster: Cluster, lag: CommittedOffset): Standstill | null {
+/** The longest stall after which the offset moved again. */
+function pastStall(cluster: Cluster, lag: CommittedOffset): PartitionStall | null {
   if (lag.pause === null) return null;
   const { offset, from, confirmed, endedBy, isOneMember } = lag.pause;
   const whole = whileWaiting(cluster, lag, offset, from, secondsOf(endedBy.last));
@@ -197,19 +203,24 @@ function pastStandstill(cluster: Cluster, lag: CommittedOffset): Standstill | nu
   return span && { ...span, lag, offset, state: 'resumed' };
 }
 
-/** Compares standstills with the usual interval of their consumer, whose offsets in the topic are `siblings`. */
-function unusual(cluster: Cluster, all: NonEmpty<Standstill>, owner: Member | null, siblings: readonly CommittedOffset[]): CommitStall[] {
+/** Keeps the stalls that are much longer than their consumer's usual commit interval. `siblings` are all its offsets in the topic. */
+function unusuallyLong(
+  cluster: Cluster,
+  all: NonEmpty<PartitionStall>,
+  owner: Member | null,
+  siblings: readonly CommittedOffset[],
+): CommitStall[] {
   const longest = all.reduce((one, other) => (lengthOf(other) > lengthOf(one) ? other : one));
   const isOver = longest.state === 'resumed';
   const fetching = !isOver && isFetching(cluster, longest.lag, longest);
-  // A sink that commits a partition whenever a file is full has another interval for each partition.
+  // A sink that commits a partition whenever a file is full has a different interval for each partition.
   const peers = fetching ? all.map(({ lag }) => lag) : siblings;
   const usual = maxOf(peers, (lag) => longestWait(cluster, lag, isOver ? longest : null));
   const isKnown = peers.some((lag) => showsUsualInterval(cluster, lag));
-  const standing = all.filter((each) => lengthOf(each) > STALL_FACTOR * usual);
-  const records = sumOf(standing, ({ lag, offset, to }) => (logOf(cluster, lag)?.highWatermark.at(to) ?? offset) - offset);
+  const stalled = all.filter((each) => lengthOf(each) > STALL_FACTOR * usual);
+  const records = sumOf(stalled, ({ lag, offset, to }) => (logOf(cluster, lag)?.highWatermark.at(to) ?? offset) - offset);
   if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(cluster, siblings, longest)))) return [];
   const group = groupAt(cluster, longest.lag.group, longest.lag.server);
-  const lags = standing.map(({ lag }) => lag);
+  const lags = stalled.map(({ lag }) => lag);
   return [{ ...longest, group, lags, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
 }

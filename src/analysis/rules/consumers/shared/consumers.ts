@@ -13,14 +13,15 @@ import { secondsAt, secondsOf } from '../../../model/series.ts';
 import { itemsOf } from '../../../model/small-index.ts';
 import type { PartitionEvent } from '../../../model/traffic-events.ts';
 
-// Who a consumer is: a member of a group, or a connection. A client id only relates the two, since a Fetch names no group.
+// Identifies consumers. A consumer is either a group member or a connection that fetches. A Fetch names no group, so only the client id and
+// host relate the two.
 
-/** A consumer that is back sooner was restarted or deployed. */
+/** A consumer that is back within this time was just restarted or redeployed. */
 export const RESTART_SECONDS = 60;
-/** Offsets of transaction markers, which the capture shows only where they are fetched. */
+/** The number of offsets to allow for transaction markers, which the capture shows only if they are fetched. */
 export const MARKERS = 2;
 
-/** Of all consumers, in the order of their connections. */
+/** The fetch positions of all consumers, in the order of their connections. */
 export const positionsOf = derived(({ fetchers }): FetchPosition[] =>
   fetchers.all().flatMap(({ positions }) => [...positions.values()].flatMap(itemsOf)),
 );
@@ -35,7 +36,7 @@ export function committedPartition(cluster: Cluster, { server, topic, partition 
   return topicAt(cluster, topic, server).partition(partition);
 }
 
-/** The same for a client in a partition, on any connection. */
+/** A key for one client in one partition. It is the same on all connections of that client. */
 export function readerKey(cluster: Cluster, { origin, topic, partition }: PartitionEvent): string {
   return `${origin.client.serial} ${partition} ${likelyTopicAt(cluster, topic, origin.server)}`;
 }
@@ -44,7 +45,7 @@ export const lagsByGroup = derived((cluster) => indexed(lagsOf(cluster), ({ grou
 
 const assigneesByGroup = derived(() => new Map<Group, Map<Partition, Member>>());
 
-/** The member that has a partition, or had it last; null where the capture doesn't show one. */
+/** The member that is assigned a partition, or was last; null if the capture doesn't show one. */
 export function ownerOf(cluster: Cluster, lag: CommittedOffset): Member | null {
   const { member, committer } = lag;
   const group = groupAt(cluster, lag.group, lag.server);
@@ -62,10 +63,13 @@ function assigneesOf(cluster: Cluster, group: Group): Map<Partition, Member> {
   return assignees;
 }
 
-/** Whether a log grew in the middle third of a time at the broker that a consumer fetched it from, so that it had no reason to go elsewhere. */
+/**
+ * Whether the log grew, in the middle third of a period, at the broker that a consumer fetched it from. If so, the consumer had no reason
+ * to switch to another broker.
+ */
 export function grewAt(cluster: Cluster, { origin, topic, partition }: FetchPosition, from: number, to: number): boolean {
   const third = (to - from) / 3;
-  // Producers may use another listener of the broker, whose node id the capture need not show.
+  // Compare hosts, because producers may use another listener of the broker, and the capture may not show its node id.
   return logsByServer(cluster, topic, partition, origin.server).some(
     ({ server, highWatermark }) => server.host === origin.server.host && highWatermark.at(from + third) !== highWatermark.at(to - third),
   );

@@ -10,8 +10,9 @@ import { MOST_LISTED } from '../../../model/small-index.ts';
 import type { PartitionEvent } from '../../../model/traffic-events.ts';
 import { positionsOf } from './consumers.ts';
 
-// Who reads a partition: connections by their fetches, groups by their commits. A Fetch names no group, so only the client relates them.
-// A partition may have 10,000 groups and a group 10,000 members, so no lookup may go through all of either.
+// Finds the readers of a partition. A consumer is a group member or a connection: groups are known by their commits, and connections by
+// their fetches. A Fetch names no group, so only the client (its id and host) relates the two.
+// A partition may have 10,000 groups and a group 10,000 members, so no lookup may scan all groups or all members.
 
 /** A partition, with a server of its cluster. */
 type Place = CommittedOffset | PartitionEvent;
@@ -24,7 +25,7 @@ const positionsOfClientIn = lookup(positionsByTopic, ({ origin }) => origin.clie
 const lagsIn = lookup(lagsByTopic);
 const lagsOfGroupIn = lookup(lagsByTopic, ({ group }) => group);
 
-/** The positions of the connections that have one client id and host. */
+/** The fetch positions in a partition of all connections with the same client id and host as the event. */
 export function positionsOfReader(cluster: Cluster, event: PartitionEvent): readonly FetchPosition[] {
   return positionsOfClientIn(cluster, event, event.origin.client.serial);
 }
@@ -38,7 +39,7 @@ export function positionsOfGroup(cluster: Cluster, lag: CommittedOffset): FetchP
   return candidates.filter(({ origin }) => mayFetchFor(cluster, origin.client, lag));
 }
 
-/** The offsets of the groups that a connection may fetch for: several, where applications on its host share its client id. */
+/** The committed offsets of the groups that a connection may fetch for. There are several if applications on its host share a client id. */
 export function lagsOfReader(cluster: Cluster, event: PartitionEvent): CommittedOffset[] {
   const { client } = event.origin;
   const all = lagsIn(cluster, event);
@@ -64,7 +65,7 @@ const groupClients = derived((cluster) => {
 /** When a connection last began to read a partition, in seconds since 1970; 0 if none did. */
 interface Starts {
   readonly latest: number;
-  /** Of the consumers whose group is not known. */
+  /** The same, counting only consumers whose group is unknown. */
   readonly latestWithoutGroup: number;
 }
 
@@ -82,7 +83,10 @@ export function startsIn(cluster: Cluster, place: Place): Starts {
   return starts;
 }
 
-/** Finds the items of a partition, or only those with one value of `keyOf`. A topic with many is indexed when it is first asked for. */
+/**
+ * Returns a function that finds the items of a partition, optionally only those with a given value of `keyOf`. A topic with many items is
+ * indexed on first use.
+ */
 function lookup<Item extends Place>(
   byTopic: (cluster: Cluster) => ReadonlyMap<string, readonly Item[]>,
   keyOf: (item: Item) => string | number = () => '',

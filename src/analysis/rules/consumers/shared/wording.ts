@@ -12,7 +12,7 @@ import type { PartitionEvent } from '../../../model/traffic-events.ts';
 
 export interface Consumer {
   readonly client: Client;
-  /** Null where the capture shows none, or several. */
+  /** Null if the capture shows no group for the client, or several. */
   readonly group: Group | null;
 }
 

@@ -10,7 +10,7 @@ const choices = derived((cluster) => {
   return indexed(all, ({ groupId, origin }) => groupAt(cluster, groupId, origin.server));
 });
 
-/** The assignor that the coordinator last chose for a group before a time, or else the first that it chose afterwards. */
+/** The assignor that the coordinator last chose for a group before `at` or, if there is none, the first that it chose afterwards. */
 export function assignorOf(
   cluster: Cluster,
   group: Group,

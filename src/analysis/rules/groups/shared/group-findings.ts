@@ -6,7 +6,10 @@ import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { elapsed } from '../../../instants.ts';
 
-/** The fields of a finding that name a group and its coordinator. Its evidence is the group's trace, from `since` if the cause began earlier. */
+/**
+ * The fields of a finding that name a group and its coordinator. The evidence is the group's trace, which starts at `since` if the cause
+ * began earlier.
+ */
 export function groupFields(
   { group, latest }: Membership,
   since?: Evidence['since'],

@@ -12,15 +12,15 @@ import type { Member } from '../../../model/members.ts';
 import { type Participant, PENDING } from '../../../model/participants.ts';
 import type { Server } from '../../../model/server.ts';
 
-/** Requests within this time of each other came together. */
-const TOGETHER_MILLIS = 1000;
-/** A leader may refresh its metadata before it assigns. */
+/** Requests within this time of each other count as simultaneous. */
+const SIMULTANEOUS_MILLIS = 1000;
+/** The time allowed for a SyncGroup. A leader may refresh its metadata before it computes the assignment. */
 const SYNC_MILLIS = 5000;
 
 /** A classic group has no members before this generation. */
 export const FIRST_GENERATION = 1;
 
-/** The account of one generation or epoch of a group. */
+/** The rebalance that formed one generation or epoch of a group. */
 export interface Rebalance {
   readonly group: Group;
   readonly server: Server;
@@ -32,29 +32,29 @@ export interface Rebalance {
   readonly joinedAt: Instant;
   readonly last: Instant;
   readonly participants: readonly Participant[];
-  /** Its JoinGroup response lists all members, so that none is missing here. */
+  /** The group leader. Its JoinGroup response lists all members, so if it is known, `participants` is complete. */
   readonly leader: Participant | undefined;
   /** Members whose join or revocation the others waited for. */
   readonly late: readonly Member[];
-  /** Members of the generation before that were waited for, and never joined. */
+  /** Members of the previous generation that the coordinator waited for, but that never joined. */
   readonly absent: readonly Member[];
-  /** The static ones among the absent, which stay in the group all the same. */
+  /** The absent members that are static. They stay in the group although they did not join. */
   readonly retained: readonly Member[];
-  /** Members of the generation before that left. */
+  /** Members of the previous generation that left the group. */
   readonly left: readonly Member[];
   readonly unsynced: readonly Member[];
 }
 
-/** In order of time. */
+/** All rebalances, sorted by time. */
 export const rebalancesOf = derived((cluster): Rebalance[] => {
   const all: { first: PacketPosition; rebalance: Rebalance }[] = [];
   for (const { group, members, participants } of memberships(cluster).values()) {
     if (participants.length === 0) continue;
     const byLastGeneration = indexed(members, ({ generation }) => generation);
     for (const same of generationsOf(cluster, participants)) {
-      const rebalance = accountOf(cluster, group, same, byLastGeneration);
+      const rebalance = buildRebalance(cluster, group, same, byLastGeneration);
       const before = all.at(-1);
-      // A JoinGroup may be sent before that which formed the previous generation, and be handled after it.
+      // Keep generations in order: a JoinGroup may be sent before those of the previous generation, but be handled after them.
       const follows = before?.rebalance.group === group && (before.rebalance.generation ?? Infinity) < (rebalance.generation ?? Infinity);
       all.push({ rebalance, first: follows && isAfter(before.first, rebalance.first) ? before.first : rebalance.first });
     }
@@ -64,7 +64,7 @@ export const rebalancesOf = derived((cluster): Rebalance[] => {
 
 type Generation = NonEmpty<Participant>;
 
-/** A group that is deleted counts its generations anew, under another leader. */
+/** Groups participants by coordinator, generation and leader. A deleted group restarts its generation numbers, under another leader. */
 function generationsOf(cluster: Cluster, participants: readonly Participant[]): Generation[] {
   return [...indexed(participants, ({ origin }) => brokerAt(cluster, origin.server)).values()]
     .flatMap((atCoordinator) => [...indexed(atCoordinator, ({ generation }) => generation).values()])
@@ -74,7 +74,7 @@ function generationsOf(cluster: Cluster, participants: readonly Participant[]): 
     });
 }
 
-function accountOf(
+function buildRebalance(
   cluster: Cluster,
   group: Group,
   participants: Generation,
@@ -83,7 +83,7 @@ function accountOf(
   const [{ generation, origin }] = participants;
   const isPending = generation === PENDING;
   const isClassic = origin.apiKey === JOIN_GROUP || origin.apiKey === SYNC_GROUP;
-  // A follower may repeat its JoinGroup after the rebalance.
+  // A member that is not the leader may repeat its JoinGroup after the rebalance.
   const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, origin.last));
   const { first, last } = spanOf([origin, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
   const joinedAt = isPending ? (cluster.capture.end ?? last) : isClassic ? origin.last : last;
@@ -91,9 +91,11 @@ function accountOf(
 
   const isLate = ({ join }: Participant) => {
     if (join === undefined || isPending) return false;
-    if (!isClassic) return elapsed(join.first, join.last) >= TOGETHER_MILLIS;
+    if (!isClassic) return elapsed(join.first, join.last) >= SIMULTANEOUS_MILLIS;
     return (
-      generation > FIRST_GENERATION && elapsed(first, join.first) >= TOGETHER_MILLIS && elapsed(join.first, joinedAt) < TOGETHER_MILLIS
+      generation > FIRST_GENERATION &&
+      elapsed(first, join.first) >= SIMULTANEOUS_MILLIS &&
+      elapsed(join.first, joinedAt) < SIMULTANEOUS_MILLIS
     );
   };
   const late = inTime.filter(isLate).flatMap(({ member }) => member ?? []);
@@ -101,10 +103,10 @@ function accountOf(
   const joined = new Set(participants.map(({ memberId }) => memberId));
   const isAbsent = ({ id, end, latest, sessionTimeoutMillis }: Member) => {
     const heldMillis = elapsed(end?.origin.first ?? latest.last, joinedAt);
-    const wasMember = heldMillis < TOGETHER_MILLIS + (end === null ? sessionTimeoutMillis : 0);
+    const wasMember = heldMillis < SIMULTANEOUS_MILLIS + (end === null ? sessionTimeoutMillis : 0);
     return wasMember && !joined.has(id) && wouldShow(cluster, latest, first, joinedAt);
   };
-  const hasWaited = isClassic && late.length === 0 && elapsed(first, joinedAt) >= TOGETHER_MILLIS;
+  const hasWaited = isClassic && late.length === 0 && elapsed(first, joinedAt) >= SIMULTANEOUS_MILLIS;
   const previous = isPending ? maxOf([...byLastGeneration.keys()], (each) => each) : generation - 1;
   const earlier = isClassic && previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
   const retained = hasWaited ? retainedMembers(cluster, participants, first, joinedAt) : [];
@@ -118,8 +120,8 @@ function accountOf(
 }
 
 /**
- * At the rebalance timeout the coordinator removes only dynamic members. A static one that has not rejoined is in the leader's list,
- * and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
+ * The static members that did not rejoin. At the rebalance timeout the coordinator removes only dynamic members. A static one stays in the
+ * leader's list, and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
  */
 function retainedMembers(cluster: Cluster, participants: Generation, from: Instant, to: Instant): Member[] {
   return participants.flatMap(({ groupId, generation, memberId, join, sync }) => {
@@ -130,7 +132,7 @@ function retainedMembers(cluster: Cluster, participants: Generation, from: Insta
 
 function neverSynced(cluster: Cluster, { join, sync, member }: Participant): boolean {
   if (join === undefined || sync !== undefined) return false;
-  // On another connection it may have synced unseen.
+  // If the member moved to another connection, the capture may have missed its SyncGroup.
   const hasMoved = member?.latest.endpoint !== join.endpoint;
   return !hasMoved && elapsed(join.last, cluster.capture.end) >= SYNC_MILLIS && wouldShow(cluster, join, join.last, null);
 }

@@ -11,31 +11,34 @@ import { lagsByGroup, MARKERS } from '../../consumers/shared/consumers.ts';
 
 /** Joins further apart are separate events: three times the default `max.poll.interval.ms`. */
 const CYCLE_MILLIS = 900_000;
-/** Two stays in a row are one restart. */
-const MIN_STAYS = 3;
-/** Keeps the search for a member's predecessor linear. */
-const MOST_ENDED = 256;
+/** The number of consecutive memberships that make a loop. Two are just one restart. */
+const MIN_MEMBERSHIPS = 3;
+/** The most ended memberships to remember. The limit keeps the search for a member's predecessor linear. */
+const MAX_ENDED_MEMBERS = 256;
 /** A supervisor restarts a process within this time. */
 const RESPAWN_MILLIS = 10_000;
 
-/** A member that took the place of an earlier one on the same host. Its client id may be new: Java numbers them. */
+/** A member that replaced an earlier one on the same host. Its client id may differ, because the Java client numbers its default ids. */
 export interface Rejoin {
   readonly before: Member;
   readonly after: Member;
-  /** On the connection of the earlier member: its process kept running. */
+  /** The new member uses the connection of the earlier one, so the process kept running. */
   readonly isSameProcess: boolean;
 }
 
-/** One consumer that came and went again and again. */
+/** One consumer that left and rejoined repeatedly. */
 export interface Loop {
   readonly rejoins: readonly Rejoin[];
-  /** In its last whole stay it had the group to itself, and committed what there was; null where the offsets aren't known. */
+  /**
+   * During its last complete membership, no long-lived member shared the group, and the consumer committed all available records. Null if
+   * the offsets are unknown.
+   */
   readonly drains: boolean | null;
-  /** It does its work and stays away, as on a schedule. */
+  /** The consumer finishes its work and then stays away for a while, like a scheduled job. */
   readonly isJob: boolean;
 }
 
-/** For each group that rebalanced more than once, the longest first. */
+/** The rejoin loops of each group that rebalanced more than once, the longest loop first. */
 export const rejoinLoops = derived((cluster) => {
   const unstable = [...memberships(cluster).values()].filter(({ rebalances }) => (rebalances?.count ?? 0) > 1);
   return new Map(unstable.map((membership) => [membership, loopsOf(cluster, membership)]));
@@ -57,12 +60,12 @@ function loopOf(rejoins: readonly Rejoin[], drains: boolean | null): Loop {
 function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {
   const runs = grouped(members, ({ origin }) => origin.client.host)
     .flatMap((ofHost) => runsOf(cluster, ofHost))
-    .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_STAYS)
+    .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_MEMBERSHIPS)
     .sort((one, other) => other.length - one.length);
   if (runs.length === 0) return [];
   const lastOf = (run: readonly Rejoin[]) => run.at(-1) as Rejoin;
   const lags = (lagsByGroup(cluster).get(group) ?? []).filter((lag) => knownSince(cluster, lag) !== null);
-  // Members that stay do the work of one that fails, and each of its visits interrupts them.
+  // If other members stay in the group, they do the work of the failing one, and each of its rejoins interrupts them.
   const hasStayingMember = stayingMemberTest(members);
   const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
   const verdicts = new Map<Rejoin, boolean | null>();
@@ -77,7 +80,9 @@ function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {
   });
 }
 
-/** Tells by binary search whether some member was there before a rejoin's first stay began, and still after its second began. */
+/**
+ * Returns a test, by binary search, of whether some member joined before `rejoin.before` and was still active after `rejoin.after` joined.
+ */
 function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => boolean {
   const byJoin = members.toSorted((one, other) => compareTimes(one.origin.first, other.origin.first));
   /** Each join, with the last packet of any member that had joined by then. */
@@ -92,7 +97,10 @@ function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => bool
   };
 }
 
-/** The next member's OffsetFetch shows a commit that the capture lost. */
+/**
+ * Whether the consumers committed all records that existed when they joined; null if no offsets are known. The period includes the next
+ * member, whose OffsetFetch reveals a commit that the capture missed.
+ */
 function hasDrained(cluster: Cluster, lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
   const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.origin.first, last: after.latest.last })));
   const isDrained = (lag: CommittedOffset) => {
@@ -102,26 +110,29 @@ function hasDrained(cluster: Cluster, lags: readonly CommittedOffset[], rejoins:
   return lags.length === 0 ? null : lags.every(isDrained);
 }
 
-/** Its last request as a member. */
+/** The last request that a member sent as a member. */
 export function endOf({ end, latest }: Member): Origin {
   return end?.origin ?? latest;
 }
 
-/** A join continues the stay that ended last, if it can of its own client id, so that a rolling restart gives runs of one. */
+/**
+ * Chains the memberships of one host into runs of rejoins. Each join continues the membership that ended last, preferably one with the same
+ * client id, so that a rolling restart gives runs of length one.
+ */
 function runsOf(cluster: Cluster, members: readonly Member[]): Rejoin[][] {
   const isSeenGone = (member: Member) =>
     member.end !== null || (isGone(cluster, member) && wouldShow(cluster, member.latest, member.latest.last, null));
-  const stays = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
+  const admitted = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
   const events = [
-    ...stays.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.origin.first })),
-    ...stays.filter(isSeenGone).map((member) => ({ member, isJoin: false, at: endOf(member).first })),
+    ...admitted.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.origin.first })),
+    ...admitted.filter(isSeenGone).map((member) => ({ member, isJoin: false, at: endOf(member).first })),
   ].sort((one, other) => compareTimes(one.at, other.at));
   const ended: Member[] = [];
   const runs = new Map<Member, Rejoin[]>();
   for (const { member, isJoin, at } of events) {
-    if (!isJoin && ended.push(member) > MOST_ENDED) ended.shift();
+    if (!isJoin && ended.push(member) > MAX_ENDED_MEMBERS) ended.shift();
     const isOwn = ({ origin }: Member) => origin.client === member.origin.client;
-    // At -1 this takes the last.
+    // If no client id matches, the index is -1, and `splice` takes the last entry.
     const [before] = isJoin ? ended.splice(ended.findLastIndex(isOwn), 1) : [];
     if (before === undefined || elapsed(before.origin.first, at) > CYCLE_MILLIS) continue;
     const run = runs.get(before) ?? [];

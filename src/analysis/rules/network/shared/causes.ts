@@ -2,7 +2,20 @@ import { type Episode, FULL_SIZE_BYTES, STALL_MILLIS, type StallEvidence } from 
 import { elapsed } from '../../../instants.ts';
 import { bothWays, type Path } from './paths.ts';
 
-/** In the order in which a finding lists them. */
+// Decides what caused a TCP stall, or an episode (a series of short delays). pipeline/tcp/ only records observations and names no cause.
+//
+// SIGNS is a table of observations, each with the causes that it supports and those that it rules out. A cause is named only if a sign
+// supports it and no sign rules it out. path-faults.ts groups stalls and episodes into faults, and consults this table for each.
+//
+// A packet that is absent proves nothing, since the capture may have missed it. Data counts as lost only if an endpoint reacts,
+// for example with a retransmission or a SACK. Sequence numbers reveal what the capture lacks: a FIN that acknowledges one byte more than
+// was seen answers a FIN that was not captured. Under TLS, the first alert shows which side closed.
+//
+// The counters of an `Episode` mean different things for each kind of episode, so each sign names them as it reads them.
+//
+// A new sign needs a case in test/analysis/rules/network-causes.test.ts and a row in docs/network.md.
+
+/** The possible causes, in the order in which a finding lists them. */
 export const CAUSES = [
   'idle-timeout',
   'accept-queue',
@@ -17,24 +30,26 @@ export const CAUSES = [
 ] as const;
 export type Cause = (typeof CAUSES)[number];
 
-/** Simultaneous stalls of one path: the evidence of the longest, which had most time to show any, and their circumstances. */
+/**
+ * Simultaneous stalls on one path, with their circumstances. The evidence is that of the longest stall, which had most time to collect it.
+ */
 export interface StallCase extends StallEvidence {
   readonly isIpv6: boolean;
-  /** The rate of loss around them makes so long a wait likely. */
+  /** The packet loss rate at that time makes a stall of this length likely. */
   readonly isLikelyByLoss: boolean;
-  /** All had been idle, and none recovered. */
+  /** All the connections had been idle, and none of them recovered. */
   readonly wereIdle: boolean;
-  /** The first had been idle for as long as firewalls commonly allow. */
+  /** The first connection to stall had been idle for long enough to hit a common firewall timeout. */
   readonly wasIdleLong: boolean;
-  /** The receiver's end sent data on the path during the stalls, or just after. */
+  /** The receiving host sent data on this path during the stalls, or just after them. */
   readonly isPathWorking: boolean;
-  /** Connections of the same client host or server stalled at that time without having been idle. */
+  /** Connections of the same client host or server that had not been idle stalled at the same time. */
   readonly didActiveFail: boolean;
 }
 
-/** Something that a capture can show, and what it means for each cause. */
+/** An observation that a capture can show, and what it implies for each cause. */
 export interface Sign {
-  /** For docs/network.md, which has this table too. */
+  /** The description in docs/network.md, which has the same table. */
   readonly shows: string;
   readonly supports?: readonly Cause[];
   readonly rulesOut?: readonly Cause[];
@@ -44,14 +59,14 @@ export interface Sign {
 
 /** One or two losses in a row happen on any lossy path. */
 const MIN_FAILED_RETRANSMISSIONS = 2;
-/** TCP finds a link's capacity by losing less than this share. */
+/** TCP's congestion control loses less than this fraction of segments in normal probing for a link's capacity. */
 const MIN_LOSS = 0.002;
 const MIN_LOST_SEGMENTS = 5;
-/** A loss rate needs this many bursts of loss over this much time. A single burst may just be the recovery from a cut. */
+/** A loss rate needs at least this many bursts, over at least this much time. A single burst may just be the recovery from a cut path. */
 const MIN_BURSTS = 3;
 const MIN_LOSS_MILLIS = 1000;
-/** Fewer rounds may be alike by chance. */
-const MIN_HELD_ROUNDS = 10;
+/** The minimum number of delayed round trips. Fewer could look alike by chance. */
+const MIN_DELAYED_ROUND_TRIPS = 10;
 
 /** What supports and what rules out each cause. A cause is named if a sign supports it and none rules it out. */
 export const SIGNS = {
@@ -139,7 +154,7 @@ export const SIGNS = {
     inStalls: ({ isFirstData, repeatedSynAcks }) => isFirstData && repeatedSynAcks > 0,
   },
   firstDataIgnored: {
-    // With SYN cookies the server keeps no state, and so repeats nothing.
+    // With SYN cookies the server keeps no state, so it doesn't retransmit its SYN-ACK.
     shows: 'The server ignored the first data of a new connection, while other connections worked.',
     supports: ['accept-queue'],
     inStalls: ({ isFirstData, delivered }) => isFirstData && delivered !== 'nothing',
@@ -149,7 +164,8 @@ export const SIGNS = {
   neededRetransmissions: {
     shows: 'Receivers needed the retransmissions of five or more segments, and of 0.2 % or more.',
     supports: ['loss'],
-    inEpisode: ({ kind, amount, chances }) => kind === 'loss' && amount >= Math.max(MIN_LOST_SEGMENTS, MIN_LOSS * chances),
+    inEpisode: ({ kind, amount: lostSegments, chances: sentSegments }) =>
+      kind === 'loss' && lostSegments >= Math.max(MIN_LOST_SEGMENTS, MIN_LOSS * sentSegments),
   },
   singleBurst: {
     shows: 'The losses lie in one or two flights, or within a second.',
@@ -160,38 +176,41 @@ export const SIGNS = {
     // A receiver reports only some of the duplicates that reordering causes.
     shows: 'D-SACKs show that more than a third of the missing segments were only late.',
     rulesOut: ['loss'],
-    inEpisode: ({ kind, amount, contradicted }) => kind === 'loss' && amount < 2 * contradicted,
+    inEpisode: ({ kind, amount: lostSegments, contradicted: lateSegments }) => kind === 'loss' && lostSegments < 2 * lateSegments,
   },
   mostlySpurious: {
-    // Where the capture lacks some D-SACKs, a few of many spurious retransmissions look needed.
+    // If the capture lacks some D-SACKs, a few of many spurious retransmissions look as if they were needed.
     shows: 'Most retransmissions were spurious, and no receiver reported a hole.',
     rulesOut: ['loss'],
-    inEpisode: ({ kind, confirmed }, path) => kind === 'loss' && confirmed === 0 && bothWays(path, 'lost') <= bothWays(path, 'spurious'),
+    inEpisode: ({ kind, confirmed: reportedHoles }, path) =>
+      kind === 'loss' && reportedHoles === 0 && bothWays(path, 'lost') <= bothWays(path, 'spurious'),
   },
   sentAtDelayedAck: {
     shows: 'Ten times or more, and at half of all delayed ACKs, a small write left just as the ACK arrived.',
     supports: ['nagle'],
-    inEpisode: ({ kind, events, chances }) => kind === 'nagle' && events >= Math.max(MIN_HELD_ROUNDS, chances / 2),
+    inEpisode: ({ kind, events: delayedWrites, chances: delayedAcks }) =>
+      kind === 'nagle' && delayedWrites >= Math.max(MIN_DELAYED_ROUND_TRIPS, delayedAcks / 2),
   },
   smallWithoutWaiting: {
     shows: 'More than half as often, the same connections sent a small segment while another was unacknowledged.',
     rulesOut: ['nagle'],
-    inEpisode: ({ kind, events, contradicted }) => kind === 'nagle' && contradicted > events / 2,
+    inEpisode: ({ kind, events: delayedWrites, contradicted: onNoDelayConnections }) =>
+      kind === 'nagle' && onNoDelayConnections > delayedWrites / 2,
   },
   steadyFlight: {
     shows: 'For ten round trips and three seconds, a sender had the same bytes in flight and waited for ACKs.',
     supports: ['receive-buffer', 'send-buffer', 'congestion-window'],
-    inEpisode: ({ kind, events, millis }) => kind === 'window' && events >= MIN_HELD_ROUNDS && millis >= STALL_MILLIS,
+    inEpisode: ({ kind, events: flights, millis }) => kind === 'window' && flights >= MIN_DELAYED_ROUND_TRIPS && millis >= STALL_MILLIS,
   },
   windowFull: {
     shows: 'Most of those flights filled the receive window, whose scale the handshake shows.',
     rulesOut: ['send-buffer', 'congestion-window'],
-    inEpisode: ({ kind, events, confirmed }) => kind === 'window' && confirmed > events / 2,
+    inEpisode: ({ kind, events: flights, confirmed: fullWindows }) => kind === 'window' && fullWindows > flights / 2,
   },
   windowUnused: {
     shows: 'Most of those flights left a quarter or more of that window unused.',
     rulesOut: ['receive-buffer'],
-    inEpisode: ({ kind, events, contradicted }) => kind === 'window' && contradicted > events / 2,
+    inEpisode: ({ kind, events: flights, contradicted: underusedWindows }) => kind === 'window' && underusedWindows > flights / 2,
   },
 } as const satisfies Record<string, Sign>;
 
@@ -206,7 +225,7 @@ function exceedsIcmpMtu({ icmpMtu, lostBytes, isIpv6 }: StallCase): boolean {
 
 export interface Verdict {
   readonly signs: readonly SignName[];
-  /** Empty where no cause remains. */
+  /** Empty if no sign supports a cause, or if all supported causes are ruled out. */
   readonly causes: readonly Cause[];
 }
 

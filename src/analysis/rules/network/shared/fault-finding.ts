@@ -14,28 +14,28 @@ import type { Server } from '../../../model/server.ts';
 import type { PathFault } from './path-faults.ts';
 import { hasDataWithin, type Path, paths } from './paths.ts';
 
-// What the findings about faults of a path have in common.
+// Fields and phrases that all findings about network faults share.
 
-/** One end of a fault's paths: briefly for the title, and with client ids and addresses for the text. */
+/** Names for one end of a fault's paths: `short` for the title, and `full`, with client ids and addresses, for the text. */
 export interface EndNames {
   readonly short: Message;
   readonly full: Message;
 }
 
-/** Who is at the two ends of a fault's paths. */
+/** The clients and servers at the two ends of a fault's paths. */
 export interface Parties {
   readonly clients: readonly Client[];
   readonly hosts: readonly string[];
   readonly servers: readonly Server[];
   readonly names: Readonly<Record<Side, EndNames>>;
-  /** Clients, or hosts where those can't be read. */
+  /** The number of clients, or of hosts if that is larger because requests could not be decoded. */
   readonly clientCount: number;
 }
 
 export function partiesOf(cluster: Cluster, { kind, stalls, paths }: PathFault): Parties {
   const hosts = unique(paths, ({ host }) => host);
   const servers = unique(paths, ({ server }) => server);
-  // A cut holds up every client of the path, whether its connection shows that or not.
+  // A cut path blocks all its clients, including those whose connections show no stall.
   const clients = stalls.length === 0 || kind === 'cut' ? [...new Set(paths.flatMap((path) => path.clients))] : clientsOf(cluster, stalls);
   const names = { client: clientNames(clients, hosts), server: serverNames(cluster, servers) };
   return { clients, hosts, servers, names, clientCount: Math.max(clients.length, hosts.length) };
@@ -50,7 +50,7 @@ function clientNames(clients: readonly Client[], hosts: readonly string[]): EndN
   const addresses = say.listed(hosts.map(say.host));
   const onlyHosts = message`${say.plural(hosts.length, 'host')} ${addresses}`;
   const short = hosts.length === 1 ? onlyHosts : say.counted(hosts.length, 'host');
-  // The snapshot length may have cut an id off.
+  // The snapshot length may have truncated a client id, which is then null.
   const ids = unique(clients, ({ id }) => id).filter((id) => id !== null);
   if (ids.length === 0) return { short, full: onlyHosts };
   const where = clients.every(({ host }) => hosts.includes(host)) ? 'on' : 'via';
@@ -72,7 +72,7 @@ export function fromAndTo({ names }: Parties, sender: Side | null | undefined): 
   return sender === 'server' ? [names.server, names.client] : [names.client, names.server];
 }
 
-/** All of a fault's finding but its words and its harm. */
+/** The fields of a fault's finding, except for its title, text and harm. */
 export function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts, servers }: Parties) {
   const { stalls, episodes, first, millis, kind } = fault;
   const [{ host, server }] = fault.paths;
@@ -80,7 +80,7 @@ export function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts
     millis,
     maxOf(stalls, (stall) => elapsed(first, stall.first) + stall.presumedMillis),
   );
-  // Forgotten connections may lie far apart, and explain nothing between them.
+  // Drops of idle connections may be far apart in time, so they must not explain symptoms that occur in between.
   const isLasting = kind !== 'idle-drop' || stalls.length === 1;
   return {
     count: stalls.length + sumOf(episodes, ({ events }) => events),
@@ -96,7 +96,7 @@ export function faultFields(cluster: Cluster, fault: PathFault, { clients, hosts
   } satisfies Partial<Finding>;
 }
 
-/** A trace has each stall and the first events of each episode, with their packets. */
+/** The trace shows each stall and the first events of each episode, with their packets. */
 function evidenceOf({ stalls, episodes }: PathFault, servers: readonly Server[]): Evidence {
   const hosts = unique([...stalls, ...episodes.flatMap(({ examples }) => examples)], ({ host }) => host);
   return { view: 'trace', host: hosts.length === 1 ? hosts[0] : undefined, server: servers.length === 1 ? servers[0] : undefined };
@@ -107,7 +107,7 @@ export function alternatives(items: readonly Message[]): Message {
   return say.joined(items.length > 2 ? ', or ' : ' or ', items.length > 1 && say.joined(', ', ...items.slice(0, -1)), items.at(-1));
 }
 
-/** `Produce took up to 640 ms`, if that was during the fault and at least `minMillis`. */
+/** `Produce took up to 640 ms`, if a Produce request during the fault took at least `minMillis`; otherwise null. */
 export function slowestProduce({ network }: Cluster, fault: PathFault, minMillis: number): Message | null {
   const [slowest] = fault.paths
     .flatMap(({ host, server }) => network.useOf(host, server)?.slowestProduces ?? [])
@@ -118,7 +118,7 @@ export function slowestProduce({ network }: Cluster, fault: PathFault, minMillis
 
 const pathsByServer = derived((cluster) => indexed(paths(cluster).values(), ({ server }) => server));
 
-/** Other paths on which the fault's servers sent data within `millis` of its beginning. */
+/** The paths to other client hosts on which the fault's servers sent data within `millis` after the fault began. */
 export function servedMeanwhile(cluster: Cluster, fault: PathFault, millis: number): Path[] {
   const hosts = new Set(fault.paths.map(({ host }) => host));
   return unique(fault.paths, ({ server }) => server)
@@ -131,13 +131,19 @@ export function otherHosts(others: readonly Path[]): Message {
   return say.counted(unique(others, ({ host }) => host).length, 'other client host');
 }
 
-/** Backoff makes a stall up to twice as long as its cause, so only the first half counts. */
+/**
+ * Says that other hosts got responses during the fault. Retransmission backoff makes a stall last up to twice as long as its cause, so only
+ * the first half of the stall counts.
+ */
 export function othersServed(cluster: Cluster, fault: PathFault): Message | null {
   const others = servedMeanwhile(cluster, fault, (fault.stalls[0]?.presumedMillis ?? 0) / 2);
   return others.length === 0 ? null : message`meanwhile ${otherHosts(others)} got responses`;
 }
 
-/** `the connection had been idle for 8 s`, by the shortest idle time. One that began before the capture was longer than it shows. */
+/**
+ * `the connection had been idle for 8 s`, with the shortest idle time. An idle period that began before the capture was longer than
+ * measured, so it is used only if there is no other.
+ */
 export function idleBefore({ capture }: Cluster, stalls: readonly Stall[]): Message {
   const whole = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
   const millis = (whole.length > 0 ? whole : stalls).reduce(

@@ -11,14 +11,23 @@ import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../timings.t
 import { type Cause, judgeEpisode, judgeStalls, type StallCase, type Verdict, verdictOf } from './causes.ts';
 import { hasDataWithin, type Path, pathKey, paths, stalls } from './paths.ts';
 
-/** The findings about faults that can hold a client up, the gravest first. */
+// Groups the TCP stalls and episodes of each path (a client host and a server) into faults, and asks causes.ts for their causes.
+//
+// - A stall ends at its last evidence. `Stall.millis` is the duration that packets prove, and findings report that. `presumedMillis`
+//   extends to when the next retransmission was due, and is used to link symptoms to the fault.
+// - Capture files that overlap in time are different capture points (`Packet.tap`), and never share TCP state. A path is described by
+//   the capture point that saw most of it. Bytes are counted once, by sequence number.
+// - A broker is blamed only for waits that the network doesn't explain. `waits` in brokers/shared/waits.ts leaves out those for which
+//   `faultBehind` finds a fault.
+
+/** The codes of the network findings that can delay a client, the most serious first. */
 export const networkCauses = ['never-acknowledged', 'zero-window', 'window-limited', 'packet-loss'] as const satisfies FindingCode[];
 
-/** What is expected less often than this in an episode has another cause. */
-const RARE = 0.01;
+/** If random loss would produce fewer stalls of some length than this per episode, a stall of that length has another cause. */
+const MIN_EXPECTED_STALLS = 0.01;
 
-/** Each kind, the gravest first, and the pause up to which its occurrences are one fault. */
-const PAUSE_MILLIS: Record<PathFaultKind, number> = {
+/** The kinds of faults, the most serious first. Occurrences of a kind that are at most this far apart are merged into one fault. */
+const MAX_GAP_MILLIS: Record<PathFaultKind, number> = {
   cut: RECOVERY_MILLIS,
   mtu: IDLE_MILLIS,
   'idle-drop': Number.POSITIVE_INFINITY,
@@ -33,7 +42,7 @@ const PAUSE_MILLIS: Record<PathFaultKind, number> = {
   nagle: Number.POSITIVE_INFINITY,
 };
 
-export const faultKinds = Object.keys(PAUSE_MILLIS) as PathFaultKind[];
+export const faultKinds = Object.keys(MAX_GAP_MILLIS) as PathFaultKind[];
 
 export interface PathEpisode extends Episode {
   readonly examples: readonly Resolved<EpisodeEvent & { readonly server: string }>[];
@@ -51,7 +60,7 @@ export interface PathFault extends Verdict {
 
 type Timed = Pick<PathFault, 'first' | 'millis'>;
 
-/** In order of time. */
+/** All faults, sorted by time. */
 export const pathFaults = derived((cluster): PathFault[] => {
   const ofPaths = [...paths(cluster).values()].flatMap((path) => [...faultsOn(cluster, path)]);
   const ofServers = merged(ofPaths, (fault) => fault.paths[0].server);
@@ -66,9 +75,9 @@ function* faultsOn(cluster: Cluster, path: Path): Generator<PathFault> {
   const episodes = path.episodes
     .map((episode) => ({ ...episode, verdict: judgeEpisode(episode, path) }))
     .filter(({ verdict }) => verdict.causes.length > 0);
-  for (const run of simultaneous(path.stalls.filter(({ kind }) => kind === 'unacknowledged'))) {
+  for (const run of groupSimultaneous(path.stalls.filter(({ kind }) => kind === 'unacknowledged'))) {
     const loss = episodes.find((episode) => run.every((stall) => isExplainedByLoss(stall, episode)));
-    const verdict = judgeStalls(caseOf(cluster, run, path, loss !== undefined));
+    const verdict = judgeStalls(stallCaseOf(cluster, run, path, loss !== undefined));
     if (loss !== undefined && verdict.causes.includes('loss')) loss.longestMillis = Math.max(loss.longestMillis, longestOf(run).millis);
     else if (verdict.causes.includes('mtu') || !run.every(isUnconfirmed)) yield faultOf(kindOf(verdict.causes), path, run, verdict);
   }
@@ -87,7 +96,7 @@ function faultOf(kind: PathFaultKind, path: Path, stalls: NonEmpty<Stall>, verdi
   return { kind, ...verdict, paths: [path], stalls, episodes: [], ...extent(stalls) };
 }
 
-/** The kinds for which only one cause remains. A host that is down looks like a cut, and counts as one. */
+/** The kind of fault if only one cause remains. A host that is down looks like a cut path, and is treated as one. */
 const KINDS: Partial<Record<Cause, PathFaultKind>> = {
   cut: 'cut',
   mtu: 'mtu',
@@ -100,7 +109,10 @@ function kindOf(causes: readonly Cause[]): PathFaultKind {
   return (cause !== undefined && other === undefined && KINDS[cause]) || 'unacknowledged';
 }
 
-/** A receiver reported a hole, and then the capture has nothing more of the connection. It may only have left the capture. */
+/**
+ * Whether a receiver reported a hole, but the capture has no later packets of the connection. The connection may not have stalled at all,
+ * and only have stopped being captured.
+ */
 export function isUnconfirmed({ kind, retransmissions, millis }: Stall): boolean {
   return kind === 'unacknowledged' && retransmissions === 0 && millis < STALL_MILLIS;
 }
@@ -109,18 +121,18 @@ export function longestOf(stalls: readonly Stall[]): Stall {
   return stalls.reduce((longest, stall) => (stall.millis > longest.millis ? stall : longest));
 }
 
-function presumed({ first, presumedMillis }: Stall): Timed {
+function presumedSpan({ first, presumedMillis }: Stall): Timed {
   return { first, millis: presumedMillis };
 }
 
-/** Groups stalls that are in order of time, and may have overlapped. */
-function simultaneous(stalls: readonly Stall[]): NonEmpty<Stall>[] {
-  const spans = stalls.map((stall) => ({ ...presumed(stall), stall }));
+/** Groups the stalls that may have overlapped. `stalls` must be sorted by time. */
+function groupSimultaneous(stalls: readonly Stall[]): NonEmpty<Stall>[] {
+  const spans = stalls.map((stall) => ({ ...presumedSpan(stall), stall }));
   return runsOf(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<Stall>);
 }
 
-function caseOf(cluster: Cluster, run: NonEmpty<Stall>, path: Path, isLikelyByLoss: boolean): StallCase {
-  const span = extent(run.map(presumed) as NonEmpty<Timed>);
+function stallCaseOf(cluster: Cluster, run: NonEmpty<Stall>, path: Path, isLikelyByLoss: boolean): StallCase {
+  const span = extent(run.map(presumedSpan) as NonEmpty<Timed>);
   const { evidence, sender } = longestOf(run);
   const overlaps = (others: readonly Timed[] = []) => {
     const other = lastWhere(others, ({ first }) => elapsed(span.first, first) <= span.millis);
@@ -138,26 +150,32 @@ function caseOf(cluster: Cluster, run: NonEmpty<Stall>, path: Path, isLikelyByLo
   };
 }
 
-/** When connections that had not been idle stalled on a path that delivered nothing, in order of time. */
+/** The periods, sorted by time, in which active (not idle) connections stalled on a path that delivered nothing. */
 const activeFailures = derived((cluster) => {
   const active = stalls(cluster).filter(({ evidence, idleMillis }) => evidence?.delivered === 'nothing' && idleMillis < STALL_MILLIS);
   const spansBy = (keyOf: (stall: Stall) => string) =>
-    new Map([...indexed(active, keyOf)].map(([key, own]) => [key, runsOf(own.map(presumed), 0).map(extent)]));
+    new Map([...indexed(active, keyOf)].map(([key, own]) => [key, runsOf(own.map(presumedSpan), 0).map(extent)]));
   return { byHost: spansBy(peerHost), byServer: spansBy(({ server }) => server.address) };
 });
 
-/** Whether random loss explains a stall: each timeout doubles the wait, and follows the loss of the segment or its ACK. */
+/**
+ * Whether random loss explains a stall. Each retransmission timeout doubles the wait, and happens if either the segment or its ACK is lost.
+ */
 function isExplainedByLoss({ first, presumedMillis: millis }: Stall, loss: Episode): boolean {
   const isWithin = elapsed(loss.first, first) > -STALL_MILLIS && elapsed(loss.last, first) < STALL_MILLIS;
   const timeouts = Math.log2(millis / MIN_RTO_MILLIS);
-  const expected = loss.chances * ((2 * loss.amount) / loss.chances) ** timeouts;
-  return loss.kind === 'loss' && isWithin && expected >= RARE;
+  const { amount: lostSegments, chances: sentSegments } = loss;
+  const expected = sentSegments * ((2 * lostSegments) / sentSegments) ** timeouts;
+  return loss.kind === 'loss' && isWithin && expected >= MIN_EXPECTED_STALLS;
 }
 
-/** Joins the faults that have the same causes. One cut may leave a host silent on one path, and not on another. */
+/**
+ * Merges faults with the same kind, causes and `shared` key. Cuts are merged whatever their causes, because the same cut may rule out
+ * `host-down` on one path and not on another.
+ */
 function merged(faults: readonly PathFault[], shared: (fault: PathFault) => unknown): PathFault[] {
   return grouped(faults, (fault) => [fault.kind, fault.kind === 'cut' || fault.causes, fault.episodes[0]?.sender, shared(fault)])
-    .flatMap((alike) => runsOf(inOrder(alike), PAUSE_MILLIS[alike[0].kind]))
+    .flatMap((alike) => runsOf(inOrder(alike), MAX_GAP_MILLIS[alike[0].kind]))
     .map((run) => ({
       kind: run[0].kind,
       signs: [...new Set(run.flatMap(({ signs }) => signs))],
@@ -169,7 +187,7 @@ function merged(faults: readonly PathFault[], shared: (fault: PathFault) => unkn
     }));
 }
 
-/** Splits what is in order of time at longer pauses. */
+/** Splits items that are sorted by time into runs, wherever the gap between them exceeds `pauseMillis`. */
 export function runsOf<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
   const runs: NonEmpty<Item>[] = [];
   let end = Number.NEGATIVE_INFINITY;
@@ -187,8 +205,11 @@ function extent(run: NonEmpty<Timed>): Timed {
   return { first, millis: maxOf(run, (item) => elapsed(first, item.first) + item.millis) };
 }
 
-/** What holds responses up, by path and kind in order of time. A server's closed window is the server's turn. */
-const holdUps = derived((cluster) => {
+/**
+ * The faults that delay responses, by connection and by path, sorted by time. A zero window of the server is left out: that is the broker's
+ * fault.
+ */
+const delayingFaults = derived((cluster) => {
   const all = faultsOf(cluster, ...unacknowledgedKinds, 'client-window').flatMap((fault) =>
     fault.stalls.map((stall) => ({ ...stall, millis: stall.presumedMillis, fault })),
   );
@@ -207,20 +228,20 @@ const holdUps = derived((cluster) => {
   };
 });
 
-/** The fault that accounts for most of a request's wait of `millis` up to `until`; null if that was the broker's turn. */
+/** The network fault that explains at least half of a wait that lasted `millis` and ended at `until`; null if the broker is responsible. */
 export function faultBehind(
   cluster: Cluster,
   { endpoint, server }: Pick<Origin, 'endpoint' | 'server'>,
   until: PacketTime | null,
   millis: number,
 ): PathFault | null {
-  const { byConnection, byPath, losses } = holdUps(cluster);
+  const { byConnection, byPath, losses } = delayingFaults(cluster);
   const key = pathKey({ client: endpoint, server });
   const beganInTime = ({ first }: Timed) => elapsed(first, until) >= millis / 2;
   const covers = (span: Timed) => Math.min(span.millis, span.millis - elapsed(span.first, until) + millis) >= millis / 2;
   const own = lastWhere(byConnection.get(`${endpoint} ${server}`) ?? [], beganInTime);
   if (own !== undefined && (own.outcome !== 'recovered' || covers(own))) return own.fault;
-  // A response that is dropped before the tap leaves no trace on its own connection.
+  // A response that is dropped before the capture point leaves no evidence on its own connection, so check the whole path.
   const other = lastWhere(byPath.get(key) ?? [], beganInTime);
   if (other !== undefined && covers(other)) return other.fault;
   const loss = lastWhere(losses.get(key) ?? [], ({ fault }) => beganInTime(fault));

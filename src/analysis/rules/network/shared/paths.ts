@@ -11,18 +11,18 @@ import { type Counter, secondsOf } from '../../../model/series.ts';
 import type { AtServer, Server } from '../../../model/server.ts';
 
 export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
-  /** Its bytes over time are the sum of these. */
+  /** The sum of these counters gives the bytes sent over time. */
   readonly counters: readonly Counter[];
 }
 
 /** The network between a client host and a server. */
 export interface Path extends Pick<PathFacts, 'connections' | 'resets' | 'taps' | 'episodes'> {
   readonly host: string;
-  /** The address as a whole: its TLS server names share one path. */
+  /** The server's address and port. All TLS server names at that address share one path. */
   readonly server: Server;
-  /** Empty where Kafka can't be read. */
+  /** Empty if the Kafka traffic could not be decoded. */
   readonly clients: readonly Client[];
-  /** The least round trip. */
+  /** The minimum round-trip time. */
   readonly rttMillis: number | null;
   readonly toServer: PathDirection;
   readonly toClient: PathDirection;
@@ -30,12 +30,12 @@ export interface Path extends Pick<PathFacts, 'connections' | 'resets' | 'taps' 
   readonly stalls: readonly Stall[];
 }
 
-/** `client` may have a port. */
+/** The key of the path between a client, given with or without its port, and a server. */
 export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): string {
   return `${peerHost({ client })} ${server.address}`;
 }
 
-/** The stalls of connections that may be Kafka's, in order of time. */
+/** The stalls of connections that may carry Kafka, sorted by time. */
 export const stalls = derived((cluster): Stall[] => {
   const all = cluster.connections.watched.stalls().flatMap((stall) => {
     if (!isReversed(cluster, stall)) return stall;
@@ -44,7 +44,7 @@ export const stalls = derived((cluster): Stall[] => {
   return inOrder(all.map((stall) => resolved(cluster, stall)).filter(({ server }) => carriesKafka(cluster, server)));
 });
 
-/** The paths to servers that may be Kafka's, by {@link pathKey}. */
+/** The paths to servers that may be Kafka brokers, by {@link pathKey}. */
 export const paths = derived((cluster): Map<string, Path> => {
   const all = pathFacts(cluster)
     .map((facts) => (isReversed(cluster, facts) ? reversed(facts) : facts))
@@ -100,7 +100,7 @@ function sum(parts: readonly DirectionFacts[]): PathDirection {
   };
 }
 
-/** A count of both directions. */
+/** The sum of a counter over both directions. */
 export function bothWays({ toServer, toClient }: Path, count: 'bytes' | 'segments' | 'lost' | 'spurious' | 'zeroWindows'): number {
   return toServer[count] + toClient[count];
 }

@@ -21,7 +21,7 @@ export const timeoutsOf = derived((cluster): Timeouts[] => {
 
 const byClient = derived((cluster) => indexed(timeoutsOf(cluster), ({ client }) => client));
 
-/** The timeouts of which one caused an error. */
+/** The group of timed-out transactions that includes the one that caused this error, if any. */
 export function timeoutsBehind(cluster: Cluster, { code, origin, details }: Failure): Timeouts | undefined {
   if (!abortedErrors.has(code)) return undefined;
   const isCause = ({ producer, refusals }: Transaction) =>

@@ -8,17 +8,17 @@ import type { Server } from '../../../model/server.ts';
 import { missingAcl } from './acls.ts';
 import { hadAccess } from './earlier-use.ts';
 
-/** How a change of ACLs took an access away. */
+/** How an ACL change removed access: a DENY was created, an ALLOW was deleted, or an open resource got its first ACL. */
 export type AclEffect = 'denied' | 'revoked' | 'first-acl';
 
-/** What a refused request needed; null for other errors, and where the resource has no name. */
+/** The access that a refused request needed; null for other errors, and if the resource's name is unknown. */
 export function refusedAccess(cluster: Cluster, failure: Failure): Access | null {
   const needed = missingAcl(cluster, failure);
   if (needed === null || needed.name === null) return null;
   return { ...needed, name: needed.name, principal: principalOf(cluster, failure.origin), host: failure.origin.client.host };
 }
 
-/** Whether a listing has all the ACLs that cover a resource, so that the capture lacks none. */
+/** Whether the capture has all ACLs that cover a resource, because a listing included them all and no change was dropped. */
 export function showsAllAclsOn(cluster: Cluster, server: Server, resource: Access): boolean {
   return (
     cluster.operations.hasAllChanges &&
@@ -26,7 +26,7 @@ export function showsAllAclsOn(cluster: Cluster, server: Server, resource: Acces
   );
 }
 
-/** Null unless the request would have been allowed before the change, and is refused after it. */
+/** How an ACL change caused a failure. Null unless the request would have been allowed before the change, and is refused after it. */
 export function aclEffect(cluster: Cluster, change: Extract<Operation, { acl: Acl }>, failure: Failure): AclEffect | null {
   const { acl, kind, origin } = change;
   const refused = refusedAccess(cluster, failure);
@@ -37,7 +37,7 @@ export function aclEffect(cluster: Cluster, change: Extract<Operation, { acl: Ac
   const isComplete = showsAllAclsOn(cluster, origin.server, refused);
   const workedBefore = (operation = refused.operation) => hadAccess(cluster, failure.origin, { ...refused, operation }, origin.last);
   const isRestriction = (kind === 'acl-created') === (acl.permission === 'DENY');
-  // A client whose login the capture lacks, and which stops working, is taken to be the one that the ACL names.
+  // If the capture lacks the login of a client that stops working, assume that it is the principal that the ACL names.
   const access = isRestriction && refused.principal === null && workedBefore() ? { ...refused, principal: acl.principal } : refused;
   const before = outcomeOf(access, origin.first, true);
   if (before === 'denied' || [origin.first, failure.origin.first].some((at) => outcomeOf(access, at) === 'allowed')) return null;
@@ -45,7 +45,7 @@ export function aclEffect(cluster: Cluster, change: Extract<Operation, { acl: Ac
     if (kind === 'acl-deleted') return 'revoked';
     return before === 'unmatched' && isComplete && !workedBefore() ? null : 'denied';
   }
-  // With `allow.everyone.if.no.acl.found`, a resource is open until it gets an ACL. Brokers don't describe that config's value, so only
-  // the client's earlier success shows it. Where the resource certainly had no ACL, a success with any operation does.
+  // With `allow.everyone.if.no.acl.found`, a resource is open until it gets an ACL. Brokers don't describe that config's value, so only the
+  // client's earlier success reveals it. If the resource certainly had no ACL, a success with any operation is enough.
   return kind === 'acl-created' && before === 'no-acls' && workedBefore(isComplete ? 'DESCRIBE' : refused.operation) ? 'first-acl' : null;
 }

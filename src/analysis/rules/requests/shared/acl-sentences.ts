@@ -27,7 +27,7 @@ export type Refusal = AclDecision & { readonly failure: Failure; readonly access
 
 export interface AclExplanation {
   readonly sentences: Sentences;
-  /** The one that the sentences name. */
+  /** The ACL that the sentences name. */
   readonly acl?: Acl | undefined;
 }
 
@@ -39,7 +39,7 @@ export function refusalOf(cluster: Cluster, failure: Failure): Refusal | null {
   return { ...authorize(accessControlAt(cluster, server).aclsOn(access, { at: first }), access), failure, access };
 }
 
-/** The ACL that decided, or else the nearest one and why it did not match. Nothing if the capture shows nothing of ACLs. */
+/** Names the ACL that decided the request, or else the closest ACL and why it did not match. No sentences if the capture shows no ACLs. */
 export function explainRefusal(cluster: Cluster, refusal: Refusal): AclExplanation {
   const { outcome, acl } = refusal;
   if (acl === undefined) return explainNoMatch(cluster, refusal);

@@ -13,26 +13,26 @@ export interface MissingAcl {
   readonly name: string | null;
 }
 
-function askerAndTopic(cluster: Cluster, failure: Failure): string {
+function requesterAndTopic(cluster: Cluster, failure: Failure): string {
   const { principal, client } = failure.origin;
   return `${principal ?? client.serial} ${topicOfFailure(cluster, failure)}`;
 }
 
-/** Topics that a principal may describe, since it was told that they don't exist. */
+/** The pairs of requester and topic that got an unknown-topic error. That error proves that the requester may describe the topic. */
 const knownMissing = derived(
   (cluster) =>
     new Set(
       cluster.errors
         .all()
         .filter(({ code }) => code === UNKNOWN_TOPIC)
-        .map((failure) => askerAndTopic(cluster, failure)),
+        .map((failure) => requesterAndTopic(cluster, failure)),
     ),
 );
 
 /** The ACL that a failed request needed; null for other errors. */
 export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | null {
   const { origin, code, resource, details } = failure;
-  const wouldCreate = details.mayCreate && knownMissing(cluster).has(askerAndTopic(cluster, failure));
+  const wouldCreate = details.mayCreate && knownMissing(cluster).has(requesterAndTopic(cluster, failure));
   // `TransactionMarkerChannelManager` has this client id.
   const isBroker = origin.client.nodeId !== null || origin.client.id?.endsWith('-txn-marker-sender');
   const required = requiredAcl(origin.apiKey, code, wouldCreate ? 'auto-create' : isBroker ? 'follower' : 'operator');

@@ -18,11 +18,11 @@ import { flowsBefore } from './earlier-use.ts';
 import { neighbours } from './operations.ts';
 import { loweredQuota, sentFarLessThan } from './quota-decisions.ts';
 
-/** A quota is measured over 11 s (`quota.window.num`). */
+/** Errors must begin within this time after a change to count as immediate. A quota is measured over 11 s (`quota.window.num`). */
 const ONSET_MILLIS = 15_000;
 /** Fewer errors after the deletion of a topic may be those of a client that was about to stop anyway. */
 const MIN_UNKNOWN_TOPIC_ERRORS = 3;
-/** Only so many of the latest changes are examined for one failure. */
+/** At most this many of the latest changes are examined for one failure. */
 const MAX_SUSPECTS = 1000;
 const PSEUDONYM = /^value-[\da-f]{12}$/;
 
@@ -34,24 +34,24 @@ export interface CausingChange {
   /** A server of the cluster that was changed. */
   readonly server: Server;
   readonly at: PacketPosition;
-  /** The next change of the same thing. */
+  /** The next change to the same config, ACL, quota, password or topic. */
   next?: CausingChange | undefined;
-  /** Whether, by Kafka's source, the state after this change gives this error for this resource and principal. */
+  /** Whether, according to Kafka's source code, the state after this change produces this error for this resource and principal. */
   causes(failure: Failure): boolean;
 }
 
 type Mechanism = readonly [errors: ReadonlySet<number>, breaks: (from: string | null, to: string, failure: Failure) => boolean];
 
-/** A batch that was too large for the old limit as well is not the fault of the new one. */
-const cutsBatch: Mechanism[1] = (from, to, { smallestBatchBytes: bytes }) =>
+/** Whether a lowered size limit explains a refused batch. It doesn't if the batch exceeded the old limit as well. */
+const limitExcludesBatch: Mechanism[1] = (from, to, { smallestBatchBytes: bytes }) =>
   (from === null || (Number(to) < Number(from) && bytes <= Number(from))) && (bytes === 0 || bytes > Number(to));
 export const minIsrErrors = errorCodesOf('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
 const timestampLimit: Mechanism = [errorCodesOf('INVALID_TIMESTAMP'), (from, to) => from === null || Number(to) < Number(from)];
 
-/** What each config of a topic makes a broker refuse (`UnifiedLog`, `LogValidator`, `Partition`). */
+/** For each topic config, the errors that it can cause and the condition for that (`UnifiedLog`, `LogValidator`, `Partition`). */
 const mechanisms = new Map<string | null, Mechanism>([
-  ['max.message.bytes', [errorCodesOf('MESSAGE_TOO_LARGE'), cutsBatch]],
-  ['segment.bytes', [errorCodesOf('RECORD_LIST_TOO_LARGE'), cutsBatch]],
+  ['max.message.bytes', [errorCodesOf('MESSAGE_TOO_LARGE'), limitExcludesBatch]],
+  ['segment.bytes', [errorCodesOf('RECORD_LIST_TOO_LARGE'), limitExcludesBatch]],
   ['min.insync.replicas', [minIsrErrors, (from, to) => Number(to) > Number(from ?? 1)]],
   [
     'cleanup.policy',
@@ -66,7 +66,10 @@ const mechanisms = new Map<string | null, Mechanism>([
 const loginErrors = errorCodesOf('SASL_AUTHENTICATION_FAILED');
 export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'INCONSISTENT_TOPIC_ID');
 
-/** The change that caused each failure: the latest one that was in force and can give that error, unless the error had occurred before it. */
+/**
+ * Maps each failure to the change that caused it: the latest change that was in effect and can produce that error. A change is not blamed
+ * if the same error had already occurred before it.
+ */
 export const causingChanges = derived((cluster) => {
   const found = new Map<Failure, CausingChange>();
   if (suspectsByTopic(cluster).size === 0) return found;
@@ -80,30 +83,34 @@ export const causingChanges = derived((cluster) => {
   for (const alike of grouped(failures, symptomOf)) {
     const candidates = candidatesFor(cluster, alike);
     for (const failure of alike) {
-      const causingChange = candidates.findLast((each) => each.causes(failure) && wasInForce(cluster, each, failure));
+      const causingChange = candidates.findLast((each) => each.causes(failure) && wasInEffect(cluster, each, failure));
       if (causingChange !== undefined) found.set(failure, causingChange);
-      // An error without a change has another cause, which explains the later ones too. But a topic is also unknown before it is created.
+      // An error that no change explains has another cause, which explains the later errors too. Unknown-topic errors are the exception,
+      // since they also occur before a topic is created.
       else if (!unknownTopicErrors.has(failure.code)) break;
     }
   }
   for (const failure of found.size === 0 ? [] : failures.filter((each) => isForUnnamedTopic(cluster, each) && !found.has(each))) {
     const [causingChange] = sameErrorsByName(cluster, failure).flatMap((other) => found.get(other) ?? []);
-    if (causingChange !== undefined && wasInForce(cluster, causingChange, failure)) found.set(failure, causingChange);
+    if (causingChange !== undefined && wasInEffect(cluster, causingChange, failure)) found.set(failure, causingChange);
   }
   return found;
 });
 
-/** By the name of the topic that was changed; null for changes that are not limited to one. */
+/** The candidate changes by topic name. The key is null for changes that are not limited to one topic. */
 const suspectsByTopic = derived((cluster) => indexed(suspectsOf(cluster), ({ change }) => topicOfChange(change)));
 
-/** Changes of topics that a request may have named by an id. */
+/** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
 const suspectsWithUnknownIds = derived((cluster) =>
   [...suspectsByTopic(cluster)]
     .flatMap(([name, suspects]) => (name === null ? [] : suspects.filter(({ server }) => topicAt(cluster, name, server).hasUnknownId)))
     .slice(-MAX_SUSPECTS),
 );
 
-/** The changes that may explain some failures of one kind, the best last. One that isn't sure to apply counts only if no other fits as well. */
+/**
+ * The changes that may explain a series of similar failures, with the best candidate last. A change that is not certain to apply counts
+ * only if it is the only such change right before the first failure.
+ */
 function candidatesFor(cluster: Cluster, [onset]: NonEmpty<Failure>): CausingChange[] {
   const topics = new Set([null, topicOfFailure(cluster, onset)?.name ?? null]);
   const suspects = [...topics].flatMap((topic) => suspectsByTopic(cluster).get(topic)?.slice(-MAX_SUSPECTS) ?? []);
@@ -114,7 +121,7 @@ function candidatesFor(cluster: Cluster, [onset]: NonEmpty<Failure>): CausingCha
   return [...(likely.length === 1 ? likely : []), ...suspects.filter(isCertain)];
 }
 
-/** What the capture lacks to prove that a change applies to a failure. */
+/** Why the capture can't prove that a change applies to a failure; null if it can. */
 export function doubtAbout(cluster: Cluster, { change }: CausingChange, failure: Failure) {
   if (topicOfChange(change) !== null && isForUnnamedTopic(cluster, failure)) return 'the requests have only a topic id';
   if (!('entity' in change)) return null;
@@ -124,19 +131,19 @@ export function doubtAbout(cluster: Cluster, { change }: CausingChange, failure:
   return quota !== null && sentFarLessThan(cluster, quota, failure) ? 'the captured producers sent far less than this quota' : null;
 }
 
-/** A client that had been working began to fail right after a change, in the way that this change gives. */
+/** Whether a client that had been working began to fail right after a change, with the error that the change produces. */
 function errorsBeganAfter(cluster: Cluster, causingChange: CausingChange, onset: Failure): boolean {
   const { origin, resource, first } = onset;
-  if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInForce(cluster, causingChange, onset) || !causingChange.causes(onset))
+  if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInEffect(cluster, causingChange, onset) || !causingChange.causes(onset))
     return false;
   return flowsBefore(cluster, origin, causingChange.at).some(({ topic }) => resource === null || topic === resource.name);
 }
 
-/** Config changes that ended failures, and may have restored a value that the capture doesn't have. */
+/** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
 export const fixingChanges = derived((cluster) => {
   const fixes = new Set<CausingChange['change']>();
   for (const [causingChange, entries] of indexed(causingChanges(cluster), ([, causingChange]) => causingChange)) {
-    // Where the old value is known, `isUndo` says whether it was restored.
+    // If the old value is known, `isUndo` already says whether it was restored.
     if (!('from' in causingChange.change) || causingChange.change.from.value !== null) continue;
     const failures = entries.map(([failure]) => failure);
     const fix = fixOf(causingChange, failures);
@@ -148,7 +155,7 @@ export const fixingChanges = derived((cluster) => {
 /** The changes that caused failures. */
 export const blamedChanges = derived((cluster) => new Set([...causingChanges(cluster).values()].map(({ change }) => change)));
 
-function wasInForce(cluster: Cluster, { server, at, next }: CausingChange, failure: Failure): boolean {
+function wasInEffect(cluster: Cluster, { server, at, next }: CausingChange, failure: Failure): boolean {
   if (!isAfter(failure.first, at) || elapsed(next?.at ?? null, failure.first) > PROPAGATION_MILLIS) return false;
   return mayBeOneCluster(cluster, server, failure.origin.server);
 }
@@ -205,7 +212,7 @@ function configCauses(cluster: Cluster, change: ConfigChange, key: string, failu
   const { resource, from, to } = change;
   const [errors, breaks] = mechanisms.get(key) as Mechanism;
   if (!errors.has(failure.code) || to.value === null) return false;
-  // The values of a redacted extract can't be compared: there the errors must begin right after the change.
+  // A redacted extract has pseudonyms instead of values, which can't be compared. There the errors must begin right after the change.
   const isPrompt = !change.isUndo && elapsed(change.at, failure.first) < ONSET_MILLIS;
   if (!(PSEUDONYM.test(to.value) ? isPrompt : breaks(from.value, to.value, failure))) return false;
   if (resource.type !== BROKER) return resource.type === TOPIC;
@@ -222,7 +229,9 @@ function operationCauses(cluster: Cluster, operation: Operation, failure: Failur
   if ('user' in operation)
     return loginErrors.has(code) && details.login?.user === operation.user && details.login.mechanism === operation.mechanism;
   if (operation.kind === 'quota') return loweredQuota(cluster, operation, failure) !== null;
-  // Whoever deletes a topic checks that it is gone, and followers fetch until they learn of it.
-  const isBystander = origin.client !== operation.origin.client && origin.client.nodeId === null;
-  return operation.kind === 'topic-deleted' && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS && isBystander;
+  // Ignore the client that deleted the topic, which checks that it is gone, and followers, which fetch until they learn of the deletion.
+  const isUninvolvedClient = origin.client !== operation.origin.client && origin.client.nodeId === null;
+  return (
+    operation.kind === 'topic-deleted' && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS && isUninvolvedClient
+  );
 }

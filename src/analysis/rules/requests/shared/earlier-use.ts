@@ -13,18 +13,18 @@ const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }
 const writersById = derived(({ transactions }) => indexed(transactions.writers.values(), ({ transactionalId }) => transactionalId));
 const commitsByClient = derived((cluster) => indexed(lagsOf(cluster), ({ committer }) => committer?.client));
 
-/** The flows that the sender of a request had begun in that cluster by some time. */
+/** The flows that the sender of a request had started in the same cluster before the given time. */
 export function flowsBefore(cluster: Cluster, { client, server }: Origin, before: PacketPosition) {
   const flows = flowsByClient(cluster).get(client) ?? [];
   return flows.filter(({ first, origin }) => isAfter(before, first) && mayBeOneCluster(cluster, origin.server, server));
 }
 
-/** Whether the sender of a request had used a resource of that cluster in this way before. */
-export function hadAccess(cluster: Cluster, asker: Origin, access: Access, before: PacketPosition): boolean {
+/** Whether the sender of a request had used this access (resource and operation) in the same cluster before the given time. */
+export function hadAccess(cluster: Cluster, requester: Origin, access: Access, before: PacketPosition): boolean {
   const { typeName, name, operation } = access;
-  if (operation.startsWith('DESCRIBE') && describedConfigsBefore(cluster, asker, access, before)) return true;
-  const { client, server } = asker;
-  const flows = flowsBefore(cluster, asker, before);
+  if (operation.startsWith('DESCRIBE') && describedConfigsBefore(cluster, requester, access, before)) return true;
+  const { client, server } = requester;
+  const flows = flowsBefore(cluster, requester, before);
   if (typeName === 'TRANSACTIONAL_ID')
     return (
       flows.length > 0 &&
@@ -40,7 +40,9 @@ export function hadAccess(cluster: Cluster, asker: Origin, access: Access, befor
   return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name);
 }
 
-/** The configs of brokers belong to the cluster resource (`ConfigHelper`). */
+/**
+ * Whether the client had described the resource's configs before. For ACLs, broker configs belong to the cluster resource (`ConfigHelper`).
+ */
 function describedConfigsBefore(cluster: Cluster, { client, server }: Origin, { typeName, name }: Access, before: PacketPosition): boolean {
   const { configs } = cluster;
   const type = typeName === 'TOPIC' ? TOPIC : typeName === 'GROUP' ? GROUP : null;

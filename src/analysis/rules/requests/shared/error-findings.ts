@@ -14,7 +14,7 @@ import type { Hint } from './hints.ts';
 import { type Resources, resourcesAt } from './names.ts';
 import { configWriteApis, dataPathApis, type ReportableError } from './triage.ts';
 
-/** The rules about groups and exclusive ids may explain these. */
+/** Errors that the rules about groups and about fencing may explain. */
 export const membershipErrors = errorCodesOf(
   'UNKNOWN_MEMBER_ID',
   'ILLEGAL_GENERATION',
@@ -25,26 +25,26 @@ export const membershipErrors = errorCodesOf(
   'FENCED_INSTANCE_ID',
   'UNRELEASED_INSTANCE_ID',
 );
-/** How the text begins that a broker sends when it has no specific reason (`Errors.INVALID_REQUEST`). */
+/** The start of the message that a broker sends when it has no specific reason (`Errors.INVALID_REQUEST`). */
 const GENERIC_MESSAGE = 'This most likely occurs because of a request being malformed by the client library';
-/** Errors that lasted less long are said without their duration. */
+/** The duration of errors is mentioned only if they lasted at least this long. */
 const MIN_STATED_MILLIS = 1000;
-/** With more APIs, the suggested command asks for all, to stay readable. */
+/** With more APIs than this, the suggested command doesn't filter by API, so that it stays readable. */
 const MAX_LISTED_APIS = 6;
 
-/** The figures of the errors, all of one cluster, that make one finding. */
+/** Totals of the errors that make up one finding. They all belong to one cluster. */
 export interface ErrorSummary extends ReturnType<typeof spanOf> {
   readonly errors: NonEmpty<ReportableError>;
-  /** The earliest one. */
+  /** The earliest failure. */
   readonly failure: Failure;
   readonly clients: readonly Client[];
   readonly apis: readonly number[];
-  /** Empty where all were throttled responses. */
+  /** The error codes. Empty if the responses were only throttled. */
   readonly codes: readonly number[];
   readonly resources: Resources;
-  /** Responses. */
+  /** The number of responses. */
   readonly count: number;
-  /** Records that producers gave up. After a retriable error a batch is sent again, so its records are not counted. */
+  /** The records that producers lost. Batches with a retriable error are sent again, so their records are not counted. */
   readonly records: number;
   readonly millis: number;
   readonly longestThrottleMillis: number;
@@ -57,7 +57,7 @@ export function summarize(cluster: Cluster, errors: NonEmpty<ReportableError>): 
   const [{ failure }] = errors;
   const failures = errors.map((each) => each.failure);
   const refusals = failures.filter(({ code }) => code !== THROTTLED);
-  // Refused writes of configs are dated by their requests, as their rows are.
+  // Refused config writes use the times of their requests, to match their output rows.
   const span = spanOf(
     failures.map((each) => (configWriteApis.has(each.origin.apiKey) ? { first: each.origin.first, last: each.latest.first } : each)),
   );
@@ -84,7 +84,7 @@ function resourceOf({ resource, details: { group } }: Failure): NamedResource[] 
   return group === null ? [] : [{ typeName: 'GROUP', name: group }];
 }
 
-/** All of a finding about errors but its words. */
+/** The fields of a finding about errors, except for its title and text. */
 export function errorFinding(summary: ErrorSummary): Omit<Finding, 'title' | 'text'> & { readonly about: About } {
   const { errors, failure, clients, apis, codes, resources, count, first, last } = summary;
   const [{ cause }] = errors;
@@ -115,7 +115,7 @@ export function frequencyMessage({ count, millis }: ErrorSummary): Message {
   return message`${say.times(count)}${millis >= MIN_STATED_MILLIS ? message` in ${say.duration(millis)}` : ''}`;
 }
 
-/** Who was affected, how and how often. `target` says for which resources, and has its leading space. */
+/** A sentence on who was affected, how, and how often. `target` names the resources, and must include its leading space. */
 export function effectSentence(summary: ErrorSummary, target: Message = []): Message {
   const { apis, codes, count, records, millis } = summary;
   const [clients, errors, frequency] = [say.clients(summary.clients), say.listed(codes.map(say.error)), frequencyMessage(summary)];
@@ -144,7 +144,10 @@ export function recoverySentence({ hasRecovered }: ErrorSummary): Message | null
   return hasRecovered ? message`later requests succeeded` : null;
 }
 
-/** Why a request failed: the broker's own words and the hint, or else what the error means. Then the request's fields that explain it. */
+/**
+ * Sentences on why a request failed: the broker's error message and the hint or, without either, the meaning of the error code. They are
+ * followed by the relevant fields of the request.
+ */
 export function reasonSentences({ origin: { apiKey }, code, details }: Failure, hint: Hint | null = null): Sentences {
   const said = details.message?.startsWith(GENERIC_MESSAGE) ? null : details.message;
   const fields = details.fields.map(([name, value]) => message`${plain(name)} ${typeof value === 'number' ? value : say.quoted(value)}`);
@@ -155,7 +158,7 @@ export function reasonSentences({ origin: { apiKey }, code, details }: Failure, 
   ];
 }
 
-/** The configs that bear on an error. */
+/** The keys of the configs that are relevant to an error. */
 export function configKeysOf({ origin: { apiKey }, code }: Failure, hint: Hint | null): string[] {
   return [...errorFacts(apiKey, code).configKeys, ...(hint?.configKeys ?? [])];
 }

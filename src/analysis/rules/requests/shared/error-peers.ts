@@ -19,30 +19,30 @@ import type { Flow } from '../../../model/traffic.ts';
 import { type ErrorSummary, membershipErrors } from './error-findings.ts';
 import { dataPathApis } from './triage.ts';
 
-// Who is comparable with clients that got errors:
+// Decides which successful clients (peers) can be compared with the clients that got errors:
 //
 //   the request failed for             a peer
 //   ---------------------------------  ---------------------------------------------------------------
 //   a login                            logged in as that user; without a user, at that listener
 //   reading or writing a topic         read or wrote that topic without an error
 //   a group                            is a member of that group, and that API succeeded for it
-//   its version, or no named resource  sent that API to that listener with success
+//   its version, or no named resource  sent that API to that listener successfully
 
-/** Readers and writers both need these. */
+/** Both consumers and producers use these APIs. */
 const topicLookups = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 const readApis = apiKeysOf('Fetch', 'ShareFetch', 'ListOffsets');
-/** Other retriable errors describe the cluster or one partition, whichever client asks. */
-const retriableOfClient = errorCodesOf('CORRUPT_MESSAGE');
-const ofAnyResource = errorCodesOf('UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED');
+/** Retriable errors that are specific to the client. Other retriable errors describe the cluster or a partition, whichever client asks. */
+const clientSpecificRetriable = errorCodesOf('CORRUPT_MESSAGE');
+const resourceIndependentErrors = errorCodesOf('UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED');
 
-/** Compares the clients of a finding about errors with a peer. Nothing where the errors ended, or have a known cause. */
+/** Compares the clients of a finding about errors with a peer. Empty if the errors ended, or have a known cause. */
 export function peerSentences(cluster: Cluster, summary: ErrorSummary): Sentences {
   const { errors, failure, codes, hasRecovered, isResent } = summary;
   const { origin, code, resource, details } = failure;
   if (hasRecovered || isResent || errors.some(({ cause }) => cause !== undefined)) return [];
   if (errors[0].family === 'login') return comparedLogins(cluster, summary);
-  const isOfCluster = (each: number) => errorFacts(origin.apiKey, each).kind !== 'failure' && !retriableOfClient.has(each);
-  if (codes.some((each) => isOfCluster(each) || membershipErrors.has(each))) return [];
+  const isClusterState = (each: number) => errorFacts(origin.apiKey, each).kind !== 'failure' && !clientSpecificRetriable.has(each);
+  if (codes.some((each) => isClusterState(each) || membershipErrors.has(each))) return [];
   const topic = topicOfFailure(cluster, failure);
   const isSameTask = ({ failure: other }: (typeof errors)[number]) =>
     other.origin.apiKey === origin.apiKey && other.resource?.name === resource?.name && other.details.group === details.group;
@@ -51,9 +51,9 @@ export function peerSentences(cluster: Cluster, summary: ErrorSummary): Sentence
     return comparedInTopic(cluster, failed, topic, origin.apiKey, summary);
   const group = resource?.typeName === 'GROUP' ? resource.name : details.group;
   if (group !== null && topic === null) return comparedInGroup(cluster, failed, group, summary);
-  // An admin request fails for what it asks, such as a quota entity or an ACL, and a peer asked for something else.
+  // An admin request fails because of its content, such as a quota entity or an ACL, and a peer's request had other content.
   const isUnspecific = dataPathApis.has(origin.apiKey) && resource === null && details.transactionalId === null;
-  return isUnspecific || ofAnyResource.has(code) ? comparedWithServed(cluster, failed, origin.apiKey, summary.clients) : [];
+  return isUnspecific || resourceIndependentErrors.has(code) ? comparedWithServed(cluster, failed, origin.apiKey, summary.clients) : [];
 }
 
 function failedAttempt(cluster: Cluster, { origin, details: { apiVersion, software, login }, first, last }: Failure): Attempt {
@@ -84,12 +84,12 @@ function comparedLogins(cluster: Cluster, { errors, failure }: ErrorSummary): Se
 }
 
 /** The flows of records without an error, by topic. */
-const soundFlows = derived((cluster) => {
+const errorFreeFlows = derived((cluster) => {
   // With acks=0 nothing shows that the records were accepted.
-  const sound = flowsOf(cluster).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
+  const errorFree = flowsOf(cluster).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
   const byTopic = (role: Flow['role']) =>
     indexed(
-      sound.filter((flow) => flow.role === role),
+      errorFree.filter((flow) => flow.role === role),
       ({ topic, origin }) => topicAt(cluster, topic, origin.server),
     );
   return { producer: byTopic('producer'), consumer: byTopic('consumer') };
@@ -97,10 +97,10 @@ const soundFlows = derived((cluster) => {
 
 function comparedInTopic(cluster: Cluster, failed: NonEmpty<Attempt>, topic: Topic, apiKey: number, { clients }: ErrorSummary): Sentences {
   const failing = new Set(clients);
-  const { producer, consumer } = soundFlows(cluster);
+  const { producer, consumer } = errorFreeFlows(cluster);
   const isWrite = apiKey === PRODUCE || (topicLookups.has(apiKey) && producer.has(topic));
   const toPeer = ({ origin, first, principal }: Flow) => {
-    // A producer's records include those that got no response.
+    // A flow's record count includes records that got no response, so also require a successful Produce.
     if (failing.has(origin.client) || (isWrite && servedApi(cluster, origin, PRODUCE) === null)) return null;
     return { ...attemptOf(cluster, origin), principal, span: { first, last: origin.last }, api: servedApi(cluster, origin, apiKey) };
   };

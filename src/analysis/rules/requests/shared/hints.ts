@@ -30,7 +30,7 @@ export interface Hint {
   readonly ofRefusalRow?: Message;
 }
 
-/** What the rest of the capture says about an error that last occurred at `last`. */
+/** A hint from the rest of the capture about an error that last occurred at `last`; null if there is none. */
 export function hintOf(cluster: Cluster, { code, origin, resource, details }: Failure, last: PacketPosition): Hint | null {
   if (code === COORDINATOR_NOT_AVAILABLE && origin.apiKey === FIND_COORDINATOR) return coordinatorHint(details.transactionalId !== null);
   if (code === INCONSISTENT_GROUP_PROTOCOL && details.group !== null)
@@ -91,7 +91,7 @@ function wrongBrokerHint(cluster: Cluster, server: Server, wanted: string): Hint
   };
 }
 
-/** `LogConfig.validateNames` */
+/** The error message of `LogConfig.validateNames`. */
 const UNKNOWN_KEY = /Unknown topic config name: (\S{1,64})$/;
 
 function keyHint(errorMessage: string | null): Hint | null {

@@ -1,13 +1,13 @@
-/** An entry that differs in more parts was not meant for the client. */
+/** An ACL or quota that mismatches in more parts than this was not meant for the client. */
 const MAX_MISMATCHES = 2;
 
 interface Comparison {
   readonly mismatches: number;
-  /** The entry's names, each with the client's. */
+  /** Pairs of a name in the entry and the corresponding name of the client. */
   readonly names: readonly (readonly [string | null, string | null])[];
 }
 
-/** The ACL or quota that comes nearest to applying: the one with the fewest mismatches, then the one with the most similar names. */
+/** The ACL or quota that comes closest to applying: the one with the fewest mismatches, then the one with the most similar names. */
 export function nearestBy<Entry>(entries: readonly Entry[], compare: (entry: Entry) => Comparison): Entry | undefined {
   const scored = entries.flatMap((entry) => {
     const { mismatches, names } = compare(entry);
@@ -17,7 +17,7 @@ export function nearestBy<Entry>(entries: readonly Entry[], compare: (entry: Ent
   return scored.sort((one, other) => one.mismatches - other.mismatches || one.difference - other.difference)[0]?.entry;
 }
 
-/** From 0 to 1: the share of the longer name that is neither a common beginning nor a common end, whatever its case. */
+/** From 0 to 1: the fraction of the longer name that is in neither the common prefix nor the common suffix, ignoring case. */
 function differenceOf(one: string | null, other: string | null): number {
   if (one === null || other === null || one === other) return 0;
   const [left, right] = [one.toLowerCase(), other.toLowerCase()];

@@ -15,10 +15,10 @@ import { resourcesAt } from './names.ts';
 import { topicOfOperation } from './operations.ts';
 import { namesInQuotas, quotaEntityMessage, quotaMessage, quotaValueMessage } from './quota-sentences.ts';
 
-/** Of the different things that one client did by one API, so many get a sentence. */
+/** At most this many different actions of one client and API get a sentence of their own. */
 const MAX_DESCRIBED = 4;
 
-/** One finding for what each client did to each cluster by each API. */
+/** One finding for the operations of each combination of client, principal, API and cluster. */
 export function operationFindings(cluster: Cluster, operations: readonly Operation[]): Finding[] {
   const senderOf = ({ origin: { client, principal, apiKey, server } }: Operation) => [
     client.serial,
@@ -29,7 +29,7 @@ export function operationFindings(cluster: Cluster, operations: readonly Operati
   return grouped(operations, senderOf).map((group) => operationFinding(cluster, group));
 }
 
-/** For operations of one client in one cluster. */
+/** The finding for operations of one client in one cluster. */
 export function operationFinding(cluster: Cluster, operations: NonEmpty<Operation>): Finding {
   const [first] = operations;
   const { origin } = first;
@@ -68,7 +68,7 @@ export function aboutOperations(cluster: Cluster, operations: NonEmpty<Operation
   };
 }
 
-/** What happened, without who did it: `topic "orders" was deleted`. Where the operations are of several kinds, it is about the first kind. */
+/** What happened, without who did it: `topic "orders" was deleted`. If the operations are of several kinds, it describes the first kind. */
 export function operationTitle(cluster: Cluster, operations: NonEmpty<Operation>): Message {
   const [first] = operations;
   const alike = operations.filter(({ kind }) => kind === first.kind);
@@ -135,12 +135,12 @@ function moveSentence({ partitions, from, to, forward, back }: Move): Message {
   return partitions === 1 ? message`the offset stayed at ${to}` : message`the offsets of ${partitions} partitions stayed as they were`;
 }
 
-/** What an operation did, to follow who did it: `deleted topic "orders"`. */
+/** The predicate of a sentence about an operation: `deleted topic "orders"`. */
 export function operationMessage(cluster: Cluster, operation: Operation): Message {
   return actionMessage(cluster, [operation]);
 }
 
-/** For operations that differ only in their topics or groups. */
+/** The predicate for several operations that differ only in their topics or groups. */
 function actionMessage(cluster: Cluster, alike: NonEmpty<Operation>): Message {
   const [action] = alike;
   const { server } = action.origin;

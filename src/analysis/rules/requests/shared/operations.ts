@@ -9,7 +9,7 @@ import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Operation } from '../../../model/operations.ts';
 
-/** The admin operations, in order of time. Topics have their names where the capture has these. */
+/** The admin operations, sorted by time. Topic ids are replaced by names if the capture has them. */
 export const adminOperations = derived((cluster) => {
   const seen = new Set<object | undefined>();
   return cluster.operations.all().flatMap((operation): Operation[] => {
@@ -25,8 +25,9 @@ export const adminOperations = derived((cluster) => {
 });
 
 /**
- * Consumers that assign their own partitions, and MirrorMaker, commit as an operator's tool does, but regularly and forward.
- * A tool describes the group first, to make sure that it is empty (`ConsumerGroupCommand.resetOffsets`).
+ * Whether a non-member's commit is an offset reset by an operator. Consumers that assign their own partitions, and MirrorMaker, commit in
+ * the same way, but regularly and only forward. A tool first describes the group, to make sure that it is empty
+ * (`ConsumerGroupCommand.resetOffsets`).
  */
 function isReset(cluster: Cluster, { client, endpoint, server }: Origin, group: string): boolean {
   const nonMember = cluster.offsets.nonMember(client, group);
@@ -50,7 +51,10 @@ export const creations = derived((cluster) =>
   ),
 );
 
-/** For each operation that creates, changes or deletes a topic, ACL, quota or password: the previous and the next one on the same thing. */
+/**
+ * For each operation that creates, changes or deletes a topic, ACL, quota or password: the previous and the next operation on the same
+ * target.
+ */
 export const neighbours = derived((cluster) => {
   const series = grouped(
     adminOperations(cluster).filter((each) => targetOf(each) !== null),

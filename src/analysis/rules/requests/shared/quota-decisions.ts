@@ -14,7 +14,7 @@ import { secondsOf } from '../../../model/series.ts';
 export const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
 /** A broker measures a rate over 10 to 11 s (`quota.window.num`). */
 const WINDOW_SECONDS = 11;
-/** Producers that sent less than this share of a quota don't explain its throttling. */
+/** Producers that sent less than this fraction of a quota can't have caused the throttling. */
 const FAR_BELOW = 0.1;
 
 export function quotaClientOf(cluster: Cluster, origin: Origin): QuotaClient {
@@ -27,7 +27,10 @@ export function quotasFor(cluster: Cluster, origin: Origin, key: string): Quota[
   return quotasInOrder(quotaClientOf(cluster, origin), key, (target) => quotas.entryAt(target, { at: origin.last }));
 }
 
-/** Whether the capture shows for each entity that precedes a quota, or without one for all, that it had no quota of this key. */
+/**
+ * Whether the capture proves that no entity with higher precedence than `quota` had a quota of this key. Without `quota`, it checks all
+ * entities that match the client.
+ */
 export function showsAllQuotasBefore(cluster: Cluster, origin: Origin, key: string, quota: Quota | undefined): boolean {
   const { quotas } = accessControlAt(cluster, origin.server);
   const client = quotaClientOf(cluster, origin);
@@ -36,7 +39,10 @@ export function showsAllQuotasBefore(cluster: Cluster, origin: Origin, key: stri
   return client.user !== null && cluster.operations.hasAllChanges && !preceding.includes(undefined);
 }
 
-/** The quota that a change made apply to a throttled client; null unless it is lower than the one before, and still applied at the time. */
+/**
+ * The quota that applied to a throttled client as a result of a change. Null unless it is lower than the previous one, and still applied
+ * when the client was throttled.
+ */
 export function loweredQuota(cluster: Cluster, change: Extract<Operation, { kind: 'quota' }>, failure: Failure): Quota | null {
   const { entity, key, value, origin } = change;
   if (!quotaErrors.has(failure.code) || !quotaKeysOf(failure.origin.apiKey).includes(key)) return null;
@@ -49,7 +55,7 @@ export function loweredQuota(cluster: Cluster, change: Extract<Operation, { kind
     quotaEntitiesOf(client).findIndex((each) => quotaId({ entity: each, key }) === quotaId({ entity: target.entity, key }));
   const after = applied({ at: origin.first });
   if (after === undefined || rankOf(change) < 0 || rankOf(after) < rankOf(change) || applied({ at: failure.first }) !== after) return null;
-  // Removing a quota exposes the next one. Where the removed value isn't known, it may have been higher.
+  // After a quota is removed, the next one in order of precedence applies. If the removed value is unknown, it may have been higher.
   if (value === null && quotas.entryAt(change, { at: origin.first, isBefore: true }) === undefined) return after;
   const before = applied({ at: origin.first, isBefore: true });
   return before === undefined || after.value < before.value ? after : null;

@@ -10,11 +10,14 @@ import { quotaClientOf, quotasFor, sentFarLessThan, showsAllQuotasBefore } from 
 
 export interface QuotaExplanation {
   readonly sentences: Sentences;
-  /** Those that the sentences name. */
+  /** The quotas that the sentences name. */
   readonly quotas: readonly Quota[];
 }
 
-/** The quota that applied to a throttled client, or else the nearest one and why it did not. Nothing if the capture shows nothing of quotas. */
+/**
+ * Names the quota that applied to a throttled client, or else the closest quota and why it did not apply. No sentences if the capture shows
+ * no quotas.
+ */
 export function explainThrottle(cluster: Cluster, failure: Failure): QuotaExplanation {
   const { origin } = failure;
   const keys = quotaKeysOf(origin.apiKey);
@@ -92,7 +95,7 @@ export function quotaEntityMessage(entity: QuotaEntity): Message {
   return say.joined(' with ', ...parts);
 }
 
-/** The names of one type that quotas are for. */
+/** The client ids or IP addresses that the entities of these quotas name. */
 export function namesInQuotas(quotas: readonly Pick<Quota, 'entity'>[], wanted: 'client-id' | 'ip'): string[] {
   return quotas.flatMap(({ entity }) => entity).flatMap(({ type, name }) => (type === wanted && name !== null ? name : []));
 }

@@ -13,9 +13,9 @@ import { valuesMessage } from '../../configs/shared/config-changes.ts';
 import { operationFinding } from './operation-findings.ts';
 import { isTemporaryTopic, neighbours } from './operations.ts';
 
-/** So many changed configs get a sentence each. */
+/** At most this many changed configs get a sentence of their own. */
 const MAX_DESCRIBED = 3;
-/** Where the capture is a controller's, it has the requests only inside Envelopes. */
+/** In a capture taken at a controller, these requests appear only inside Envelopes. */
 const replacingApis = apiKeysOf('DeleteTopics', 'CreateTopics', 'Envelope');
 
 /** A topic was deleted, and then created again in the same cluster. */
@@ -25,7 +25,7 @@ export interface Replacement {
   readonly creation: Operation;
   /** The configs in which the new topic differs from the old one. */
   readonly changes: readonly ConfigChange[];
-  /** The old topic was its deleter's own, as in a test. */
+  /** The client that deleted the old topic had created it, and no other host had used it, as in a test. */
   readonly wasTemporary: boolean;
 }
 

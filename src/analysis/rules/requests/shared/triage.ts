@@ -20,20 +20,21 @@ import { type Timeouts, timeoutsBehind } from '../../producers/shared/timeouts.t
 import { type CausingChange, causingChanges, unknownTopicErrors } from './blame.ts';
 
 /**
- * A retriable error is harmful once `count` retries in a row have failed, over at least `unendedMillis`. If a retry then succeeded, or if
- * no producer or consumer waits for it, it must have lasted `endedMillis`, or `recordsMillis` for a Produce.
+ * Thresholds for retriable errors. Such an error is harmful once `count` retries in a row have failed, over at least `unendedMillis`. If a
+ * retry then succeeded, or if no producer or consumer depends on the request, it must have lasted `endedMillis` instead, or `recordsMillis`
+ * for a Produce.
  */
 const LASTING = { count: 5, unendedMillis: 5000, endedMillis: 30_000, recordsMillis: 10_000 };
 
-/** As many findings as the table of `summary` shows. */
+/** The number of findings that the table of `summary` shows. */
 const MAX_GROUPS = 20;
 
-/** Retriable errors that no healthy cluster gives, unlike those that send a client to another leader or coordinator. */
-const distressErrors = errorCodesOf(
+/** Retriable errors that a healthy cluster never returns, unlike those that redirect a client to another leader or coordinator. */
+const unhealthyClusterErrors = errorCodesOf(
   ...['NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'REQUEST_TIMED_OUT', 'KAFKA_STORAGE_ERROR', 'CORRUPT_MESSAGE'],
   ...['THROTTLING_QUOTA_EXCEEDED', 'LISTENER_NOT_FOUND', 'REBOOTSTRAP_REQUIRED'],
 );
-/** Errors that the loss of a broker gives. */
+/** Errors that the loss of a broker can cause. */
 const outageErrors = errorCodesOf(
   ...[
     'NOT_ENOUGH_REPLICAS',
@@ -51,13 +52,13 @@ const outageErrors = errorCodesOf(
     'DUPLICATE_BROKER_REGISTRATION',
     'BROKER_NOT_AVAILABLE',
   ],
-  // A transaction completes, and a new leader or coordinator starts to serve, only once a log is replicated.
+  // These last while replication is stalled: a transaction can't complete, and a new leader or coordinator can't start to serve.
   ...['CONCURRENT_TRANSACTIONS', 'COORDINATOR_LOAD_IN_PROGRESS', 'OFFSET_NOT_AVAILABLE', 'NOT_CONTROLLER'],
 );
 /** The rules about consumers report these. */
 const fetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH');
 const notFoundErrors = new Set([...unknownTopicErrors, ...errorCodesOf('GROUP_ID_NOT_FOUND')]);
-/** Without these, producers and consumers can't work. */
+/** The APIs that producers and consumers need in order to work. */
 export const dataPathApis = apiKeysOf(
   ...[
     'Produce',
@@ -84,7 +85,7 @@ export interface ReportableError {
   readonly cause: CausingChange | Outage | Timeouts | undefined;
 }
 
-/** All failures but the routine ones, in order of time. */
+/** All failures except routine ones, sorted by time. */
 export const reportableErrors = derived((cluster): ReportableError[] =>
   inOrder(cluster.errors.all()).flatMap((failure) => {
     const causingChange = causingChanges(cluster).get(failure);
@@ -107,7 +108,7 @@ function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Fai
   // A mistyped name, or a check whether something exists.
   if (notFoundErrors.has(code) && !dataPathApis.has(apiKey)) return isAboutConfigs || longestCount >= LASTING.count ? 'notable' : 'routine';
   const isRepeated = longestCount >= LASTING.count;
-  // Brokers retry everything among themselves, until a session or an election has timed out.
+  // Brokers retry all their requests to each other, until a session or an election has timed out.
   const isInternal =
     origin.client.nodeId !== null ||
     (!dataPathApis.has(apiKey) && requiredAcl(apiKey, CLUSTER_AUTHORIZATION_FAILED)?.operation === 'CLUSTER_ACTION');
@@ -116,7 +117,7 @@ function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Fai
   const canWait = recovered !== null || !dataPathApis.has(apiKey) || isInternal;
   const millis = !canWait ? LASTING.unendedMillis : apiKey === PRODUCE ? LASTING.recordsMillis : LASTING.endedMillis;
   if (isRepeated && longestMillis >= millis) return 'harmful';
-  if (distressErrors.has(code) || isAboutConfigs) return recovered === null ? failed : 'notable';
+  if (unhealthyClusterErrors.has(code) || isAboutConfigs) return recovered === null ? failed : 'notable';
   return isRepeated && recovered === null && notFoundErrors.has(code) ? 'notable' : 'routine';
 }
 
@@ -133,7 +134,7 @@ function outageBehindFailure(cluster: Cluster, { code, origin, resource, first, 
   return [longestSince, first, origin.first].map((at) => outageAt(cluster, origin.server, at, isAffected)).find(Boolean);
 }
 
-/** The reportable errors of one family, in sets that have one cause and are of one cluster. */
+/** The reportable errors of one family, grouped by cause and cluster. */
 export function errorsByCause(cluster: Cluster, family: ReportableError['family']): NonEmpty<ReportableError>[] {
   const errors = reportableErrors(cluster).filter((each) => each.family === family);
   return [...indexed(errors, ({ cause }) => cause).values()].flatMap((same) =>
@@ -141,7 +142,10 @@ export function errorsByCause(cluster: Cluster, family: ReportableError['family'
   );
 }
 
-/** Those sets, divided by `identity`. Where that would make too many findings, they are divided only by API and error. */
+/**
+ * The groups of {@link errorsByCause}, split further by `identity`. If that would give too many findings, they are split only by API and
+ * error code.
+ */
 export function errorGroups(
   cluster: Cluster,
   family: ReportableError['family'],
