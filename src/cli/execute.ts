@@ -1,11 +1,23 @@
+// The command line. `execute` parses the arguments, runs the command and returns the exit code. main.ts connects it to the process.
+//
+// - arguments/: the tables of options and commands, which feed yargs, the help, shell completion and the manual page; and the corrections
+//   suggested after a mistake.
+// - commands/: one file per command, imported only when that command runs.
+// - run/: `Inputs` resolves files, pipes, patterns, folders and key logs once. `Run` wraps the library's `Reading` with signals, progress,
+//   stderr and the exit code. closing-note.ts builds the last lines shown on a terminal.
+// - print/: connects a run to the printers of src/output.
+// - io/: the standard streams, the pager and output files.
+//
+// A command receives its `Streams` as an argument, so most tests call `execute` in process.
+
 import type { Command } from './arguments/command.ts';
 import { readCommandLine } from './arguments/command-line.ts';
 import { ExitCode } from './exit-code.ts';
 import { print, type Streams } from './io/streams.ts';
 import { packageVersion } from './version.ts';
 
-/** The word by which shells ask what may stand in place of the last word. */
-const COMPLETION_WORD = '--get-yargs-completions';
+/** The argument with which the shell completion scripts ask for completions. */
+const COMPLETION_FLAG = '--get-yargs-completions';
 
 /** Runs a command line and returns its exit code, without ending the process. Errors are reported on stderr, not thrown. */
 export function execute(args: readonly string[], streams: Streams, beforeRun?: (command: Command) => void): Promise<ExitCode> {
@@ -18,9 +30,9 @@ export async function fail(error: unknown, streams: Streams): Promise<ExitCode> 
   return reportFailure(error, streams);
 }
 
-/** Modules are loaded on demand, so that a run pays only for its own command. */
+/** Modules are imported on demand, so that a run loads only the code of its own command. */
 async function dispatch(args: readonly string[], streams: Streams, beforeRun?: (command: Command) => void): Promise<ExitCode> {
-  if (args[0] === COMPLETION_WORD) {
+  if (args[0] === COMPLETION_FLAG) {
     const { completions } = await import('./arguments/completion.ts');
     print(streams, completions(args.slice(1)));
     return ExitCode.ok;

@@ -1,8 +1,8 @@
-/** What the process says when it ends; scripts depend on these. The output contract names them too. */
+/** The exit codes. Scripts depend on them, and the output contract documents them. */
 export const ExitCode = {
-  /** Every capture was read to its end; also where the reader of stdout went away. */
+  /** Every capture was read to its end, or the reader of stdout closed the pipe. */
   ok: 0,
-  /** A capture couldn't be read, or not to its end. What could be read was printed. */
+  /** A capture couldn't be read, or only in part. The readable part was printed. */
   unreadable: 1,
   usage: 2,
   /** With `--strict`: something was lost or malformed. */
@@ -11,7 +11,7 @@ export const ExitCode = {
   internal: 70,
   /** The output can't be written (EX_IOERR of sysexits.h). */
   outputFailed: 74,
-  /** Ended by SIGINT or SIGTERM, after what was open had been printed: 128 and the signal's number, as shells say it. */
+  /** Ended by SIGINT or SIGTERM, after printing the pending output. 128 plus the signal number, as in shells. */
   interrupted: 130,
   terminated: 143,
 } as const;

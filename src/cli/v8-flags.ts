@@ -1,15 +1,17 @@
 import type { Command } from './arguments/command.ts';
 
 /**
- * What is made for an exchange is soon garbage, so the young generation need not grow. From Node 24 on it would reach 128 MiB, and on
- * Node 22 dead buffers pile up between its collections (worst capture `client-ids-many`).
+ * Objects allocated for an exchange are short-lived, so the young generation need not grow. From Node 24 on it would reach 128 MiB, and on
+ * Node 22 dead buffers pile up between its collections (see `client-ids-many` in test/hostile/worst-captures.ts).
  */
 const SMALL_YOUNG_GENERATION = '--semi-space-growth-factor=1';
-/** By default V8 lets the heap grow to four times what is live before it collects. */
+/** By default V8 lets the heap grow to four times its live size before it collects. */
 const SLOW_HEAP_GROWTH = '--heap-growing-percent=10';
-/** A small young generation is collected before helper threads are of use. */
+/** Collecting a small young generation is too quick to benefit from helper threads. */
 const SERIAL_SCAVENGE = '--no-parallel-scavenge';
-/** The readers are some 500 warm functions, which V8 would compile again into each caller. The defaults are 920 and 27 bytes. */
+/**
+ * Reading runs some 500 hot functions, which V8 would compile again for each caller that inlines them. The defaults are 920 and 27 bytes.
+ */
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200 --max-inlined-bytecode-size-small=70';
 
 /** To be called once, before the command runs: Node warns against changing flags later. */

@@ -1,6 +1,6 @@
 import { UsageError } from '../usage-error.ts';
 
-/** Bytes in a unit; letters alone are binary, as in `head -c` and `dd`. */
+/** Bytes per unit. A single letter is a binary unit, as in `head -c` and `dd`. */
 const UNITS: Readonly<Record<string, number>> = {
   '': 1,
   b: 1,
@@ -18,7 +18,7 @@ const UNITS: Readonly<Record<string, number>> = {
 /** Largest value of a Kafka frame's size prefix, an int32. */
 const MAX_FRAME_SIZE = 2 ** 31 - 1;
 
-/** Reads `65536`, `100MiB`, `64k` as a number of bytes from 1 to the largest frame there can be; anything else is a {@link UsageError}. */
+/** Parses `65536`, `100MiB` or `64k` as a byte count from 1 to the largest frame size. Throws {@link UsageError} for anything else. */
 export function parseByteSize(option: string, text: string): number {
   const [, digits, unit = ''] = /^(\d+(?:\.\d+)?) *([a-z]*)$/i.exec(text) ?? [];
   const factor = UNITS[unit.toLowerCase()];

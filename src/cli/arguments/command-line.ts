@@ -20,39 +20,39 @@ const configuration = {
   'populate--': true,
   'strip-dashed': true,
 };
-/** A regular expression stands alone: it may have commas of its own. */
+/** Matches a value that is a regular expression. It may contain commas, so it can't be joined with other values into a list. */
 const REGEX = /^[^/,]*:?\/.*\/[a-z]*$/s;
 
-/** Options may stand anywhere, also before the command. Throws a {@link UsageError} that says what was probably meant. */
+/** Parses a command line. Options may appear anywhere, even before the command. Throws a {@link UsageError} that suggests a correction. */
 export function readCommandLine(args: readonly string[]): CommandLine {
   const words = respell(args);
   const given = words.flatMap((word) => /^--([^=]+)/.exec(word)?.[1] ?? []).filter((name) => OPTIONS.has(name));
-  // Which options are allowed depends on the command, so a first look finds that.
+  // The allowed options depend on the command, so a first parse only looks for the command.
   const narg = Object.fromEntries(given.map((name) => [name, 1]));
   const { _, help, version } = Parser(words, { narg, configuration });
   const positionals = _.map(String);
   const hasHelpWord = positionals[0] === 'help';
   if (hasHelpWord) positionals.shift();
-  // A command's name after a capture is the command, unless it is a file too.
+  // A command name that follows a capture still counts as the command, unless a file of that name exists.
   const at = positionals.findIndex((word, index) => commandNamed(word) && (index === 0 || !existsSync(word)));
   const command = commandNamed(positionals[at] ?? '') ?? DEFAULT_COMMAND;
-  if (at < 0) refuse(misspeltCommand(positionals[0]));
+  if (at < 0) throwIfProblem(misspeltCommand(positionals[0]));
   if (help || hasHelpWord) return { command, asksFor: hasHelpWord || args.includes('--help') ? 'whole help' : 'short help' };
   if (version) return { command, asksFor: 'version' };
 
-  // Declaring the options that aren't given would add a tenth to a small run.
+  // Declare only the options that were given: declaring all of them would make a short run 10% slower.
   const options = Object.fromEntries(Object.entries(command.options).filter(([name]) => given.includes(name)));
-  const parser = parserOf(options).fail((message) => refuse(reworded(message, command, words)));
+  const parser = parserOf(options).fail((message) => throwIfProblem(rewordYargsError(message, command, words)));
   const { _: __, read = [], '--': rest = [], ...values } = parser.parseSync(words);
   const [, operand = ''] = at < 0 ? [] : positionals.splice(at, command.operand ? 2 : 1);
-  refuse(operandProblem(command, operand));
-  const inputs = [...inOrder(positionals, read as string[], words), ...(rest as string[])];
-  refuse(misplacedFilter(inputs));
+  throwIfProblem(operandProblem(command, operand));
+  const inputs = [...inTypedOrder(positionals, read as string[], words), ...(rest as string[])];
+  throwIfProblem(misplacedFilter(inputs));
   const afterRedact = args.find((_, index) => args[index - 1] === '--redact');
   return { command, asksFor: 'run', parsed: { ...values, operand, inputs, afterRedact } };
 }
 
-/** A yargs that parses and validates these options. */
+/** A yargs instance that parses and validates these options. */
 function parserOf(options: OptionTable): Argv {
   const parser = yargs().scriptName('kafka-dissect').detectLocale(false).help(false).version(false);
   for (const [name, option] of Object.entries(options)) {
@@ -66,19 +66,19 @@ function parserOf(options: OptionTable): Argv {
 function optionValue(name: string, { array, isList, choices, synonyms, coerce }: Option, given: readonly string[]): unknown {
   if (array) return given;
   const values = [...new Set(given.map((value) => synonyms?.get(value) ?? value))];
-  // The values of --redact are secret.
+  // The values of --redact are secret, so the message doesn't repeat them.
   if (values.length > 1 && !isList)
-    refuse(`--${name} is given twice${name === 'redact' ? '' : `, as ${values.join(' and as ')}`}: leave one out`);
+    throwIfProblem(`--${name} is given twice${name === 'redact' ? '' : `, as ${values.join(' and as ')}`}: leave one out`);
   if (values.length > 1 && values.some((value) => REGEX.test(value)))
-    refuse(`--${name} is given twice, and a regular expression stands alone: write one, as in --${name} '/a|b/'`);
+    throwIfProblem(`--${name} is given twice, and a regular expression stands alone: write one, as in --${name} '/a|b/'`);
   // `--error` alone asks for any error.
   const value = values.includes('') ? '' : values.join(',');
-  if (choices !== undefined && !choices.includes(value)) refuse(unknownChoice(name, choices, value));
+  if (choices !== undefined && !choices.includes(value)) throwIfProblem(unknownChoice(name, choices, value));
   return coerce === undefined ? value : coerce(value);
 }
 
-/** A complaint of yargs, with what to do about it. */
-function reworded(message: string, command: Command, words: readonly string[]): string {
+/** Rewrites an error message of yargs so that it says how to fix the command line. */
+function rewordYargsError(message: string, command: Command, words: readonly string[]): string {
   return message
     .replace(/^Unknown arguments?: ([^,]+).*/s, (_, name: string) => unknownOption(Parser.decamelize(name), command))
     .replace(/^Not enough arguments following: (.+)/, (_, name: string) => missingValue(name, command, words))
@@ -93,12 +93,12 @@ function operandProblem({ name, operand }: Command, word: string): string | null
   return operand.choices?.includes(word) === false ? `${name} takes ${takes}, not ${word}` : null;
 }
 
-/** Captures with and without `-r`, in the order in which they were typed: it decides the sides of `diff`. */
-function inOrder(plain: readonly string[], read: readonly string[], words: readonly string[]): readonly string[] {
+/** Merges the captures given with and without `-r` in the order in which they were typed. That order decides the sides of `diff`. */
+function inTypedOrder(plain: readonly string[], read: readonly string[], words: readonly string[]): readonly string[] {
   const place = (capture: string) => words.findIndex((word) => word === capture || word === `--read=${capture}`);
   return read.length === 0 ? plain : [...plain, ...read].sort((a, b) => place(a) - place(b));
 }
 
-function refuse(problem: string | null): void {
+function throwIfProblem(problem: string | null): void {
   if (problem !== null) throw new UsageError(problem);
 }

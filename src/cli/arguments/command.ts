@@ -6,19 +6,19 @@ import type { Streams } from '../io/streams.ts';
 export const OPTION_GROUPS = ['Input', 'Comparison', 'Filters', 'Output', 'Trees', 'Privacy', 'Diagnostics', 'Help'] as const;
 export type OptionGroup = (typeof OPTION_GROUPS)[number];
 
-/** An option as yargs takes it, and what yargs has no setting for. */
+/** A yargs option, plus the settings that yargs doesn't have. */
 export interface Option extends Options {
   readonly type: 'string' | 'boolean';
   readonly alias?: string;
   readonly describe: string;
   readonly group: OptionGroup;
-  /** What the help calls its value: `TIME` of `--since TIME`. */
+  /** The placeholder for the option's value in the help: `TIME` in `--since TIME`. */
   readonly valueName?: string;
-  /** Its values are separated by commas, and add up where it is given again. */
+  /** The value is a comma-separated list. Repeating the option appends to the list. */
   readonly isList?: boolean;
   /** The options that this one is short for, each as `--name=value`. */
   readonly means?: readonly string[];
-  /** Other names of its choices. */
+  /** Maps alternative names to the option's choices. */
   readonly synonyms?: ReadonlyMap<string, string>;
 }
 
@@ -29,36 +29,36 @@ type CamelCase<Name> = Name extends `${infer Head}-${infer Tail}` ? `${Head}${Ca
 /** The options of a table, parsed. */
 export type Parsed<Table extends OptionTable> = { readonly [Name in keyof Table as CamelCase<Name>]?: InferredOptionType<Table[Name]> };
 
-/** All that a command is told. */
+/** All arguments of a command. */
 export type Arguments<Table extends OptionTable> = Parsed<Table> & Words;
 
-/** The words of a command line that are no options. */
+/** The words of a command line that are not options. */
 export interface Words {
-  /** Empty for a command that has none. */
+  /** Empty for a command that takes no operand. */
   readonly operand: string;
   readonly inputs: readonly string[];
   /** The word after a `--redact` without `=`, which may have been meant as its key. */
   readonly afterRedact: string | undefined;
 }
 
-/** What the parser, the help, completion and the manual page know of a command. */
+/** The definition of a command, used by the parser, the help, shell completion and the manual page. */
 export interface Command<Table extends OptionTable = OptionTable> {
-  /** Empty for what runs without a command's name. */
+  /** Empty for the default command. */
   readonly name: string;
-  /** The word that it needs after its name: `NAME` of `explain NAME`. */
+  /** The required word after the command name: `NAME` in `explain NAME`. */
   readonly operand?: { readonly name: string; readonly choices?: readonly string[] };
-  /** What its other words are, if it takes any: `CAPTURE..`. */
+  /** The placeholder for the remaining arguments, if the command takes any: `CAPTURE..`. */
   readonly inputs?: string;
   /** One line, for lists of commands. */
   readonly describe: string;
   /** Paragraphs for `--help`. */
   readonly about: string;
-  /** `$0` is the program. */
+  /** `$0` stands for the program name. */
   readonly examples: readonly (readonly [command: string, about: string])[];
   readonly options: Table;
-  /** Its memory grows with the cluster, so V8 is told to collect garbage sooner. */
+  /** The command keeps a model of the cluster in memory, so V8 is configured to collect garbage sooner. */
   readonly keepsModel?: true;
-  /** Its file in commands/. `run` throws a `UsageError` where the options can't be met. */
+  /** Imports the command's file in commands/. `run` throws a `UsageError` if the options are invalid. */
   load(): Promise<{ readonly run: (parsed: Arguments<NoInfer<Table>>, streams: Streams) => Promise<ExitCode> }>;
 }
 
@@ -67,7 +67,7 @@ const helpOptions = {
   version: { type: 'boolean', group: 'Help', describe: 'Print the version' },
 } as const satisfies OptionTable;
 
-/** Has the compiler compare a command's options with what its `run` takes, and adds the options of every command. */
+/** Type-checks a command's options against the arguments of its `run`, and adds `--help` and `--version`. */
 export function defineCommand<Table extends OptionTable>(command: Command<Table>): Command {
   return { ...command, options: { ...command.options, ...helpOptions } } as Command;
 }

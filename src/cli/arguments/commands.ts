@@ -2,7 +2,7 @@ import { type Command, defineCommand } from './command.ts';
 import { shells } from './completion-scripts.ts';
 import * as options from './options.ts';
 
-/** What runs without a command's name. */
+/** The command that runs when the command line names none. */
 export const DEFAULT_COMMAND = defineCommand({
   name: '',
   inputs: 'CAPTURE..',
@@ -12,7 +12,7 @@ export const DEFAULT_COMMAND = defineCommand({
     'or - for standard input, which is also read where a capture is piped in. Several captures are read as one, ' +
     'and a TLS key log among them is used. A file that is named like a command is given as ./NAME.',
   examples: [
-    ['$0 capture.pcap', 'each DescribeConfigs: its answer and its tree'],
+    ['$0 capture.pcap', 'each DescribeConfigs: its configs and its tree'],
     ['$0 capture.pcap | jq .request', 'NDJSON, one exchange per line'],
     ['$0 -f line capture.pcap', 'one line per exchange'],
     ["$0 --topic orders --key '*.ms' a.pcap", 'some configs of one topic'],
@@ -25,7 +25,7 @@ export const DEFAULT_COMMAND = defineCommand({
   load: () => import('../commands/dissect.ts'),
 });
 
-/** In the order of the help. */
+/** In the order in which the help lists them. */
 export const NAMED_COMMANDS: readonly Command[] = [
   defineCommand({
     name: 'summary',
@@ -47,7 +47,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
   defineCommand({
     name: 'traffic',
     inputs: 'CAPTURE..',
-    describe: 'Show who writes, who reads, and who is behind',
+    describe: 'Show producers, consumers and consumer lag',
     about:
       "Shows who produces to and consumes from which topic, each partition's share, and each group's lag. With --interface or a pipe, " +
       'a terminal is redrawn every second until Ctrl-C.',
@@ -66,7 +66,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
     describe: 'Show what clients did, step by step',
     about:
       'Shows what clients did in order of time: connects, logins, requests, errors, closes and network stalls. Steady Produce, Fetch, ' +
-      'heartbeats and commits take one line for each run.',
+      'heartbeats and commits are merged into single lines.',
     examples: [
       ['$0 trace --client-id billing capture.pcap', 'one client'],
       ['$0 trace --group billing capture.pcap', "a group's joins, assignments and commits"],
@@ -86,7 +86,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
     examples: [
       ['$0 timeline capture.pcap', 'every change that was seen'],
       ['$0 timeline --topic orders --key retention.ms capture.pcap', 'who changed it, and when'],
-      [`$0 timeline a.pcap | jq 'select(.type == "history") | .by'`, 'the requests behind the changes'],
+      [`$0 timeline a.pcap | jq 'select(.type == "history") | .by'`, 'the requests that made the changes'],
     ],
     options: options.timelineOptions,
     keepsModel: true,
@@ -116,7 +116,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
     operand: { name: 'EXCHANGE' },
     inputs: 'CAPTURE..',
     describe: 'Show one exchange in full, its packets, and the Wireshark filter that finds it',
-    about: `Shows one exchange in full: its answer, its timing and the Wireshark filter that finds it, then its fields, bytes and packets.
+    about: `Shows one exchange in full: its result, its timing and the Wireshark filter that finds it, then its fields, bytes and packets.
 
 EXCHANGE is one of:
   17                  its number, as -f line and NDJSON have it
@@ -126,7 +126,7 @@ EXCHANGE is one of:
   x8aab4ffbeb165a4    its id in NDJSON, the same whatever else is read`,
     examples: [
       ['$0 show 17 capture.pcap', 'the exchange that kafka-dissect capture.pcap numbers 17'],
-      ['$0 show 17 --api all capture.pcap', 'the one that --api all numbers so'],
+      ['$0 show 17 --api all capture.pcap', 'exchange 17 of the list that --api all prints'],
       ['$0 show 17 --key retention.ms capture.pcap', 'only one of its configs'],
       ['$0 show packet:2010 -f tree capture.pcap > exchange.txt', 'as text, to share'],
     ],
@@ -136,14 +136,14 @@ EXCHANGE is one of:
   defineCommand({
     name: 'report',
     inputs: 'CAPTURE..',
-    describe: 'Write a page that shows captures in a browser',
+    describe: 'Write an HTML report of captures',
     about:
       'Writes one HTML file with the findings; changes, throughput, errors, latency and lag on one time axis; and exchanges down to ' +
-      'their bytes. Whoever gets it needs a browser, and no network.',
+      'their bytes. It opens in any browser, and works offline.',
     examples: [
-      ['$0 report capture.pcap -o report.html', 'a page to hand on'],
+      ['$0 report capture.pcap -o report.html', 'a report to share'],
       ['$0 report --redact capture.pcap -o report.html', 'the same with pseudonyms for names, addresses and values'],
-      ['$0 report --empty -o kafka-dissect.html', 'a page to drop captures on'],
+      ['$0 report --empty -o kafka-dissect.html', 'an empty report that reads captures dropped on it'],
     ],
     options: options.reportOptions,
     keepsModel: true,

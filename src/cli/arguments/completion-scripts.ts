@@ -3,11 +3,11 @@ export const shells = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof shells)[number];
 
 /**
- * What makes a shell complete the words of kafka-dissect: it asks the command itself, and completes files where the command knows nothing. SHELL
- * says in which form to answer: the user's own shell may be another than the one that asks.
+ * The completion script of each shell. It gets its candidates from kafka-dissect, and completes file names if there are none. The script
+ * sets SHELL to choose the format of the candidates, because the user's login shell may differ from the running one.
  */
 export const completionScripts: Readonly<Record<Shell, string>> = {
-  // bash parts words at = and :, and replaces only what stands behind.
+  // bash splits words at = and :, and replaces only the part after the last of these.
   bash: `# Completion for bash. In ~/.bashrc:  source <(kafka-dissect completion bash)
 _kafka_dissect() {
   local line=\${COMP_LINE:0:COMP_POINT} last=\${COMP_WORDS[COMP_CWORD]} words word kept found

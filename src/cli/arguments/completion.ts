@@ -10,15 +10,15 @@ type NamedOption = Option & { readonly name: string };
 
 const UNKNOWN = 0;
 
-/** What may stand in place of a word, and what it means. */
+/** A completion candidate and its description. */
 interface Candidate {
   readonly text: string;
   readonly about?: string | undefined;
 }
 
 /**
- * What may stand in place of the last of the words, of which the first is the program: commands, options, and values where they are known, each in
- * the form that the shell wants. Nothing where a file is named, which shells complete themselves.
+ * The completions of the last word, formatted for the shell: commands, options, and known option values. The first word is the program
+ * name. Returns nothing where a file name is expected, because shells complete those themselves.
  */
 export function completions(words: readonly string[]): string {
   const shell = shells.find((name) => (process.env['SHELL'] ?? '').includes(name)) ?? 'bash';
@@ -54,15 +54,15 @@ function operandsOf({ name, operand }: Command): readonly string[] {
   return name === 'explain' ? explainedNames() : (operand?.choices ?? []);
 }
 
-/** The values that an option takes, where they can be listed. */
+/** The possible values of an option, if they can be enumerated. */
 function valuesOf(option: NamedOption | undefined, current: string): readonly string[] {
   switch (option?.name) {
     case 'api':
-      return listed(current, [...apiNames.values(), 'all']);
+      return listCompletions(current, [...apiNames.values(), 'all']);
     case 'error':
-      return listed(current, [...errorNames.values()]);
+      return listCompletions(current, [...errorNames.values()]);
     case 'status':
-      return listed(current, ['complete', 'partial', 'unanswered']);
+      return listCompletions(current, ['complete', 'partial', 'unanswered']);
     case 'resource':
       return [...resourceTypes].filter(([code]) => code !== UNKNOWN).map(([, name]) => `${name.toLowerCase().replaceAll('_', '-')}:`);
     default:
@@ -70,13 +70,13 @@ function valuesOf(option: NamedOption | undefined, current: string): readonly st
   }
 }
 
-/** The values, each behind those that stand before the last comma. */
-function listed(current: string, values: readonly string[]): string[] {
+/** Completes the last item of a comma-separated list: prefixes each value with the items already typed. */
+function listCompletions(current: string, values: readonly string[]): string[] {
   const before = current.slice(0, current.lastIndexOf(',') + 1);
   return values.map((value) => before + value);
 }
 
-/** zsh takes what stands behind a colon for the meaning, fish what stands behind a tab. */
+/** zsh expects the description after a colon, and fish after a tab. */
 function formatted({ text, about }: Candidate, shell: Shell): string {
   const word = shell === 'zsh' ? text.replaceAll(':', '\\:') : text;
   return about === undefined || shell === 'bash' ? word : `${word}${shell === 'zsh' ? ':' : '\t'}${about}`;

@@ -8,12 +8,12 @@ type FilterArguments = Parsed<typeof filterOptions & typeof timeOptions>;
 
 const NAMES = Object.keys(filterOptions).map(Parser.camelCase);
 
-/** What the options ask for, as the library takes it. */
+/** Converts the parsed options to the library's `FilterOptions`. */
 export function filterOptionsOf(parsed: FilterArguments): FilterOptions {
   return { ...Object.fromEntries(Object.entries(parsed).filter(([name]) => NAMES.includes(name))), localTime: parsed.local };
 }
 
-/** The filter that the options ask for; null where they ask for none. Throws a `FilterError` for what can't be understood, or met. */
+/** The filter that the options describe; null without filter options. Throws a `FilterError` if they are invalid or can never match. */
 export async function filterOf(parsed: FilterArguments): Promise<Filter | null> {
   if (!NAMES.some((name) => name in parsed)) return null;
   const { Filter } = await import('../../filters/filter.ts');

@@ -39,7 +39,7 @@ export function wholeHelp(command: Command): string {
   return `${sections.filter((text) => text !== '').join('\n\n')}\n`;
 }
 
-/** The groups in which a command has options, in the order of the help. */
+/** A command's options by group, in the order of the help. Empty groups are omitted. */
 export function optionsByGroup({ options }: Command): [group: string, options: [name: string, option: Option][]][] {
   const all = Object.entries(options);
   const used = OPTION_GROUPS.filter((group) => all.some(([, option]) => option.group === group));
@@ -52,7 +52,7 @@ export function valueSyntax({ valueName, requiresArg }: Option): string {
   return requiresArg ? ` ${valueName}` : `[=${valueName}]`;
 }
 
-/** With the values that the option takes, where those are fixed. */
+/** The option's description, followed by its choices if it has any. */
 export function optionDescription({ describe, valueName, choices }: Option): string {
   return choices === undefined ? describe : `${describe}. ${valueName} is ${listed(choices, 'or')}`;
 }
@@ -67,7 +67,7 @@ function entry(term: string, description: string): string {
   return `  ${term} `.padEnd(DESCRIPTION_COLUMN) + lines.join(`\n${' '.repeat(DESCRIPTION_COLUMN)}`);
 }
 
-/** Empty without entries. */
+/** Returns an empty string if there are no entries. */
 function section(title: string, entries: readonly string[]): string {
   return entries.length === 0 ? '' : [`${title}:`, ...entries].join('\n');
 }
@@ -82,7 +82,7 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
   timeline CAPTURE            who changed which config, and when
   diff BEFORE AFTER           which configs differ
   show 17 CAPTURE             everything about one exchange
-  report CAPTURE              a page that shows a capture in a browser
+  report CAPTURE              an HTML report to open in a browser
   decode HEX                  a frame from a log or a bug report
   explain NAME                what an API, config, error or finding means
 

@@ -5,7 +5,7 @@ import { UsageError } from '../usage-error.ts';
 import { parseByteSize } from './byte-size.ts';
 import type { OptionGroup } from './command.ts';
 
-// Every option of every command. An option takes a value in all commands or in none, since it may stand before the command's name.
+// The options of all commands. An option may come before the command name, so it must take a value either in all commands or in none.
 
 const flag = (group: OptionGroup, describe: string) => ({ type: 'boolean', group, describe }) as const;
 const value = (group: OptionGroup, valueName: string, describe: string) =>
@@ -32,7 +32,7 @@ function rowsOption<Type extends string>(types: readonly Type[]) {
 const pagerOptions = { 'no-pager': flag('Output', "Don't open long output in a pager (PAGER, or less)") };
 const secretOptions = { 'show-secrets': flag('Privacy', 'Print sensitive values instead of their lengths') };
 
-/** Of every command that reads captures. */
+/** Options of every command that reads captures. */
 export const captureOptions = {
   read: { ...value('Input', 'CAPTURE', 'Read this capture, as in tcpdump; -r is optional'), alias: 'r', array: true },
   interface: {
@@ -109,7 +109,7 @@ export const timeOptions = {
   relative: flag('Output', 'Show times as seconds since the first packet (not in NDJSON)'),
 };
 
-/** How messages are printed. */
+/** Options that control how messages are printed. */
 const messageOptions = {
   trees: { ...flag('Trees', 'The same as --format tree --full'), alias: 'V', means: ['--format=tree', '--full=true'] },
   full: flag('Trees', "Don't cut long values"),
@@ -124,7 +124,7 @@ const messageOptions = {
 export const dissectOptions = {
   ...formatOptions(
     ['tree', 'ndjson', 'line', 'configs'],
-    'Output format (default: answers and trees, with repeats folded, on a terminal; ndjson otherwise). ' +
+    'Output format (default: results and trees, with repeats merged, on a terminal; ndjson otherwise). ' +
       'tree prints every field of every exchange, line one line per exchange, configs one per config',
   ),
   ...captureOptions,
@@ -154,7 +154,7 @@ export const showOptions = {
   ...timeOptions,
 };
 
-/** Of every command that answers in rows. */
+/** Options of the commands that print rows: summary, traffic, trace, timeline and diff. */
 export const answerOptions = {
   ...formatOptions(['table', 'ndjson', 'csv', 'markdown'], 'Output format (default: table on a terminal, ndjson otherwise)'),
   ...captureOptions,
@@ -192,7 +192,7 @@ export const trafficOptions = { ...answerOptions, rows: rowsOption<TrafficRow['t
 export const traceOptions = {
   ...answerOptions,
   api: { ...apiOptions.api, describe: 'Only these APIs, by name or key: JoinGroup,SyncGroup' },
-  full: flag('Output', 'Also show setup and housekeeping that went well, such as ApiVersions and FindCoordinator'),
+  full: flag('Output', 'Also show setup and housekeeping that succeeded, such as ApiVersions and FindCoordinator'),
 };
 
 export const timelineOptions = { ...answerOptions };
@@ -205,7 +205,7 @@ export const diffOptions = {
 
 export const reportOptions = {
   output: { ...value('Output', 'FILE', 'The file to write (default: standard output)'), alias: 'o' },
-  empty: flag('Output', 'Write the page without data: it reads captures that are dropped on it'),
+  empty: flag('Output', 'Write a report without data: it reads captures that are dropped on it'),
   ...captureOptions,
   ...filterOptions,
 };
@@ -239,7 +239,7 @@ function parseApi(name: string): number {
   return key;
 }
 
-/** Reads a whole number; anything else is a {@link UsageError}. */
+/** Parses a whole number. Throws {@link UsageError} for anything else. */
 function parseCount(option: string, text: string, least = 0): number {
   const count = Number(text);
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(count) || count < least) {
@@ -248,7 +248,7 @@ function parseCount(option: string, text: string, least = 0): number {
   return count;
 }
 
-/** Reads API names and keys separated by commas, or `all`; anything else is a {@link UsageError}. */
+/** Parses comma-separated API names and keys, or `all`. Throws {@link UsageError} for anything else. */
 function parseApis(option: string, text: string): ReadonlySet<number> | 'all' {
   if (text.toLowerCase() === 'all') return 'all';
   const keys = text.split(',').map((name) => {

@@ -2,21 +2,21 @@ import { Parser } from 'yargs/helpers';
 import { UsageError } from '../usage-error.ts';
 import { commandNamed, OPTIONS } from './commands.ts';
 
-// The spellings that yargs would misread, rewritten so that it can't.
+// Rewrites the option spellings that yargs would misread into unambiguous ones.
 
-/** Of tcpdump, and always true here: addresses are not looked up, and each exchange is printed at once. */
+/** tcpdump's -n and -l are accepted and ignored: we never resolve addresses, and always print each exchange at once. */
 const IGNORED_LETTERS = 'nl';
-/** Looks like a value of `--error`, which may stand alone: a capture's name has a dot or a slash in it, or is `-`. */
+/** Recognises the optional value of `--error`. A capture's name doesn't match, because it contains a dot or a slash, or is `-`. */
 const ERROR_VALUE = /^(?:(?:-\d+|\w+|[\w.]+\.\w+Exception)(?:,(?!$)|$))+$/;
 
-/** The same command line with long options only. No value can be taken for an option: one that looks like an option needs `=`. */
+/** Rewrites the command line with long options only. A value that looks like an option must be attached with `=`. */
 export function respell(args: readonly string[]): string[] {
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   const long = args.slice(0, end).flatMap((word) => (/^-[^-\d]/.test(word) ? longOptions(word.slice(1)) : word));
-  return [...long.flatMap((word, at) => explicit(word, long[at + 1])), ...args.slice(end)];
+  return [...long.flatMap((word, at) => withExplicitValue(word, long[at + 1])), ...args.slice(end)];
 }
 
-/** `-qfline` is `--quiet --format=line` to getopt(3), and six flags to yargs. */
+/** Expands short options as getopt(3) does: `-qfline` is `--quiet --format=line`. yargs would read it as six flags. */
 function longOptions(letters: string): string[] {
   if (letters === '') return [];
   const [letter, rest] = [letters.charAt(0), letters.slice(1)];
@@ -30,8 +30,8 @@ function longName(name: string): string {
   return [...OPTIONS].find(([, { alias }]) => alias === name)?.[0] ?? name;
 }
 
-/** yargs would take the capture after `--redact` for its key, and `--strict=1` for false. */
-function explicit(word: string, next = ''): readonly string[] {
+/** Makes an option's value explicit. yargs would read the capture after `--redact` as its key, and `--strict=1` as false. */
+function withExplicitValue(word: string, next = ''): readonly string[] {
   const [, given = '', value] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
   const name = longName(Parser.decamelize(given));
   const option = OPTIONS.get(name);

@@ -3,10 +3,10 @@ import { nearest } from '../../base/text/nearest.ts';
 import type { Command } from './command.ts';
 import { COMMANDS, NAMED_COMMANDS } from './commands.ts';
 
-// What is wrong with a command line, and what was probably meant.
+// Error messages for mistakes in a command line, with suggested corrections.
 
-/** Options of tcpdump, tshark and Kafka's own tools that aren't taken here, and what to type instead. */
-const INSTEAD: Readonly<Record<string, string>> = {
+/** Options of tcpdump, tshark and Kafka's own tools that we don't support, and what to type instead. */
+const ALTERNATIVES: Readonly<Record<string, string>> = {
   A: '--show-records prints the contents of records',
   D: 'tcpdump -D lists the interfaces',
   T: '--json prints NDJSON, -V whole trees',
@@ -21,7 +21,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   port: 'use --server PORT',
 };
 
-/** How filters of tcpdump begin. */
+/** Matches the start of a tcpdump capture filter. */
 const CAPTURE_FILTER = /^(?:not|port|portrange|host|net|src|dst|tcp|udp|ip|ip6|ether)(?:\s|$)/;
 
 export function unknownOption(name: string, command: Command): string {
@@ -29,7 +29,7 @@ export function unknownOption(name: string, command: Command): string {
   const owners = NAMED_COMMANDS.filter(({ options }) => Object.hasOwn(options, name)).map((owner) => owner.name);
   if (owners.length > 0 && command.name === '') return `${dashed} is an option of ${listed(owners, 'and')}`;
   const problem = `${command.name === '' ? 'there is' : `${command.name} has`} no option ${dashed}`;
-  if (Object.hasOwn(INSTEAD, name)) return `${problem}: ${INSTEAD[name]}`;
+  if (Object.hasOwn(ALTERNATIVES, name)) return `${problem}: ${ALTERNATIVES[name]}`;
   const meant = name.length === 1 ? null : nearest(name, Object.keys(command.options));
   return meant === null ? problem : `${problem}: did you mean --${meant}?`;
 }
@@ -43,22 +43,22 @@ export function missingValue(name: string, command: Command, words: readonly str
 export function unknownChoice(name: string, choices: readonly unknown[], value: string): string {
   const owners = COMMANDS.filter(({ options }) => options[name]?.choices?.includes(value));
   const names = owners.map((owner) => owner.name || 'kafka-dissect without a command');
-  const hint = names.length > 0 ? `that is for ${listed(names, 'or')}` : insteadOfFilter(value);
+  const hint = names.length > 0 ? `that is for ${listed(names, 'or')}` : captureFilterHint(value);
   return `--${name} takes ${listed(choices, 'or')}, not ${value}${hint === null ? '' : `; ${hint}`}`;
 }
 
-/** For a first word that is no command. Null unless it is no file either, and resembles a command. */
+/** Suggests a command for a misspelt first word. Null if the word may be a file, or resembles no command. */
 export function misspeltCommand(word: string | undefined): string | null {
   if (word === undefined || /[./\\]/.test(word) || existsSync(word)) return null;
   const meant = nearest(word, [...NAMED_COMMANDS.map(({ name }) => name), 'help', '--version']);
   return meant && `no command or file ${word}: did you mean ${meant}?`;
 }
 
-/** People end the command line with a filter, as they do with tcpdump. */
+/** Detects a capture filter at the end of the command line, where tcpdump users are used to typing it. */
 export function misplacedFilter(inputs: readonly string[]): string | null {
   const at = inputs.findIndex((word) => CAPTURE_FILTER.test(word) && !existsSync(word));
   const filter = inputs.slice(at).join(' ');
-  return at < 0 ? null : `${filter} is not a file: ${insteadOfFilter(filter)}`;
+  return at < 0 ? null : `${filter} is not a file: ${captureFilterHint(filter)}`;
 }
 
 /** `tree, ndjson or line` */
@@ -66,8 +66,8 @@ export function listed(words: readonly unknown[], conjunction: 'and' | 'or'): st
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} ${conjunction} ${words.at(-1)}`;
 }
 
-/** What to type in place of a text, if it is a filter as tcpdump takes them; else null. */
-function insteadOfFilter(text: string): string | null {
+/** Says how to pass `text` if it is a tcpdump capture filter; otherwise null. */
+function captureFilterHint(text: string): string | null {
   if (!CAPTURE_FILTER.test(text)) return null;
   return `write --filter '${text}' with --interface, or --server and --client for files`;
 }

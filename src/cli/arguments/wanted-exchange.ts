@@ -5,14 +5,14 @@ import type { Frame } from '../../pipeline/kafka/exchange.ts';
 import type { Redactor } from '../../redact/redactor.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** Which exchange to show, as it was asked for. */
+/** Selects the exchange that `show` prints. */
 export interface WantedExchange {
-  /** No other exchange can be meant once one was found. */
+  /** At most one exchange can match, so reading can stop at the first match. */
   readonly isUnique: boolean;
-  /** The exchange is the same one whichever APIs are read. */
+  /** The selector matches the same exchange whichever APIs are read. */
   readonly isOfAnyApi: boolean;
   matches(decoded: DecodedExchange, redactor: Redactor | null): boolean;
-  /** Why nothing was found among so many exchanges. */
+  /** The error message for when none of the `exchanges` exchanges read matched. */
   absence(exchanges: number): string;
 }
 
@@ -26,7 +26,7 @@ const FORMS = [
   },
 ] as const;
 
-/** Reads `17`, `3:42`, `x8aab4ffbeb165a4`, `packet:2010` or `packet:2010@FILE`; anything else is a {@link UsageError}. */
+/** Parses `17`, `3:42`, `x8aab4ffbeb165a4`, `packet:2010` or `packet:2010@FILE`. Throws {@link UsageError} for anything else. */
 export function parseWanted(text: string, captures: readonly string[]): WantedExchange {
   for (const { pattern, read } of FORMS) {
     const found = pattern.exec(text);
@@ -55,7 +55,7 @@ function byCorrelation(stream: number, correlationId: number): WantedExchange {
   };
 }
 
-/** With pseudonyms an exchange has another id: either is taken. */
+/** `--redact` changes an exchange's id. Both the original and the redacted id match. */
 function byId(id: string): WantedExchange {
   return {
     isUnique: true,
@@ -80,7 +80,7 @@ function byPacket(packet: number, name: string | undefined, captures: readonly s
   };
 }
 
-/** Of the capture named, as it was given or by the end of its path. */
+/** The index of the named capture. `name` is the path as it was given, or the end of that path. */
 function captureIndex(packet: number, name: string | undefined, captures: readonly string[]): number {
   if (name === undefined) {
     if (captures.length === 1) return 0;

@@ -20,10 +20,10 @@ import { readPastes } from '../run/pastes.ts';
 import { noteText } from '../run/reporter.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** A response that fits more APIs is too short to tell. */
+/** If more APIs than this fit a response, it is too short to identify, and none is suggested. */
 const MAX_SUGGESTED_APIS = 6;
 
-/** Prints frames that come without a capture. */
+/** `decode`: prints frames that are given without a capture. */
 export async function run(parsed: Arguments<typeof decodeOptions>, streams: Streams): Promise<ExitCode> {
   const { api: apiKey, apiVersion, ...printing } = parsed;
   if (apiVersion !== undefined && apiKey === undefined) throw new UsageError('--api-version needs --api: a request names its own version');

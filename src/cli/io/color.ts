@@ -3,8 +3,8 @@ import type { ColorSupportLevel } from 'chalk';
 export type ColorChoice = 'always' | 'auto' | 'never';
 
 /**
- * How many colours to use. `auto` is none unless stdout is a terminal, and heeds NO_COLOR (no-color.org), FORCE_COLOR and TERM as Node itself
- * does: FORCE_COLOR wins, and `0` there means none.
+ * The colour level to use. `auto` means no colour unless stdout is a terminal. It honours NO_COLOR (no-color.org), FORCE_COLOR and TERM as
+ * Node does: FORCE_COLOR takes precedence, and `FORCE_COLOR=0` disables colour.
  */
 export function colorLevel(choice: ColorChoice, stdoutIsTerminal: boolean, environment: NodeJS.ProcessEnv): ColorSupportLevel {
   const { NO_COLOR, FORCE_COLOR, ...others } = environment;
@@ -14,7 +14,7 @@ export function colorLevel(choice: ColorChoice, stdoutIsTerminal: boolean, envir
   return stdoutIsTerminal && !NO_COLOR ? levelOf(others) : 0;
 }
 
-/** Node warns on stderr where FORCE_COLOR meets NO_COLOR, so it is told only the one that wins. */
+/** Node prints a warning if both FORCE_COLOR and NO_COLOR are set, so `environment` must not contain both. */
 function levelOf(environment: NodeJS.ProcessEnv): ColorSupportLevel {
   switch (process.getBuiltinModule('node:tty').WriteStream.prototype.getColorDepth(environment)) {
     case 24:

@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 
-/** Up to `length` bytes of a regular file. By position, since on macOS /dev/stdin shares its offset with standard input. */
+/** The first `length` bytes of a regular file, or fewer. Reads by position, because on macOS /dev/stdin shares its offset with stdin. */
 export function beginningOf(path: string, length: number): Buffer {
   const bytes = Buffer.alloc(length);
   const descriptor = openSync(path, 'r');

@@ -24,27 +24,30 @@ import type { Streams } from './streams.ts';
 import { OutputError, writeAll } from './write-all.ts';
 
 const [STDIN, STDOUT] = [0, 1];
-/** Names of open descriptors: the shell has chosen what is behind them. */
+/** Paths that name an open file descriptor. They are written directly, because the shell has already chosen the target. */
 const DESCRIPTOR = /^\/(dev\/(stdout|stderr|fd\/\d+)|proc\/\w+\/fd\/\d+)$/;
-/** A NUL, as the header of every capture and archive has one, or a line of a key log (RFC 9850). */
-const EVIDENCE = /\0|^[A-Z_\d]+ [\da-fA-F]{64} [\da-fA-F]{64}/m;
+/**
+ * Detects content that a report must not overwrite: a NUL byte, which every capture and archive header has, or a key log line (RFC 9850).
+ */
+const CAPTURE_OR_KEY_LOG = /\0|^[A-Z_\d]+ [\da-fA-F]{64} [\da-fA-F]{64}/m;
 
 /**
- * The file that `-w` or `-o` names; `-` is standard output. A regular file is written beside its target and renamed when it is complete, so that a
- * failed run leaves the old one. Pipes and devices are written directly. Methods throw an {@link OutputError} that names the file.
+ * The file that `-w` or `-o` names; `-` is standard output. A regular file is written under a temporary name in the same folder and renamed
+ * when complete, so that a failed run keeps the old file. Pipes and devices are written directly. Methods throw an {@link OutputError} that
+ * names the file.
  */
 export class OutputFile {
-  /** As messages call it. */
+  /** The name to use in messages. */
   readonly name: string;
   readonly #streams: Streams;
   readonly #isStdout: boolean;
-  /** The regular file to create or replace, with links resolved; null for all else. */
+  /** The regular file to create or replace, with links resolved. Null for stdout, pipes and devices. */
   readonly #target: string | null;
   readonly #old: BigIntStats | null;
   #opened: { readonly descriptor: number; readonly writer: StdoutWriter } | null = null;
   #temporary: string | null = null;
 
-  /** Touches nothing yet. Throws {@link UsageError} where the file is one of the `inputs`, or a page would replace a capture. */
+  /** Doesn't write yet. Throws {@link UsageError} if the file is one of the `inputs`, or if an HTML report would replace a capture. */
   constructor(path: string, content: 'capture' | 'page', inputs: readonly string[], streams: Streams) {
     this.#streams = streams;
     this.#isStdout = path === '-';
@@ -59,18 +62,18 @@ export class OutputFile {
       throw new UsageError(`${option} would write over ${input === '-' ? 'standard input' : input}, which is read: name another file`);
     const isRegular = !this.#isStdout && !DESCRIPTOR.test(path) && (old === null || old.isFile());
     this.#old = old;
-    this.#target = isRegular ? this.#attempt(() => writableTarget(path)) : null;
-    // Fails now rather than after the captures were read.
+    this.#target = isRegular ? this.#wrapErrors(() => writableTarget(path)) : null;
+    // Opening a directory throws. Fail now rather than after reading the captures.
     if (old?.isDirectory()) this.open();
-    const isEvidence = () => EVIDENCE.test(beginningOf(path, 2 * MAX_LEADING_TEXT_BYTES).toString('latin1'));
-    if (content === 'page' && isRegular && old !== null && this.#attempt(isEvidence)) {
+    const isCaptureOrKeyLog = () => CAPTURE_OR_KEY_LOG.test(beginningOf(path, 2 * MAX_LEADING_TEXT_BYTES).toString('latin1'));
+    if (content === 'page' && isRegular && old !== null && this.#wrapErrors(isCaptureOrKeyLog)) {
       throw new UsageError(
         `${option} would replace a capture, key log or other binary file with a page: name another file, such as report.html`,
       );
     }
   }
 
-  /** Why the result of a run may not be written: nothing was read, or a part would replace an old file. Null if it may. */
+  /** Why the output must not be written: nothing could be read, or an incomplete result would replace an existing file. Otherwise null. */
   refusal({ packets, lost }: SummaryRecord): string | null {
     const isInputMissing = 'capture-unreadable' in lost;
     const isFailed =
@@ -79,22 +82,22 @@ export class OutputFile {
     return `${this.name} was not ${this.#old === null ? 'written' : 'replaced'}, because an input could not be read`;
   }
 
-  /** To be followed by {@link close}. */
+  /** The caller must call {@link close} afterwards. */
   open(): StdoutWriter {
     if (this.#opened === null) {
-      const descriptor = this.#isStdout ? STDOUT : this.#attempt(() => this.#create());
+      const descriptor = this.#isStdout ? STDOUT : this.#wrapErrors(() => this.#create());
       const write = this.#isStdout ? this.#streams.stdout : (bytes: Uint8Array) => writeAll(descriptor, bytes, this.name);
       this.#opened = { descriptor, writer: new StdoutWriter(write) };
     }
     return this.#opened.writer;
   }
 
-  /** What was written is complete, and takes the place of the old file. */
+  /** Flushes the output and moves it into place, replacing any old file. */
   commit(): void {
     this.open().flush();
     const [opened, temporary, target] = [this.#opened, this.#temporary, this.#target];
     if (opened === null || temporary === null || target === null) return;
-    this.#attempt(() => {
+    this.#wrapErrors(() => {
       fsyncSync(opened.descriptor);
       renameSync(temporary, target);
     });
@@ -108,7 +111,7 @@ export class OutputFile {
     [this.#opened, this.#temporary] = [null, null];
   }
 
-  /** Writes a whole text, and closes. */
+  /** Writes `text` as the whole content, commits and closes. */
   write(text: string): void {
     try {
       this.open().buffer.utf8(text);
@@ -124,12 +127,12 @@ export class OutputFile {
     const mode = this.#old === null ? 0o666 : Number(this.#old.mode) & 0o777;
     const descriptor = openSync(temporary, 'wx', mode);
     this.#temporary = temporary;
-    // The umask doesn't apply to a file that was there.
+    // Keep the permissions of the file being replaced, even those that the umask removed.
     if (this.#old !== null && (fstatSync(descriptor).mode & 0o777) !== mode) fchmodSync(descriptor, mode);
     return descriptor;
   }
 
-  #attempt<T>(action: () => T): T {
+  #wrapErrors<T>(action: () => T): T {
     try {
       return action();
     } catch (error) {
@@ -141,7 +144,7 @@ export class OutputFile {
   }
 }
 
-/** `-` stands for the descriptor `standard`. Null where there is no such file. */
+/** The path `-` stands for the descriptor `standard`. Returns null if there is no such file. */
 function statOf(path: string, standard: number): BigIntStats | null {
   try {
     return path === '-' ? fstatSync(standard, { bigint: true }) : statSync(path, { bigint: true });
@@ -155,7 +158,10 @@ function isSameFile(one: BigIntStats, other: BigIntStats | null): boolean {
   return one.dev === other?.dev && one.ino === other.ino && one.ino !== 0n;
 }
 
-/** Follows links, dangling ones too. Throws where the file or its folder is write-protected: a rename alone would ignore the first. */
+/**
+ * Resolves symbolic links, including dangling ones. Throws if the file or its folder is write-protected: a rename alone would replace a
+ * write-protected file.
+ */
 function writableTarget(path: string): string {
   if (statSync(path, { throwIfNoEntry: false }) !== undefined) accessSync(path, constants.W_OK);
   const folder = realpathSync.native(dirname(path));

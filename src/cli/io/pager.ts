@@ -4,43 +4,43 @@ import { stripVTControlCharacters } from 'node:util';
 import { OutputError, writeAll } from './write-all.ts';
 
 const STDOUT = 1;
-/** Of a terminal that doesn't tell its size. */
+/** Defaults for a terminal that doesn't report its size. */
 const [ROWS, COLUMNS] = [24, 80];
 /**
- * What less is told where the environment doesn't say: quit where all fits on the screen, show colours, leave the text there, as git has it; and
- * take the text for UTF-8, which less doesn't where no locale is set, as over ssh and in containers.
+ * Default environment for less. FRX is git's default: quit if the text fits on the screen, show colours, and leave the text on the screen.
+ * LESSCHARSET is needed because less doesn't assume UTF-8 without a locale, as is common over ssh and in containers.
  */
 const LESS = { LESS: 'FRX', LESSCHARSET: 'utf-8' };
 
 type PagerProcess = ChildProcessByStdio<Writable, null, null>;
 
-/** What is still to be written when nothing more comes. */
-interface Held {
+/** Buffered output that the caller must still write after the pager is closed. */
+interface BufferedOutput {
   readonly stderr: string;
-  /** An answer that fits on the screen. */
+  /** Output that fitted on the screen, so that no pager was started. */
   readonly stdout: Uint8Array;
 }
 
 /**
- * Shows what is longer than the screen in the reader's pager: the command in PAGER, else less; `cat` and an empty PAGER mean none. What goes to
- * stderr is held back until then, so that it follows the text.
+ * Sends output that is longer than the screen to the user's pager: the command in PAGER, or less. `cat` and an empty PAGER disable paging.
+ * Text for stderr is buffered until the pager is closed, so that it appears after the output.
  */
 export class Pager {
-  /** Null where nothing is paged. */
+  /** Null if paging is off. */
   #command: string | null = null;
   #exceedsScreen = false;
-  /** Null until the text exceeds the screen, and where the pager is not installed. */
+  /** Null until the text exceeds the screen, and if the pager is not installed. */
   #child: PagerProcess | null = null;
   #text: Uint8Array = new Uint8Array();
   #stderr = '';
 
-  /** Lets output be paged, if stdout is a terminal. */
+  /** Enables paging if stdout is a terminal. */
   allow(): void {
     const command = process.env['PAGER'] ?? 'less';
     if (process.stdout.isTTY && !/^\s*(cat)?\s*$/.test(command)) this.#command = command;
   }
 
-  /** Takes what is for stdout; false where nothing is paged. Throws an `OutputError` where the reader has gone. */
+  /** Accepts bytes for stdout. Returns false if paging is off. Throws an `OutputError` if the user has quit the pager. */
   write(bytes: Uint8Array): boolean {
     if (this.#command === null) return false;
     let rest = bytes;
@@ -56,7 +56,7 @@ export class Pager {
     return true;
   }
 
-  /** Resolves when the pager has read what was queued, or has quit; undefined where little or nothing is queued. */
+  /** Resolves when the pager has read the queued bytes, or has quit. Undefined if too little is queued to need a wait. */
   drained(): Promise<void> | undefined {
     const pipe = this.#child?.stdin;
     if (!pipe?.writableNeedDrain) return undefined;
@@ -69,15 +69,15 @@ export class Pager {
     });
   }
 
-  /** Takes a text for stderr; false where nothing is paged. */
+  /** Buffers text for stderr. Returns false if paging is off. */
   hold(text: string): boolean {
     if (this.#command === null) return false;
     this.#stderr += text;
     return true;
   }
 
-  /** Waits until the reader has read, and gives what was held back. */
-  async close(): Promise<Held> {
+  /** Waits until the user quits the pager, and returns the buffered output. */
+  async close(): Promise<BufferedOutput> {
     const child = this.#child;
     child?.stdin.end();
     if (child?.exitCode === null && child.signalCode === null) await new Promise((resolve) => child.once('exit', resolve));
@@ -88,12 +88,12 @@ export class Pager {
   }
 }
 
-/** Null where the pager is not installed, or `sh` is not, as on Windows without Git's tools. */
+/** Returns null if the pager is not installed, or if `sh` is missing, as on Windows without Git's tools. */
 function startPager(command: string): PagerProcess | null {
   const { spawn, spawnSync } = process.getBuiltinModule('node:child_process');
   const program = command.split(/\s+/).find((word) => word !== '' && !/^\w+=/.test(word)) ?? '';
   if (spawnSync('sh', ['-c', 'command -v "$1"', 'sh', program], { stdio: 'ignore' }).status !== 0) return null;
-  // Ctrl-C is the pager's as long as it runs, as where it ends a search.
+  // Ignore Ctrl-C while the pager runs: the pager uses it, for example to cancel a search.
   process.on('SIGINT', () => {});
   const child = spawn('sh', ['-c', command], { stdio: ['pipe', 'inherit', 'inherit'], env: { ...LESS, ...process.env } });
   // A failed write destroys the stream, which the next `send` notices.
@@ -101,13 +101,13 @@ function startPager(command: string): PagerProcess | null {
   return child;
 }
 
-/** Queues a copy of the bytes. A synchronous write is not possible: on Windows the pipe to a child has no file descriptor (Node's stream_wrap.h). */
+/** Queues a copy of the bytes. We can't write synchronously: on Windows a pipe to a child has no descriptor (Node's stream_wrap.h). */
 function send(pipe: Writable, bytes: Uint8Array): void {
   if (pipe.destroyed) throw new OutputError(Object.assign(new Error('the pager has quit'), { code: 'EPIPE' }));
   pipe.write(Buffer.from(bytes));
 }
 
-/** Whether a text leaves room for the prompt. */
+/** Whether the text fits on the screen and leaves a line for the prompt. */
 function fitsOnScreen(bytes: Uint8Array): boolean {
   const { rows, columns } = process.stdout;
   const [height, width] = [rows || ROWS, columns || COLUMNS];

@@ -17,7 +17,7 @@ export class ProcessStreams implements Streams {
     try {
       if (!this.#pager.hold(text)) writeAll(STDERR, Buffer.from(text));
     } catch (error) {
-      // Nobody is left to tell.
+      // If stderr can't be written, there is nowhere to report that.
       if (!(error instanceof OutputError)) throw error;
     }
   };
@@ -30,7 +30,10 @@ export class ProcessStreams implements Streams {
     return process.stderr.isTTY ? process.stderr : null;
   }
 
-  /** Asking `process.stdin` would make it non-blocking for all who share it. A socket is no data: programs leave one open unused. */
+  /**
+   * Avoids `process.stdin`, which would make the descriptor non-blocking for every process that shares it. A socket doesn't count as data,
+   * because parent programs often leave an unused one open.
+   */
   get stdin(): Streams['stdin'] {
     try {
       const stats = fstatSync(STDIN);
@@ -49,7 +52,7 @@ export class ProcessStreams implements Streams {
     return this.#pager.drained();
   }
 
-  /** Waits until the pager is closed, and writes what was held back. */
+  /** Waits until the pager is closed, then writes the buffered output. */
   async close(): Promise<void> {
     const { stderr, stdout } = await this.#pager.close();
     this.stdout(stdout);

@@ -11,7 +11,7 @@ export async function createTerminalTheme({ color, noColor }: Parsed<typeof colo
   return createTheme(new Chalk({ level: colorLevel(choice, terminal !== null, process.env) }));
 }
 
-/** Columns of the terminal that stdout is; null where it isn't one, or doesn't know (a serial line says 0). */
+/** The terminal's width in columns. Null if stdout is not a terminal, or reports a width of 0, as a serial line does. */
 export function terminalWidth({ terminal }: Streams): number | null {
   return terminal?.columns || null;
 }

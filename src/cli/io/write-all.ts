@@ -3,13 +3,13 @@ import { writeSync } from 'node:fs';
 /** How long to sleep before a full non-blocking pipe is tried again. */
 const RETRY_MILLIS = 1;
 
-/** The descriptor can't be written: nobody reads it any more, the disk is full, it isn't open. */
+/** A write failed, for example because the pipe has no reader, the disk is full, or the descriptor is closed. */
 export class OutputError extends Error {
   override readonly name = 'OutputError';
-  /** The system's name for the cause: `EPIPE`, `ENOSPC`. */
+  /** The system error code: `EPIPE`, `ENOSPC`. */
   readonly code: string;
 
-  /** What can't be written. */
+  /** The name of the output, for messages. */
   readonly output: string;
 
   constructor(cause: NodeJS.ErrnoException, output = 'stdout') {
@@ -18,15 +18,15 @@ export class OutputError extends Error {
     this.code = cause.code ?? 'EIO';
   }
 
-  /** The reader has what it wanted and went away, as `head` does. */
+  /** The reader closed the pipe early, as `head` does. */
   get readerGone(): boolean {
     return this.code === 'EPIPE';
   }
 }
 
 /**
- * Writes the bytes whole before it returns, sleeping where a non-blocking pipe is full. Throws {@link OutputError} where that
- * can't be done; part of the bytes may have been written then. `output` is what errors call it.
+ * Writes all bytes synchronously, and sleeps while a non-blocking pipe is full. On failure it throws {@link OutputError}; some bytes may
+ * have been written by then. `output` is the name to use in the error.
  */
 export function writeAll(fd: number, bytes: Uint8Array, output = 'stdout'): void {
   let at = 0;

@@ -24,23 +24,23 @@ export function printsTables(parsed: AnswerArguments, streams: Streams): boolean
   return ['table', 'markdown'].includes(formatOf(parsed, streams));
 }
 
-/** Shows the rows of an answer to an eye. */
+/** Renders a command's rows as text for people. */
 export type ShowRows<Row> =
   | ((rows: readonly Row[], printer: TablePrinter, cells: Cells) => string)
-  // For more rows than should be kept at once.
+  // Streams the text, for more rows than should be held in memory at once.
   | { inParts(rows: Iterable<Row>, printer: TablePrinter, cells: Cells): Iterable<string> };
 
 interface Tables<Row> {
   readonly printer: TablePrinter;
-  /** `span` is that of all that was read. */
+  /** `span` is the time range of all input. */
   cells(span: TimeSpan, scope: Scope): Cells;
   readonly show: ShowRows<Row>;
 }
 
-/** Writes rows for other programs, and goes through them several times. */
+/** Formats rows as CSV. Iterates over the rows several times. */
 type WriteSheet = (rows: () => Iterable<object>) => Iterable<string>;
 
-/** Prints rows as the options ask for: lines of JSON, tables, or sheets for other programs. */
+/** Prints rows in the format that the options ask for: NDJSON, terminal tables, Markdown or CSV. */
 export class RowPrinter<Row extends object> {
   readonly #tables: Tables<Row> | null;
   readonly #run: Run;
@@ -87,7 +87,7 @@ export class RowPrinter<Row extends object> {
     return this.#tables !== null;
   }
 
-  /** `span` is that of all that was read. */
+  /** `span` is the time range of all input. */
   print(found: Iterable<Row>, span: TimeSpan, scope: Scope): void {
     for (const text of this.#texts(found, span, scope)) {
       this.#run.writer.buffer.utf8(text);
@@ -131,12 +131,15 @@ export class RowPrinter<Row extends object> {
   }
 }
 
-/** Other rows are about the capture or its connections, and stay under a filter that they can't be compared with. */
+/**
+ * Whether a row shows that the filter matched. Rows about the capture or its connections don't: they are kept under any filter that doesn't
+ * apply to them.
+ */
 function isMatch({ type = '', code }: { readonly type?: string; readonly code?: string }): boolean {
   return code !== 'capture-incomplete' && !['capture', 'unseen', 'tls', 'notKafka', 'exposure', 'path'].includes(type);
 }
 
-/** A table with such a row lists all that was lost or not decrypted. */
+/** Whether the row already lists everything that was lost or not decrypted. */
 function describesLosses({ type, reason }: { readonly type?: string; readonly reason?: string }): boolean {
   return type === 'capture' || (type === 'unseen' && (reason === 'lost' || reason === 'encrypted'));
 }

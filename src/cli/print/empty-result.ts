@@ -11,10 +11,10 @@ import { codeName } from '../../protocol/schema/enums.ts';
 import type { Run, RunPass } from '../run/run.ts';
 import { filterHints, filterText, shownOptions } from './filter-notes.ts';
 
-/** About a second of decoding: a hint is worth no longer a wait. */
+/** Limits the search for matches in other APIs to about a second of decoding: it only produces a hint. */
 const SEARCHED_PACKETS = 200_000;
 
-/** Says why the main job printed no exchange, and what to try instead. */
+/** Says why the default command printed no exchange, and what to try instead. */
 export async function explainEmptyResult(run: Run, filter: Filter | null, apis: RunPass['apis']): Promise<void> {
   const { totals } = run;
   if (totals === undefined || totals.packets === 0) return;
@@ -55,7 +55,7 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
   else note(`No ${what} ${matches}`, [...hints, `The capture also has ${otherNames}. Try:`], everyApi);
 }
 
-/** Reads files again for other APIs. Returns the matches of each, most first. */
+/** Reads the files again for other APIs. Returns the number of matches per API, largest first. */
 async function search(run: Run, filter: Filter, apis: readonly number[]) {
   const counts = new Map<number, number>();
   let isWhole = run.inputs.canReadAgain;

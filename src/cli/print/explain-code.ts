@@ -8,7 +8,10 @@ import type { Theme } from '../../output/theme.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { errorCodeNamed } from '../../protocol/schema/error-names.ts';
 
-/** The page about a finding, diagnostic, Kafka error, quota or config key; null for other names. A code may be both finding and diagnostic. */
+/**
+ * The explanation of a finding, diagnostic, Kafka error, quota or config key; null for other names. A code may name both a finding and a
+ * diagnostic.
+ */
 export function explainCode(name: string, width: number | null, theme: Theme): string | null {
   const pages = [...explanations(name.toLowerCase())].map(([title, docs]) => codePage(title, docs, width, theme));
   return pages.length === 0 ? (quotaPage(name, width, theme) ?? configPage(name, width, theme)) : pages.join('\n');

@@ -13,8 +13,9 @@ import { UsageError } from '../usage-error.ts';
 import { packageVersion } from '../version.ts';
 
 /**
- * Writes the packets of the exchanges that `pass` chooses to a file, or `-`: the captured ones, by a second reading; with `--redact`
- * new ones, made around each exchange. Throws {@link UsageError} where the inputs can't be read twice, or the file is one of them.
+ * Implements `-w`: writes the packets of the exchanges that `pass` selects to a file, or to `-`. A second pass copies the captured packets.
+ * With `--redact`, new packets are built from each redacted exchange instead. Throws {@link UsageError} if the inputs can't be read twice,
+ * or if the file is one of them.
  */
 export async function extract(run: Run, pass: Pass, path: string): Promise<void> {
   const { live, paths } = run.inputs;
@@ -27,7 +28,7 @@ export async function extract(run: Run, pass: Pass, path: string): Promise<void>
 async function extractTo(file: OutputFile, run: Run, pass: Pass): Promise<void> {
   const { redactor, inputs } = run;
   const writer = file.open();
-  // Folders tell of people and customers.
+  // Folder names may reveal people and customers, so a redacted file records only the base names.
   const begin = () => pcapngWriter(writer, redactor ? inputs.names.map((name) => basename(name)) : inputs.names);
   const redacted = redactor && new RedactedPackets(begin(), (decoded) => redactor.exchange(decoded, { isForExtract: true }));
   const chosen = new ExtractedPackets(pass.maxExchanges === undefined && !pass.filter?.window);

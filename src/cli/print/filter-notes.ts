@@ -7,7 +7,7 @@ import type { Filter } from '../../filters/filter.ts';
 import { RowTimes, type TimeSpan } from '../../output/tables/row-times.ts';
 import type { Run } from '../run/run.ts';
 
-/** The options of a filter as output may show them. */
+/** The filter's options for display. With `--redact`, names become placeholders such as TOPIC. */
 export function shownOptions(filter: Filter | null, { redactor }: Run): OptionWords[] {
   const options = filterWords(filter?.options ?? {});
   return redactor === null ? options : withPlaceholders(options);
@@ -18,12 +18,12 @@ export function filterText(filter: Filter, run: Run): string {
   return unwrapped(commandText(withOptions([], shownOptions(filter, run))));
 }
 
-/** The first line of a filtered answer: a quiet one must not pass for a healthy cluster. */
+/** The first line of filtered output. It counts the hidden problems, so that a short result isn't mistaken for a healthy cluster. */
 export function filterHeading(filter: Filter, { hiddenProblems }: Scope, run: Run): string {
   return `Filter: ${filterText(filter, run)}${hiddenProblems === 0 ? '' : ` (leaves out ${counted(hiddenProblems, 'problem')})`}`;
 }
 
-/** What helps to correct a filter that matched nothing: the capture's times, and the nearest names. */
+/** Hints for correcting a filter that matched nothing: the capture's time range, and the most similar names. */
 export function filterHints(filter: Filter, span: TimeSpan, { redactor }: Run): string[] {
   const times = new RowTimes(filter.options.localTime ? 'local' : 'utc', span);
   const covered = span.lastTime === null && span.firstTime !== null ? `begins at ${times.beginning()}` : `covers ${times.span()}`;
@@ -33,7 +33,7 @@ export function filterHints(filter: Filter, span: TimeSpan, { redactor }: Run): 
   ];
 }
 
-/** Says that an answer's filter matched nothing; no lines where it did. */
+/** The message for a filter that matched nothing. Empty if something matched. */
 export function noMatchLines(scope: Scope, run: Run): string[] {
   const { filter } = scope;
   const { record } = scope.cluster.capture;

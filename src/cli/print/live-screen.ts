@@ -6,9 +6,9 @@ import type { LiveDisplay } from '../run/run.ts';
 const [ENTER, LEAVE] = ['\x1b[?1049h', '\x1b[?1049l'];
 const [HOME, ERASE_LINE, ERASE_BELOW] = ['\x1b[H', '\x1b[2K', '\x1b[J'];
 const REDRAW_MILLIS = 1000;
-/** Drawing takes at most one part in so many of the time, so that reading keeps up. */
-const DRAW_PARTS = 5;
-/** Of a terminal that doesn't tell its size. */
+/** The redraw interval is at least this multiple of the drawing time, so that reading keeps up. */
+const MIN_INTERVAL_PER_DRAW_TIME = 5;
+/** Defaults for a terminal that doesn't report its size. */
 const [ROWS, COLUMNS] = [24, 80];
 
 type Draw = (record: SummaryRecord, columns: number, rows: number) => readonly string[];
@@ -36,7 +36,7 @@ export class LiveScreen implements LiveDisplay {
       // Until packets come through a pipe, sudo or ssh may be asking for a password on this terminal.
       if (record.packets > 0 || !this.#isPiped) this.#show(this.#draw(record, terminal?.columns || COLUMNS, (terminal?.rows || ROWS) - 1));
       const took = performance.now() - began;
-      this.#timer = setTimeout(redraw, Math.max(REDRAW_MILLIS, took * DRAW_PARTS) - took);
+      this.#timer = setTimeout(redraw, Math.max(REDRAW_MILLIS, took * MIN_INTERVAL_PER_DRAW_TIME) - took);
     };
     this.#timer = setTimeout(redraw, REDRAW_MILLIS);
     process.on('uncaughtExceptionMonitor', this.#onExit);

@@ -13,7 +13,7 @@ import { filterHeading } from './filter-notes.ts';
 import { LiveScreen } from './live-screen.ts';
 import { timeStyle } from './time-style.ts';
 
-/** The answer of `traffic`, with a screen that shows it while it grows. */
+/** The analysis of `traffic`, plus a display that redraws its current state while packets arrive. */
 export async function liveTraffic(settings: ReadSettings, parsed: AnswerArguments, run: Run) {
   const { redactor, streams } = run;
   const theme = await createTerminalTheme(parsed, streams);

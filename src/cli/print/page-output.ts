@@ -13,19 +13,19 @@ import type { OutputFile } from '../io/output-file.ts';
 import type { Run } from '../run/run.ts';
 import { filterHeading, noMatchLines } from './filter-notes.ts';
 
-/** Reads captures and writes their page. */
+/** Reads the captures and writes their HTML report. */
 export async function writeReport(run: Run, filter: Filter | null, file: OutputFile): Promise<void> {
   const { inputs, redactor } = run;
   const sample = new ExchangeSample((exchange) => redactor?.exchange(exchange) ?? exchange, redactor?.value);
-  let [isCut, heading] = [false, ''];
-  const readAgain = async (pass: Pass) => isCut || run.read({ ...pass, isRepeat: true });
+  let [isAnalysisInterrupted, heading] = [false, ''];
+  const readAgain = async (pass: Pass) => isAnalysisInterrupted || run.read({ ...pass, isRepeat: true });
   const source = {
     captures: inputs.names,
     filter,
     redactor,
     read: (pass: Pass) => run.read(pass),
     onAnalysed(scope: Scope) {
-      isCut = run.isInterrupted;
+      isAnalysisInterrupted = run.isInterrupted;
       if (filter !== null) heading = noMatchLines(scope, run).join(' ') || filterHeading(filter, scope, run);
     },
     readAgain: inputs.canReadAgain ? readAgain : null,
@@ -35,9 +35,13 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
   if (refusal !== null) return run.conclude(refusal);
 
   const caveats = [
-    // A capture from an interface has no other end.
-    isCut && !inputs.isInterface && `Reading was interrupted: this page covers only the first ${many(record.packets, 'packet')}.`,
-    !isCut && run.isInterrupted && 'Reading was interrupted: findings and charts are complete, but later exchanges are missing.',
+    // Interrupting is the normal way to end a live capture, so that needs no caveat.
+    isAnalysisInterrupted &&
+      !inputs.isInterface &&
+      `Reading was interrupted: this page covers only the first ${many(record.packets, 'packet')}.`,
+    !isAnalysisInterrupted &&
+      run.isInterrupted &&
+      'Reading was interrupted: findings and charts are complete, but later exchanges are missing.',
     filter && heading,
   ].filter((caveat) => typeof caveat === 'string');
   const inputArguments = inputs.canReadAgain && redactor === null ? inputs.words : null;
@@ -55,7 +59,7 @@ function findingsText(findings: readonly { readonly severity: string }[]): strin
   return counts.join(', ') || 'no findings';
 }
 
-/** Only compressing shows how many exchanges fit. */
+/** Drops exchanges until the report fits MAX_PAGE_BYTES. Its size is known only after compression, so this may take several attempts. */
 function fittedPage(data: () => PageData, sample: ExchangeSample): string {
   for (;;) {
     const page = fillPage(emptyPage(), data(), (content) => gzipSync(content).toString('base64'));

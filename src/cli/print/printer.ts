@@ -18,14 +18,14 @@ export interface ExchangePrinter {
   exchange(exchange: DecodedExchange): void;
   /** To be called after the last exchange. */
   finish?(): Promise<void>;
-  /** With `--events`. */
+  /** Present with `--events`. */
   readonly events?: DiagnosticSink & { summary(record: SummaryRecord): void };
 }
 
 /** A printer of text for people. */
 interface TextPrinter {
   print(exchange: DecodedExchange): void;
-  /** Prints what it has held back. */
+  /** Prints any buffered output. */
   finish?(): void;
 }
 
@@ -53,7 +53,7 @@ export async function createPrinter(parsed: PrintArguments, run: Run): Promise<E
   };
 }
 
-/** The format asked for, or what suits stdout. Throws {@link UsageError} where other options don't go with it. */
+/** The requested format, or the default for this stdout. Throws {@link UsageError} if other options conflict with it. */
 export function chosenFormat(parsed: PrintArguments, { terminal }: Streams): NonNullable<PrintArguments['format']> {
   if (parsed.events && parsed.format !== undefined && parsed.format !== 'ndjson') {
     throw new UsageError(`--events adds lines of NDJSON, which a ${parsed.format} has no place for: use --format ndjson`);

@@ -10,18 +10,18 @@ import type { Run } from '../run/run.ts';
 
 type PrintArguments = Parsed<typeof dissectOptions>;
 
-/** More captures than this aren't named in the command. */
-const MOST_NAMED = 3;
+/** With more captures than this, the suggested command has the placeholder CAPTURE instead of their names. */
+const MAX_NAMED_CAPTURES = 3;
 
 /**
- * Ends a numbered list with the `show` command for one of its exchanges. Numbers count the exchanges of the chosen APIs, so `show` needs the
- * same `--api`. A list in a pipe stays as it is: there stderr has the command, and only if `--api` was given.
+ * Ends a numbered list with an example `show` command. Exchange numbers count only the selected APIs, so `show` needs the same `--api`. If
+ * stdout is not a terminal, the hint goes to stderr, and only if `--api` selects other APIs than the default.
  */
 export async function printShowHint(number: number, parsed: PrintArguments, run: Run): Promise<void> {
   const { streams, inputs, writer } = run;
   const api = apiWords(parsed.api);
   if (inputs.isInterface || (streams.terminal === null && api.length === 0)) return;
-  const isNamed = inputs.canReadAgain && inputs.captureWords.length <= MOST_NAMED;
+  const isNamed = inputs.canReadAgain && inputs.captureWords.length <= MAX_NAMED_CAPTURES;
   const captures = isNamed ? inputs.words : [...inputs.keyLogs.flatMap((name) => ['--keylog', name]), 'CAPTURE'];
   const command = safeText(
     commandText(['kafka-dissect', 'show', String(number), ...api, ...(run.redactor ? ['--redact'] : []), ...captures]),

@@ -15,11 +15,11 @@ import { chosenFormat, createPrinter, type PrintArguments, treeOptions } from '.
 
 const NUMBERING_NOTE = 'If you listed exchanges with --api, pass the same --api to show.';
 
-/** An exchange that was found, without what it borrowed. */
+/** The details of a matching exchange that are needed after reading ends. */
 interface Found {
   readonly detail: ExchangeDetail;
   readonly start: DecodedExchange['start'];
-  /** By which its packets are found; the exchange may have pseudonyms. */
+  /** Used to find the exchange's packets. They have the real addresses, while `detail` may have pseudonyms. */
   readonly frames: readonly WantedFrame[];
 }
 
@@ -29,15 +29,15 @@ interface Printer {
   packets?(detail: ExchangeDetail, start: DecodedExchange['start']): void;
 }
 
-/** Prints the wanted exchange, and once reading is over its packets. */
+/** The output of `show`: prints the selected exchange when it is found, and its packets after reading ends. */
 export class ShowOutput {
   readonly roundTrips = new RoundTrips();
   readonly #wanted: WantedExchange;
   readonly #run: Run;
   readonly #printer: Printer;
-  /** Of `--key`. */
+  /** The filter for `--key`. */
   readonly #filter: Filter | null;
-  /** The number may be from a list of other APIs, where it meant another exchange. */
+  /** The user may have taken the number from a list made with `--api`, where it meant another exchange. */
   readonly #isNumberAmbiguous: boolean;
   readonly #found: Found[] = [];
   #exchangeCount = 0;
@@ -63,7 +63,7 @@ export class ShowOutput {
     return this.#found.length === 0;
   }
 
-  /** Why nothing was found. */
+  /** The error message for when nothing was found. */
   get absence(): string {
     if (this.#matchCount > 0) return `that exchange has no config that matches --key ${this.#filter?.options.key}`;
     const absence = this.#wanted.absence(this.#exchangeCount);
@@ -86,7 +86,7 @@ export class ShowOutput {
     this.#found.push({ detail, start, frames: framesOf(decoded.exchange) });
   }
 
-  /** Prints the rest: reads the captures once more for it, if they are files. */
+  /** Prints the packets of the exchanges found. If the captures are files, reads them again to find the packets. */
   async finish(): Promise<void> {
     if (this.#printer.packets === undefined) return;
     const packets = await this.#packets();
@@ -111,7 +111,7 @@ async function printerOf(parsed: PrintArguments, run: Run): Promise<Printer> {
   const { streams, writer } = run;
   const withoutHex = { ...parsed, hex: false };
   const format = chosenFormat(withoutHex, streams);
-  // A byte layout can't leave out the configs that --key doesn't choose.
+  // The byte layout can't omit configs, so with `--key` it is printed only on request.
   const hex = parsed.hex === true || parsed.key === undefined;
   if (format === 'tree') return new ShowPrinter(writer.buffer, await treeOptions({ ...parsed, hex }, streams));
   const { exchange } = await createPrinter(withoutHex, run);

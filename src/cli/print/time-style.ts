@@ -3,7 +3,7 @@ import type { Parsed } from '../arguments/command.ts';
 import type { timeOptions } from '../arguments/options.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** How times are to be shown in a format. Throws {@link UsageError} for NDJSON: its times are UTC, whoever reads it. */
+/** The time style for a format. Throws {@link UsageError} for `--local` or `--relative` with NDJSON or CSV, which always use UTC. */
 export function timeStyle(
   { local, relative }: Parsed<typeof timeOptions>,
   format: 'tree' | 'line' | 'configs' | 'table' | 'ndjson' | 'csv' | 'markdown',

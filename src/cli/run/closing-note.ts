@@ -3,25 +3,25 @@ import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
 import { lossTexts } from '../../output/losses.ts';
 
-/** Collects how the passes of a run went, for the brief note that replaces warnings and the closing summary on a terminal. */
+/** Collects the results of a run's passes for the brief note that replaces warnings and the closing summary on a terminal. */
 export class ClosingNote {
   readonly #records: SummaryRecord[] = [];
   readonly #warnings = new Set<DiagnosticCode>();
   readonly #reported = new Set<DiagnosticCode>();
   #totals: string | null = null;
 
-  /** `listsExchanges`: the pass printed exchanges, not the answer to a question. */
+  /** `listsExchanges`: the pass printed exchanges, as opposed to the result of an analysis such as `summary`. */
   addPass(record: SummaryRecord, listsExchanges: boolean): void {
     this.#records.push(record);
     this.#totals = listsExchanges && record.lost['capture-unreadable'] === undefined ? totalsText(record) : null;
   }
 
-  /** A warning that was not printed, about something that lost no data. */
+  /** Records a warning that was not printed and implies no data loss. */
   addWarning(code: DiagnosticCode): void {
     this.#warnings.add(code);
   }
 
-  /** The user has been told of these already. `not-kafka` includes the TLS connections that were not decrypted. */
+  /** Marks codes that the user has already seen. `not-kafka` also covers the TLS connections that were not decrypted. */
   markReported(codes: Iterable<DiagnosticCode>): void {
     for (const code of codes) this.#reported.add(code);
   }
@@ -35,7 +35,7 @@ export class ClosingNote {
     return losses.length === 0 ? [] : ['warning: the output may be incomplete (details: --verbose)', ...losses.map((loss) => `  ${loss}`)];
   }
 
-  /** What was read, and the codes of the warnings; null if there is nothing to say. */
+  /** The totals that were read, and the codes of unprinted warnings. Null if there are neither. */
   statusLine(): string | null {
     const codes = [...this.#warnings].filter((code) => !this.#reported.has(code));
     const warnings = codes.length === 0 ? null : `warnings: ${codes.join(', ')} (see --verbose)`;

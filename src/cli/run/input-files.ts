@@ -7,20 +7,20 @@ import { MAX_FOLDER_ENTRIES } from '../../limits.ts';
 import { beginningOf } from '../io/file-beginning.ts';
 import { InputError } from './input-error.ts';
 
-/** As tcpdump and Wireshark name files, also rotated and compressed ones: `kafka.pcap17`, `kafka.pcapng.gz`. */
+/** Matches the file names of tcpdump and Wireshark, including rotated and compressed files: `kafka.pcap17`, `kafka.pcapng.gz`. */
 export const CAPTURE_NAME = /\.p?cap(?:ng)?[._-]?\d*(?:\.gz|\.zst)?$/i;
-/** Skipped files that a note names. */
+/** How many skipped files a note lists by name. */
 const NAMED_FILES = 3;
 
 export interface Input {
   readonly name: string;
-  /** `pipe` is all that can be read only once: standard input, a FIFO, a device. Reading a `missing` one says what is wrong with it. */
+  /** `pipe` is anything that can be read only once: standard input, a FIFO, a device. A `missing` input is reported when it is read. */
   readonly kind: 'file' | 'folder' | 'pipe' | 'interface' | 'missing';
   /** 0 unless it is a file. */
   readonly bytes: number;
 }
 
-/** What one word of the command line names. */
+/** The inputs that one command-line argument expands to. */
 export interface ResolvedWord {
   readonly word: string;
   readonly captures: Input[];
@@ -28,7 +28,7 @@ export interface ResolvedWord {
   readonly notes: string[];
 }
 
-/** Expands a pattern or a folder, and tells key logs from captures by their content. */
+/** Expands a pattern or a folder, and distinguishes key logs from captures by their content. */
 export async function resolveWord(word: string): Promise<ResolvedWord> {
   const resolved: ResolvedWord = { word, captures: [], keyLogs: [], notes: [] };
   for (const input of matches(inputNamed(word))) {
@@ -51,14 +51,14 @@ async function addFolder(folder: Input, { captures, keyLogs, notes }: ResolvedWo
     else skipped.push(relative(folder.name, name));
   }
   const count = captures.length - capturesBefore;
-  // Reading it fails, as for any input that is no capture.
+  // Keep a folder without captures as an input, so that reading it reports an error.
   if (count === 0 && keyLogs.length === keyLogsBefore) captures.push(folder);
   const names = skipped.slice(0, NAMED_FILES).join(', ') + (skipped.length > NAMED_FILES ? ', …' : '');
   const others = skipped.length === 0 ? '' : `; skipped ${many(skipped.length, 'other file')}: ${names}`;
   notes.push(`${folder.name} has ${many(count, 'capture')}${others}`);
 }
 
-/** An entry that can't be examined or is named like a capture counts, so that reading reports what is wrong with it. */
+/** Includes entries that can't be examined or that are named like a capture, so that reading reports what is wrong with them. */
 async function countsAsCapture({ name, kind, bytes }: Input): Promise<boolean> {
   if (kind === 'folder' || kind === 'missing') return true;
   return bytes > 0 && (CAPTURE_NAME.test(name) || (await mayBeCapture(name)));
@@ -67,7 +67,7 @@ async function countsAsCapture({ name, kind, bytes }: Input): Promise<boolean> {
 /** The files in a folder and its subfolders, and the folders that can't be listed. */
 function filesBelow(top: Input): Input[] {
   const [entries, files] = [[top], [] as Input[]];
-  // Links may lead in a circle, or name a capture twice, as `latest.pcap` does.
+  // Symbolic links may form a cycle, or name a capture twice, as `latest.pcap` does.
   const seen = new Set<string>();
   for (const entry of entries) {
     const identity = realPath(entry.name);
@@ -81,7 +81,7 @@ function filesBelow(top: Input): Input[] {
   return files;
 }
 
-/** The path itself where its links can't be resolved. */
+/** Falls back to the given path if its links can't be resolved. */
 function realPath(path: string): string {
   try {
     return realpathSync(path);
@@ -94,7 +94,7 @@ function holdsKeyLog({ name, kind }: Input): boolean {
   try {
     return kind === 'file' && isKeyLog(beginningOf(name, DESCRIBED_BYTES));
   } catch {
-    // Reading it as a capture says why it can't be opened.
+    // Treat the file as a capture: reading it will report why it can't be opened.
     return false;
   }
 }
@@ -108,7 +108,7 @@ export function inputNamed(name: string): Input {
   }
 }
 
-/** What a pattern like `captures/*.pcap` means where no shell expanded it, as on Windows. Any other name means itself. */
+/** Expands a pattern like `captures/*.pcap` that no shell expanded, as on Windows. Any other input is returned unchanged. */
 export function matches(input: Input): Input[] {
   if (input.kind !== 'missing' || !/[*?]/.test(input.name)) return [input];
   const isMatch = textTest(basename(input.name));
@@ -116,7 +116,7 @@ export function matches(input: Input): Input[] {
   return found?.length ? found.map(inputNamed) : [input];
 }
 
-/** Sorted, without hidden files; null where the folder can't be listed. */
+/** The sorted paths in a folder, without hidden files. Null if the folder can't be listed. */
 function pathsIn(folder: string): string[] | null {
   try {
     const names = readdirSync(folder).filter((name) => !name.startsWith('.'));

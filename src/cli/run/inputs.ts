@@ -9,21 +9,21 @@ const MISPLACED_KEY = 'the word after --redact is not a file: if it is the key, 
 
 /** What a command reads. Resolved once, so that files, pipes, patterns, folders and key logs mean the same to every command. */
 export class Inputs {
-  /** Of the captures, by index. */
+  /** The names of the captures, by capture index. */
   readonly names: readonly string[];
-  /** Paths, from `--keylog` and from among the inputs. */
+  /** The paths of the key logs, both from `--keylog` and found among the inputs. */
   readonly keyLogs: readonly string[];
   readonly #resolved: readonly ResolvedWord[];
   readonly #captures: readonly Input[];
   readonly #optionKeyLogs: readonly Input[];
 
-  /** The inputs that the words name, the interface, or what is piped in. Throws {@link UsageError} where there is nothing to read. */
+  /** Resolves the arguments, `--interface` or piped input. Throws {@link UsageError} if there is nothing to read. */
   static async resolve(parsed: Arguments<typeof captureOptions>, streams: Streams): Promise<Inputs> {
     const { interface: device } = parsed;
     const resolved: ResolvedWord[] = [];
     for (const word of parsed.inputs) resolved.push(await resolveWord(word));
     const afterRedact = resolved.find(({ word, captures }) => word === parsed.afterRedact && captures[0]?.kind === 'missing');
-    // Going on would print the key as the name of a capture.
+    // Stop here: a later error message would print the secret key as a file name.
     if (afterRedact && !CAPTURE_NAME.test(afterRedact.word)) throw new InputError(MISPLACED_KEY);
     afterRedact?.notes.push(MISPLACED_KEY);
     const words = resolved.filter(({ captures }) => captures.length > 0).map(({ word }) => word);
@@ -51,33 +51,33 @@ export class Inputs {
     this.keyLogs = [...new Set([...keyLogs.map(({ name }) => name), ...resolved.flatMap((each) => each.keyLogs)])];
   }
 
-  /** What the user should know of how the words were taken. */
+  /** Notes for the user on how the arguments were interpreted. */
   get notes(): string[] {
     return this.#resolved.flatMap(({ notes }) => notes);
   }
 
-  /** The words that name captures, as they were typed. */
+  /** The arguments that name captures, as they were typed. */
   get captureWords(): string[] {
     return this.#resolved.filter(({ captures }) => captures.length > 0).map(({ word }) => word);
   }
 
-  /** The words that give another command the same inputs. */
+  /** The arguments that would give another command the same inputs. */
   get words(): string[] {
     const given = this.#resolved.flatMap(({ word, captures }) => (captures[0]?.kind === 'interface' ? ['-i', word] : [word]));
     return [...this.#optionKeyLogs.flatMap(({ name }) => ['--keylog', name]), ...given];
   }
 
-  /** All that is read, and so must not be overwritten. */
+  /** All paths that are read, and so must not be overwritten. */
   get paths(): string[] {
     return [...this.names, ...this.keyLogs];
   }
 
-  /** Of the captures that are files. */
+  /** The total size of the captures that are regular files. */
   get bytes(): number {
     return this.#captures.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** The first capture that may never end and can be read only once, as messages call it. */
+  /** The display name of the first live input (a pipe or an interface), which may never end and can be read only once. */
   get live(): string | undefined {
     const name = this.#captures.find(({ kind }) => kind === 'pipe' || kind === 'interface')?.name;
     return name === '-' ? 'standard input' : name;
@@ -91,12 +91,12 @@ export class Inputs {
     return this.#captures[0]?.kind === 'interface';
   }
 
-  /** A second pass gives the same exchanges. */
+  /** Whether a second pass would see the same exchanges. */
   get canReadAgain(): boolean {
     return !this.isLive && this.#optionKeyLogs.every(({ kind }) => kind !== 'pipe');
   }
 
-  /** The captures of these words or with these names, and all key logs. */
+  /** A subset of the captures, selected by argument or by name, with all key logs. */
   only(words: readonly string[]): Inputs {
     const capturesOf = (wanted: string) =>
       this.#resolved.find(({ word }) => word === wanted)?.captures ?? this.#captures.filter(({ name }) => name === wanted);

@@ -8,7 +8,7 @@ import type { CaptureInput } from '../../dissection/interfaces.ts';
 import { InputError } from './input-error.ts';
 import { FLUSH_WAIT_MILLIS } from './stop-signals.ts';
 
-/** A program that captures, and how it is told to write each packet to stdout at once. */
+/** A capture program, and the arguments that make it write each packet to stdout at once. */
 interface Capturer {
   readonly program: string;
   arguments(networkInterface: string, filter: string | undefined): string[];
@@ -17,8 +17,8 @@ interface Capturer {
 const CAPTURERS: readonly Capturer[] = [
   {
     program: 'tcpdump',
-    // Without immediate mode libpcap holds packets back for up to a second. With it, each packet takes a slot of the largest size, so that
-    // the usual 2 MiB hold few of them: on loopback packets were dropped.
+    // Without immediate mode, libpcap delays packets by up to a second. With it, each packet takes a buffer slot of the maximum size, so
+    // the default 2 MiB buffer holds few packets and overflows on loopback. Hence the larger buffer (-B).
     arguments: (networkInterface, filter) => [
       '-i',
       networkInterface,
@@ -37,35 +37,37 @@ const CAPTURERS: readonly Capturer[] = [
   },
 ];
 
-/** Kernel's buffer for packets that tcpdump hasn't read yet. */
+/** Size of the kernel buffer for packets that tcpdump hasn't read yet. */
 const BUFFER_KIB = '32768';
-/** How much of a capturer's words is kept. */
-const MAX_WORDS = 16_384;
+/** How much of the end of the capture program's stderr is kept. */
+const MAX_STDERR_CHARACTERS = 16_384;
 
 /** A running tcpdump or dumpcap. */
 export class InterfaceCapture {
-  /** What it captures, to be dissected. */
+  /** The stream of captured packets. */
   readonly input: CaptureInput;
   readonly #stdout: Readable;
   readonly #program: string;
   readonly #child: ChildProcess;
   readonly #ended: Promise<unknown>;
-  #words = '';
+  #stderrText = '';
   #isStopped = false;
 
-  /** Begins to capture, with the first program that may; throws {@link InputError} where none can. */
+  /** Starts the first capture program that is installed and has permission. Throws {@link InputError} if none works. */
   static async start(networkInterface: string, filter: string | undefined): Promise<InterfaceCapture> {
-    const refusals: string[] = [];
+    const failures: string[] = [];
     for (const capturer of CAPTURERS) {
       const child = spawn(capturer.program, capturer.arguments(networkInterface, filter), { stdio: ['ignore', 'pipe', 'pipe'] });
       const capture = new InterfaceCapture(capturer.program, networkInterface, child, child.stdout, child.stderr);
-      const refusal = await capture.#begins(child.stdout);
-      if (refusal === null) return capture;
-      if (refusal !== NOT_INSTALLED) refusals.push(`${capturer.program}: ${refusal}`);
-      if (refusal !== NOT_INSTALLED && !isForbidden(refusal)) break;
+      const failure = await capture.#waitForOutput(child.stdout);
+      if (failure === null) return capture;
+      if (failure !== NOT_INSTALLED) failures.push(`${capturer.program}: ${failure}`);
+      if (failure !== NOT_INSTALLED && !isPermissionError(failure)) break;
     }
     const reason =
-      refusals.length === 0 ? installAdvice() : [...refusals, ...(refusals.every(isForbidden) ? [rightsAdvice()] : [])].join('; ');
+      failures.length === 0
+        ? installAdvice()
+        : [...failures, ...(failures.every(isPermissionError) ? [permissionAdvice()] : [])].join('; ');
     throw new InputError(`can't capture on ${networkInterface}: ${reason}`);
   }
 
@@ -75,27 +77,30 @@ export class InterfaceCapture {
     this.#stdout = stdout;
     this.input = { name: networkInterface, stream: stdout };
     this.#ended = new Promise((resolve) => child.once('close', resolve));
-    // One that has nothing to write wouldn't notice that nobody reads any more.
+    // A child that has nothing to write would not notice the closed pipe, and would keep running.
     process.once('exit', () => child.kill());
     stderr.setEncoding('utf8');
     stderr.on('data', (text: string) => {
-      this.#words = (this.#words + text).slice(-MAX_WORDS);
+      this.#stderrText = (this.#stderrText + text).slice(-MAX_STDERR_CHARACTERS);
     });
   }
 
-  /** Ends the capturing; what was captured is still to be read. Does nothing where the program ended it by itself, and has a reason to tell. */
+  /**
+   * Stops capturing; buffered packets can still be read. Does nothing if the program has already ended, so that its error is still
+   * reported.
+   */
   stop(): void {
     if (this.#stdout.readableEnded) return;
     this.#isStopped = true;
     this.#child.kill('SIGINT');
   }
 
-  /** Says, after all has been read, how capturing ended and what was dropped. */
+  /** Reports dropped packets, and the error if the program failed. Call this after all of its output has been read. */
   async report(diagnostics: DiagnosticSink): Promise<void> {
     await (this.#isStopped ? Promise.race([this.#ended, sleep(FLUSH_WAIT_MILLIS, null, { ref: false })]) : this.#ended);
     // Does nothing unless the program ignored the request to stop.
     this.#child.kill('SIGKILL');
-    const dropped = droppedPackets(this.#words);
+    const dropped = droppedPackets(this.#stderrText);
     if (dropped > 0) {
       diagnostics.report({
         code: 'packets-dropped',
@@ -107,14 +112,14 @@ export class InterfaceCapture {
     if (this.#child.exitCode && !this.#isStopped) {
       diagnostics.report({
         code: 'capture-unreadable',
-        message: `${this.#program} stopped: ${reasonIn(this.#program, this.#words)}`,
+        message: `${this.#program} stopped: ${reasonIn(this.#program, this.#stderrText)}`,
         capture: 0,
       });
     }
   }
 
-  /** Null once bytes come, else why none do. */
-  async #begins(stdout: Readable): Promise<string | null> {
+  /** Waits for the first output. Returns null on success, otherwise the reason for the failure. */
+  async #waitForOutput(stdout: Readable): Promise<string | null> {
     try {
       await once(this.#child, 'spawn');
     } catch (error) {
@@ -125,13 +130,13 @@ export class InterfaceCapture {
     const began = new Promise<boolean>((resolve) => stdout.once('readable', () => resolve(stdout.readableLength > 0)));
     if (await began) return null;
     await this.#ended;
-    return reasonIn(this.#program, this.#words);
+    return reasonIn(this.#program, this.#stderrText);
   }
 }
 
 const NOT_INSTALLED = '';
 
-function isForbidden(reason: string): boolean {
+function isPermissionError(reason: string): boolean {
   return /permission|permitted|privilege/i.test(reason);
 }
 
@@ -140,8 +145,8 @@ function installAdvice(): string {
   return `neither tcpdump nor dumpcap is installed; ${install}, or pipe a capture in`;
 }
 
-/** What lets a user capture, on this system. */
-function rightsAdvice(): string {
+/** How to get permission to capture on this operating system. */
+function permissionAdvice(): string {
   switch (process.platform) {
     case 'darwin':
       return "run with sudo, or install Wireshark's ChmodBPF";
@@ -152,9 +157,9 @@ function rightsAdvice(): string {
   }
 }
 
-/** Why a program that captures ended: what it said beside its counts. */
-function reasonIn(program: string, words: string): string {
-  const lines = words.split('\n').map((line) => line.trim().replace(`${program}: `, ''));
+/** Why the capture program exited: its stderr without the usual status lines and packet counts. */
+function reasonIn(program: string, stderrText: string): string {
+  const lines = stderrText.split('\n').map((line) => line.trim().replace(`${program}: `, ''));
   const reasons = lines.filter(
     (line) => line !== '' && !/^(?:\d+ packets?|Packets |listening on|verbose output|Capturing on|File: )/i.test(line),
   );
@@ -162,7 +167,7 @@ function reasonIn(program: string, words: string): string {
 }
 
 /** tcpdump: `3 packets dropped by kernel`; dumpcap: `Packets received/dropped on interface 'lo': 10/3 (…)`. */
-function droppedPackets(words: string): number {
-  const [, tcpdump, dumpcap] = /(\d+) packets? dropped by kernel|dropped on interface '.*': \d+\/(\d+)/.exec(words) ?? [];
+function droppedPackets(stderrText: string): number {
+  const [, tcpdump, dumpcap] = /(\d+) packets? dropped by kernel|dropped on interface '.*': \d+\/(\d+)/.exec(stderrText) ?? [];
   return Number(tcpdump ?? dumpcap ?? 0);
 }

@@ -9,13 +9,13 @@ import { findToken } from '../../protocol/schema/sasl-tokens.ts';
 import type { Streams } from '../io/streams.ts';
 import { type Input, inputNamed, matches } from './input-files.ts';
 
-/** A shorter argument is no frame, but a part of a text that the shell split at its spaces. */
+/** An argument shorter than this can't be a frame. It is a piece of a text that the shell split at spaces. */
 const MIN_FRAME_CHARACTERS = 12;
-/** A path with an extension or a folder, or a plain word; base64 begins with `A`. */
+/** Matches a path with an extension or a folder, or a plain word. Avoids matching a frame in base64, which begins with `A`. */
 const FILE_NAME = /\.[a-z]\w*$|^(?!A[A-F])(?:[\w.~-]*\/|[a-z][\w-]*$)/i;
 const TOO_LARGE = `decode reads at most ${sizeText(MAX_PASTE_BYTES)}; kafka-dissect --api all FILE reads captures of any size`;
 
-/** What `decode` was given, up to the first input that can't be read. */
+/** The inputs of `decode`, up to the first one that can't be read. */
 export interface Pastes {
   readonly pieces: Uint8Array[];
   /** How each input was read. */
@@ -50,11 +50,14 @@ export async function readPastes(words: readonly string[], streams: Streams): Pr
 }
 
 function isText({ name, kind }: Input): boolean {
-  return kind === 'missing' && (!FILE_NAME.test(name) || spellsToken(name));
+  return kind === 'missing' && (!FILE_NAME.test(name) || containsSaslToken(name));
 }
 
-/** The error for a missing file repeats its name, and a token in base64 or with escapes can look like one. */
-function spellsToken(word: string): boolean {
+/**
+ * Whether the word contains a SASL token. In base64 or with escapes, a token can look like a file name, and the error message for a missing
+ * file would print it.
+ */
+function containsSaslToken(word: string): boolean {
   return (
     /auth=Bearer |\\(?:x00|u0000|0)/.test(word) || [Buffer.from(word), Buffer.from(word, 'base64')].some((bytes) => findToken(bytes) >= 0)
   );

@@ -6,16 +6,16 @@ import { READ_BYTES } from '../../limits.ts';
 import type { Streams } from '../io/streams.ts';
 import type { Inputs } from './inputs.ts';
 
-/** Between updates, and before the first: a run that is over by then needs no bar. */
+/** The interval between updates, and the delay before the first one: a shorter run needs no progress bar. */
 const UPDATE_MILLIS = 500;
 const BAR_COLUMNS = 20;
 
-/** The last line of a terminal's stderr: how far the reading of files has come, or that a live input is being read. */
+/** A status line on stderr, if that is a terminal: a progress bar for files, or packet counts for live input. */
 export class Progress {
   readonly #inputs: Inputs;
   readonly #terminal: WriteStream;
   readonly #timer: NodeJS.Timeout;
-  /** Unlike a single bar, it leaves the cursor where it is when it stops. */
+  /** Used for one bar only, because MultiBar, unlike SingleBar, leaves the cursor in place when it stops. */
   #bars: MultiBar | null = null;
   #bar: SingleBar | null = null;
   #isStopped = false;
@@ -33,7 +33,7 @@ export class Progress {
     this.#timer = setInterval(() => void this.#update(totals()), UPDATE_MILLIS);
   }
 
-  /** Makes room for other lines on stderr; the bar comes back below them. */
+  /** Erases the bar so that other lines can be printed on stderr. The next update redraws it below them. */
   clear(): void {
     if (this.#bar === null) return;
     this.#terminal.cursorTo(0);

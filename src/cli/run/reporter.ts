@@ -4,12 +4,12 @@ import { DIAGNOSTICS_SHOWN_PER_CODE } from '../../limits.ts';
 import { safeText } from '../../output/safe-text.ts';
 import type { ClosingNote } from './closing-note.ts';
 
-/** What the inputs turned out to be, which nobody should learn of only after a long run. */
+/** Diagnostics about the inputs themselves. They are printed at once, so that the user doesn't learn of them only after a long run. */
 const URGENT: ReadonlySet<DiagnosticCode> = new Set(['capture-unreadable', 'key-log-unreadable', 'key-log-found']);
 /** `summary` has rows for these. */
 const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set(['not-kafka', 'sensitive-value-exposed', 'api-versions-fallback']);
 
-/** Warnings whose message says how to correct the command, so that a terminal shows them in full. */
+/** Warnings that say how to correct the command. They are printed in full even on a terminal. */
 const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'key-log-damaged']);
 
 /** Settings of a {@link Reporter}. */
@@ -24,22 +24,22 @@ export interface ReporterOptions {
   readonly isLive?: boolean;
   /** Leave out what the tables of `summary` already show. */
   readonly showsSummary?: boolean;
-  /** Takes whole lines, line feeds included. Nothing that a terminal could act on is in them. */
+  /** Receives whole lines, including line feeds, in which terminal control characters are escaped. */
   readonly write: (text: string) => void;
 }
 
-/** Diagnostics whose messages differ only in numbers and quoted names. */
+/** A group of diagnostics whose messages differ only in numbers and quoted names. */
 interface Kind {
-  /** The line of the first; null if it is printed already. */
+  /** The text of the first diagnostic; null if it has already been printed. */
   readonly line: string | null;
   repeats: number;
 }
 
-/** Prints diagnostics on stderr, after the output: one line for each kind, with the position of the first and the number of the others. */
+/** Prints diagnostics on stderr after the output: one line per kind, with the position of the first occurrence and a count of the rest. */
 export class Reporter implements DiagnosticSink {
-  /** The closing summary; null where the pass didn't come so far. */
+  /** The closing summary; null if the pass ended too early to have one. */
   closingLines: readonly string[] | null = null;
-  /** The warnings say why nothing was found, so that a terminal shows them in full. */
+  /** Set if the warnings explain why nothing was found. They are then printed in full even on a terminal. */
   explainsResult = false;
   readonly #options: ReporterOptions;
   readonly #kinds = new Map<DiagnosticCode, Map<string, Kind>>();
@@ -60,7 +60,7 @@ export class Reporter implements DiagnosticSink {
     else this.#collect(diagnostic);
   }
 
-  /** Prints the diagnostics that were held back. */
+  /** Prints the buffered diagnostics. */
   flush(): void {
     for (const [code, kinds] of this.#kinds) {
       let unprinted = 0;
@@ -73,7 +73,7 @@ export class Reporter implements DiagnosticSink {
     this.#kinds.clear();
   }
 
-  /** Prints the diagnostics that were held back, the count of hidden notices, and the closing summary. */
+  /** Prints the buffered diagnostics, the count of hidden notices, and the closing summary. */
   close(): void {
     const { quiet, showsSummary, verbose, write } = this.#options;
     this.flush();
@@ -83,7 +83,7 @@ export class Reporter implements DiagnosticSink {
     if (verbose || !showsSummary) write(noteText(this.closingLines));
   }
 
-  /** Instead of {@link close}, for a terminal: prints the errors, and leaves the warnings to the note. Returns the codes that it printed. */
+  /** Replaces {@link close} on a terminal: prints the errors, and leaves most warnings to `note`. Returns the codes that it printed. */
   closeBriefly(note: ClosingNote): DiagnosticCode[] {
     for (const code of [...this.#kinds.keys(), ...this.#notices.keys()]) {
       const { severity, lost } = diagnosticCodes[code];
@@ -100,7 +100,7 @@ export class Reporter implements DiagnosticSink {
     const { code, message, capture, stream, count = 1 } = diagnostic;
     const kinds = this.#kinds.get(code) ?? new Map<string, Kind>();
     this.#kinds.set(code, kinds);
-    // Each damaged file is named; a connection's trouble is the same in whichever file.
+    // Group file-level diagnostics per capture, so that each damaged file is named. Group those about connections across all captures.
     const pattern = `${stream === undefined ? capture : ''} ${message.replaceAll(/"[^"]*"|\d+/g, '')}`;
     const key = kinds.has(pattern) || kinds.size < DIAGNOSTICS_SHOWN_PER_CODE - 1 ? pattern : '';
     const known = kinds.get(key);
@@ -121,7 +121,7 @@ export class Reporter implements DiagnosticSink {
   }
 }
 
-/** Lines as one block for stderr. */
+/** Formats lines as one block for stderr, with the program name in front. */
 export function noteText(lines: readonly string[]): string {
   return lines.length === 0 ? '' : `kafka-dissect: ${lines.map(safeText).join('\n')}\n`;
 }

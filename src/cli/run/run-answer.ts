@@ -3,12 +3,12 @@ import { filterOptionsOf } from '../arguments/filter-options.ts';
 import { type AnswerArguments, RowPrinter, type ShowRows } from '../print/answers.ts';
 import type { Run, RunPass } from './run.ts';
 
-/** The options as the library's answers take them. */
+/** Converts the parsed options to the settings of the library's analyses. */
 export function answerSettings(parsed: AnswerArguments) {
   return { filter: filterOptionsOf(parsed), showSecrets: parsed.showSecrets ?? false };
 }
 
-/** Reads the captures for an answer, and prints its rows. */
+/** Runs an analysis over the captures, and prints its rows. */
 export async function printAnswer<Row extends object>(
   run: Run,
   parsed: AnswerArguments,
@@ -17,7 +17,7 @@ export async function printAnswer<Row extends object>(
 ): Promise<void> {
   const printer = await RowPrinter.create(parsed, show, run);
   const record = await run.read(answer);
-  // Nothing can be said of what was never read; programs get the row that says so.
+  // If no capture could be read, print no tables. NDJSON and CSV still get the row that reports the failure.
   const isUnread = record.packets === 0 && record.lost['capture-unreadable'] !== undefined;
   if (!isUnread || !printer.isForEyes) printer.print(answer.rows(record), record, answer.scope);
 }

@@ -21,35 +21,35 @@ import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
 
 type RunArguments = Arguments<typeof captureOptions> & { readonly showSecrets?: boolean | undefined };
 
-/** Shows an answer on the terminal while it grows. */
+/** Shows intermediate results on the terminal while packets are read. */
 export interface LiveDisplay {
   start(recordNow: () => SummaryRecord): void;
-  /** Restores the terminal; may be called again. */
+  /** Restores the terminal. Safe to call more than once. */
   stop(): void;
 }
 
 export interface RunPass extends Pass {
   readonly display?: LiveDisplay;
-  /** Nothing is printed until the captures end. By default true of a pass that has an observer. */
+  /** Nothing is printed until the captures end. Defaults to true for a pass that has an observer. */
   readonly printsAtEnd?: boolean;
   /** The output is the tables of `summary`, which stderr need not repeat. */
   readonly showsSummary?: boolean;
-  /** An earlier pass reported what is wrong with these captures. */
+  /** An earlier pass has already reported the diagnostics of these captures. */
   readonly isRepeat?: boolean;
 }
 
-/** A command at work on its inputs. Adds signals, progress, stderr and the exit code to the library's {@link Reading}. */
+/** One execution of a command on its inputs. Adds signals, progress, stderr and the exit code to the library's {@link Reading}. */
 export class Run {
   readonly streams: Streams;
   readonly inputs: Inputs;
-  /** Diagnostics pass through it; a command redacts what it prints. */
+  /** Set with `--redact`. Diagnostics are redacted automatically, but each command must redact its own output. */
   readonly redactor: Redactor | null;
-  /** For stdout. Flushed before each wait for input, and at the end. */
+  /** Writes to stdout. Flushed before each wait for input, and at the end. */
   readonly writer: StdoutWriter;
   readonly #parsed: RunArguments;
-  /** They hold their diagnostics back until the output is complete. */
+  /** One per pass. They buffer their diagnostics until the output is complete. */
   readonly #reporters: Reporter[] = [];
-  /** Null where warnings and the closing summary are printed in full, or not at all. */
+  /** Set only if stderr is a terminal, and neither `--verbose` nor `--quiet` is given. */
   readonly #closingNote: ClosingNote | null;
   #hasNotes = false;
   #conclusion = '';
@@ -58,7 +58,7 @@ export class Run {
   #exitCode: ExitCode = ExitCode.ok;
   #signalCode: ExitCode | null = null;
 
-  /** Resolves the inputs, has `work` read and print, closes with the diagnostics on stderr, and gives the exit code. */
+  /** Resolves the inputs, calls `work` to read and print, writes the diagnostics to stderr, and returns the exit code. */
   static async of(parsed: RunArguments, streams: Streams, work: (run: Run) => Promise<void>): Promise<ExitCode> {
     const run = new Run(parsed, streams, await Inputs.resolve(parsed, streams), await redactorOf(parsed.redact));
     if (!parsed.noPager && !run.inputs.isLive) streams.allowPager();
@@ -98,7 +98,7 @@ export class Run {
     return this.isInterrupted || this.#exitCode !== ExitCode.ok;
   }
 
-  /** Of the latest pass. */
+  /** The totals of the latest pass. */
   get totals(): Totals | undefined {
     return this.#current?.reading.totals;
   }
@@ -109,7 +109,7 @@ export class Run {
     const { display, observer, printsAtEnd = observer !== undefined, showsSummary = false } = pass;
     const { names, keyLogs } = inputs;
     // The reporter outlives the pass, and a closure made here would keep the pass's model alive.
-    const write = pass.isRepeat ? discard : this.#say.bind(this);
+    const write = pass.isRepeat ? discard : this.#writeStderr.bind(this);
     const reporter = new Reporter({ captures: names, quiet, verbose, isLive: inputs.isLive && !printsAtEnd, showsSummary, write });
     if (!pass.isRepeat) this.#reporters.push(reporter);
     const report = (diagnostic: Diagnostic) => {
@@ -151,7 +151,7 @@ export class Run {
       });
       await live?.report(reading.log);
     }).finally(() => {
-      // Also after a failure, such as quitting the pager: what was shown may lack something.
+      // Also after a failure, such as the user quitting the pager: losses may affect the output already shown.
       if (!pass.isRepeat) this.#closingNote?.addPass(reading.record, !printsAtEnd);
     });
 
@@ -160,9 +160,9 @@ export class Run {
     // An analysis reads many APIs, but counts the exchanges of one.
     const countedApi = observer !== undefined && pass.apis === undefined ? 'DescribeConfigs' : undefined;
     const isTerminal = this.streams.errorTerminal !== null;
-    // Where no capture could be opened, the errors say all.
+    // If no capture could be opened, print only the errors and no closing summary.
     if (record.packets > 0 || !log.hasErrors) reporter.closingLines = summaryLines(record, { countedApi, isTerminal });
-    // Where no Kafka traffic was read, the warnings are the explanation. TLS without a key log needs none.
+    // If no Kafka traffic was read, the warnings explain why. TLS without a key log needs no such explanation.
     const { kafka, tls } = record.connections;
     reporter.explainsResult = kafka === 0 && (tls === 0 || keyLogs.length > 0);
     if (log.hasErrors) this.#exitCode ||= ExitCode.unreadable;
@@ -190,10 +190,10 @@ export class Run {
   note(lines: readonly string[]): void {
     if (this.isQuiet || lines.length === 0) return;
     this.#hasNotes = true;
-    this.#say(noteText(lines));
+    this.#writeStderr(noteText(lines));
   }
 
-  /** The output or a note has told the user of these diagnostics, so the closing note on a terminal leaves them out. */
+  /** Marks diagnostics that the output or a note has already covered, so that the closing note on a terminal omits them. */
   markReported(codes: Iterable<DiagnosticCode>): void {
     this.#closingNote?.markReported(codes);
   }
@@ -206,11 +206,11 @@ export class Run {
 
   #announceCapture(printsAtEnd: boolean): void {
     const { live } = this.inputs;
-    if (printsAtEnd) this.#say(noteText([`reading ${live}; Ctrl-C shows the result`]));
-    else if (this.streams.errorTerminal !== null) this.#say(noteText([`listening on ${live}; press Ctrl-C to stop`]));
+    if (printsAtEnd) this.#writeStderr(noteText([`reading ${live}; Ctrl-C shows the result`]));
+    else if (this.streams.errorTerminal !== null) this.#writeStderr(noteText([`listening on ${live}; press Ctrl-C to stop`]));
   }
 
-  /** Errors, then what was lost. A run without either gets one line of status, unless it has a note or a conclusion already. */
+  /** Prints errors, then losses. A run with neither gets one status line, unless it already has a note or a conclusion. */
   #closeBriefly(note: ClosingNote, isComplete = true): void {
     const printed = this.#reporters.flatMap((reporter) => reporter.closeBriefly(note));
     note.markReported(printed);
@@ -220,12 +220,12 @@ export class Run {
     this.streams.stderr(noteText(status === null ? losses : [status]));
   }
 
-  /** What was printed and found until then is still written. */
+  /** Reports an error, after flushing the output and the diagnostics collected so far. */
   #fail(error: unknown): ExitCode {
     try {
       this.writer.flush();
     } catch {
-      // The first error is the one to tell.
+      // Report the original error, not this one.
     }
     if (this.#closingNote === null) for (const reporter of this.#reporters) reporter.flush();
     else this.#closeBriefly(this.#closingNote, false);
@@ -234,8 +234,8 @@ export class Run {
     return error instanceof OutputError && error.readerGone ? (this.#signalCode ?? code) : code;
   }
 
-  /** What was found before is shown before, on a terminal that shows both streams. */
-  #say(text: string): void {
+  /** Writes to stderr. Flushes stdout first, to keep the order on a terminal that shows both streams. */
+  #writeStderr(text: string): void {
     this.writer.flush();
     this.#progress?.clear();
     this.streams.stderr(text);
@@ -246,7 +246,7 @@ async function startCapture({ interface: device, filter }: RunArguments): Promis
   return device === undefined ? null : (await import('./interface-capture.ts')).InterfaceCapture.start(device, filter);
 }
 
-/** `key` is empty where `--redact` stands alone. */
+/** `key` is empty if `--redact` was given without a value. */
 async function redactorOf(key: string | undefined): Promise<Redactor | null> {
   if (key === undefined) return null;
   const [{ Redactor }, { Pseudonyms }] = await Promise.all([import('../../redact/redactor.ts'), import('../../redact/pseudonyms.ts')]);

@@ -8,8 +8,8 @@ type StopSignal = keyof typeof EXIT_CODES;
 const SIGNALS = Object.keys(EXIT_CODES) as StopSignal[];
 
 /**
- * Turns the first SIGINT or SIGTERM into a wish to finish: what is open is still printed. The handlers are gone then, so that a second signal
- * kills the process at once.
+ * Turns the first SIGINT or SIGTERM into a graceful stop, so that pending output is still printed. The handlers are then removed, so a
+ * second signal kills the process at once.
  */
 export class StopSignals {
   readonly #stop: () => void;
@@ -21,7 +21,7 @@ export class StopSignals {
     for (const signal of SIGNALS) process.on(signal, this.#handler);
   }
 
-  /** The exit code that says which signal came; null if none did. */
+  /** The exit code for the signal received; null if there was none. */
   get exitCode(): ExitCode | null {
     return this.#received && EXIT_CODES[this.#received];
   }
