@@ -10,8 +10,8 @@ export interface AlignedCell {
 }
 
 /**
- * One line with every cell whole, at least `gap` apart; null if they don't fit into `width`. A long cell pushes the next ones to the right,
- * and padding is given up from the right where the line needs the room. Empty cells are left out.
+ * Lays out the cells in one line, uncut and at least `gap` columns apart. Returns null if they don't fit into `width`. A long cell pushes
+ * the next ones to the right. If the line is short of room, the rightmost cells lose their padding first. Empty cells are omitted.
  */
 export function alignedLine(cells: readonly AlignedCell[], gap: number, width: number): string | null {
   const [first, ...others] = cells.filter(({ text }) => text !== '');

@@ -2,9 +2,9 @@ import { viewOf } from '../base/wire/bytes.ts';
 import { OUTPUT_SPILL_BYTES } from '../limits.ts';
 
 const FIRST_BYTES = 1 << 16;
-/** Size that {@link ByteBuffer.clear} keeps; what a rare giant needed beyond it is given back. */
+/** {@link ByteBuffer.clear} keeps a buffer up to this size. It releases a larger one, which only a rare huge record needs. */
 const KEPT_BYTES = 1 << 22;
-/** From this length on `set` is faster than a loop, where it needs no view of a part made first; with one, from 64. */
+/** The lengths from which `set` is faster than a loop: for a whole array, and for a part, which needs a `subarray` first. */
 const SET_FROM_BYTES = 24;
 const SET_PART_FROM_BYTES = 64;
 
@@ -14,7 +14,7 @@ const BILLION = 1e9;
 
 /** ASCII text that is appended often, prepared for {@link ByteBuffer.literal}. */
 export interface Literal {
-  /** Eight bytes each, little-endian. ASCII never forms a NaN, whose bits a copy might change. */
+  /** The text as little-endian float64 values of eight bytes each. ASCII never forms a NaN, whose bits could change when copied. */
   readonly words: readonly number[];
   readonly length: number;
 }
@@ -25,17 +25,17 @@ export function literal(text: string): Literal {
   return { words: Array.from({ length: count }, (_, i) => view.getFloat64(8 * i, true)), length: text.length };
 }
 
-/** Bytes that grow at their end: what an output is built in before it is written. */
+/** A growable byte buffer in which output is built before it is written. */
 export class ByteBuffer {
   private data: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
   private words = viewOf(this.data);
   length = 0;
-  /** How often it was cleared: whether something stands yet where it was added. */
+  /** Counts the calls of `clear`, so that a caller can check whether a saved position is still valid. */
   clears = 0;
-  /** Writes what is there and clears it, so that no record has to fit into memory. Null where nobody does. */
+  /** Writes out and clears the buffer, so that a record need not fit into memory. Null if the buffer has no writer. */
   drain: (() => void) | null = null;
 
-  /** To be called inside records that may be long, where nothing refers to places in what is there. */
+  /** Drains the buffer if it is large. Call this inside long records, at points where no saved position in the buffer is still needed. */
   spill(): void {
     if (this.length >= OUTPUT_SPILL_BYTES && this.drain !== null) this.drain();
   }
@@ -55,7 +55,10 @@ export class ByteBuffer {
     this.length += end - start;
   }
 
-  /** Makes room for `bytes` more, for a caller that writes from {@link length} on itself and raises that. Valid until the next call. */
+  /**
+   * Reserves `bytes` more bytes and returns the backing array, which is valid until the next call. The caller writes from {@link length}
+   * on, and then advances `length`.
+   */
   room(bytes: number): Uint8Array {
     if (this.length + bytes > this.data.length) this.reserve(bytes);
     return this.data;
@@ -96,7 +99,7 @@ export class ByteBuffer {
     }
   }
 
-  /** Text of ASCII alone; other characters lose their high bits. */
+  /** Appends ASCII text. Other characters would lose their high bits. */
   ascii(text: string): void {
     if (this.length + text.length > this.data.length) this.reserve(text.length);
     const { data } = this;
@@ -111,7 +114,7 @@ export class ByteBuffer {
     this.length += this.data.write(text, this.length);
   }
 
-  /** What was added since the last {@link clear}; borrowed until the next call of any other method. */
+  /** The bytes added since the last {@link clear}. Valid only until the next call of any other method. */
   view(): Uint8Array {
     return this.data.subarray(0, this.length);
   }
@@ -122,7 +125,7 @@ export class ByteBuffer {
     if (this.data.length > KEPT_BYTES) this.use(Buffer.allocUnsafe(FIRST_BYTES));
   }
 
-  /** A value below a billion, which keeps the arithmetic in int32, padded with zeros to `width`. */
+  /** Appends `value`, zero-padded to `width`. It must be below a billion, which keeps the arithmetic in int32. */
   private digits(value: number, width: number): void {
     let count = 1;
     for (let power = 10; power <= value; power *= 10) count++;

@@ -5,7 +5,7 @@ import { countedLosses, edgeBytes } from './losses.ts';
 export interface SummaryStyle {
   /** The API whose exchanges are counted, where the output is about other APIs too. */
   readonly countedApi?: string | undefined;
-  /** Scripts read the summary where stderr is not a terminal, so only a terminal is spared the parts that can mislead. */
+  /** On a terminal, counts that could mislead are omitted. Elsewhere all lines are kept, because scripts parse them. */
   readonly isTerminal?: boolean;
 }
 

@@ -7,7 +7,7 @@ export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {
   return `${apiNames.get(apiKey)} v${apiVersion} ${side}`;
 }
 
-/** What is wrong with a pasted frame, and which versions fit it; empty where there is nothing to say. */
+/** Describes the problems of a frame given to `decode`, and the versions that fit it. Empty if there is nothing to report. */
 export function frameNotes(frame: PastedFrame): string {
   const { decoded, size, bytes, fittingVersions: fitting } = frame;
   const { error, trailingBytes } = decoded ?? {};

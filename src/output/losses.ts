@@ -35,7 +35,7 @@ const DESCRIPTIONS: Readonly<Record<LossCode, (count: number) => string>> = {
   'answer-limited': () => 'rows beyond a limit of kafka-dissect',
 };
 
-/** The losses without what was in flight when the capture began or ended. */
+/** The losses, excluding data that was in flight when the capture began or ended. */
 export function countedLosses(lost: Losses): CountedLoss[] {
   return Object.entries(lost).flatMap(([code, loss]) => {
     const count = loss.count - (loss.atEdges?.count ?? 0);

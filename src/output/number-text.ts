@@ -4,8 +4,8 @@ import { auxAt, nodeAt } from '../protocol/decode/walk.ts';
 import { Kind } from '../protocol/schema/plan.ts';
 
 /**
- * The value of an entry of fixed size as text: numbers in decimal, booleans as `true` or `false` with the byte beside it where it is neither
- * 0 nor 1, uuids as Kafka prints them (base64url without padding, RFC 4648).
+ * Formats a fixed-size field: numbers in decimal, booleans as `true` or `false` (plus the byte if it is neither 0 nor 1), and UUIDs as
+ * Kafka prints them (base64url without padding, RFC 4648).
  */
 export function numberText(decoded: Decoded, index: number): string {
   const aux = auxAt(decoded, index);

@@ -1,20 +1,20 @@
 /**
- * What a terminal might act on or that changes the order of what it shows: C0, DEL, C1, line and paragraph separators, the bidi controls of
- * UAX #9, the byte order mark, and surrogates without their other half.
+ * Characters that could control a terminal or reorder its text: C0, DEL, C1, line and paragraph separators, the bidi controls of UAX #9,
+ * the byte order mark, and unpaired surrogates.
  */
 const UNSAFE = /[\u0000-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]|\p{Surrogate}/gu;
-/** Most text has none, and this test is several times faster than a replacement that finds nothing. */
+/** A fast path: most text is printable ASCII, and this test is several times faster than a replacement that finds nothing. */
 const NOT_PRINTABLE_ASCII = /[^ -~]/;
 
 /**
- * Text for a terminal, unquoted: file names, diagnostics, anything that may hold bytes from outside. Whatever a terminal could act on
- * becomes a JSON escape; a backslash stays one, so that paths read as they were typed.
+ * Makes untrusted text, such as file names and diagnostics, safe for a terminal, without quoting it. Unsafe characters become JSON escapes.
+ * Backslashes are not escaped, so that paths look as they were typed.
  */
 export function safeText(text: string): string {
   return NOT_PRINTABLE_ASCII.test(text) ? text.replace(UNSAFE, escapeUnit) : text;
 }
 
-/** JSON that is safe on a terminal. What is unsafe stands inside strings alone, so that escaping it leaves the value what it was. */
+/** JSON that is safe on a terminal. Unsafe characters occur only inside strings, so escaping them doesn't change the value. */
 export function safeJson(value: object | string): string {
   return safeText(JSON.stringify(value));
 }

@@ -1,18 +1,21 @@
 import { MAX_SHEET_COLUMNS } from '../limits.ts';
 import { safeText } from './safe-text.ts';
 
-/** A row of an answer; one type has one table. */
+/** An output row. Rows with the same `type` form one table. */
 type Row = Readonly<Record<string, unknown>>;
 type Value = string | number | boolean | null;
 
 const NUMBER = /^-?\d+(?:\.\d+)?$/;
-/** What a spreadsheet takes for a formula (OWASP, CSV injection). */
+/** Matches text that a spreadsheet would evaluate as a formula (OWASP, CSV injection). */
 const FORMULA = /^[=+\-@\t\r]/;
 
 /** The tables of these types come last, so that a program which reads the first table always gets the same one. */
 const LAST_TYPES: readonly unknown[] = ['history', 'unseen', 'aclChange', 'quotaChange'];
 
-/** The rows as CSV (RFC 4180): a table for each type, an empty line between them. No row is kept: `rows` is called once, and again for each type. */
+/**
+ * The rows as CSV (RFC 4180): one table per row type, separated by empty lines. No row is kept in memory: `rows` is called once to find
+ * the columns, and again for each type.
+ */
 export function* csvLines(rows: () => Iterable<object>): Generator<string> {
   for (const [index, sheet] of sheetsOf(rows()).entries()) {
     if (index > 0) yield '\r\n';
@@ -22,9 +25,9 @@ export function* csvLines(rows: () => Iterable<object>): Generator<string> {
 
 interface Sheet {
   readonly type: unknown;
-  /** The path of members behind each column name. */
+  /** For each column name, the path of the member that it shows. */
   readonly paths: Map<string, readonly string[]>;
-  /** How many columns each member has for members of its own. */
+  /** For each top-level member that is an object, the number of columns that it expands to. */
   readonly widths: Map<string, number>;
 }
 
@@ -38,7 +41,7 @@ function sheetsOf(rows: Iterable<object>): Sheet[] {
   return [...sheets.values()].sort((one, other) => LAST_TYPES.indexOf(one.type) - LAST_TYPES.indexOf(other.type));
 }
 
-/** Members of members become columns like `latencyMs.p50`. */
+/** Nested members become columns like `latencyMs.p50`. */
 function addColumns(sheet: Sheet, row: Row, parents: readonly string[]): void {
   const [top] = parents;
   for (const member of Object.keys(row)) {
@@ -58,7 +61,7 @@ function* linesOf({ type, paths, widths }: Sheet, rows: Iterable<object>): Gener
   for (const [name, path] of paths) {
     const top = path[0] as string;
     if ((widths.get(top) ?? 0) > MAX_SHEET_COLUMNS) columns.set(top, [top]);
-    // Where a member is null in one row and has members in another, these are its columns.
+    // If a member is null in one row and an object in another, it gets only the columns of its nested members.
     else if (!widths.has(name)) columns.set(name, path);
   }
   yield [...columns.keys()];

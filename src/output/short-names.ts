@@ -5,12 +5,15 @@ const LONG_WORD = /[^\s=]{17,}/g;
 const API_OR_CODE = /^\W?[A-Z][A-Za-z_]+\W?$/;
 const SHORTEST_NAME = 16;
 
-/** Cuts long names so that they stay distinct, without knowing those to come. Expects safe text. */
+/** Abbreviates long names so that they stay distinct, without knowing later names in advance. The text must already be escaped. */
 export class ShortNames {
-  /** By short form, the name that got it. */
+  /** Maps each abbreviation to the name that it was given to. */
   readonly #owners = new Recent<string>();
 
-  /** Its beginning and mostly its end, where names of one kind differ; if another name has both too, the part in which the two differ. */
+  /**
+   * Keeps the start of the name and a longer part of its end, where similar names usually differ. If that abbreviation is taken, shows the
+   * part in which the two names differ instead.
+   */
   name(name: string, columns: number): string {
     if (columnsOf(name) <= columns) return name;
     const head = Math.floor(columns / 4);
@@ -28,7 +31,7 @@ export class ShortNames {
     return short;
   }
 
-  /** A text within `columns`: its long names give way first, then its end. */
+  /** Fits a text into `columns`: first abbreviates its long names, then truncates its end. */
   text(text: string, columns: number): string {
     let excess = columnsOf(text) - columns;
     if (excess <= 0) return text;

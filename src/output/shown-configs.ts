@@ -9,16 +9,16 @@ import { errorNames } from '../protocol/schema/error-codes.ts';
 
 const NONE = 0;
 
-/** A resource of a DescribeConfigs answer. Texts may hold bytes from the wire: whoever prints them escapes them. */
+/** A resource of a DescribeConfigs response. Its strings come from the wire, so the caller must escape them before printing. */
 export interface ShownResource {
   /** `topic orders` */
   readonly name: string;
-  /** Null where the broker told of the resource. */
+  /** The error name; null if the broker returned no error for this resource. */
   readonly error: string | null;
   readonly errorMessage: string | null;
   /** How many configs the response has for it, also those that filters leave out or that weren't decoded. */
   readonly configCount: number;
-  /** `retention.ms=3600000`, `DYNAMIC_TOPIC_CONFIG`; the source is null in version 0. Read while the exchange lasts. */
+  /** Decoded lazily, so iterate only while the exchange's buffers are valid. A config's `source` is null in version 0. */
   readonly configs: Iterable<ShownConfig>;
 }
 
@@ -31,7 +31,7 @@ export interface ShownConfig {
   readonly isSensitive: boolean;
 }
 
-/** What a DescribeConfigs answer says, without what filters leave out; secrets are replaced by their length. */
+/** The resources of a DescribeConfigs response, without the configs that filters exclude. Secrets are replaced by their length. */
 export function* shownResources(
   { response, leftOut }: Pick<DecodedExchange, 'response' | 'leftOut'>,
   showSecrets: boolean,

@@ -1,17 +1,17 @@
 import type { ChalkInstance } from 'chalk';
 
-/** What a style puts before and after a text; both empty without colour. */
+/** The escape codes before and after a styled text. Both are empty without colour. */
 export interface Style {
   readonly open: string;
   readonly close: string;
 }
 
-/** What a byte of a frame belongs to. */
+/** The part of a frame that a byte belongs to. */
 export type Region = 'frame' | 'header' | 'request' | 'response' | 'tags' | 'recordBatch' | 'record' | 'undecoded';
 
-/** The styles of everything that is printed for the eye. */
+/** The styles of all human-readable output. */
 export interface Theme {
-  /** False where styles change nothing, so that colour's meaning must be said otherwise. */
+  /** False if styles have no effect. Information that colour would convey must then be shown in another way. */
   readonly coloured: boolean;
   readonly guide: Style;
   readonly name: Style;
@@ -26,9 +26,9 @@ export interface Theme {
 }
 
 /**
- * One palette for dark and light backgrounds: hues after Okabe and Ito's set, which colour-blind eyes tell apart, in tones of the 256
- * colours' fixed cube that have a contrast of at least 3:1 (WCAG 2.2, 1.4.11) on black and on white. Where a terminal has only its own
- * sixteen, their nearest.
+ * One palette for dark and light backgrounds. The hues follow Okabe and Ito's colour-blind-safe set. The shades are from the fixed part of
+ * the 256-colour palette, and have a contrast of at least 3:1 (WCAG 2.2, 1.4.11) on both black and white. `basic` is the nearest colour for
+ * a terminal with only 16.
  */
 export const palette = {
   grey: { cube: 243, basic: 'gray' },
@@ -73,7 +73,7 @@ export function paint(style: Style, text: string): string {
   return style.open + text + style.close;
 }
 
-/** Asks chalk once what it wraps a text into, so that printing a line needs no call of it. */
+/** Extracts chalk's escape codes once, so that printing a line doesn't need to call chalk. */
 function styleOf(chalk: ChalkInstance): Style {
   const [open = '', close = ''] = chalk('x').split('x');
   return { open, close };

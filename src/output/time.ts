@@ -6,7 +6,7 @@ const NANOS_PER_SECOND = 1e9;
 /** How terminals show times: UTC, local, or counted from the first packet. */
 export type TimeStyle = 'utc' | 'local' | 'relative';
 
-/** A packet's time in a style; `start` is what relative times count from. Null where it isn't known. */
+/** Formats a packet's time. `start` is the origin of relative times. Null if the time is unknown. */
 export function timeText(style: TimeStyle, at: Instant, start: Instant | null): string | null {
   if (style === 'local') return localTime(at);
   if (style === 'relative') return start === null ? null : relativeTime(at, start);
@@ -24,7 +24,7 @@ export function clockTime(style: TimeStyle, at: Instant, start: Instant | null):
   return readableTime(style, at, start)?.replace(/^\S+ ([\d:]+).*/, '$1') ?? null;
 }
 
-/** The local time as ISO 8601 with its distance from UTC: `2026-11-29T18:05:00.123456+01:00`. Null as for {@link isoTime}. */
+/** The local time as ISO 8601 with its UTC offset: `2026-11-29T18:05:00.123456+01:00`. Null in the same cases as {@link isoTime}. */
 export function localTime(at: Instant): string | null {
   if (!(Math.abs(at.seconds) <= MAX_SECONDS - DAY_SECONDS)) return null;
   const minutes = -new Date(at.seconds * 1000).getTimezoneOffset();

@@ -3,19 +3,18 @@ import { columnsOf } from './text.ts';
 
 const CONTINUATION = ' \\';
 
-/** A blank, unless it stands between a number and its unit. */
+/** A space, unless it is between a number and its unit. */
 const WORD_BREAK = /(?<!\d) | (?!(?:ms|s|min|h|d|hours?|days?|[kMG]?B|[KMGT]iB)(?:[,.;:) ]|$))/;
 
 /**
- * The text in lines of at most `columns` columns, broken between words; inside a word only where it is longer than a whole line, and then
- * behind a dot, dash or the like if there is one. Expects safe text without colours: those are put on each line afterwards, since a colour
- * code has no width and must not be torn.
+ * Wraps text between words into lines of at most `columns` columns. A word is split only if it is longer than a line, preferably after
+ * punctuation. The text must already be escaped, and must have no colour codes: callers colour each line afterwards.
  */
 export function wrapText(text: string, columns: number): string[] {
   return wrapWords(text, columns, piecesOf);
 }
 
-/** A command of `commandText` in lines that sh takes as one. A word is never cut, however long it is. */
+/** Wraps a command from `commandText` with backslash continuations, so that sh reads it as one line. Words are never split. */
 export function wrapCommand(command: string, columns: number): string[] {
   if (columnsOf(unwrapped(command)) <= columns) return [unwrapped(command)];
   const lines = wrapWords(command, columns - CONTINUATION.length, (word) => [word]);
@@ -61,7 +60,7 @@ function piecesOf(word: string, columns: number): string[] {
   return [...pieces, piece];
 }
 
-/** Where a piece that fills a line is best cut: behind its last comma or else other punctuation, unless that wastes half of the line. */
+/** Where to split a piece that fills a line: after its last comma, or else after other punctuation, unless that wastes half of the line. */
 function breakIn(piece: string): number {
   const ends = [piece.lastIndexOf(',') + 1, piece.search(/[-./:;_&=][^-./:;_&=]*$/) + 1];
   return ends.find((end) => end > piece.length / 2) ?? piece.length;

@@ -11,19 +11,19 @@ import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.
 import type { ConfigDifference } from './repeats.ts';
 import { INDENT, labelledLines, STEP, textLines, type View } from './view.ts';
 
-/** All configs are listed up to this count: with the heading, they fit on a screen. */
+/** A resource with up to this many configs has all of them listed: with the heading, they fit on a screen. */
 const FEW_CONFIGS = 10;
 const NO_SCHEMA = 'not decoded: no schema for this version';
 
 /**
  * Which configs of a resource are listed, besides those that differ from an earlier response:
- * - `overrides`: those that were asked for by name; of a response for all keys, those that somebody set;
- * - `all`: every one, with the overrides marked;
+ * - `overrides`: those requested by name or, if the request asked for all keys, those that override the default;
+ * - `all`: all configs, with the overrides marked;
  * - `differences`: no others.
  */
 export type Listing = 'overrides' | 'all' | 'differences';
 
-/** What an exchange asked and got: the resources of a DescribeConfigs with their configs or errors, and a few words on any other API. */
+/** The result of an exchange. For DescribeConfigs, the resources with their configs or errors. For other APIs, a short description. */
 export function answerLines(decoded: DecodedExchange, listing: Listing, differences: readonly ConfigDifference[], view: View): string[] {
   const resources = decoded.exchange.apiKey === DESCRIBE_CONFIGS ? [...shownResources(decoded, view.showSecrets)] : [];
   const asked = askedKeys(decoded);
@@ -40,7 +40,7 @@ function descriptionLines(decoded: DecodedExchange, view: View): string[] {
   const { theme, showSecrets } = view;
   const { api, request, response, isBad } = new Describer({ showSecrets }).describe(decoded);
   const indent = ' '.repeat(INDENT);
-  // The heading has the API, but not the one inside an Envelope.
+  // The heading names the API, but not the API forwarded inside an Envelope.
   const asked = decoded.request === null ? NO_SCHEMA : joined(' ', decoded.forwarded !== null && api, phraseText(request));
   return [
     ...(asked === '' ? [] : labelledLines(`${indent}request   `, asked, theme.type, view)),
@@ -57,7 +57,7 @@ function errorLines({ name, error, errorMessage }: ShownResource, view: View): s
 
 interface ResourceFacts {
   readonly resource: ShownResource;
-  /** Those that the request names; null if it asks for all. */
+  /** The config keys that the request names; null if it asks for all. */
   readonly keys: readonly string[] | null;
   readonly differences: readonly ConfigDifference[];
 }
@@ -92,7 +92,7 @@ function resourceLines({ resource, keys, differences }: ResourceFacts, decoded: 
   ];
 }
 
-/** A broker's file has dozens of static configs, which would bury the dynamic ones. A topic inherits only a few. */
+/** Static configs are listed only if there are few: a broker has dozens, which would bury the dynamic ones. A topic inherits only a few. */
 function listingPredicate(configs: readonly ShownConfig[], listing: Listing, areChosen: boolean): (config: ShownConfig) => boolean {
   if (listing === 'differences') return () => false;
   if (listing === 'all' || areChosen || configs.length <= FEW_CONFIGS) return () => true;

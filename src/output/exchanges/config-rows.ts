@@ -6,8 +6,8 @@ import { quoteText } from '../text.ts';
 import type { ConfigRow } from './config-table.ts';
 import type { ConfigDifference } from './repeats.ts';
 
-/** Characters of a value that are shown without `--full`: three lines of a narrow terminal. A certificate would fill the screen. */
-const LONGEST_VALUE = 210;
+/** Characters of a value that are shown without `--full`, about three lines of a narrow terminal. A certificate would fill the screen. */
+const MAX_VALUE_CHARACTERS = 210;
 
 /** `unknown` is for version 0, which has only a flag for defaults, and for sources that Kafka has no name for. */
 export type Origin = 'dynamic' | 'static' | 'default' | 'unknown';
@@ -24,7 +24,10 @@ export function configRow(config: ShownConfig, full: boolean): ConfigRow {
   return { key: config.key, value: valueText(config, full), source: originText(config), change: '', isOverride };
 }
 
-/** The row of a config that differs from an earlier response. Only the same server's earlier value is called a change: brokers may disagree. */
+/**
+ * The row of a config that differs from an earlier response. It is labelled a change only if both responses came from the same server,
+ * because brokers may disagree.
+ */
 export function differenceRow({ key, before, after, since }: ConfigDifference, server: string, full: boolean): ConfigRow {
   const rowOf = (config: ShownConfig | null) =>
     config === null ? { key, value: '(not listed)', source: '', change: '', isOverride: false } : configRow(config, full);
@@ -47,8 +50,8 @@ function originText(config: ShownConfig): string {
 /** A broker sends null in place of every sensitive value (`ConfigHelper.createBrokerConfigEntry`). */
 function valueText({ key, value, isSensitive }: ShownConfig, full: boolean): string {
   if (value === null) return isSensitive ? '(sensitive)' : '(no value)';
-  if (!full && value.length > LONGEST_VALUE) {
-    return `${value.slice(0, LONGEST_VALUE)}… ${together(`(${countText(value.length)} characters; --full shows all)`)}`;
+  if (!full && value.length > MAX_VALUE_CHARACTERS) {
+    return `${value.slice(0, MAX_VALUE_CHARACTERS)}… ${together(`(${countText(value.length)} characters; --full shows all)`)}`;
   }
   // Without quotes, white space at either end could not be seen.
   if (/^$|^\s|\s$/.test(value)) return quoteText(value);

@@ -4,14 +4,14 @@ import { columnsOf } from '../text.ts';
 import type { Style } from '../theme.ts';
 import { STEP, textLines, type View } from './view.ts';
 
-/** One config. Its texts may hold bytes from the wire. */
+/** One config. Its strings may come from the wire, and are not yet escaped. */
 export interface ConfigRow {
   readonly key: string;
   readonly value: string;
   readonly source: string;
-  /** How it differs from an earlier response; empty if it doesn't. */
+  /** How the config differs from an earlier response; empty if it doesn't. */
   readonly change: string;
-  /** Somebody set it. */
+  /** The value was set dynamically or statically, and is not a default. */
   readonly isOverride: boolean;
 }
 
@@ -19,13 +19,13 @@ export const OVERRIDE_MARK = '*';
 const GAP = 2;
 /** A longer value, such as a list of listeners, pushes its source aside instead of widening the column for all rows. */
 const WIDEST_VALUE_COLUMN = 32;
-/** Fits `604800000 (7 d)` and most other values, where the terminal has no room for all. */
+/** Used if the terminal is too narrow for the widest cells. Fits `604800000 (7 d)` and most other values. */
 const NARROW_VALUE_COLUMN = 17;
 const SHORT_VALUE_COLUMN = 11;
 /** Fits `default` and `static`, the sources of most rows. */
 const NARROW_SOURCE_COLUMN = 11;
 
-/** Key, value and source in columns that begin at `indent`. With `marksOverrides`, the mark stands in the indentation. Nothing is cut. */
+/** Key, value and source in columns that begin at `indent`. With `marksOverrides`, the mark goes into the indentation. Nothing is cut. */
 export function configTableLines(given: readonly ConfigRow[], indent: number, marksOverrides: boolean, view: View): string[] {
   const { theme } = view;
   const width = view.width ?? Number.POSITIVE_INFINITY;
@@ -63,7 +63,7 @@ function rowLines(cells: readonly AlignedCell[], hanging: number, view: View): s
   return [...textLines(first.text, first.style, view, first.column, hanging), ...below(others)];
 }
 
-/** Where the widest cells don't fit side by side, the columns are made for the common rows. */
+/** If the widest cells don't fit side by side, the columns are sized for typical rows. */
 function columnWidths(rows: readonly ConfigRow[], room: number): [key: number, value: number] {
   let [key, value, source] = [0, 0, 0];
   for (const row of rows) {
@@ -74,6 +74,6 @@ function columnWidths(rows: readonly ConfigRow[], room: number): [key: number, v
   if (key + value + source + 2 * GAP <= room) return [key, value];
   value = Math.min(value, NARROW_VALUE_COLUMN);
   key = Math.min(key, room - value - NARROW_SOURCE_COLUMN - 2 * GAP);
-  // Long sources would be moved left to fit, so all begin there, as far as that leaves room for short values.
+  // A long source would be shifted left to fit. Narrow the value column so that all sources align, but keep room for short values.
   return [key, Math.min(value, Math.max(SHORT_VALUE_COLUMN, room - key - source - 2 * GAP))];
 }

@@ -13,7 +13,7 @@ import { labelledLines, STEP, textLines, type View } from './view.ts';
 
 const LABEL_COLUMNS = 22;
 
-/** When the first and last bytes of both frames passed. `start` is what relative times count from. */
+/** When the first and last bytes of the request and the response were captured. `start` is the origin of relative times. */
 export function timingLines({ timing, roundTrip }: ExchangeDetail, start: PacketPosition | null, view: View): string[] {
   const instant = (label: string, at: PacketPosition | null, note: string) =>
     labelled(label, at === null ? 'not in the capture' : `${timeOfDay(at, start, view)}  packet ${at.number}${note && `  ${note}`}`, view);

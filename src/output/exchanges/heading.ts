@@ -10,7 +10,7 @@ import { readableTime } from '../time.ts';
 import { clientIdText, saslText } from '../tree/headline.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
-/** The number, time, API and latency of an exchange; below that who asked whom, and what is missing of it. */
+/** The heading of an exchange: its number, time, API and latency; then client and server, any delays, and why it is incomplete. */
 export function headingLines(decoded: DecodedExchange, view: View): string[] {
   const { number, exchange, start, status, reason, sasl } = decoded;
   const { theme, full, times = 'utc' } = view;

@@ -1,6 +1,6 @@
 import type { ByteBuffer } from '../byte-buffer.ts';
 
-/** Adds groups of lines to `out`, with an empty line between each two. */
+/** Appends paragraphs to `out`, separated by empty lines. */
 export class Paragraphs {
   readonly #out: ByteBuffer;
   #isFirst = true;
@@ -23,7 +23,7 @@ export class Paragraphs {
     }
   }
 
-  /** Begins a paragraph whose lines somebody else adds to `out`. */
+  /** Starts a paragraph whose lines the caller appends to `out` directly. */
   begin(): void {
     if (!this.#isFirst) this.#out.utf8('\n');
     this.#isFirst = false;

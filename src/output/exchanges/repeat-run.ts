@@ -7,17 +7,17 @@ import { clockTime } from '../time.ts';
 import { clientIdText } from '../tree/headline.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
-/** A repeat that took this long is worth a word, even though its response is known. */
+/** A repeat with at least this latency is mentioned, even though its response is not new. */
 const SLOW_MILLIS = 1000;
 const NAMED_CLIENTS = 3;
 
-/** Consecutive exchanges that repeat earlier ones, counted for one line. */
+/** A run of consecutive exchanges that repeat earlier ones. It is printed as one line. */
 export class RepeatRun {
   readonly #view: View;
   readonly #first: number;
-  /** The exchange that the first one repeats. */
+  /** The number of the exchange that the run's first exchange repeats. */
   readonly #original: number;
-  /** Holds one more than is named, to know that there are others. */
+  /** Holds at most NAMED_CLIENTS + 1 clients. The extra one shows that there are others. */
   readonly #clients = new Set<string>();
   #count = 0;
   #errors = 0;
@@ -68,7 +68,7 @@ export class RepeatRun {
     return textLines(line, this.#errors > 0 ? theme.code : theme.about, this.#view, 0, INDENT);
   }
 
-  /** The longest first. */
+  /** Alternative texts for the list of clients, longest first. */
   #clientLists(): string[] {
     const clients = [...this.#clients];
     const lists: string[] = [];

@@ -11,52 +11,60 @@ import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { askedKeys, type ShownConfig, shownResources } from '../shown-configs.ts';
 import { hasManyConfigs } from '../tree/folded-configs.ts';
 
-/** Memory of a config in both maps, or of another entry, beside its texts. */
+/** Estimated memory of one entry, or of a config in both resource maps, not counting its strings. */
 const ENTRY_BYTES = 300;
-/** APIs whose repeats can be folded. A repeated write is news: it may undo another one that came in between. */
-const READS_ONLY = /^(Describe|List|Fetch|Metadata|ApiVersions|FindCoordinator|OffsetFetch)|(Describe|Heartbeat)$/;
+/** Read-only APIs, whose repeats can be folded. A repeated write is always shown, because it may undo another write in between. */
+const READ_ONLY_APIS = /^(Describe|List|Fetch|Metadata|ApiVersions|FindCoordinator|OffsetFetch)|(Describe|Heartbeat)$/;
 
-/** A config that differs from the same server's last response about its resource, or else from another server's. A null side didn't list it. */
+/**
+ * A config that differs from the same server's last response about the resource, or else from another server's. `before` or `after` is null
+ * if that response didn't list the key.
+ */
 export interface ConfigDifference {
   readonly resource: string;
   readonly key: string;
   readonly before: ShownConfig | null;
   readonly after: ShownConfig | null;
-  readonly since: Sighting;
+  readonly since: ResponseRef;
 }
 
-interface Sighting {
+interface ResponseRef {
   readonly number: number;
   readonly server: string;
 }
 
-/** How an exchange compares with those before it. `firstNumber` is that of the first such exchange. */
+/** How an exchange compares with earlier ones. `firstNumber` is the number of the first exchange that it resembles. */
 export type Comparison = { readonly differences: readonly ConfigDifference[] } & (
   | { readonly kind: 'new' }
-  /** It says nothing new. */
+  /** The same request and the same response as before. */
   | { readonly kind: 'repeat'; readonly firstNumber: number; readonly hasError: boolean }
-  /** A known request, whose response is described by the differences alone. */
+  /** A request seen before. `differences` fully describes what is new in the response. */
   | { readonly kind: 'changed' }
-  /** A known request, whose response is news for this client, as when an error begins or ends. */
+  /** A request seen before, with a response that is new to this client, as when an error starts or stops. */
   | { readonly kind: 'same-request'; readonly firstNumber: number }
-  /** An earlier response had the same long list of keys, as all topics of a cluster do. The answer has what sets this one apart. */
+  /**
+   * An earlier response had the same long list of keys, as all topics of a cluster do. The config table shows what is specific to this one.
+   */
   | { readonly kind: 'same-keys'; readonly firstNumber: number }
 );
 
 interface KnownConfig {
   readonly config: ShownConfig | null;
-  readonly seen: Sighting;
+  readonly seen: ResponseRef;
 }
 
 interface KnownResource {
   readonly configs: Map<string, KnownConfig>;
   /** The last response to a request for all keys. */
-  allSeen: Sighting | null;
+  allSeen: ResponseRef | null;
 }
 
-/** Remembers the exchanges printed so far, so that a terminal shows only what is new. Past the memory limit, further exchanges always count as new. */
+/**
+ * Remembers the exchanges printed so far, so that a terminal shows only what is new. Once the memory limit is reached, further exchanges
+ * count as new.
+ */
 export class Repeats {
-  /** The number of the first exchange with a request, a pair of bodies, a list of keys, or a disagreement between servers. */
+  /** The number of the first exchange that had a given request, request and response, list of keys, or disagreement between servers. */
   readonly #first = new Map<string, number>();
   /** The digest of the last response, by client id, server and request. */
   readonly #lastResponses = new Map<string, string>();
@@ -87,16 +95,17 @@ export class Repeats {
     if (sameAs !== null) {
       const hasError = firstError(response) !== NO_ENTRY;
       const isRepeat = lastResponse === null ? !hasError && differences.length === 0 : lastResponse === responseKey && areDifferencesKnown;
-      if (isRepeat && READS_ONLY.test(apiNames.get(apiKey) ?? '')) return { kind: 'repeat', firstNumber: sameAs, hasError, differences };
+      if (isRepeat && READ_ONLY_APIS.test(apiNames.get(apiKey) ?? ''))
+        return { kind: 'repeat', firstNumber: sameAs, hasError, differences };
     }
     if (sameRequest !== null && isAllCompared && differences.length > 0) return { kind: 'changed', differences };
-    // The answer to a DescribeConfigs has its values. Of other APIs only the tree shows what is new.
+    // For DescribeConfigs the config table shows the new values. For other APIs only the tree does, so a new response needs its tree.
     if (sameRequest !== null && (apiKey === DESCRIBE_CONFIGS || sameAs !== null))
       return { kind: 'same-request', firstNumber: sameRequest, differences };
-    const twin = hasManyConfigs(response, decoded.leftOut?.response)
+    const sameKeysAs = hasManyConfigs(response, decoded.leftOut?.response)
       ? this.#getOrRecordFirst(`keys ${apiVersion} ${keysDigest(response)}`, number)
       : null;
-    return twin === null ? { kind: 'new', differences } : { kind: 'same-keys', firstNumber: twin, differences };
+    return sameKeysAs === null ? { kind: 'new', differences } : { kind: 'same-keys', firstNumber: sameKeysAs, differences };
   }
 
   #getOrRecordFirst(key: string, number: number): number | null {
@@ -111,13 +120,16 @@ export class Repeats {
     return last;
   }
 
-  /** Two brokers that disagree and are polled in turn differ from each other every time. That is news only once. True for no differences. */
+  /**
+   * Whether all differences are disagreements between servers that were shown before. If a client polls two disagreeing brokers
+   * alternately, every response differs from the previous one, which is worth showing only once. True if there are no differences.
+   */
   #areKnownDisagreements(differences: readonly ConfigDifference[], { exchange, number }: DecodedExchange): boolean {
     const { server } = exchange.connection;
     const isKnown = ({ resource, before, after, since }: ConfigDifference) =>
       since.server !== server &&
       this.#getOrRecordFirst([resource, since.server, before?.text, server, after?.text].join('\n'), number) !== null;
-    // All of them are noted, also after the first that is new.
+    // Not `every`: isKnown must record all differences, including those after the first new one.
     return !differences.map(isKnown).includes(false);
   }
 
@@ -130,9 +142,9 @@ export class Repeats {
       if (error !== null) continue;
       const ownKey = `${seen.server} ${resource}`;
       const [own, latest] = [this.#byServer.get(ownKey), this.#latest.get(resource)];
-      const isAskedWhole = asked.get(resource) === null;
+      const asksForAllKeys = asked.get(resource) === null;
       const listed = new Map<string, ShownConfig | null>();
-      if (isAskedWhole) for (const key of latest?.configs.keys() ?? []) listed.set(key, null);
+      if (asksForAllKeys) for (const key of latest?.configs.keys() ?? []) listed.set(key, null);
       for (const config of configs) listed.set(config.key, config);
       let fits = own !== undefined || this.#reserve(ownKey);
       for (const [key, after] of listed) {
@@ -143,8 +155,8 @@ export class Repeats {
         if (after?.text !== own?.configs.get(key)?.config?.text) fits &&= this.#reserve(after?.text ?? key);
       }
       if (fits) {
-        this.#byServer.set(ownKey, updated(own, listed, seen, isAskedWhole));
-        this.#latest.set(resource, updated(latest, listed, seen, isAskedWhole));
+        this.#byServer.set(ownKey, updated(own, listed, seen, asksForAllKeys));
+        this.#latest.set(resource, updated(latest, listed, seen, asksForAllKeys));
       } else {
         this.#byServer.delete(ownKey);
         this.#latest.delete(resource);
@@ -159,7 +171,7 @@ export class Repeats {
   }
 }
 
-/** What the last response said that would have listed this key; null if there was none. */
+/** The key's state in the last response that listed it or that covered all keys. Null if there was no such response. */
 function lastOf(known: KnownResource | undefined, key: string): KnownConfig | null {
   return known?.configs.get(key) ?? (known?.allSeen ? { config: null, seen: known.allSeen } : null);
 }
@@ -167,7 +179,7 @@ function lastOf(known: KnownResource | undefined, key: string): KnownConfig | nu
 function updated(
   known: KnownResource = { configs: new Map(), allSeen: null },
   listed: ReadonlyMap<string, ShownConfig | null>,
-  seen: Sighting,
+  seen: ResponseRef,
   isWhole: boolean,
 ): KnownResource {
   for (const [key, config] of listed) known.configs.set(key, { config, seen });
@@ -175,7 +187,7 @@ function updated(
   return known;
 }
 
-/** Version 0 has no source. */
+/** Sources are compared only if both are known: DescribeConfigs v0 has none. */
 function differ(before: ShownConfig | null, after: ShownConfig | null): boolean {
   if (before === null || after === null) return before !== after;
   return before.value !== after.value || (before.source !== null && after.source !== null && before.source !== after.source);

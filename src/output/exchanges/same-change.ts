@@ -4,18 +4,19 @@ import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import type { ConfigDifference } from './repeats.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
-// A change of a broker's default reaches every topic. A client that polls the topics one by one then gets it once for each of them.
+// A change of a broker default affects every topic, so a client that polls topics one by one sees it once per topic. This file detects such
+// identical changes, so that each after the first takes one line.
 
-/** What changed of one resource since the same server last described it. */
+/** The configs of one resource that changed since the same server last described it. */
 export interface Change {
   readonly number: number;
   readonly resource: string;
   readonly keys: readonly string[];
-  /** Equal for the same old and new values, whatever the resource and the server are. */
+  /** Equal for changes with the same old and new values, whatever the resource and the server. */
   readonly signature: string;
 }
 
-/** Null where the exchange has more to say than that: an error, several resources, or a difference from another server. */
+/** Null if the exchange has no change, or more than that to show: an error, several resources, or a difference from another server. */
 export function changeOf({ number, exchange, response }: DecodedExchange, differences: readonly ConfigDifference[]): Change | null {
   const { server } = exchange.connection;
   const resource = differences[0]?.resource;

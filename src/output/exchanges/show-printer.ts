@@ -8,7 +8,7 @@ import { headingLines } from './heading.ts';
 import { Paragraphs } from './paragraphs.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
-/** The text of `show`: the answer, the timing and the Wireshark filter, then every field and byte, and last the packets. */
+/** The text of `show`: the result, the timing and the Wireshark filter, then every field and byte, and finally the packets. */
 export class ShowPrinter {
   readonly #paragraphs: Paragraphs;
   readonly #view: View;
@@ -20,7 +20,7 @@ export class ShowPrinter {
     this.#trees = new TreePrinter(out, options);
   }
 
-  /** `note` stands below the heading. */
+  /** `note` is printed below the heading. */
   exchange(decoded: DecodedExchange, detail: ExchangeDetail, note: string | null): void {
     const view = this.#view;
     this.#paragraphs.add([
@@ -34,7 +34,7 @@ export class ShowPrinter {
     this.#trees.messages(decoded);
   }
 
-  /** These are known only after a second reading of the captures. */
+  /** Printed separately, because the packets are known only after a second pass over the captures. */
   packets(detail: ExchangeDetail, start: DecodedExchange['start']): void {
     this.#paragraphs.add(packetLines(detail, start, this.#view));
   }

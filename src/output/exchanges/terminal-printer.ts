@@ -15,20 +15,20 @@ const READER_NOTE = 'This request only read the new value. To see who set it, us
 const LIVE_REPEATS_NOTE = 'Further repeats are counted until something changes.';
 
 /**
- * What a terminal shows without `--format`: for each exchange a heading, the answer, and the trees of its request and response. An exchange
- * that says little that is new has no trees, and a run of repeats is one line. With `hex`, every exchange is printed in full.
+ * The default output on a terminal: for each exchange a heading, its result, and the trees of its request and response. Trees are omitted
+ * if they would add little, and a run of repeats is one line. With `hex`, every exchange is printed in full.
  */
 export class TerminalPrinter {
   readonly #paragraphs: Paragraphs;
   readonly #view: View;
   readonly #isLive: boolean;
   readonly #repeats: Repeats | null;
-  /** The fields of an API's version are described in its first trees only. */
+  /** Field descriptions are printed only in the first trees of each API version. */
   readonly #trees: { readonly first: TreePrinter; readonly later: TreePrinter };
   readonly #describedApis = new Set<string>();
   #hasNotedFolding = false;
   #run: RepeatRun | null = null;
-  /** Of the last exchange that has a heading. */
+  /** The change in the last exchange that was printed with a heading. */
   #lastChange: Change | null = null;
 
   /** With `isLive`, the first repeat of a run is printed at once, since the run may not end for hours. */

@@ -4,11 +4,11 @@ import { paint, type Style, type Theme } from '../theme.ts';
 import type { TimeStyle } from '../time.ts';
 import { wrapText } from '../wrap.ts';
 
-/** What every part of an exchange's text for people needs to know. */
+/** Display settings shared by all parts of an exchange's text output. */
 export interface View {
   /** Columns of the terminal; null for no limit. */
   readonly width: number | null;
-  /** Cut no value and no client id. */
+  /** Don't truncate values or client ids. */
   readonly full: boolean;
   readonly showSecrets: boolean;
   readonly theme: Theme;
@@ -19,7 +19,7 @@ export interface View {
 export const INDENT = 4;
 /** Columns by which each further level is indented. */
 export const STEP = 2;
-/** Text is wrapped no narrower, however narrow the terminal is. */
+/** The minimum width for wrapping, however narrow the terminal is. */
 const NARROWEST = 20;
 
 /** Escapes a text and wraps it. Its first line is indented by `indent` columns, the others by `hanging`. */
@@ -30,7 +30,7 @@ export function textLines(text: string, style: Style, { width }: Pick<View, 'wid
   return wrapText(safe, room).map((line, index) => ' '.repeat(index === 0 ? indent : hanging) + paint(style, line.trimEnd()));
 }
 
-/** A label, and beside it a text that is wrapped in a column of its own. `label` is padded, and has its indentation. */
+/** A label followed by a text that wraps in its own column. `label` must already be indented and padded. */
 export function labelledLines(label: string, text: string, style: Style, view: Pick<View, 'width'>): string[] {
   const [first = '', ...others] = textLines(text, style, view, label.length, label.length);
   return [label + first.slice(label.length), ...others];

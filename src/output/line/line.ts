@@ -17,16 +17,15 @@ import { type TimeStyle, timeText } from '../time.ts';
 import { wrapText } from '../wrap.ts';
 import { type LineCells, uncutLine } from './uncut-line.ts';
 
-/** How overview lines are printed. */
 export interface LinePrinterOptions extends DescriberOptions {
-  /** Columns of the terminal, which the columns are made for; null for none, and nothing is cut. */
+  /** The terminal's width, which determines the column widths. Null without a terminal; nothing is truncated then. */
   readonly width: number | null;
   readonly theme: Theme;
-  /** How times are shown, `utc` where not given. */
+  /** Defaults to `utc`. */
   readonly times?: TimeStyle;
 }
 
-/** Widths of the columns, in order; 0 for those that a narrow terminal has no room for. */
+/** The column widths, in order. 0 means that the terminal has no room for the column. */
 interface Columns {
   readonly number: number;
   readonly time: number;
@@ -40,8 +39,8 @@ interface Columns {
   readonly latency: number;
 }
 
-/** What the lines of a connection share: the client id as text, and the cells before and after it. */
-interface Parties extends Pick<Exchange, 'clientId'> {
+/** Text that is cached per connection: the client id, and the cells before and after it. */
+interface ConnectionCells extends Pick<Exchange, 'clientId'> {
   readonly id: string;
   readonly client: string;
   readonly server: string;
@@ -52,13 +51,13 @@ interface Answer {
   readonly isBad: boolean;
 }
 
-/** From this width on there is room for milliseconds, and from the second one for dates, connections and versions. */
+/** The terminal widths from which there is room for milliseconds (medium), and for dates, connections and versions (wide). */
 const MEDIUM_COLUMNS = 100;
 const WIDE_COLUMNS = 140;
-/** From this width on there is room for the end of the server's address, which tells brokers apart. */
+/** From this width on there is room for the end of the server's address, which distinguishes brokers. */
 const SERVER_COLUMNS = 120;
 const SHORT_SERVER_LENGTH = '….255:19092'.length;
-/** What the columns are made for where there is no terminal; longer texts then push the others aside. */
+/** The width that columns are sized for without a terminal. Longer texts then push later cells to the right. */
 const UNLIMITED_COLUMNS = 180;
 const ARROW = '→ ';
 /** In a line about configs, a client id up to this long pushes the other cells aside instead of being cut. */
@@ -73,9 +72,9 @@ const SHORT_LATENCY_LENGTH = '-327 ms'.length;
 const LONGEST_CLIENT_LENGTH = '255.255.255.255:65535'.length;
 
 /**
- * Prints an exchange a line, for looking over a capture: number, time (UTC), TCP stream, client, client id, server, version, request,
- * response, latency. The columns follow from the width alone, so that lines can be printed as exchanges complete. Adds to `out` and never
- * writes it.
+ * `-f line`: prints one line per exchange with its number, time, TCP stream, client, client id, server, version, request, response and
+ * latency. Column widths depend only on the terminal's width, so each line can be printed as soon as its exchange completes. Appends to
+ * `out`; the caller flushes it.
  */
 export class LinePrinter {
   readonly #out: ByteBuffer;
@@ -86,7 +85,7 @@ export class LinePrinter {
   readonly #describer: Describer;
   readonly #show: DescriberOptions['show'];
   readonly #names = new ShortNames();
-  readonly #parties = new WeakMap<KafkaConnection, Parties>();
+  readonly #connectionCells = new WeakMap<KafkaConnection, ConnectionCells>();
 
   constructor(out: ByteBuffer, { width, theme, times = 'utc', showSecrets, show }: LinePrinterOptions) {
     this.#out = out;
@@ -107,9 +106,9 @@ export class LinePrinter {
       this.#out.utf8(`${uncutLine(this.#cellsOf(decoded), description, theme)}\n`);
       return;
     }
-    const { id, client, server } = this.#partiesOf(exchange);
+    const { id, client, server } = this.#connectionCellsOf(exchange);
     const [asked, answer] = this.#texts(decoded, description);
-    // A long client id takes what the texts behind it leave.
+    // A long client id may use the columns that the request and response texts leave free.
     const excess = columnsOf(id) - columns.clientId;
     const taken =
       excess <= 0 ? 0 : Math.max(0, Math.min(excess, columns.asked + columns.answer - columnsOf(asked) - columnsOf(answer.text)));
@@ -138,7 +137,7 @@ export class LinePrinter {
       if (width > 0) column += width + 1;
       return placed;
     };
-    const { id } = this.#partiesOf(exchange);
+    const { id } = this.#connectionCellsOf(exchange);
     const lead = [
       cell(String(number).padStart(columns.number), columns.number, theme.span, false),
       cell(timeCell(decoded, this.#times, columns.time), columns.time, theme.span, false),
@@ -156,8 +155,8 @@ export class LinePrinter {
     return safeText(this.#show?.('endpoint', text) ?? text);
   }
 
-  #partiesOf({ connection, clientId }: Exchange): Parties {
-    const known = this.#parties.get(connection);
+  #connectionCellsOf({ connection, clientId }: Exchange): ConnectionCells {
+    const known = this.#connectionCells.get(connection);
     if (known?.clientId === clientId) return known;
     const theme = this.#theme;
     const columns = this.#columns;
@@ -168,15 +167,15 @@ export class LinePrinter {
       this.#cell(`s${connection.stream}`, columns.stream, theme.span),
       this.#endCell(clientText(this.#endpoint(connection.client), columns.client), columns.client, theme.name),
     );
-    const parties = { clientId, id, client, server: this.#endCell(this.#endpoint(connection.server), columns.server, theme.span) };
-    if (id.length <= UNLIMITED_COLUMNS) this.#parties.set(connection, parties);
-    return parties;
+    const cells = { clientId, id, client, server: this.#endCell(this.#endpoint(connection.server), columns.server, theme.span) };
+    if (id.length <= UNLIMITED_COLUMNS) this.#connectionCells.set(connection, cells);
+    return cells;
   }
 
-  /** With their details, where there is room. */
+  /** The request and response texts, with their details if there is room. */
   #texts(decoded: DecodedExchange, description: Description): [asked: string, answer: Answer] {
     const { request, response, isBad } = description;
-    // Requests of other APIs often fill their column, and would run into the response.
+    // Requests of other APIs often fill their column, so an arrow separates them from the response.
     const arrow = decoded.exchange.apiKey === DESCRIBE_CONFIGS ? '' : ARROW;
     const long = askedText(description, phraseText(request));
     const full = arrow + phraseText(response);
@@ -188,8 +187,8 @@ export class LinePrinter {
   }
 
   /**
-   * What was asked, what came and the latency: the first two share their room. An error that needs more takes the latency's place and goes
-   * on below, since its name is never cut. `taken` columns are the client id's.
+   * The request, response and latency cells. Request and response share their columns. An error name is never truncated: a long one
+   * replaces the latency and continues on the next line. `taken` is the number of columns lent to the client id.
    */
   #outcome(asked: string, answer: Answer, latency: string, taken: number): string {
     const theme = this.#theme;
@@ -225,7 +224,7 @@ export class LinePrinter {
     return paint(style, this.#isLimited ? fitText(text, columns) : padded(text, columns));
   }
 
-  /** A cell whose text tells most at its end. */
+  /** A cell that is truncated at its start, because its end is the most informative part. */
   #endCell(text: string, columns: number, style: Style): string {
     if (columns === 0) return '';
     return paint(style, this.#isLimited ? fitEnd(text, columns) : padded(text, columns));
@@ -250,12 +249,12 @@ function columnsFor(width: number): Columns {
   return { ...fixed, client, clientId, asked, answer: left - client - clientId - asked };
 }
 
-/** Of all columns that there are, with a blank between each two. */
+/** The total width of the visible columns, with one space between neighbours. */
 function lineColumns(columns: Columns): number {
   return Object.values(columns).reduce((sum, width) => sum + (width === 0 ? 0 : width + 1), -1);
 }
 
-/** As much of the time as fits: all of it but the distance from UTC, or the time of day. */
+/** As much of the time as fits: the full timestamp without a local UTC offset, or only the time of day. */
 function timeCell({ exchange, start }: DecodedExchange, style: TimeStyle, columns: number): string {
   const time = timeText(style, exchange.request.first, start);
   if (time === null) return '-';
@@ -265,12 +264,12 @@ function timeCell({ exchange, start }: DecodedExchange, style: TimeStyle, column
   return time.length > columns ? `${time.slice(0, columns - 1)}Z` : time;
 }
 
-/** The client's address, and its port where that fits: the stream tells connections apart as well. */
+/** The client's address, with its port if that fits. The stream number also distinguishes connections. */
 function clientText(client: string, columns: number): string {
   return client.length > columns ? client.replace(/:\d+$/, '') : client;
 }
 
-/** Milliseconds, or seconds where those would be many: to the microsecond where there is room. */
+/** The latency in milliseconds, or in seconds if it is long. Has microsecond precision if there is room. */
 function latencyCell(exchange: Exchange, columns: number): string {
   const millis = latencyMillis(exchange);
   if (millis === null) return '-';

@@ -5,10 +5,10 @@ import { columnsOf } from '../text.ts';
 import { paint, type Theme } from '../theme.ts';
 import { wrapText } from '../wrap.ts';
 
-/** Columns before the lines that continue an exchange: enough to keep the column of numbers clear. */
+/** The indentation of continuation lines, enough to keep the column of exchange numbers clear. */
 const CONTINUED = 8;
 
-/** What a line of `-f line` has beside its request and response. */
+/** The parts of a `-f line` line other than its request and response. */
 export interface LineCells {
   /** The cells before the request. Optional ones are dropped where the line needs their room. */
   readonly lead: readonly (AlignedCell & { readonly isOptional: boolean })[];
@@ -19,18 +19,18 @@ export interface LineCells {
 }
 
 /**
- * The line of an exchange about configs, in which no key and no value is cut. It gives up, in this order: sources and other details,
- * padding, the latency, and the optional cells. What still has no room continues below.
+ * The line of a config exchange, in which keys and values are never truncated. To fit, it drops, in this order: sources and other details,
+ * padding, the latency, and the optional cells. Anything that still doesn't fit continues below.
  */
 export function uncutLine({ lead, askedColumn, answerColumn, latency, width }: LineCells, description: Description, theme: Theme): string {
   const { api, request, response, isBad } = description;
-  // Requests of other APIs often fill their column, and would run into the response.
+  // Requests of other APIs often fill their column, so an arrow separates them from the response.
   const arrow = api === 'DescribeConfigs' ? '' : '→ ';
   const outcome = (asked: string, answer: string): AlignedCell[] => [
     { text: safeText(askedText(description, asked)), style: theme.type, column: askedColumn },
     { text: safeText(arrow + answer), style: isBad ? theme.bad : theme.value, column: answerColumn },
   ];
-  // A response that lists its configs has the keys already.
+  // If the response lists its configs, the request need not repeat the keys.
   const asked = response.brief === undefined ? request.text : (request.brief ?? request.text);
   const detailed = outcome(phraseText({ ...request, text: asked }), phraseText(response));
   const brief = outcome(asked, response.brief ?? response.text);

@@ -2,48 +2,51 @@ import type { Tape } from '../../protocol/decode/decoded.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 
 /**
- * What was written of messages that come again and again, by the tapes that last for them. `npm run bench -- --only dense` takes a tenth less
- * time by it than by the memory of their elements alone, and two fifths less for trees.
+ * Caches the output of message bodies that repeat byte for byte. The key is the decoder's cached tape for the body (`Decoded.lasting`).
+ * Compared with caching only array elements, this saves 10% of the time of `npm run bench -- --only dense`, and 40% for trees.
  */
 export class BodyMemo {
   readonly #maxBytes: number;
-  /** In the pieces in which it was written out. */
+  /** Each body's output, in the chunks in which it was drained. */
   readonly #written = new Map<Tape, readonly Uint8Array[]>();
   #bytes = 0;
-  /** Bytes written again since all was forgotten. */
-  #served = 0;
-  #isWorthIt = true;
+  /** Bytes served from the cache since it was last cleared. */
+  #servedBytes = 0;
+  #isEnabled = true;
 
-  /** Forgets all where it would be more than `maxBytes`, and keeps nothing more if little came again by then: to keep costs as much as to write. */
+  /**
+   * The cache is cleared when it exceeds `maxBytes`. If it has served no more bytes than it stored by then, it is disabled, because storing
+   * a body costs as much as writing it.
+   */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /** Appends what `write` appends, which is always the same for a tape, and is called the first time only. */
+  /** Appends the cached output of `tape`, or calls `write` on a cache miss. `write` must always append the same bytes for a tape. */
   write(out: ByteBuffer, tape: Tape, write: () => void): void {
     const known = this.#written.get(tape);
     if (known !== undefined) {
       for (const piece of known) {
         out.spill();
         out.all(piece);
-        this.#served += piece.length;
+        this.#servedBytes += piece.length;
       }
-    } else if (this.#isWorthIt) this.#keep(tape, copyOf(out, write));
+    } else if (this.#isEnabled) this.#store(tape, copyOf(out, write));
     else write();
   }
 
-  #keep(tape: Tape, written: readonly Uint8Array[]): void {
+  #store(tape: Tape, written: readonly Uint8Array[]): void {
     this.#written.set(tape, written);
     for (const piece of written) this.#bytes += piece.length;
     if (this.#bytes <= this.#maxBytes) return;
-    this.#isWorthIt = this.#served > this.#bytes;
+    this.#isEnabled = this.#servedBytes > this.#bytes;
     this.#written.clear();
     this.#bytes = 0;
-    this.#served = 0;
+    this.#servedBytes = 0;
   }
 }
 
-/** A copy of all that `write` appends, though it may be written out in pieces meanwhile. */
+/** Returns a copy of everything that `write` appends, even if the buffer is drained meanwhile. */
 function copyOf(out: ByteBuffer, write: () => void): readonly Uint8Array[] {
   const { drain } = out;
   const pieces: Uint8Array[] = [];

@@ -32,13 +32,13 @@ const HEADERS = literal(',"headers":[');
 const HEADER_KEY = bytesMember('{', 'key');
 
 /**
- * Writes record batches straight from their tapes, one record at a time, since there may be millions. The same as the JSON of `batchValue` and
- * `recordValue`, which write the rare cases: message formats 0 and 1, and Kafka's internal records.
+ * Writes record batches directly from their tapes, one record at a time, since there may be millions. The result equals the JSON of
+ * `batchValue` and `recordValue`, which are used for the rare cases: message formats 0 and 1, and Kafka's internal records.
  */
 export class JsonRecords {
   readonly #out: ByteBuffer;
   readonly #shown: RecordsShown;
-  /** The members that spell out a batch's attributes, by their low byte: the other is unused. */
+  /** Caches the JSON members that spell out a batch's attributes. The key is the low byte; the high byte is unused. */
   readonly #attributes = new Map<number, Literal>();
 
   constructor(out: ByteBuffer, shown: RecordsShown) {

@@ -5,12 +5,12 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const LOWER_U = 0x75;
 
-/** Most bytes that a byte of a string becomes: a control character is `\u001b`. */
+/** The most output bytes per input byte: a control character becomes `\u001b`. */
 const MAX_GROWTH = 6;
-/** Longer text goes through a string, which keeps peak memory a tenth lower on Node 22 (`test/hostile/worst-captures.ts`, client-ids-many). */
+/** Longer text goes through a string, which lowers peak memory by 10% on Node 22 (client-ids-many in test/hostile/worst-captures.ts). */
 const SHORT_TEXT = 256;
 
-/** 1 for the bytes that stand for themselves in JSON and are safe on a terminal: printable ASCII but quote and backslash. */
+/** 1 for the bytes that need no JSON escape and are safe on a terminal: printable ASCII except quote and backslash. */
 const PLAIN = Uint8Array.from({ length: 256 }, (_, byte) => (byte >= 0x20 && byte < 0x7f && byte !== QUOTE && byte !== BACKSLASH ? 1 : 0));
 
 /** JSON's short escapes, by byte; 0 where there is none. */
@@ -45,17 +45,17 @@ export function appendJsonString(out: ByteBuffer, bytes: Uint8Array, start: numb
   out.length = writeJsonString(out.room(jsonStringRoom(end - start)), out.length, bytes, start, end);
 }
 
-/** Most bytes that {@link writeJsonString} writes for `length` bytes. */
+/** The most bytes that {@link writeJsonString} writes for an input of `length` bytes. */
 export function jsonStringRoom(length: number): number {
   return length * MAX_GROWTH + 2;
 }
 
 /**
- * Writes the UTF-8 of `bytes[start, end)` as a JSON string into `out` at `at`, and returns the index behind it. `out` must have
- * {@link jsonStringRoom} for it. Bytes that aren't UTF-8 become U+FFFD as the WHATWG's decoder does it; what a terminal could act on, or
- * what turns its text around, becomes an escape: C0, DEL, C1, bidi controls, line separators, the byte order mark.
+ * Writes the UTF-8 text in `bytes[start, end)` as a JSON string into `out` at `at`, and returns the index after it. `out` must have
+ * {@link jsonStringRoom} bytes free. Invalid UTF-8 becomes U+FFFD, as in the WHATWG decoder. Characters that could control a terminal or
+ * reorder its text are escaped: C0, DEL, C1, bidi controls, line separators and the byte order mark.
  *
- * Copies byte by byte, since most strings are shorter than what makes `set` pay.
+ * Copies byte by byte, because most strings are too short for `set` to be faster.
  */
 export function writeJsonString(out: Uint8Array, at: number, bytes: Uint8Array, start: number, end: number): number {
   let to = at;
@@ -91,8 +91,8 @@ function writeRest(out: Uint8Array, at: number, bytes: Uint8Array, start: number
 }
 
 /**
- * Bytes of the UTF-8 sequence at `at`, whose first byte isn't ASCII; negative for one that isn't well-formed: as many as one U+FFFD stands
- * for. (The Unicode Standard, table 3-7, and the WHATWG Encoding Standard's UTF-8 decoder.)
+ * The length of the UTF-8 sequence at `at`, whose first byte isn't ASCII. For an ill-formed sequence, the negated number of bytes that one
+ * U+FFFD replaces. See the Unicode Standard, table 3-7, and the WHATWG Encoding Standard's UTF-8 decoder.
  */
 function sequenceLength(bytes: Uint8Array, at: number, end: number): number {
   const first = bytes[at] as number;
@@ -123,7 +123,7 @@ function writeSequence(out: Uint8Array, at: number, bytes: Uint8Array, from: num
   return at + length;
 }
 
-/** Marks and controls of bidi text, separators of lines and paragraphs, the byte order mark. */
+/** Bidi marks and controls, line and paragraph separators, and the byte order mark. */
 function isUnsafe(code: number): boolean {
   return code === 0x200e || code === 0x200f || (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069) || code === 0xfeff;
 }

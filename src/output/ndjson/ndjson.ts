@@ -16,8 +16,8 @@ import { JsonBody } from './json-body.ts';
 import { appendMembers, openObject } from './value-json.ts';
 
 /**
- * Appends records as lines of JSON to a buffer. Every line is valid JSON and safe to look at, whatever was on the wire: control and bidi
- * characters are escaped.
+ * Appends records to a buffer as NDJSON. Every line is valid JSON and safe to print on a terminal, whatever was on the wire: control and
+ * bidi characters are escaped.
  */
 export class NdjsonPrinter implements DiagnosticSink {
   readonly #out: ByteBuffer;

@@ -11,8 +11,8 @@ const BRACKET_CLOSE = 0x5d;
 const members = new Map<string, Literal>();
 
 /**
- * Appends a value's JSON, safe on a terminal. Unlike `JSON.stringify` it takes bigints. Member names are cached and not escaped: they must be
- * ours or the schema's, never text from a capture.
+ * Appends a value's JSON, safe on a terminal. Unlike `JSON.stringify` it takes bigints. Member names are cached and not escaped:
+ * they must be ours or the schema's, never text from a capture.
  */
 export function appendJson(out: ByteBuffer, value: unknown): void {
   if (typeof value === 'string') appendJsonText(out, value);

@@ -8,13 +8,13 @@ import { type ShownConfig, shownResources } from '../shown-configs.ts';
 export interface ConfigTable {
   /** `topic orders` */
   readonly resource: string;
-  /** The error's name and the broker's message; null where there is no error. */
+  /** The error's name and the broker's message; null if there is no error. */
   readonly error: string | null;
   /** Sorted by key. */
   readonly rows: readonly Omit<ConfigRow, 'change'>[];
 }
 
-/** The configs of a DescribeConfigs response as far as it was decoded, in the words of the terminal's table. */
+/** The configs of a DescribeConfigs response as far as it was decoded, worded as in the terminal's table. */
 export function configTables(response: Decoded): ConfigTable[] {
   return Array.from(shownResources({ response, leftOut: null }, false), ({ name, error, errorMessage, configs }) => ({
     resource: safeText(name),

@@ -9,7 +9,7 @@ import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import type { ExchangeLine } from './report.ts';
 
-/** More than a row of the list can show; the tree has the rest. */
+/** In characters, more than a row of the exchange list can show. The tree has the full text. */
 const LONGEST_TEXT = 300;
 
 export function exchangeLine(decoded: DecodedExchange, description: Description): ExchangeLine {
@@ -29,14 +29,14 @@ export function exchangeLine(decoded: DecodedExchange, description: Description)
     correlationId: exchange.correlationId,
     subject: shortened(joined(' ', forwarded, phraseText(description.request))),
     result: shortened(phraseText(description.response)),
-    // Every capture ends with requests in flight.
+    // Every capture ends with requests in flight, so those don't count as failures.
     isBad: description.isBad && decoded.reason !== 'capture-ended',
     first: [request.first.capture, request.first.number],
     last: response?.last ? [response.last.capture, response.last.number] : null,
   };
 }
 
-/** Joined anew, because a slice would keep the whole string alive. */
+/** Builds a new string, because a slice would keep the whole original in memory. */
 function shortened(text: string): string {
   return text.length > LONGEST_TEXT ? [...text.slice(0, LONGEST_TEXT), '…'].join('') : text;
 }

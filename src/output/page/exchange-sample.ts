@@ -19,13 +19,13 @@ import { visibleFrame, withoutHugeResponse } from './visible-frame.ts';
 export interface KeptExchange {
   readonly line: ExchangeLine;
   readonly frames: readonly [request: PooledFrame] | readonly [request: PooledFrame, response: PooledFrame];
-  /** The keys of the packets in which its frames begin and end, joined by commas. */
+  /** The `packetKey`s of the packets in which the exchange's frames begin and end, joined by commas. */
   readonly packets: string;
-  /** From 0 to 1: it stays while this is below the share of its stratum. */
+  /** From 0 to 1. The exchange stays in the sample while its rank is below its stratum's `share`. */
   readonly rank: number;
 }
 
-/** Exchanges of one API, with one outcome, and a latency of one order of magnitude. */
+/** A sampling group: the exchanges with the same API, the same outcome, and the same order of magnitude of latency. */
 interface Stratum {
   readonly priority: number;
   seen: number;
@@ -33,17 +33,20 @@ interface Stratum {
   kept: KeptExchange[];
 }
 
-/** The fractions of its multiples spread evenly and have no period, which could fall in step with that of a client. */
+/**
+ * Ranks are the fractional parts of its multiples. These are evenly spread and not periodic, so they can't align with a client's polling.
+ */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
 const DESCRIBE_CONFIGS_PRIORITY = 8;
 
 /**
- * Chooses the exchanges of a page: all of them while they fit. Beyond that the most common kinds are thinned out evenly over time, so that rare
- * APIs, errors and slow responses stay. Proofs always stay.
+ * Selects the exchanges for the HTML report: all of them, as long as they fit. Beyond that, the most common kinds are thinned out evenly
+ * over time, so that rare APIs, errors and slow responses remain. Proofs, the exchanges that findings and changes cite as evidence, are
+ * always kept.
  */
 export class ExchangeSample {
   seen = 0;
-  /** By {@link packetKey}; null where none was found so far. */
+  /** The proofs by {@link packetKey}; null until the exchange is found. */
   readonly proofs = new Map<string, KeptExchange | null>();
   readonly #proofPackets = new Set<number>();
   readonly #strata = new Map<number, Stratum>();
@@ -76,7 +79,7 @@ export class ExchangeSample {
     this.#fit(MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES);
   }
 
-  /** Makes proofs of the exchanges with a frame that begins or ends in the packet of a claim: those that were kept, and those to come. */
+  /** Marks as proofs the exchanges that have a frame beginning or ending in a claim's packet. Applies to kept and to future exchanges. */
   prove(claims: readonly Claim[]): void {
     for (const packet of claims.flatMap(({ at }) => at ?? [])) {
       this.proofs.set(packetKey(packet), null);
@@ -85,7 +88,7 @@ export class ExchangeSample {
     for (const kept of this.all()) this.#pin(kept);
   }
 
-  /** Keeps only a share of what it has; false where nothing is left but proofs. */
+  /** Reduces the sample to the fraction `share` of its size. Returns false if only proofs are left. */
   shrink(share: number): boolean {
     if (this.#count === 0) return false;
     this.#fit(this.#count * share, this.#pool.bytes * share);
@@ -103,7 +106,7 @@ export class ExchangeSample {
     return this.#proofPackets.has(packet.number) && this.proofs.has(packetKey(packet));
   }
 
-  /** Of the exchanges that share a packet, the one that failed is the proof. */
+  /** If several exchanges share a packet, a failed one is preferred as the proof. */
   #pin(kept: KeptExchange): void {
     for (const key of kept.packets.split(',')) {
       const proof = this.proofs.get(key);

@@ -2,12 +2,15 @@ import type { FrameFacts } from './report.ts';
 import type { VisibleFrame } from './visible-frame.ts';
 
 export interface PooledFrame {
-  /** Its facts as JSON, a line break, and its bytes as Latin-1: the key of the pool is the only copy. */
+  /**
+   * The frame's `FrameFacts` as JSON, a line break, and its bytes as Latin-1. This string is also the pool's key, so there is only one
+   * copy.
+   */
   readonly text: string;
   users: number;
 }
 
-/** Keeps equal frames once. */
+/** Stores identical frames only once, with reference counts. */
 export class FramePool {
   bytes = 0;
   readonly #frames = new Map<string, PooledFrame>();

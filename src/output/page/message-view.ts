@@ -17,7 +17,7 @@ import { type ConfigTable, configTables } from './config-tables.ts';
 import type { ByteRange, FrameFacts, Report } from './report.ts';
 import { restoredBytes, type VisibleFrame } from './visible-frame.ts';
 
-/** One side of an exchange of a report. */
+/** Selects the request or the response of an exchange in a report. */
 export interface MessageChoice extends Pick<Report, 'topicNames' | 'isRedacted'> {
   readonly request: VisibleFrame;
   /** Null to choose the request. */
@@ -33,14 +33,14 @@ export interface MessageView {
   readonly hidden: readonly ByteRange[];
   readonly regions: readonly RegionRun[];
   readonly rows: readonly FieldRow[];
-  /** Of a DescribeConfigs response that describes a resource. `missing` says why it was not decoded to its end. */
+  /** Set for a DescribeConfigs response with at least one resource. `missing` says why it was not decoded to its end. */
   readonly configs: { readonly tables: readonly ConfigTable[]; readonly missing: string | null } | null;
   /** Kafka's definition of the message, as JSON with comments; null where none is known. */
   readonly schema: string | null;
 }
 
 const SIZE_BYTES = 4;
-/** A longer value is cut; the bytes beside the tree have all of it. */
+/** A longer value is truncated. The byte view beside the tree shows all of it. */
 const TEXT_COLUMNS = 4000;
 
 export function messageView(schemas: Schemas, { request, response, correlationId, topicNames, isRedacted }: MessageChoice): MessageView {
@@ -54,7 +54,7 @@ export function messageView(schemas: Schemas, { request, response, correlationId
   if (decoded === null) return { bytes, hidden, regions: [...undecodedRegions(bytes.length)], rows: [], configs: null, schema };
 
   const rows: FieldRow[] = [];
-  // Redaction leaves zeros in fields of bytes, which mean nothing.
+  // Redaction overwrites byte fields with zeros, so don't try to interpret them.
   const context = isRedacted ? null : new NamedTopics(topicNames);
   const addRows = (message: Decoded, endOffset: number) =>
     messageRows(
@@ -81,7 +81,7 @@ function decode(schemas: Schemas, { apiKey, version, error, length }: FrameFacts
   return decoded && error ? { ...decoded, error, length } : decoded;
 }
 
-/** The strings and bytes whose contents are hidden. */
+/** The tape entries of the string and byte fields whose contents are hidden. */
 function hiddenEntries(decoded: Decoded, hidden: readonly ByteRange[]): Set<number> {
   const starts = new Set(hidden.map(([start]) => start));
   const entries = new Set<number>();

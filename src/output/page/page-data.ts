@@ -6,7 +6,7 @@ import { type PooledFrame, unpooled } from './frame-pool.ts';
 import type { ExchangeLine, PageData, Report, StoredFrame } from './report.ts';
 
 export interface RunFacts extends Pick<Report, 'record' | 'inputArguments' | 'isRedacted' | 'isFiltered' | 'caveats'> {
-  /** As they were given. */
+  /** The paths as they were given. */
   readonly captures: readonly string[];
 }
 
@@ -51,7 +51,7 @@ export function pageData(
   return { report, bytes: Buffer.concat(parts) };
 }
 
-/** Arguments of commands and ids of topics are as in the capture. */
+/** Removes the parts of an overview that still hold unredacted data: the arguments of suggested commands, and the topic ids. */
 function withoutOriginals(overview: Overview): Overview {
   return { ...overview, topicNames: {}, findings: overview.findings.map((finding) => ({ ...finding, see: [] })) };
 }
@@ -61,7 +61,7 @@ function compareLines(one: ExchangeLine, other: ExchangeLine): number {
   return one.first[0] - other.first[0] || one.first[1] - other.first[1] || one.correlationId - other.correlationId;
 }
 
-/** Files of the same name are numbered by their place among the captures. */
+/** The base names of the captures. Duplicate names get their position in the list as a suffix. */
 function fileNames(captures: readonly string[]): string[] {
   const names = captures.map((path) => (path === '-' ? 'standard input' : path.replace(/^.*[/\\]/s, '')));
   return names.map((name, index) => (names.indexOf(name) === names.lastIndexOf(name) ? name : `${name} (${index + 1})`));

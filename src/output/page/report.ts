@@ -1,29 +1,33 @@
+// The data of the HTML report, whose views are in src/page. This folder samples the exchanges (exchange-sample.ts), removes secrets and
+// records from their frames (visible-frame.ts), assembles the data (page-data.ts), and decodes a stored frame for display
+// (message-view.ts).
+
 import type { Overview, PacketId } from '../../contract/overview.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { PageSteps } from '../../contract/step-row.ts';
 import type { DecodeError } from '../../protocol/decode/decoded.ts';
 
-/** All that a page shows. Its strings have no control characters. */
+/** All data that the HTML report shows. Its strings have no control characters. */
 export interface Report extends Overview, PageSteps {
   /** The captures' names, without their folders. */
   readonly files: readonly string[];
-  /** What a command needs to read the same input; null where no command can, and on a redacted page. */
+  /** The arguments with which a command reads the same input. Null if the input can't be read again, or the report is redacted. */
   readonly inputArguments: readonly string[] | null;
   readonly isRedacted: boolean;
   readonly isFiltered: boolean;
-  /** Why the page doesn't cover the whole input. */
+  /** Reasons why the report doesn't cover the whole input. */
   readonly caveats: readonly string[];
   readonly record: SummaryRecord;
   /** In order of time. */
   readonly exchanges: readonly ListedExchange[];
-  /** With those that there was no room for. */
+  /** The number of all exchanges, including those that the report has no room for. */
   readonly exchangeCount: number;
-  /** Ids of the exchanges that prove findings and marks, by {@link packetKey}. */
+  /** The ids of the exchanges that findings and changes cite as evidence, by {@link packetKey}. */
   readonly proofs: Readonly<Record<string, string>>;
   readonly frames: readonly StoredFrame[];
 }
 
-/** A report, and the bytes of its frames one behind the other. */
+/** A report, and the concatenated bytes of its frames. */
 export interface PageData {
   readonly report: Report;
   readonly bytes: Uint8Array;
@@ -50,23 +54,23 @@ export interface ExchangeLine {
 
 export type FilePacket = readonly [file: number, packet: number];
 
-/** With indexes into the report's frames. */
+/** `request` and `response` are indexes into {@link Report.frames}. */
 export interface ListedExchange extends ExchangeLine {
   readonly request: number;
   readonly response: number | null;
 }
 
-/** What it takes to decode a frame of which only the visible bytes were kept. */
+/** The metadata needed to decode a frame that is stored without its hidden bytes (secrets and records). */
 export interface FrameFacts {
   readonly apiKey: number;
   readonly version: number;
-  /** What the size prefix says. */
+  /** The value of the size prefix. */
   readonly size: number;
   /** Visible and hidden bytes together. */
   readonly length: number;
   /** In ascending order. */
   readonly hidden: readonly ByteRange[];
-  /** Where decoding stopped. Without the hidden bytes it might stop elsewhere. */
+  /** Where decoding of the original frame stopped. Without the hidden bytes it might stop elsewhere. */
   readonly error: DecodeError | null;
   /** Why the frame is shorter than its size. */
   readonly missing: string | null;
@@ -83,5 +87,5 @@ export function packetKey({ capture, number }: PacketId): string {
   return `${capture} ${number}`;
 }
 
-/** Writes a report into the empty page. `pack` makes base64 of gzip, in which no character could end an element. */
+/** Writes a report into the empty HTML page. `pack` returns gzip in base64, which has no character that could end an HTML element. */
 export type FillPage = (empty: string, data: PageData, pack: (content: Uint8Array | string) => string) => string;

@@ -18,7 +18,7 @@ export interface VisibleFrame {
   readonly bytes: Uint8Array;
 }
 
-/** Offset behind the correlation id; no text comes before it. */
+/** The offset just after the correlation id. No string field comes before it. */
 const FIXED_HEADER_END = { request: 12, response: 8 } as const;
 
 export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame: Frame): VisibleFrame {
@@ -53,8 +53,8 @@ export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame
 }
 
 /**
- * The exchange with only the beginning of its response, if that is one whose configs may be folded away: redaction would miss what isn't on
- * the tape.
+ * Truncates a huge DescribeConfigs response and decodes its beginning again. The decoder may have left configs of such a response off the
+ * tape, and redaction would miss those.
  */
 export function withoutHugeResponse(decoded: DecodedExchange): DecodedExchange {
   const { exchange, response } = decoded;
@@ -68,7 +68,7 @@ export function withoutHugeResponse(decoded: DecodedExchange): DecodedExchange {
   };
 }
 
-/** The frame at its own offsets again, with zeros for what is hidden. */
+/** Rebuilds the frame with its original offsets, with zeros in place of the hidden bytes. */
 export function restoredBytes({ facts, bytes }: VisibleFrame, side: MessageSide, correlationId: number): Uint8Array {
   const restored = new Uint8Array(facts.length);
   let [from, to] = [0, 0];
@@ -87,7 +87,10 @@ function withCorrelationId(bytes: Uint8Array, side: MessageSide, id: number): Ui
   return bytes;
 }
 
-/** Secrets, records, and undecoded bytes that may be either. Of an Envelope whose message decodes, only what that message hides. */
+/**
+ * The byte ranges to hide: secrets, records, and undecoded bytes that may be either. For an Envelope whose inner message decodes, only the
+ * ranges of that message.
+ */
 function hiddenRanges(decoded: Decoded, forwarded?: Decoded | null): ByteRange[] {
   const isOpen = forwarded?.bytes === decoded.bytes && forwarded.error === null;
   const ranges = isOpen ? hiddenRanges(forwarded) : secretRanges(decoded);

@@ -5,7 +5,7 @@ import { safeText } from '../safe-text.ts';
 import type { Cells } from './cells.ts';
 import type { Cell, Table } from './table.ts';
 
-/** What was read, and what could not be seen. */
+/** The heading of `summary`: what was read, and what was lost or not decrypted. */
 export function captureTexts(row: CaptureRow, cells: Cells): Cell[] {
   const { packets, bytes, connections, clusters } = row;
   const kafka = many(connections.kafka, 'Kafka connection');
@@ -27,7 +27,7 @@ export function edgeTexts({ withoutBeginning, lost }: CaptureRow, cells: Cells):
   ].map((text) => cells.muted(text));
 }
 
-/** What is missing from a summary, apart from the capture's edges. */
+/** Describes lost and undecrypted data, apart from messages cut off by the start or end of the capture. */
 export function unseenTexts({ connections, lost }: CaptureRow): string[] {
   const losses = lossTexts(lost);
   return [
@@ -36,7 +36,7 @@ export function unseenTexts({ connections, lost }: CaptureRow): string[] {
   ];
 }
 
-/** Who asks for configs, and how often. */
+/** DescribeConfigs requests by client. */
 export function clientTable(rows: readonly ClientRow[], cells: Cells): Table {
   return {
     title: 'DescribeConfigs by client',
@@ -74,12 +74,12 @@ export function clientTable(rows: readonly ClientRow[], cells: Cells): Table {
   };
 }
 
-/** Requests a minute; none for less than a minute, since that would tell of requests that nobody sent. */
+/** Requests per minute. Not shown for less than a minute, where the rate would exceed the number of requests actually sent. */
 function rateText({ requests, requestsPerMinute }: ClientRow): string {
   return requestsPerMinute === null || requestsPerMinute > requests ? '-' : countText(Math.round(requestsPerMinute));
 }
 
-/** What was asked of the brokers, the most frequent first. */
+/** Request counts and latency by API, the most frequent first. */
 export function apiTable(rows: readonly ApiRow[], cells: Cells): Table {
   const frequent = [...rows].sort((one, other) => other.requests - one.requests);
   const time = (latency: Percentiles | null, which: keyof Percentiles) => cells.muted(latency === null ? '-' : millisText(latency[which]));

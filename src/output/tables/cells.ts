@@ -6,32 +6,32 @@ import type { Style, Theme } from '../theme.ts';
 import type { RowTimes } from './row-times.ts';
 import type { Cell } from './table.ts';
 
-/** More captures than that aren't named in a command. */
-const MOST_NAMED = 2;
+/** With more captures than this, a suggested command has the placeholder CAPTURE instead of their names. */
+const MAX_NAMED_CAPTURES = 2;
 
-/** What was read, as a command names it. */
+/** The inputs and options to repeat in suggested commands. */
 export interface ReadFiles {
-  /** Empty where it was no file. */
+  /** Empty if the input was not a file. */
   readonly captures: readonly string[];
   readonly keyLogs: readonly string[];
-  /** Names are pseudonyms: a command would find nothing by them. */
+  /** The output has pseudonyms, so a suggested command that filters by one of its names would match nothing. */
   readonly isRedacted: boolean;
   readonly filters?: readonly OptionWords[];
 }
 
-/** Makes cells in the styles of a theme, and shows times in one way. Texts may hold bytes from the wire: the table escapes them. */
+/** Creates table cells in the styles of a theme, and formats times consistently. Texts may come from the wire: the table escapes them. */
 export class Cells {
   readonly theme: Theme;
   readonly times: RowTimes;
   readonly #files: ReadFiles;
-  /** Length of the folder that all captures are in. */
-  readonly #folder: number;
+  /** The length of the folder prefix that all capture paths share. */
+  readonly #folderLength: number;
 
   constructor(theme: Theme, times: RowTimes, files: ReadFiles) {
     this.theme = theme;
     this.times = times;
     this.#files = files;
-    this.#folder = commonFolder(files.captures);
+    this.#folderLength = commonFolder(files.captures);
   }
 
   get isFiltered(): boolean {
@@ -42,17 +42,17 @@ export class Cells {
     return { text: String(text), style: this.theme.name };
   }
 
-  /** There for whoever wants it. */
+  /** Secondary detail. */
   muted(text: string | number): Cell {
     return { text: String(text), style: this.theme.span };
   }
 
-  /** What a row is about. */
+  /** The name of the thing that a row is about. */
   subject(text: string): Cell {
     return { text, style: this.theme.type };
   }
 
-  /** Done, or as it should be. */
+  /** A success, or a normal value. */
   good(text: string | number): Cell {
     return { text: String(text), style: this.theme.value };
   }
@@ -67,27 +67,29 @@ export class Cells {
     return { text: String(text), style: this.theme.bad };
   }
 
-  /** A command that goes on with the same question, behind the words that say what it shows. */
+  /** A suggested follow-up command, with the current filters added. `what` is the label in front of it. */
   command(words: readonly string[], what = '', captures?: readonly string[]): Cell {
     return this.exactCommand(words[0] === 'show' ? words : withOptions(words, this.#files.filters ?? []), what, captures);
   }
 
-  /** The same without adding the filters: a finding's command has those that let its evidence through. A `--redact` key is never shown. */
+  /**
+   * Like `command`, but adds no filters: a finding's command already has those that select its evidence. A `--redact` key is never shown.
+   */
   exactCommand(given: readonly string[], what = '', captures = this.#files.captures): Cell {
     const words = withOptions(given, this.#files.isRedacted ? [['--redact']] : []);
-    const named = captures.length === 0 || captures.length > MOST_NAMED ? ['CAPTURE'] : captures.map(notAnOption);
+    const named = captures.length === 0 || captures.length > MAX_NAMED_CAPTURES ? ['CAPTURE'] : captures.map(notAnOption);
     const keyLogs = this.#files.keyLogs.flatMap((name) => ['--keylog', notAnOption(name)]);
     return { text: what + commandText(['kafka-dissect', ...words, ...keyLogs, ...named]), style: this.theme.about, isCommand: true };
   }
 
-  /** The same, where it chooses by names that are shown: none for pseudonyms. */
+  /** Like `command`, for a command that filters by names from the output. Returns no cell if those names are pseudonyms. */
   next(words: readonly string[], what: string, captures?: readonly string[]): Cell[] {
     return this.#files.isRedacted ? [] : [this.command(words, what, captures)];
   }
 
-  /** A packet's number, and where several captures are read the one that it is in: as `show packet:` takes it. */
+  /** A packet in the form that `show packet:` accepts: its number, plus its file if there are several captures. */
   packetText({ packet, capture }: PacketRef): string {
-    return capture === undefined ? String(packet) : `${packet}@${capture.slice(this.#folder)}`;
+    return capture === undefined ? String(packet) : `${packet}@${capture.slice(this.#folderLength)}`;
   }
 
   packet(ref: PacketRef): Cell {
@@ -115,7 +117,7 @@ export class Cells {
     return { text, style: this.theme.heading };
   }
 
-  /** What may not be known. */
+  /** A value that may be unknown. Null is shown as `?`. */
   known(text: string | null, style: Style = this.theme.name): Cell {
     return text === null ? this.muted('?') : { text, style };
   }
@@ -125,7 +127,7 @@ export class Cells {
   }
 }
 
-/** Length of the path, slash included, that all names begin with. */
+/** The length of the folder prefix that all paths share, including the final slash. */
 function commonFolder([first = '', ...others]: readonly string[]): number {
   let length = 0;
   while (length < first.length && others.every((name) => name[length] === first[length])) length++;

@@ -7,11 +7,14 @@ export interface ConfigHistory {
   readonly key: string;
   /** The first change of each resource. */
   readonly resources: readonly HistoryRow[];
-  /** Those of the first resource, in order of time. */
+  /** The changes of the first resource, in order of time. */
   readonly steps: readonly [HistoryRow, ...HistoryRow[]];
 }
 
-/** What was altered comes first, then what followed a default, then new topics and writes that changed nothing; each in order of time. */
+/**
+ * Order: direct changes, then changes inherited from a default, then new topics and writes that changed nothing. Each group is in order of
+ * time.
+ */
 export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
   const single = grouped(rows, ({ clusterId, resourceType, resourceName, key }) => [clusterId, resourceType, resourceName, key]);
   const alike = grouped(single, (steps) =>
@@ -37,7 +40,7 @@ export function configHistories(rows: readonly HistoryRow[]): ConfigHistory[] {
 
 const SECONDS = '2026-11-29T18:13:47'.length;
 
-/** A config that a new topic was created with. */
+/** Whether the row is a config that a new topic was created with. */
 export function isInitial({ by, effect }: HistoryRow): boolean {
   return by[0]?.apiName === 'CreateTopics' && effect === 'unknown';
 }
@@ -47,12 +50,12 @@ function rankOf({ steps }: ConfigHistory): number {
   return changes.length === 0 ? 2 : changes.every(({ inherited }) => inherited.length > 0) ? 1 : 0;
 }
 
-/** Up to so many keys that one request deletes are named one by one. */
+/** If a request deletes up to this many keys, they are listed individually. */
 export const NAMED_DELETES = 3;
 
 /**
- * The rows by line. A sender's writes that changed nothing are one line. So are the deletions of many keys that may never have been set, as
- * a reconciler's first round has them.
+ * Groups the rows into output lines. All of a client's writes that changed nothing share one line. So do one request's deletions of many
+ * keys that may never have been set, which is typical of a reconciler's first run.
  */
 export function foldedRows(rows: readonly HistoryRow[]): NonEmpty<HistoryRow>[] {
   const folds = indexed(rows, foldOf);

@@ -10,7 +10,7 @@ import { unseenText } from './unseen-lines.ts';
 
 const COLUMNS: readonly Column[] = [...['key', 'left', 'right'].map((heading) => ({ heading })), { heading: 'last seen', isExtra: true }];
 
-/** The differences: a table for all resources that differ alike, or one line for each where there is no terminal. */
+/** The output of `diff`: one table per group of resources with the same differences. Without a terminal, one line per difference. */
 export function showDiff(all: readonly (DifferenceRow | UnseenRow)[], printer: TablePrinter, cells: Cells): string {
   const rows = all.filter((row) => row.type === 'difference');
   const unseen = unseenText(
@@ -63,7 +63,7 @@ function contentOf(side: SideValue | null): readonly unknown[] | null {
 }
 
 function differenceCells({ key, left, right }: DifferenceRow, cells: Cells): Cell[] {
-  // Some keys are described only while they are set.
+  // Brokers list some keys only while they are set.
   const absent = cells.notable(/^DYNAMIC_.*BROKER_CONFIG$/.test((left ?? right)?.sourceName ?? '') ? 'not set' : 'not there');
   const showSource = left?.source !== right?.source;
   const seen = [left, right].map((side) => (side === null ? 'never' : cells.times.clock(side.time)));

@@ -16,11 +16,11 @@ import type { Cells } from './cells.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { tableOf } from './table-of.ts';
 
-/** What a terminal shows without --rows. */
-const MOST_TOPICS = 15;
-const MOST_CLIENTS = 5;
-const MOST_ROWS = 20;
-const CANDIDATES = 5000;
+/** Row limits for a terminal without --rows. */
+const MAX_TOPICS = 15;
+const MAX_CLIENTS = 5;
+const MAX_ROWS = 20;
+const MAX_CANDIDATE_ROWS = 5000;
 /** A table is laid out in memory, so a longer one is printed in parts. */
 const PART_ROWS = 1000;
 const NOTHING = 'No Produce, Fetch or committed offset to show.';
@@ -30,7 +30,7 @@ const SHARE_COLUMNS = 8;
 export function* candidateRows(rows: Iterable<TrafficRow>, leftOut: LeftOut): Generator<TrafficRow> {
   const kept = { topic: 0, flow: 0, partition: 0, group: 0, lag: 0, failing: 0 };
   for (const row of rows) {
-    if (kept[row.type === 'flow' && hasErrors(row) ? 'failing' : row.type]++ < CANDIDATES) yield row;
+    if (kept[row.type === 'flow' && hasErrors(row) ? 'failing' : row.type]++ < MAX_CANDIDATE_ROWS) yield row;
     else leftOut[row.type] = (leftOut[row.type] ?? 0) + 1;
   }
 }
@@ -43,7 +43,7 @@ function ofType<Type extends TrafficRow['type']>(rows: readonly TrafficRow[], ty
   return rows.filter((row): row is Extract<TrafficRow, { type: Type }> => row.type === type);
 }
 
-/** Every row, in the order given: for a pipe, and where one type of rows is asked for. */
+/** Prints every row in the given order. Used for pipes and for `--rows`. */
 export function* showAllTraffic(rows: Iterable<TrafficRow>, printer: TablePrinter, cells: Cells, lost: Lost = {}): Generator<string> {
   let isEmpty = true;
   for (const part of partsOf(rows)) {
@@ -61,7 +61,7 @@ export function* showAllTraffic(rows: Iterable<TrafficRow>, printer: TablePrinte
   if (isEmpty) yield printer.text(cells.plain(NOTHING));
 }
 
-/** Runs of rows of one type. The flows of a topic stay together. */
+/** Splits the rows into chunks of one type. The flows of a topic stay in the same chunk. */
 function* partsOf(rows: Iterable<TrafficRow>): Generator<NonEmpty<TrafficRow>> {
   let part: NonEmpty<TrafficRow> | undefined;
   for (const row of rows) {
@@ -94,7 +94,7 @@ export function showTraffic(
       footers: more === 0 ? [] : [cells.command(['traffic', '--rows', type], `and ${countText(more)} more: `)],
     };
   };
-  const first = <Row>(all: Row[]) => all.slice(0, MOST_ROWS);
+  const first = <Row>(all: Row[]) => all.slice(0, MAX_ROWS);
   const [topics, flows] = [ofType(rows, 'topic'), ofType(rows, 'flow')];
   const tables = [
     table(
@@ -121,7 +121,7 @@ function headOf(printer: TablePrinter, cells: Cells, lost: Lost): string {
 /** The losses that {@link lossWarnings} reports. */
 export const LOSSES_IN_HEADING = ['tcp-gap', 'tcp-snaplen'] as const;
 
-/** A request that is lost whole belongs to no flow, so no row can show that it is missing. */
+/** Warns that counts may be too low. A completely lost request belongs to no flow, so no single row can show that it is missing. */
 export function lossWarnings(lost: Lost, cells: Cells) {
   const [gaps, cuts] = LOSSES_IN_HEADING.map((code) => lost[code]?.count);
   return [
@@ -140,14 +140,17 @@ export function shortTrafficTables(topics: readonly TopicRow[], groups: readonly
   return [{ ...topicTable(written, cells), title: 'Largest topics', footers }, groupTable(groups, cells)];
 }
 
-/** Those with errors first, so that a client which gets nothing through isn't cut off. Followers only where they are all there is. */
+/**
+ * The flows to show. Some with errors are included whatever their size, so that a client whose requests all fail is not dropped. Followers
+ * are shown only if there are no clients.
+ */
 function largestFlows(flows: readonly FlowRow[], topics: readonly TopicRow[]): FlowRow[] {
   const clients = flows.filter(({ role }) => role !== 'follower');
-  const largest = new Set(topics.slice(0, MOST_TOPICS).map(({ topic }) => topic));
+  const largest = new Set(topics.slice(0, MAX_TOPICS).map(({ topic }) => topic));
   const chosen = (clients.length > 0 ? clients : flows).filter(({ topic }) => largest.has(topic));
   const shown = new Set([
-    ...clients.filter(hasErrors).slice(0, MOST_CLIENTS),
-    ...grouped(chosen, ({ topic, role }) => [topic, role]).flatMap((each) => each.slice(0, MOST_CLIENTS)),
+    ...clients.filter(hasErrors).slice(0, MAX_CLIENTS),
+    ...grouped(chosen, ({ topic, role }) => [topic, role]).flatMap((each) => each.slice(0, MAX_CLIENTS)),
   ]);
   return flows.filter((flow) => shown.has(flow));
 }
@@ -232,7 +235,7 @@ function flowTable(flows: readonly FlowRow[], topics: readonly TopicRow[], cells
       extra('codec', (row) => row.compression),
       extra('per batch', (row) => row.recordsPerBatch?.toFixed(1) ?? null, true),
       extra('principal', (row) => row.principal),
-      { heading: '', cell: ofFlow((row) => troubleCell(row, cells)) },
+      { heading: '', cell: ofFlow((row) => errorsCell(row, cells)) },
     ],
     cells,
   );
@@ -245,8 +248,8 @@ function transactionsText({ transactions }: FlowRow): string | null {
   return transactions && `${countText(committed)} committed${aborted > 0 ? `, ${countText(aborted)} aborted` : ''}`;
 }
 
-/** Errors that retries overcame are worth a look, but no failure. */
-function troubleCell({ recordsRefused, errors, uncounted }: FlowRow, cells: Cells): Cell | null {
+/** A flow's errors. They are styled as a failure only if records were refused, and not if retries succeeded. */
+function errorsCell({ recordsRefused, errors, uncounted }: FlowRow, cells: Cells): Cell | null {
   const text = [
     ...(recordsRefused ? [`${countText(recordsRefused)} refused`] : []),
     ...Object.entries(errors).map(([name, times]) => `${name} ×${countText(times)}`),

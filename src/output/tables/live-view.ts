@@ -8,19 +8,19 @@ import { clientText, groupTable, lossWarnings } from './flow-tables.ts';
 import type { Table, TablePrinter } from './table.ts';
 import { tableOf } from './table-of.ts';
 
-/** Redraws that a sparkline spans, and that a rate is averaged over. */
+/** The number of redraws that a sparkline covers, and the number that a rate is averaged over. */
 const SHOWN_DRAWS = 12;
 const AVERAGED_DRAWS = 3;
 /** Shares of the screen that the lower tables may take. */
 const GROUPS_SHARE = 0.3;
-const NEWS_SHARE = 0.35;
+const FINDINGS_SHARE = 0.35;
 
-/** Totals since the start. News come newest first. */
+/** Totals since the start. `recentFindings` includes config changes, and is sorted newest first. */
 export interface LiveRows {
   readonly flows: Iterable<FlowRow>;
   readonly groups: readonly GroupRow[];
   readonly news: readonly FindingRow[];
-  /** The line that names the filter which chose them. */
+  /** The heading that describes the active filter. */
   readonly filter?: string | null;
 }
 
@@ -32,7 +32,7 @@ interface History {
   readonly errors: number[];
 }
 
-/** One screen of current rates, lag and news. Rates are differences between redraws, by the capture's clock. */
+/** The live screen of `traffic`: current rates, lag and recent findings. Rates are differences between redraws, divided by capture time. */
 export class LiveView {
   /** Seconds of capture time at the latest redraws. */
   readonly #times = [0];
@@ -61,9 +61,9 @@ export class LiveView {
         ? [cells.plain(`No producer or consumer ${filter ? 'matches' : 'seen'} yet.`)]
         : []),
     ].flatMap((cell) => linesOf(printer.text(cell)));
-    // Where room is short, problems are the last to go.
+    // Sort problems first, so that they are the last to be dropped if room is short.
     const ranked = news.toSorted((one, other) => Number(other.severity === 'problem') - Number(one.severity === 'problem'));
-    const below = [...fitted(groups, height * GROUPS_SHARE, groupTable), ...fitted(ranked, height * NEWS_SHARE, newsTable)];
+    const below = [...fitted(groups, height * GROUPS_SHARE, groupTable), ...fitted(ranked, height * FINDINGS_SHARE, recentFindingsTable)];
     const isFailing = ({ errors }: History) => Number(this.#rate(errors) > 0);
     const busiest = [...this.#histories.values()].sort(
       (one, other) => isFailing(other) - isFailing(one) || this.#rate(other.bytes) - this.#rate(one.bytes),
@@ -72,7 +72,7 @@ export class LiveView {
     return [...head, ...rates, ...below].slice(0, height);
   }
 
-  /** The instances of a client id on all hosts are one line. */
+  /** Records the current totals. Flows with the same client id, topic and role are summed over all hosts. */
   #sample(flows: Iterable<FlowRow>, { firstTime, lastTime }: SummaryRecord): void {
     const histories = new Map<string, History>();
     const zeros = this.#times.map(() => 0);
@@ -100,7 +100,7 @@ export class LiveView {
     if (this.#times.push((Date.parse(lastTime ?? '') - Date.parse(firstTime ?? '')) / 1000 || 0) > SHOWN_DRAWS + 1) this.#times.shift();
   }
 
-  /** Per second. A burst counts as a second's worth. */
+  /** The growth of `totals` per second. An interval shorter than a second counts as one second. */
   #rate(totals: readonly number[], to = totals.length - 1, from = Math.max(0, to - AVERAGED_DRAWS)): number {
     const growth = (values: readonly number[]) => (values[to] as number) - (values[from] as number);
     return Math.max(0, growth(totals)) / Math.max(1, growth(this.#times));
@@ -128,8 +128,8 @@ export class LiveView {
   }
 }
 
-/** Each symptom stands below its cause. */
-function newsTable(rows: readonly FindingRow[], cells: Cells): Table {
+/** Each symptom is listed below its cause. */
+function recentFindingsTable(rows: readonly FindingRow[], cells: Cells): Table {
   const causeOf = ({ causedBy }: FindingRow) => rows.find(({ id }) => id === (causedBy ?? null));
   const below = (cause?: FindingRow): FindingRow[] => rows.filter((row) => causeOf(row) === cause).flatMap((row) => [row, ...below(row)]);
   return tableOf(

@@ -2,17 +2,17 @@ import { unwrapped } from '../../base/text/no-break.ts';
 import { safeText } from '../safe-text.ts';
 import { type Cell, type Table, TablePrinter } from './table.ts';
 
-/** What could become markup or end a cell; links that GitHub's dialect finds by itself included. */
+/** Characters that could start markup or end a cell, including those that trigger GitHub's automatic links. */
 const MARKUP = /[\\`*_[\]<>&|~@$]|(?<=https?|ftp):|(?<=www)\./gi;
 /**
- * Marks for which a backslash is not used. cmark-gfm looks for e-mail addresses after it has resolved escapes and entities
+ * Characters that are not escaped with a backslash. cmark-gfm looks for e-mail addresses after it has resolved escapes and entities
  * (`postprocess_text` in autolink.c), so only another node, here an empty comment, keeps `user@REALM.COM` from becoming a link.
  */
 const REPLACEMENTS: Readonly<Record<string, string>> = { '<': '&lt;', '&': '&amp;', '@': '@<!-- -->' };
 /** What would begin a heading or a list at the start of a paragraph. */
 const BLOCK_MARK = /^[#+-]|(?<=^\d+)[.)](?= |$)/;
 
-/** Prints the tables of a narrow terminal as GitHub Flavored Markdown, for tickets. */
+/** Prints tables as GitHub Flavored Markdown, for tickets. Optional columns are omitted. */
 export class MarkdownPrinter extends TablePrinter {
   override print({ title, note, columns, rows }: Table): string {
     if (rows.length === 0) return '';
@@ -36,7 +36,7 @@ export class MarkdownPrinter extends TablePrinter {
 
 function inline({ text, isCommand }: Omit<Cell, 'style'>): string {
   const shown = unwrapped(safeText(text));
-  // Nothing can be escaped in a code span, so only a harmless command gets one.
+  // Nothing can be escaped inside a code span, so a command gets one only if it has no character that needs escaping.
   if (isCommand && !/[`<[|]/.test(shown)) return `\`${shown}\``;
   return shown.replace(MARKUP, (mark) => REPLACEMENTS[mark] ?? `\\${mark}`);
 }

@@ -8,17 +8,17 @@ import { tableOf } from './table-of.ts';
 
 const both = (row: PathRow, count: 'bytes' | 'segments' | 'lost' | 'zeroWindows') =>
   (row.toServer[count] ?? 0) + (row.toClient[count] ?? 0);
-const isJudged = ({ toServer }: PathRow) => toServer.lost !== null;
+const isLossMeasured = ({ toServer }: PathRow) => toServer.lost !== null;
 
-/** Whether one line says too little: a path has a fault, or no other table shows most of the traffic. */
+/** Whether to print the full table of network paths: a path has a fault, or most bytes are on paths without readable Kafka traffic. */
 export function needsPathTable(rows: readonly PathRow[]): boolean {
-  const unreadLead = sumOf(rows, (row) => (row.clientIds === null ? 1 : -1) * both(row, 'bytes'));
-  return unreadLead > 0 || rows.some(({ faults }) => faults.length > 0);
+  const unreadMinusReadBytes = sumOf(rows, (row) => (row.clientIds === null ? 1 : -1) * both(row, 'bytes'));
+  return unreadMinusReadBytes > 0 || rows.some(({ faults }) => faults.length > 0);
 }
 
-/** A sound network in one line; none where the capture can't tell. */
+/** A one-line summary of a network without faults. Empty if packet loss can't be measured on any path. */
 export function networkLine(all: readonly PathRow[], cells: Cells): Cell[] {
-  const rows = all.filter(isJudged);
+  const rows = all.filter(isLossMeasured);
   if (rows.length === 0) return [];
   const trips = rows.flatMap(({ rttMs }) => rttMs ?? []).sort((one, other) => one - other);
   const range = [...new Set([...trips.slice(0, 1), ...trips.slice(-1)].map(millisText))].join(' to ');
@@ -61,9 +61,9 @@ export function pathTable(rows: readonly PathRow[], cells: Cells): Table {
 
 function lossCell(row: PathRow, cells: Cells): Cell {
   const lost = both(row, 'lost');
-  // Loss is counted as it is repaired.
+  // Loss is counted only when it is repaired by a retransmission, so on a path with unacknowledged data a count of 0 means unknown.
   const isUnrepaired = row.faults.some((kind) => unacknowledgedKinds.includes(kind));
-  if (lost === 0) return cells.muted(isJudged(row) && !isUnrepaired ? '0' : '?');
+  if (lost === 0) return cells.muted(isLossMeasured(row) && !isUnrepaired ? '0' : '?');
   const percent = Math.floor((1000 * lost) / both(row, 'segments')) / 10;
   return cells.notable(percent === 0 ? '<0.1 %' : `${percent} %`);
 }

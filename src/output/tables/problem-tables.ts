@@ -10,7 +10,7 @@ import type { Cell, Table } from './table.ts';
 const TIMES = { heading: 'count', isNumber: true };
 const FIRST_PACKET = { heading: 'first packet', isNumber: true };
 
-/** Who was refused what, and what would help. */
+/** DescribeConfigs errors by client and resource, with the missing ACL or another hint. */
 export function refusalTable(rows: readonly RefusalRow[], cells: Cells): Table {
   return {
     title: 'DescribeConfigs errors',
@@ -40,7 +40,7 @@ export function refusalTable(rows: readonly RefusalRow[], cells: Cells): Table {
   };
 }
 
-/** Requests in versions that the broker doesn't know. */
+/** Requests with an API version that the broker doesn't support. */
 export function unsupportedTable(rows: readonly UnsupportedRow[], cells: Cells): Table {
   return {
     title: 'Unsupported API versions',
@@ -90,7 +90,7 @@ export function notKafkaTable(rows: readonly NotKafkaRow[], cells: Cells): Table
   };
 }
 
-/** Secrets that anybody on the way could read. */
+/** Secrets that were sent unencrypted. */
 export function exposureTable(rows: readonly ExposureRow[], cells: Cells): Table {
   return {
     title: 'Secrets sent in plain text',

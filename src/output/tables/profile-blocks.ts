@@ -8,26 +8,26 @@ import type { Cells } from './cells.ts';
 import type { ProfileSample } from './profile-sample.ts';
 import type { TablePrinter } from './table.ts';
 
-/** With the heading of `summary` above them and two commands below, they fit a terminal of 24 lines. */
+/** Lines available for profiles. With the heading of `summary` above and two commands below, they fit a terminal of 24 lines. */
 const SCREEN_LINES = 13;
-/** The short form leaves these out: its other lines say them, or they are rarely the cause of anything. */
+/** Settings that the short form omits, because its other lines already show them or they rarely cause problems. */
 const MINOR_SETTINGS: ReadonlySet<string> = new Set([
   ...['group.id', 'transactional.id', 'compression.type', 'sasl.mechanism'],
   ...['fetch.max.bytes', 'max.partition.fetch.bytes'],
 ]);
-/** It also leaves out the defaults of `ProducerConfig` and `ConsumerConfig` in Kafka 4. */
+/** The defaults of `ProducerConfig` and `ConsumerConfig` in Kafka 4, which the short form also omits. */
 const JAVA_DEFAULTS: ReadonlySet<string> = new Set([
   ...['acks=all', 'enable.idempotence=true', 'transaction.timeout.ms=60000'],
   ...['fetch.min.bytes=1', 'fetch.max.wait.ms=500', 'isolation.level=read_uncommitted'],
   ...['session.timeout.ms=45000', 'max.poll.interval.ms=300000', 'partition.assignment.strategy=range,cooperative-sticky'],
 ]);
 
-/** `short` lacks the usual settings. `title` is one line. */
+/** `short` omits minor and default settings. `title` is only the first line. */
 type Form = 'full' | 'short' | 'title';
 
 /** Who a client is, what it did, and its settings. In a pipe it is one line. */
 export function profileBlock(row: ProfileRow, printer: TablePrinter, cells: Cells, form: Form = 'full'): string {
-  const span = [...new Set([row.firstTime, row.lastTime].flatMap((time) => (time === null ? [] : cells.times.clock(time))))].join(' to ');
+  const span = cells.times.clockRange(row);
   const settings = settingsText(row, (key, value) => form === 'full' || !(MINOR_SETTINGS.has(key) || JAVA_DEFAULTS.has(`${key}=${value}`)));
   const label = form === 'full' ? 'Settings' : "Settings that differ from the Java client's defaults";
   const details = [
@@ -45,11 +45,11 @@ export function allProfiles(rows: readonly ProfileRow[], printer: TablePrinter, 
   return printer.text(cells.heading(headingOf('Clients', cells))) + blocks.join(printer.width === null ? '' : '\n');
 }
 
-/** Where no problem was found: the unusual clients that fit a screen, and a count of the others. */
+/** For a summary without problems: as many unusual clients as fit on a screen, and a count of the others. */
 export function unusualProfiles(sample: ProfileSample, printer: TablePrinter, cells: Cells): string {
   if (sample.clients === 0) return '';
   const candidates = sample.candidates();
-  const blocks = fitting(candidates, printer, cells);
+  const blocks = blocksThatFit(candidates, printer, cells);
   const [first] = candidates;
   const choice = first && (first.clientId ? ['--client-id', exactPattern(first.clientId)] : ['--client', first.client]);
   const [trace = cells.command(['trace'], 'Step by step: ')] = choice ? cells.next(['trace', ...choice], 'Step by step: ') : [];
@@ -59,8 +59,10 @@ export function unusualProfiles(sample: ProfileSample, printer: TablePrinter, ce
   return heading + blocks.join('') + footers.join('');
 }
 
-/** The first in its short form, and as many others as there is room for. These get their short form too, if that fits. */
-function fitting(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string[] {
+/**
+ * The first profile in short form, and the titles of as many others as fit. These are expanded to the short form too while there is room.
+ */
+function blocksThatFit(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cells): string[] {
   const fits = (blocks: readonly string[]) => printer.width === null || blocks.join('').split('\n').length - 1 <= SCREEN_LINES;
   let blocks = rows.map((row, index) => profileBlock(row, printer, cells, index > 0 && row.unusual.length > 0 ? 'title' : 'short'));
   while (blocks.length > 1 && !fits(blocks)) blocks.pop();
@@ -71,13 +73,13 @@ function fitting(rows: readonly ProfileRow[], printer: TablePrinter, cells: Cell
   return blocks;
 }
 
-/** What the rules looked at; empty where there was nothing. */
+/** How many requests, topics, groups and network paths were checked for findings. Empty if there were none. */
 export function checkedText(rows: readonly SummaryRow[]): string {
   const topics = rows.filter((row) => row.type === 'topic');
-  const judgedPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
+  const measuredPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
   const requests = sumOf(rows, (row) => (row.type === 'api' ? row.requests : 0));
   const groups = new Set(rows.flatMap((row) => (row.type === 'group' ? row.group : [])));
-  const counts = { request: requests, topic: topics.length, group: groups.size, 'network path': judgedPaths.length };
+  const counts = { request: requests, topic: topics.length, group: groups.size, 'network path': measuredPaths.length };
   return Object.entries(counts)
     .flatMap(([noun, amount]) => (amount > 0 ? many(amount, noun) : []))
     .join(', ');

@@ -4,27 +4,27 @@ import type { Cells } from './cells.ts';
 import type { Table } from './table.ts';
 import { tableOf } from './table-of.ts';
 
-/** Rebalances that the whole summary shows. */
-const LATEST = 5;
-const LISTED = 3;
+/** How many rebalances `summary` shows without `--rows`. */
+const MAX_REBALANCES = 5;
+const MAX_LISTED_NAMES = 3;
 
 /** One line for each of the latest rebalances. */
 export function rebalanceTable(rows: readonly RebalanceRow[], cells: Cells): Table {
   const table = tableOf(
     'Rebalances',
-    rows.slice(-LATEST),
+    rows.slice(-MAX_REBALANCES),
     [
       { heading: 'time', cell: (row) => cells.clock(row.firstTime) },
       { heading: 'group', cell: (row) => cells.subject(row.group) },
       { heading: 'generation', isNumber: true, isExtra: true, cell: (row) => cells.plain(row.generation ?? 'pending') },
       { heading: 'members', isNumber: true, cell: (row) => cells.plain(countMembers(row)) },
-      { heading: 'took', isNumber: true, cell: (row) => cells.plain(tookText(row)) },
+      { heading: 'took', isNumber: true, cell: (row) => cells.plain(elapsedText(row)) },
       { heading: '', cell: (row) => cells.plain(changesText(row)) },
     ],
     cells,
   );
   const footers = [cells.command(['summary', '--rows', 'rebalance'], 'Who got what: ')];
-  return { ...table, footers, ...(rows.length > LATEST && { note: `the latest ${LATEST} of ${countText(rows.length)}` }) };
+  return { ...table, footers, ...(rows.length > MAX_REBALANCES && { note: `the latest ${MAX_REBALANCES} of ${countText(rows.length)}` }) };
 }
 
 /** One line for each member of a rebalance. */
@@ -40,11 +40,14 @@ export function accountTable(row: RebalanceRow, cells: Cells): Table {
       { heading: 'subscribes to', cell: ({ topics, topicCount }) => text(topics && listed(topics, topicCount ?? 0)) },
       { heading: 'offers', isExtra: true, cell: ({ assignors }) => text(assignors?.join(', ')) },
       { heading: 'got', cell: ({ assignment }) => text(assignment && assignmentText(assignment)) },
-      { heading: '', cell: (member) => cells[member.outcome === 'absent' || member.synced === false ? 'bad' : 'plain'](partText(member)) },
+      {
+        heading: '',
+        cell: (member) => cells[member.outcome === 'absent' || member.synced === false ? 'bad' : 'plain'](participationText(member)),
+      },
     ],
     cells,
   );
-  const notes = [cells.clock(row.firstTime).text, `took ${tookText(row)}`, row.assignor && `assignor ${row.assignor}`];
+  const notes = [cells.clock(row.firstTime).text, `took ${elapsedText(row)}`, row.assignor && `assignor ${row.assignor}`];
   return { ...table, note: notes.filter(Boolean).join(', ') };
 }
 
@@ -54,7 +57,7 @@ function countMembers({ members, hasAllMembers }: RebalanceRow): string {
   return `${hasAllMembers ? '' : '≥'}${countText(length)}`;
 }
 
-function tookText({ durationMs, generation }: RebalanceRow): string {
+function elapsedText({ durationMs, generation }: RebalanceRow): string {
   return durationMs === null ? '?' : `${generation === null ? '>' : ''}${durationText(durationMs)}`;
 }
 
@@ -73,7 +76,7 @@ function changesText({ members }: RebalanceRow): string {
     .join(', ');
 }
 
-function partText({ outcome, isLeader, waitedFor, synced }: RebalanceMember): string {
+function participationText({ outcome, isLeader, waitedFor, synced }: RebalanceMember): string {
   const words = [outcome === 'absent' ? 'did not rejoin' : outcome, isLeader && 'leader', waitedFor && 'waited for'];
   return [...words, synced === false && 'never synced'].filter(Boolean).join(', ');
 }
@@ -89,5 +92,8 @@ function assignmentText(assignment: NonNullable<RebalanceMember['assignment']>):
 }
 
 function listed(names: readonly string[], count = names.length): string {
-  return (names.slice(0, LISTED).join(', ') || 'nothing') + (count > LISTED ? ` and ${countText(count - LISTED)} more` : '');
+  return (
+    (names.slice(0, MAX_LISTED_NAMES).join(', ') || 'nothing') +
+    (count > MAX_LISTED_NAMES ? ` and ${countText(count - MAX_LISTED_NAMES)} more` : '')
+  );
 }

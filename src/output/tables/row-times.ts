@@ -14,14 +14,14 @@ export interface TimeSpan {
   readonly lastTime: string | null;
 }
 
-/** Shows the times of rows, which are UTC, in the style asked for: the day once for all, unless there are several. */
+/** Formats the UTC times of rows in the requested style. Times include their day only if the input spans several days. */
 export class RowTimes {
   readonly #style: TimeStyle;
   readonly #span: TimeSpan;
   readonly #chosen: TimeSpan;
   readonly #hasDays: boolean;
 
-  /** `chosen` is the part of the span that the answer covers. */
+  /** `chosen` is the part of `span` that the output covers. */
   constructor(style: TimeStyle, span: TimeSpan, chosen = span) {
     this.#chosen = chosen;
     this.#style = style;
@@ -37,11 +37,16 @@ export class RowTimes {
     return text.slice(this.#hasDays ? YEAR_LENGTH : DAY_LENGTH + 1, SECONDS_LENGTH).replace('T', ' ');
   }
 
+  /** `10:22:07 to 10:22:21`. A single time if both are shown alike or one is unknown; empty if both are unknown. */
+  clockRange({ firstTime, lastTime }: TimeSpan): string {
+    return [...new Set([firstTime, lastTime].flatMap((time) => (time === null ? [] : this.clock(time))))].join(' to ');
+  }
+
   get isPart(): boolean {
     return this.#chosen !== this.#span;
   }
 
-  /** What the answer covers: `2026-11-29 18:13:47 to 18:17:48 UTC`. */
+  /** The time range that the output covers: `2026-11-29 18:13:47 to 18:17:48 UTC`. */
   span(): string {
     const [first, last] = [this.#calendar(this.#chosen.firstTime), this.#calendar(this.#chosen.lastTime)];
     if (first === null || last === null) return 'no times';
@@ -55,7 +60,7 @@ export class RowTimes {
     return new RowTimes(this.#style, { firstTime, lastTime: firstTime }).span().replace(/ to \S+/, '');
   }
 
-  /** What the clocks don't say: `2026-11-29 UTC`, or when the first packet was. */
+  /** The context that `clock` omits: `2026-11-29 UTC` or, for relative times, the time of the first packet. */
   day(): string {
     const { firstTime } = this.#span;
     if (this.#style === 'relative') return `seconds from ${firstTime?.replace(FINER, '') ?? 'the first packet'} on`;
@@ -64,12 +69,12 @@ export class RowTimes {
     return `${first.slice(0, this.#hasDays ? YEAR_LENGTH - 1 : DAY_LENGTH)} ${this.#zone()}`;
   }
 
-  /** By the calendar, whatever the style; null where it can't be told. */
+  /** The absolute ISO time: local for the `local` style, otherwise UTC. Null if unknown. */
   #calendar(time: string | null): string | null {
     return time !== null && this.#style === 'local' ? timeText('local', parseIsoTime(time), null) : time;
   }
 
-  /** Local time may leave summer time on the way. */
+  /** Names both UTC offsets if the offset changes during the capture, as it does with daylight saving time. */
   #zone(): string {
     const zones = [this.#span.firstTime, this.#span.lastTime].map((time) => `UTC${ZONE.exec(this.#calendar(time) ?? '')?.[0] ?? ''}`);
     return [...new Set(zones)].join(', then ');

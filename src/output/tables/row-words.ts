@@ -8,25 +8,25 @@ export interface Sender {
   readonly client: string;
 }
 
-/** For columns: `terraform (User:ops)`. Without a login the client id stands alone, and without a client id the address. */
+/** For table cells: `terraform (User:ops)`. The anonymous principal is omitted, and the address replaces a missing client id. */
 export function senderText({ principal, clientId, client }: Sender): string {
   const id = clientId || client;
   return principal === 'User:ANONYMOUS' ? id : `${id} (${principal ?? 'user unknown'})`;
 }
 
-/** For sentences, as findings say it: `client terraform (User:ops)`. */
+/** For sentences, worded as in findings: `client terraform (User:ops)`. */
 export function actorText(sender: Sender): string {
   return `client ${senderText(sender)}`;
 }
 
-/** `topic orders, topic audit-log and 37 more`. The texts that `isKept` accepts are never among those that are only counted. */
+/** `topic orders, topic audit-log and 37 more`. Texts for which `isKept` is true are always named. */
 export function listText(texts: readonly string[], isKept: (text: string) => boolean = () => false): string {
   const named = texts.filter((text, index) => index < 2 || isKept(text));
   const more = texts.length - named.length;
   return more < 2 ? texts.join(', ') : `${named.join(', ')} and ${more} more`;
 }
 
-/** Lists names of resources, which may go on with a broker or a cluster. */
+/** Formats a list of resource names. A name may end in ` on broker …` or ` of cluster …`. */
 export type ResourceLister = (names: readonly string[]) => string;
 
 /** A lister that always names these topics. */

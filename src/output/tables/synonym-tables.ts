@@ -6,8 +6,8 @@ import type { Cells } from './cells.ts';
 import type { ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';
 
-/** Different chains that are shown. */
-const MOST_CHAINS = 20;
+/** The most distinct synonym chains that are shown. */
+const MAX_CHAINS = 20;
 
 /** Collects `synonyms` rows, for one table of all resources that have the same chain. */
 export class SynonymChains {
@@ -17,7 +17,7 @@ export class SynonymChains {
   add(row: SynonymRow): void {
     const { key, synonyms, broker, clusterId } = row;
     const id = JSON.stringify([key, synonyms]);
-    if (!this.#chains.has(id) && this.#chains.size < MOST_CHAINS) this.#chains.set(id, { row, names: [] });
+    if (!this.#chains.has(id) && this.#chains.size < MAX_CHAINS) this.#chains.set(id, { row, names: [] });
     const where = (broker ? ` on broker ${broker}` : '') + (clusterId ? ` of cluster ${clusterId}` : '');
     if (!this.#chains.get(id)?.names.push(resourceText(row.resourceTypeName, row.resourceName) + where)) this.#leftOut++;
   }
@@ -26,7 +26,7 @@ export class SynonymChains {
     return Array.from(this.#chains.values(), ({ row, names }, index) => {
       const { key, synonyms, resourceType } = row;
       const fallback = synonyms.at(-1)?.sourceName === 'DYNAMIC_TOPIC_CONFIG' ? configKey(resourceType, key)?.fallbacks[0] : undefined;
-      const isCut = this.#leftOut > 0 && index === MOST_CHAINS - 1;
+      const isCut = this.#leftOut > 0 && index === MAX_CHAINS - 1;
       return {
         title: `Where the value of ${key} comes from`,
         note: list(names),

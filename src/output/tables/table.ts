@@ -1,3 +1,6 @@
+// Tables for the rows of `summary`, `traffic`, `trace`, `timeline` and `diff`. Most files here turn rows into a `Table` of styled cells
+// (cells.ts). layout.ts fits a table to the terminal's width, and this file or markdown.ts prints it.
+
 import { unwrapped } from '../../base/text/no-break.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
@@ -9,7 +12,7 @@ export type { Cell, Column, Table } from './layout.ts';
 
 /** Prints tables: everything is measured and wrapped as plain text, and coloured last. Nothing is cut. */
 export class TablePrinter {
-  /** Columns of the terminal; null for none, and then each row is one line. */
+  /** The terminal's width in columns. Null without a terminal; each row is then one line. */
   readonly width: number | null;
   readonly #theme: Theme;
 
@@ -35,14 +38,14 @@ export class TablePrinter {
     return `${lines.join('\n')}\n`;
   }
 
-  /** A text of its own, wrapped, with a line break at its end. */
+  /** A paragraph outside any table, wrapped, with a line break at its end. */
   text(cell: Cell): string {
     const text = safeText(cell.text);
     const lines = this.width === null ? [unwrapped(text)] : linesOf({ ...cell, text }, this.width);
     return lines.map((line) => `${paint(cell.style, line)}\n`).join('');
   }
 
-  /** An item of a nested list: a mark of one column, and paragraphs beside it. Into a pipe it is one line. */
+  /** An item of a nested list: a one-column bullet, with paragraphs beside it. Without a terminal it is one line. */
   item(mark: Cell, paragraphs: readonly Cell[], depth: number): string {
     const indent = INDENT + (depth + 1) * (1 + GAP);
     const width = (this.width ?? Number.POSITIVE_INFINITY) - indent;
@@ -91,7 +94,7 @@ function addRow(lines: string[], row: readonly Cell[], layout: Layout): void {
       const text = wrapped[index]?.[at] ?? '';
       const room = (widths[index] ?? 0) - columnsOf(text);
       const before = columns[index]?.isNumber ? room : 0;
-      // Blanks are written when something follows them, so that no line ends in any.
+      // Padding is written only when text follows it, so that no line has trailing spaces.
       if (text !== '') line += ' '.repeat(blanks + before) + paint(style, text);
       blanks = text === '' ? blanks + room + GAP : room - before + GAP;
     });

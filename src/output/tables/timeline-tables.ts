@@ -163,14 +163,14 @@ function foldedCell(line: NonEmpty<HistoryRow>, what: string, cells: Cells): Cel
   );
 }
 
-/** Where a broker described the written value in another spelling. */
+/** Notes when a broker reported the value in a different spelling than the client wrote it. */
 function spellingText({ by: [cause], to, evidence, isSensitive }: HistoryRow): string | null {
   const isWhole = cause?.op === 'SET' || cause?.op === 'REPLACE_ALL';
   if (!isWhole || isSensitive || !evidence.includes('described') || !cause.value || !to.value || cause.value === to.value) return null;
   return `written as "${cause.value}", described as "${to.value}"`;
 }
 
-/** That of the request, else of the first response or record with the new value. */
+/** The time of the request that made the change or, without one, of the first response or record with the new value. */
 function timeOf({ by, inherited, notBefore, notAfter }: HistoryRow): string | null {
   return by.length + inherited.length > 0 ? notBefore : notAfter;
 }
@@ -192,7 +192,7 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
   const when = evidence.includes('metadata-log')
     ? 'seen in the metadata log'
     : `between ${cells.times.clock(notBefore)} and ${cells.times.clock(notAfter)}`;
-  const isSourceNews =
+  const showsNewSource =
     effect === 'changed' && to.sourceName !== null && from.source !== to.source && (from.value === to.value || causes.length === 0);
   const text = [
     causes.length > 0 ? listText(causes) : `nobody in this capture, ${when}`,
@@ -201,7 +201,7 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     spellingText(row),
     effect === 'not-applied' && `no effect, ${misplacedText(row.resourceType, row.key) ?? 'the old value was still reported'}`,
     row.deleted && deletionText(row.deleted, cells),
-    isSourceNews && `now ${sourceText(to.sourceName)}`,
+    showsNewSource && `now ${sourceText(to.sourceName)}`,
     broker !== null && `on broker ${broker} only`,
   ]
     .filter(Boolean)

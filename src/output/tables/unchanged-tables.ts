@@ -6,7 +6,7 @@ import type { Cells } from './cells.ts';
 import { listText, type ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';
 
-/** Beyond so many lines, a pipe too gets one line for all resources that share a value. */
+/** A pipe normally gets one line per resource. Beyond this many rows, resources with the same value share a line, as on a terminal. */
 const MAX_SINGLE_LINES = 20_000;
 
 interface Line {

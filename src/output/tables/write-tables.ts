@@ -10,7 +10,7 @@ import { NAMED_DELETES } from './config-history.ts';
 import { actorText, listText, senderText } from './row-words.ts';
 import type { Cell, Table } from './table.ts';
 
-/** AlterConfigs takes away all keys that it doesn't name. */
+/** AlterConfigs resets all keys that the request doesn't name. */
 const ALTER_CONFIGS = 33;
 const COLUMNS = [{ heading: 'time' }, { heading: 'packet', isNumber: true }];
 
@@ -49,7 +49,7 @@ export function deletionText(deleted: TopicDeletion, cells: Cells): string {
   return `${actorText(deleted)} deleted the topic at ${cells.times.clock(deleted.time)} ${packet}`;
 }
 
-/** Topics that were created with which configs, or were not. */
+/** CreateTopics requests with their configs and outcomes. */
 export function createdTable(title: string, rows: readonly CreatedRow[], cells: Cells): Table {
   return {
     title,

@@ -7,7 +7,7 @@ import type { PlanNode } from '../../protocol/schema/plan.ts';
 /** A config takes ten lines of a tree, and five more for each synonym: more configs than this fill a large screen. */
 const FEW_CONFIGS = 4;
 
-/** Whether a message is a DescribeConfigs response with more configs than are readable field by field, beside those that filters leave out. */
+/** Whether a message is a DescribeConfigs response with too many configs to print field by field. Filtered-out configs don't count. */
 export function hasManyConfigs(message: Decoded, leftOut?: ReadonlySet<number> | null): boolean {
   if (message.plan.apiKey !== DESCRIBE_CONFIGS || message.plan.side !== 'response') return false;
   let count = 0;

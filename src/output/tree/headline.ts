@@ -14,7 +14,7 @@ import { wrapText } from '../wrap.ts';
 
 /** Columns of a client id in an exchange's first line. */
 const CLIENT_ID_COLUMNS = 64;
-/** Stands before the other lines of a first line that is too long for the terminal. */
+/** The indentation of the continuation lines of a wrapped headline. */
 const HEADLINE_INDENT = '    ';
 
 interface HeadlineOptions {
@@ -24,7 +24,7 @@ interface HeadlineOptions {
   readonly times?: TimeStyle;
 }
 
-/** Who, when, how long: one line, or several where the terminal is too narrow. */
+/** The time, endpoints, API, client and latency of an exchange: one line, or several if the terminal is too narrow. */
 export function headlines({ exchange, start, status, reason, sasl }: DecodedExchange, options: HeadlineOptions): string[] {
   const { theme, width, full, times = 'utc' } = options;
   const { connection, clientId } = exchange;
@@ -49,7 +49,7 @@ export function headlines({ exchange, start, status, reason, sasl }: DecodedExch
   return [...wrappedParts(parts, options), HEADLINE_INDENT + problem];
 }
 
-/** Parts of a headline, none of them broken that fits into a line. */
+/** Wraps a headline between its parts. A part is split only if it is longer than a line. */
 function wrappedParts(parts: readonly string[], { theme, width }: HeadlineOptions): string[] {
   const whole = parts.join('  ');
   if (width === null || columnsOf(whole) <= width) return [paint(theme.heading, whole)];
@@ -57,7 +57,7 @@ function wrappedParts(parts: readonly string[], { theme, width }: HeadlineOption
   return lines.map((line, index) => (index === 0 ? '' : HEADLINE_INDENT) + paint(theme.heading, line.trim()));
 }
 
-/** In quotes, and cut with a mark unless `full`. */
+/** The client id in quotes. Unless `full` is set, a long one is truncated and marked with the number of omitted bytes. */
 export function clientIdText(clientId: Uint8Array, full: boolean): string {
   const { text, cutBytes } = quoteUtf8Within(clientId, 0, clientId.length, full ? Number.POSITIVE_INFINITY : CLIENT_ID_COLUMNS);
   return cutBytes === 0 ? text : `${text}…+${cutBytes}B`;

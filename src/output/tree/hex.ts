@@ -18,15 +18,15 @@ export interface LayoutInput {
   readonly decoded: Decoded | null;
   /** Tape indexes of the fields whose contents must not be shown; their bytes are printed as `**`. */
   readonly redacted: ReadonlySet<number> | null;
-  /** Print all that weren't decoded so too. */
+  /** Also mask all bytes that weren't decoded. */
   readonly hideUndecoded?: boolean;
-  /** The same for what batches of records hold. */
+  /** Also mask the records inside record batches. */
   readonly hideRecords?: boolean;
 }
 
 /**
- * The byte layout of a frame, line by line without line ends: a heading, a ruler, sixteen bytes a row with offset and ASCII, and a legend
- * of the regions that occur. Without colour each row is followed by one that names the region of each byte by a letter.
+ * The hex dump of a frame, as lines without line ends: a heading, a ruler, rows of 16 bytes with offset and ASCII, and a legend of the
+ * regions that occur. Without colour, each row is followed by a row of letters that give the region of each byte.
  */
 export function* byteLayout(input: LayoutInput, theme: Theme): Generator<string, void> {
   const { length } = input;
@@ -38,7 +38,7 @@ export function* byteLayout(input: LayoutInput, theme: Theme): Generator<string,
   yield legend(seen, !theme.coloured, theme);
 }
 
-/** The regions' names in the order of a message page, each in its colour, or behind its letter where `letters` are used. */
+/** The names of the regions in `regionOrder`, each in its colour. With `letters`, each name is preceded by its letter. */
 export function legend(regions: ReadonlySet<Region>, letters: boolean, theme: Theme): string {
   const texts: string[] = [];
   for (const region of regionOrder) {
@@ -49,7 +49,7 @@ export function legend(regions: ReadonlySet<Region>, letters: boolean, theme: Th
   return texts.join('  ');
 }
 
-/** Notes the regions of what it lays out in `seen`. */
+/** The rows of the hex dump. Adds each region that occurs to `seen`. */
 function* rows(input: LayoutInput, digits: number, theme: Theme, seen: Set<Region>): Generator<string, void> {
   const { bytes, origin, length, decoded, redacted, hideUndecoded = false, hideRecords = false } = input;
   const runs = decoded === null ? undecodedRegions(length) : decodedRegions(decoded);
@@ -73,7 +73,7 @@ function* rows(input: LayoutInput, digits: number, theme: Theme, seen: Set<Regio
   }
 }
 
-/** Collects the bytes of one row, painted in runs rather than one by one. */
+/** Collects the bytes of one row. Colour codes are written only where the region changes. */
 class Row {
   private readonly theme: Theme;
   private hex = '';
@@ -86,10 +86,10 @@ class Row {
     this.theme = theme;
   }
 
-  /** Null is a byte that must not be shown. */
+  /** Pass null for a byte that must be masked. */
   add(byte: number | null, region: Region): void {
     const gap = this.count === HALF_ROW ? '  ' : ' ';
-    if (region !== this.region) this.turn(region);
+    if (region !== this.region) this.switchRegion(region);
     this.hex += gap + (byte === null ? '**' : hexByte(byte));
     this.ascii += byte === null ? '*' : byte >= 0x20 && byte <= 0x7e ? String.fromCharCode(byte) : '.';
     this.marks += `${gap} ${regionNames[region].letter}`;
@@ -107,7 +107,7 @@ class Row {
     return this.marks;
   }
 
-  private turn(region: Region): void {
+  private switchRegion(region: Region): void {
     const change = this.closing() + this.theme.regions[region].open;
     this.hex += change;
     this.ascii += change;
@@ -125,7 +125,7 @@ function ruler(digits: number): string {
   return text;
 }
 
-/** The contents of redacted fields, asked for in the order of offsets. */
+/** Tests whether an offset is inside the contents of a redacted field. Offsets must be queried in ascending order. */
 class HiddenBytes {
   readonly #tape: Decoded['tape'];
   readonly #entries: Int32Array;

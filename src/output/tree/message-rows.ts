@@ -17,32 +17,35 @@ import { type RecordOptions, RecordRows } from './record-rows.ts';
 import { type Content, type TreeField, TreeRow, treeField, treeFields, UNKNOWN_CODE } from './tree-row.ts';
 
 export interface RowOptions extends RecordOptions {
-  /** The message is made up, the smallest legal instance: the texts say "sample". */
+  /** The message is a generated minimal example, not a captured one. Remarks then say "sample". */
   readonly sample: boolean;
   /** Where a response has many configs, each is one row. */
   readonly foldsConfigs?: boolean;
 }
 
-/** What else there is to say about a message beside its tape. */
+/** Information about a message that its tape (the decoder's flat list of fields) doesn't have. */
 export interface MessageFacts {
   /** Where the message should end, counted from the size prefix. */
   readonly endOffset: number;
   /** Tape indexes of the fields whose contents must not be shown. */
   readonly redacted: ReadonlySet<number> | null;
-  /** Tape indexes of the elements of arrays that aren't printed: the array says how many. */
+  /** Tape indexes of the array elements that filters exclude. The array's row shows their count. */
   readonly leftOut: ReadonlySet<number> | null;
   /** Why bytes are missing, in words; null if none are. */
   readonly missing: string | null;
-  /** Says what fields mean; null where nobody knows. */
+  /** Supplies topic names, record batches and decoded byte fields. Null if unavailable. */
   readonly context: MessageContext | null;
 }
 
-/** Takes rows, parents before their children. The optional members let it reuse what it made of the same bytes before. */
+/** Receives rows, parents before their children. The optional members let it reuse cached output for bytes that it has seen before. */
 export interface RowSink {
   row(row: TreeRow): void;
-  /** A body whose rows are always the same for its tape: `walk` makes them. */
+  /** Called for a body whose rows depend only on its tape. On a cache miss, call `walk` to produce them. */
   body?(decoded: Decoded, walk: () => void): void;
-  /** For elements whose rows depend on their bytes alone. Where `print` returns false, the rows follow, and then `printed`. */
+  /**
+   * A cache for array elements whose rows depend only on their bytes. If `print` returns false, the rows follow, and then a call of
+   * `printed`.
+   */
   readonly elements?: {
     print(decoded: Decoded, index: number, depth: number): boolean;
     printed(decoded: Decoded, index: number, depth: number): void;
@@ -60,12 +63,12 @@ const trailingField = treeField('trailing bytes', '', { style: 'bad', about: 'af
 const undecodedField = treeField('not decoded', '', { style: 'bad', hasValue: false });
 const fieldsByPlan = new WeakMap<MessagePlan, readonly TreeField[]>();
 
-/** Makes the rows of a message's tree. They go as far as the tape does, and end with what is missing, contradictory or left over. */
+/** Produces the rows of a message's tree, as far as it was decoded. A final row reports a decoding error or trailing bytes. */
 export function messageRows(decoded: Decoded, facts: MessageFacts, options: RowOptions, sink: RowSink): void {
   new TapeWalk(decoded, facts, options, sink).message(facts);
 }
 
-/** Walks one tape: that of a message, or of data inside one. */
+/** Walks one tape: that of a message, or of data embedded in a message. */
 class TapeWalk {
   readonly #decoded: Decoded;
   readonly #options: RowOptions;
@@ -113,7 +116,7 @@ class TapeWalk {
     if (!isWhole) sink.row(this.#remainder(facts));
   }
 
-  /** The entries inside `index`; `ends` says that no other row of their depth follows. */
+  /** Emits the children of the entry at `index`. `ends` says that no other row of their depth follows. */
   children(index: number, depth: number, ends: boolean): void {
     const decoded = this.#decoded;
     const leftOut = this.#leftOut;
@@ -125,7 +128,7 @@ class TapeWalk {
     }
   }
 
-  /** Where the last child ends that isn't left out. */
+  /** The tape index just after the last child that filters don't exclude. */
   #shownUntil(index: number, leftOut: ReadonlySet<number>): number {
     let until = index;
     for (const child of childEntries(this.#decoded, index)) if (!leftOut.has(child)) until = nextAt(this.#decoded, child);
@@ -171,7 +174,7 @@ class TapeWalk {
     return row;
   }
 
-  /** The rows below bytes whose meaning is known. */
+  /** Emits the rows below a byte field with a known format: record batches or consumer protocol data. */
   #embedded(node: PlanNode, index: number, depth: number): void {
     if (this.#context === null) return;
     const rows = new RecordRows(this.#context, this.#options, {
@@ -267,7 +270,7 @@ class TapeWalk {
     if (from < 0) row.value = 'null';
     else if (this.#redacted?.has(index)) row.value = redactedText(length);
     else if (kind === Kind.records) row.value = length === 0 ? 'empty' : counted(length, 'byte');
-    // As a string, a broker's error message is never cut.
+    // Passing a string instead of a `Content` keeps a broker's error message from being truncated.
     else if (kind === Kind.string && name.endsWith('ErrorMessage')) row.value = quoteUtf8(bytes, origin + from, origin + row.end);
     else {
       const isText = kind === Kind.string || (isRecord(decoded) && isUtf8(contentBuffer(decoded, index)));
@@ -291,7 +294,7 @@ class TapeWalk {
     return form === 'hex' && start === end ? 'empty' : { form, bytes, start: origin + start, end: origin + end };
   }
 
-  /** The last row of a message that isn't whole: where decoding stopped and why, or the bytes behind its body. */
+  /** The last row of a message that didn't decode cleanly: where decoding stopped and why, or the bytes after its body. */
   #remainder({ endOffset, missing }: MessageFacts): TreeRow {
     const { plan, error, length, trailingBytes } = this.#decoded;
     if (error === null) {
@@ -310,13 +313,13 @@ class TapeWalk {
   }
 }
 
-/** A zero that stands for "no error" or "not set" goes without a name. Others are choices like any other: SET, READ_UNCOMMITTED. */
+/** The name of code 0, or nothing if it means "no error" or "not set". Real choices, such as SET and READ_UNCOMMITTED, keep their name. */
 function zeroName(names: ReadonlyMap<number, string>): string {
   const name = names.get(0) ?? '';
   return name === 'NONE' || name === 'UNKNOWN' ? '' : name;
 }
 
-/** Keys and values are whatever their users put there: most often text. */
+/** Record keys and values are arbitrary user data, most often text. */
 function isRecord({ plan }: Decoded): boolean {
   return plan.name === 'Record' || plan.name === 'Message';
 }

@@ -11,9 +11,9 @@ import { safeText } from '../safe-text.ts';
 import { type TreeField, TreeRow, treeField } from './tree-row.ts';
 
 export interface RecordOptions {
-  /** Levels below the message's own row; what lies deeper is folded into its first row. Null for all. */
+  /** How many levels to show below the message's own row. Deeper levels are collapsed. Null for all. */
   readonly depth: number | null;
-  /** Nothing of records and secrets where not given. */
+  /** By default, neither record contents nor secrets are shown. */
   readonly shown?: RecordsShown;
   /** The frame holds only the headers of its batches: there are no records to read, and no checksums to verify. */
   readonly headersOnly?: boolean;
@@ -21,14 +21,14 @@ export interface RecordOptions {
 
 interface Sink {
   row(row: TreeRow): void;
-  /** Makes rows of the fields of `data`; `ends` says that no other row of their depth follows. */
+  /** Emits the rows of the fields of `data`. `ends` says that no other row of their depth follows. */
   fields(data: Decoded, redacted: ReadonlySet<number> | null, depth: number, ends: boolean): void;
 }
 
 const element = (name: string) => treeField(name, name, { isElement: true });
 const headings = { batch: element('RecordBatch'), record: element('Record'), legacy: element('Message') };
 
-/** Makes the rows below a field of bytes: batches, their records, and what Kafka's own data mean. */
+/** Produces the rows below a byte field: record batches, their records, and decoded keys and values of Kafka's internal records. */
 export class RecordRows {
   readonly #context: MessageContext;
   readonly #sink: Sink;
@@ -65,7 +65,7 @@ export class RecordRows {
     else if (rest > 0) this.#problem(`${counted(rest, 'byte')} of a batch that is cut off, as brokers do at the fetch size limit`, depth);
   }
 
-  /** The rows of data that stand in bytes, below a heading that says what they are. */
+  /** Emits a structure that was decoded from a byte field, below a heading with its type and version. */
   meaning(name: string, meaning: Meaning | null, depth: number, isLast: boolean): void {
     if (meaning === null) return;
     const { type, version, data } = meaning;
@@ -113,7 +113,7 @@ function endOf(decoded: Decoded): number {
   return decoded.tape[bodyEntry(decoded) + Word.end] as number;
 }
 
-/** What no number of the header says in words. */
+/** The batch's attributes in words. */
 function batchFacts(batch: RecordBatch): string {
   const facts = [batch.compression === 'none' ? 'not compressed' : `${batch.compression}: its records have offsets of their own`];
   if (batch.isTransactional) facts.push('of a transaction');
@@ -121,7 +121,7 @@ function batchFacts(batch: RecordBatch): string {
   return facts.join(', ');
 }
 
-/** Keys, values and headers. */
+/** The tape entries of the keys, values and header contents: all byte fields that aren't null. */
 function contents(decoded: Decoded): ReadonlySet<number> {
   const found = new Set<number>();
   for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {

@@ -7,13 +7,13 @@ import { BATCH_HEADER_BYTES, MAGIC_OFFSET } from '../../protocol/schema/batch-la
 import { Kind, type PlanNode } from '../../protocol/schema/plan.ts';
 import type { Region } from '../theme.ts';
 
-/** Consecutive bytes of a frame that belong to one region: from the end of the run before to `end`. */
+/** Consecutive bytes of a frame that belong to one region, from the end of the previous run to `end`. */
 export interface RegionRun {
   readonly end: number;
   readonly region: Region;
 }
 
-/** What the regions are called on the page, and the letters that stand for them where there is no colour. */
+/** The display name of each region, and the letter that marks it when there is no colour. */
 export const regionNames: Readonly<Record<Region, { readonly name: string; readonly letter: string }>> = {
   frame: { name: 'frame', letter: 'F' },
   header: { name: 'rpc header', letter: 'H' },
@@ -25,7 +25,7 @@ export const regionNames: Readonly<Record<Region, { readonly name: string; reado
   undecoded: { name: 'not decoded', letter: '?' },
 };
 
-/** The regions in the order of the message pages. */
+/** The order of the regions in legends. */
 export const regionOrder = Object.keys(regionNames) as readonly Region[];
 
 /** Bytes before the records of a batch, or before the key of a message, by magic. */
@@ -41,7 +41,10 @@ export function undecodedRegions(length: number): Generator<RegionRun, void> {
   ]);
 }
 
-/** The regions of a decoded frame in wire order, tiling its bytes; offsets count from the size prefix. Told one by one: there may be millions. */
+/**
+ * The regions of a decoded frame in wire order, covering every byte. Offsets count from the size prefix. A generator, because there may be
+ * millions.
+ */
 export function decodedRegions(decoded: Decoded): Generator<RegionRun, void> {
   return joined(pieces(decoded));
 }
@@ -74,7 +77,7 @@ function* pieces(decoded: Decoded): Generator<RegionRun, void> {
   yield { end: length, region: 'undecoded' };
 }
 
-/** The unknown fields among the tagged ones at `index`, with their contents as not decoded. */
+/** Marks the contents of unknown tagged fields in the section at `index` as not decoded. */
 function* unknownTagPieces(decoded: Decoded, index: number): Generator<RegionRun, void> {
   const { bytes, origin, tape } = decoded;
   for (const tag of childEntries(decoded, index)) {
@@ -84,7 +87,7 @@ function* unknownTagPieces(decoded: Decoded, index: number): Generator<RegionRun
   }
 }
 
-/** The headers of batches, and what they hold: one that is cut off too, and what is none. */
+/** Splits a records field into batch headers and records. A truncated last batch is split too, and unparsable bytes count as records. */
 function* recordPieces({ bytes, origin }: Decoded, start: number, end: number): Generator<RegionRun, void> {
   const split = new BatchSplit(bytes, origin + start, origin + end);
   while (split.next()) {
@@ -97,12 +100,12 @@ function* recordPieces({ bytes, origin }: Decoded, start: number, end: number): 
   yield { end, region: 'record' };
 }
 
-/** Offset behind the last byte that the tape accounts for. */
+/** The offset just after the last decoded byte. */
 function endOfDecoded({ tape, tapeLength, length, trailingBytes }: Decoded): number {
   return tapeLength === 0 ? 0 : Math.min(tape[Word.end] as number, length - trailingBytes);
 }
 
-/** Pieces that have a byte, those of one region as one. */
+/** Drops empty runs, and merges adjacent runs of the same region. */
 function* joined(all: Iterable<RegionRun>): Generator<RegionRun, void> {
   let last: RegionRun | null = null;
   for (const piece of all) {

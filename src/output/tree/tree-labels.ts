@@ -1,31 +1,34 @@
 import { paint, type Theme } from '../theme.ts';
 import type { TreeField } from './tree-row.ts';
 
-/** Columns that a field's meaning may take, its dots included. */
-const MEANING_COLUMNS = 78;
+/** The maximum width of a field's description, including the ellipsis. */
+const MAX_DESCRIPTION_COLUMNS = 78;
 const DOTS = '...';
 
-/** ASCII text that is printed again and again, encoded once. */
+/** ASCII text that is printed many times, and so is encoded only once. */
 export interface Piece {
   readonly bytes: Uint8Array;
-  /** Bytes that take no column: the codes of styles. */
+  /** The number of bytes that are escape codes, and so take no column. */
   readonly hidden: number;
 }
 
-/** What the lines of one field have in common. */
+/** The precomputed parts that all lines of one field share. */
 export interface Label {
-  /** `Name string = `, or `Name[` for what an array holds. */
+  /** `Name string = `, or `Name[` for an array element. */
   readonly lead: Piece;
-  /** `] Name string = ` for what an array holds, else null. */
+  /** `] Name string = ` for an array element, otherwise null. */
   readonly leadEnd: Piece | null;
-  /** The same without a type that the name says already, for lines that have no room. */
+  /** A shorter `leadEnd` for full lines. It omits the type if that equals the name. */
   readonly shortLeadEnd: Piece | null;
-  /** From the end of the span to the end of the line: `B] The meaning.` */
+  /** From the end of the byte span to the end of the line: `B] The description.` */
   readonly tail: Piece;
   readonly about: string;
-  /** What stands between a value and its length, where it has one: ` (compact, len+1=`. */
+  /** The text between a value and its length prefix, if it has one: ` (compact, len+1=`. */
   readonly lengthPrefix: Piece;
-  /** {@link TreeLine}'s: the lead behind the guides it was last printed with, the number of these, and all that there were. */
+  /**
+   * A cache for {@link TreeLine}. `guided` is `lead` prefixed with the guides (the vertical bars of the tree) that were last used. `guides`
+   * is the bit mask of those guides, and `variants` has the prefixed lead for every mask so far.
+   */
   guided: Piece;
   guides: number;
   readonly variants: Map<number, Piece>;
@@ -33,13 +36,13 @@ export interface Label {
 
 const encoder = new TextEncoder();
 
-/** Encodes ASCII text with the codes of its styles; `columns` is what of it shows. */
+/** Encodes ASCII text that may contain escape codes. `columns` is its visible width. */
 export function piece(text: string, columns: number): Piece {
   const bytes = encoder.encode(text);
   return { bytes, hidden: bytes.length - columns };
 }
 
-/** A meaning of at most `columns` columns: the rest becomes three dots. */
+/** Truncates a field's description to `columns` columns, ending in three dots. */
 export function cutMeaning(text: string, columns: number): string {
   return text.length <= columns ? text : text.slice(0, columns - DOTS.length) + DOTS;
 }
@@ -56,14 +59,14 @@ export function createLabel(field: TreeField, theme: Theme): Label {
   return { lead, leadEnd, shortLeadEnd, about, tail, lengthPrefix, guided: lead, guides: 0, variants: new Map() };
 }
 
-/** A text of so many columns, then the field's type, and the equals sign before its value. */
+/** Appends the field's type and the equals sign to `text`, which is `columns` wide. */
 function typed(text: string, columns: number, { type, hasValue }: TreeField, theme: Theme): Piece {
   const [lead, width] = type === '' ? [text, columns] : [`${text} ${paint(theme.type, type)}`, columns + type.length + 1];
   return hasValue ? piece(`${lead} = ${theme.value.open}`, width + 3) : piece(lead, width);
 }
 
 function tailOf(meaning: string, theme: Theme): Pick<Label, 'tail' | 'about'> {
-  const about = cutMeaning(meaning, MEANING_COLUMNS);
+  const about = cutMeaning(meaning, MAX_DESCRIPTION_COLUMNS);
   const shown = about === '' ? '' : ` ${paint(theme.about, about)}`;
   const columns = about === '' ? 0 : about.length + 1;
   return { about, tail: piece(`B]${theme.span.close}${shown}\n`, 2 + columns) };

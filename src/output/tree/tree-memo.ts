@@ -5,7 +5,7 @@ import type { PlanNode } from '../../protocol/schema/plan.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { offsetDigits, type TreeLine, writeOffset } from './tree-line.ts';
 
-/** Deepest element whose guides are told by an int32. */
+/** The deepest level whose guides (the vertical bars of the tree) fit into an int32 bit mask. */
 const MAX_DEPTH = 30;
 const GUIDE_COLUMNS = 4;
 const BAR = 0x7c;
@@ -15,24 +15,24 @@ const NONE = -1;
 /** The lines below an element of an array. */
 interface Lines {
   readonly text: Uint8Array;
-  /** As {@link TreeLine.notes} has them, but from the text's and the element's start. */
+  /** Like {@link TreeLine.spanPositions}, but relative to the start of `text` and of the element. */
   readonly notes: Int32Array;
-  /** Those that stand in the text, as {@link TreeLine.guidesBelow} tells them. */
+  /** The guides that `text` currently has, as a mask from {@link TreeLine.guidesBelow}. */
   guides: number;
 }
 
 /**
- * The lines below elements of arrays that come again, as configs do for topic after topic: all but their guides and offsets, which are written
- * over those that were there before. Without it the tree of a response for many topics takes twice as long. The slow twin is a
- * tree that has a width, since what is cut isn't remembered.
+ * Caches the printed lines of array elements that repeat, as configs do for topic after topic. On a hit, only the guides and byte offsets
+ * are patched. Without this cache, the tree of a response for many topics takes twice as long. A tree with a width limit doesn't use the
+ * cache, so it serves as the uncached reference.
  */
 export class TreeMemo {
   readonly #out: ByteBuffer;
   readonly #line: TreeLine;
-  /** Bytes that a line begins with, before its guides. */
+  /** The length of the escape code at the start of each line, before its guides. */
   readonly #styleBytes: number;
   readonly #memo = new WireMemo<Lines>(MAX_MEMO_BYTES);
-  /** The element whose lines are to be kept when they are there, and where they begin; {@link NONE} where there is none. */
+  /** The tape index of the element whose lines are being recorded, or {@link NONE}. `#from` is where those lines begin in the output. */
   #index = NONE;
   #from = 0;
   #clears = 0;
@@ -43,7 +43,9 @@ export class TreeMemo {
     this.#styleBytes = styleBytes;
   }
 
-  /** Prints the lines below the element at `index` on the tape, if they are known. If not, {@link printed} is to be called behind them. */
+  /**
+   * Prints the cached lines of the element at tape index `index`. On a miss it returns false: print the lines, then call {@link printed}.
+   */
   print(decoded: Decoded, index: number, depth: number): boolean {
     const { tape, bytes, origin, plan, error } = decoded;
     const start = tape[index + Word.start] as number;
@@ -67,7 +69,7 @@ export class TreeMemo {
     return false;
   }
 
-  /** Keeps the lines that were printed below the element, where it was met before. */
+  /** Stores the lines just printed for the element, if it has been seen before. */
   printed(decoded: Decoded, index: number, depth: number): void {
     if (this.#index !== index) return;
     const out = this.#out;
@@ -103,7 +105,7 @@ export class TreeMemo {
     }
   }
 
-  /** Puts other guides into lines, of as many levels. */
+  /** Overwrites the guides in cached lines with others of the same depth. */
   #guide(lines: Lines, guides: number): void {
     const { text, notes } = lines;
     let column = this.#styleBytes;
@@ -116,7 +118,7 @@ export class TreeMemo {
   }
 }
 
-/** What the lines depend on beside the element's bytes, which are always as deep in a message of a version. */
+/** The rest of the cache key besides the node and the bytes. It needs no depth, which is fixed for a node in a message version. */
 function contextOf({ plan }: Decoded, digits: number): number {
   return plan.version * 8 + digits - 1;
 }

@@ -16,7 +16,7 @@ export interface TreeField {
   readonly isError: boolean;
 }
 
-/** A value that stays in the frame, at `bytes[start, end)`: a renderer quotes as much of it as it has room for. */
+/** A value that refers to `bytes[start, end)` of the frame without copying. A renderer prints as much of it as fits. */
 export interface Content {
   readonly form: 'text' | 'hex';
   readonly bytes: Uint8Array;
@@ -26,10 +26,10 @@ export interface Content {
 
 /** The `start` of a row that has no bytes. */
 export const NO_SPAN = -1;
-/** The `code` of a value that should have a name, and has none. */
+/** The `code` of a value that should have a name, but whose name is unknown. */
 export const UNKNOWN_CODE = 'unknown';
 
-/** One row of a message's tree, for the terminal and for the page. Its strings are safe to print. */
+/** One row of a message's tree, for the terminal and the HTML report. Its strings are safe to print. */
 export class TreeRow {
   readonly field: TreeField;
   readonly depth: number;
@@ -38,7 +38,7 @@ export class TreeRow {
   /** The field's bytes, counted from the size prefix. */
   readonly start: number;
   readonly end: number;
-  /** Behind `end` where the message is cut short. */
+  /** Greater than `end` if the message is truncated. */
   expectedEnd: number;
   index = 0;
   /** The key of a config that is folded into this row. Its value follows it. */
@@ -48,7 +48,7 @@ export class TreeRow {
   length: number | null = null;
   /** The name of a value that is a code. */
   code = '';
-  /** These two follow the value, and begin with their own separator. */
+  /** `note` and `warning` follow the value, and begin with their own separator. */
   note = '';
   warning = '';
   /** Replaces the field's `about`. */

@@ -1,3 +1,6 @@
+// Field trees and hex dumps of Kafka messages. message-rows.ts turns a decoded message into rows, tree-line.ts prints each row as a line,
+// and hex.ts prints the bytes.
+
 import { missingReason, reasonText } from '../../contract/reasons.ts';
 import type { PastedFrame } from '../../paste/pasted-frame.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -25,34 +28,33 @@ type Kind = 'Request' | 'Response';
 type Api = Pick<Exchange, 'apiKey' | 'apiVersion'>;
 type FrameBytes = Pick<Frame, 'bytes' | 'size' | 'damage'>;
 
-/** How trees are printed. */
 export interface TreeOptions {
-  /** Columns of the terminal: longer values are cut with a mark, and meanings. Null for no limit. */
+  /** The terminal's width in columns. Longer values and descriptions are truncated. Null for no limit. */
   readonly width: number | null;
-  /** Cut no value, whatever the width. */
+  /** Don't truncate values, whatever the width. */
   readonly full: boolean;
-  /** Print what the fields mean. */
+  /** Print the field descriptions. */
   readonly about: boolean;
-  /** Cut a meaning that has no room, instead of leaving it out; true where not given. */
+  /** Truncate a description that doesn't fit, instead of omitting it. Defaults to true. */
   readonly truncatesAbout?: boolean;
   /** Print each config in one line where a response has many. */
   readonly foldsConfigs?: boolean;
-  /** Levels below each message's own line; deeper ones are folded into their first line. Null for all. */
+  /** How many levels to show below each message's own line. Deeper levels are collapsed. Null for all. */
   readonly depth: number | null;
   /** Print the byte layout of each frame after its tree. */
   readonly hex: boolean;
-  /** Print secrets as they are; tokens of SASL are hidden all the same. */
+  /** Print sensitive values. SASL tokens stay hidden even then. */
   readonly showSecrets: boolean;
-  /** Print keys, values and headers of records; not, where not given. */
+  /** Print the keys, values and headers of records. Defaults to false. */
   readonly showRecords?: boolean;
   readonly theme: Theme;
-  /** How times are shown, `utc` where not given. */
+  /** Defaults to `utc`. */
   readonly times?: TimeStyle;
 }
 
 /**
- * Prints exchanges as object trees: a line that says who, when and how long, the request, the response. An empty line stands between two
- * exchanges, none inside. Adds to `out` and never writes it.
+ * Prints exchanges as trees: a headline, the request, and the response. Empty lines occur only between exchanges. Appends to `out`; the
+ * caller flushes it.
  */
 export class TreePrinter {
   private readonly out: ByteBuffer;
@@ -96,7 +98,7 @@ export class TreePrinter {
     if (forwarded !== null && response !== null) this.embedded(forwarded, 'Response', forwarded.response, context);
   }
 
-  /** A frame without a capture has no headline. */
+  /** Prints a frame given to `decode`. It comes without a capture, so it has no headline. */
   frame(frame: PastedFrame, context: MessageContext): void {
     if (!this.isFirst) this.line('');
     this.isFirst = false;
@@ -129,7 +131,7 @@ export class TreePrinter {
     for (const line of byteLayout({ bytes, origin, length, decoded, redacted, hideUndecoded, hideRecords }, theme)) this.line(line);
   }
 
-  /** A message inside an envelope, whose bytes are laid out with it. */
+  /** Prints the message inside an Envelope. Its bytes are already part of the Envelope's hex dump. */
   private embedded(forwarded: Forwarded, kind: Kind, decoded: Decoded | null, context: MessageContext | null): void {
     if (decoded === null) {
       this.line(`${messageName(forwarded, kind)}  ${paint(this.options.theme.bad, notDecoded)}`);

@@ -1,13 +1,13 @@
 import { columnsOf } from '../text.ts';
 
-/** SGR codes, which colours are made of (ECMA-48, 8.3.117); those that end a style, and the one that ends all. */
+/** Patterns for SGR colour codes (ECMA-48, 8.3.117): any code, the codes that end a style, and the code that resets all styles. */
 const STYLES = /\u001b\[[\d;]*m/g;
 const CLOSING = /\[(?:0|22|39|49)?m/;
 const RESET = '\u001b[0m';
-/** Blanks at which a line may be broken: not those of `(int16 len=5)` and `[0x0010, 7B]`. */
+/** The spaces at which a line may break. Excludes those inside `(int16 len=5)` and `[0x0010, 7B]`. */
 const BREAKS = / (?!len|ms|\d+(?: of \d+)?B\])/;
 
-/** Wraps a coloured line, since trees are written piece by piece. Each line but the first begins with `indent`. */
+/** Wraps a line that already has colour codes, as tree lines do. Each continuation line begins with `indent`. */
 export function wrapLine(line: string, columns: number, indent: string): string {
   const [first = '', ...words] = line.split(BREAKS);
   const indentColumns = shownColumns(indent);
@@ -31,7 +31,7 @@ function shownColumns(text: string): number {
   return columnsOf(text.replace(STYLES, ''));
 }
 
-/** The codes of styles that a text leaves open. */
+/** The codes of the styles that are still active at the end of a text. */
 function openStyles(text: string): string {
   let open = '';
   for (const [code] of text.matchAll(STYLES)) open = CLOSING.test(code) ? '' : open + code;
