@@ -7,7 +7,7 @@ import type { MessageSide } from '../protocol/schema/schemas.ts';
 import type { TimeAxis } from './time-axis.ts';
 import type { View } from './view.ts';
 
-/** What only a browser can do. */
+/** Actions that are available only when the report runs in a browser. */
 export interface Browser {
   setView(change: Partial<View>): void;
   read(files: readonly File[]): void;
@@ -17,15 +17,15 @@ export interface Browser {
 export interface PageState {
   readonly report: Report;
   readonly view: View;
-  /** Null while the command renders the page. */
+  /** Null while the `report` command renders the static HTML. */
   readonly browser: Browser | null;
   readonly axis: TimeAxis;
   readonly selection: TimeSpan | null;
   /** The part of `axis` that the timeline shows: the selection, or all of it. */
   readonly zoomed: TimeAxis;
-  /** The subjects of the chosen finding, and its span with that of its symptoms. */
+  /** The subjects of the selected finding, and the time span of that finding and its symptoms. */
   readonly highlight: { readonly span: TimeSpan | null; readonly subjects: ReadonlySet<SubjectKey> };
-  /** Whose lines stand out: the subjects of that finding, or of the worst problem while none is chosen. */
+  /** The subjects whose chart lines are emphasised: those of the selected finding, or of the worst problem if none is selected. */
   readonly emphasis: ReadonlySet<SubjectKey>;
 }
 
@@ -35,7 +35,7 @@ export function usePage(): PageState {
   return useContext(PageContext) as PageState;
 }
 
-/** A finding, and all that it caused. */
+/** A finding, followed by all findings that it caused directly or indirectly. */
 export function withSymptoms(finding: OverviewFinding, all: readonly OverviewFinding[]): OverviewFinding[] {
   return [finding, ...all.filter(({ causedBy }) => causedBy === finding.id).flatMap((symptom) => withSymptoms(symptom, all))];
 }

@@ -4,7 +4,10 @@ import { titleOf } from './format.ts';
 import { parseView } from './view.ts';
 import { ReportPage } from './views/report-page.tsx';
 
-/** Runs in the command, so that findings, lanes and tables can be read where scripts don't run, as in the preview of an attachment. */
+/**
+ * Runs in the `report` command. Renders the views into the file, so that findings, lanes and tables are readable without scripts, as in the
+ * preview of an attachment.
+ */
 export const fillPage: FillPage = (empty, { report, bytes }, pack) => {
   const contents = {
     app: renderToString(<ReportPage report={report} view={parseView('')} browser={null} />),

@@ -21,7 +21,7 @@ export function day(time: number): string {
   return new Date(time).toISOString().slice(0, -'T00:00:00.000Z'.length);
 }
 
-/** `18:14:47`, in UTC, with so many decimals. */
+/** `18:14:47`, in UTC, with `decimals` decimal places. */
 export function clock(time: number | string | null, decimals = 0): string {
   if (time === null) return 'unknown';
   const [, text = ''] = (typeof time === 'string' ? time : new Date(time).toISOString()).split('T');
@@ -34,7 +34,7 @@ export function spanText({ start, end }: TimeSpan): string {
   return until === clock(start) ? until : `${clock(start)} to ${until}`;
 }
 
-/** A command line that reads the report's input; null where there can be none. */
+/** A command line that reads the report's input. Null if there are no `words`, or the report has no input arguments. */
 export function commandOf({ inputArguments }: Report, words: readonly string[]): string | null {
   return inputArguments === null || words.length === 0 ? null : unwrapped(commandText(['kafka-dissect', ...words, ...inputArguments]));
 }

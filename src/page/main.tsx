@@ -1,3 +1,13 @@
+// The HTML report: the code that runs in the browser. tools/page.ts bundles this folder into one file, dist/page.html.
+//
+// analysis/queries/overview/ computes the report's findings, timeline lanes and chart series from the cluster model. A second pass over the
+// captures collects the exchanges that are their evidence (output/page/). The views in views/ are Preact components (https://preactjs.com)
+// of that data and of the URL fragment (view.ts). The charts are plain SVG (views/plot.tsx), because a chart library would take the empty
+// page over its limit of 500 KB.
+//
+// The `report` command renders the same views into the file, for readers without scripts (fill-page.tsx). Captures dropped on the page are
+// read by a Web Worker (worker.ts). The terminal and the page draw message trees from the same rows (output/tree/message-rows.ts).
+
 import { render } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { PageData, Report, StoredFrame } from '../output/page/report.ts';
@@ -8,11 +18,11 @@ import { fragmentOf, parseView, type View } from './view.ts';
 import { FileButton } from './views/controls.tsx';
 import { ReportPage } from './views/report-page.tsx';
 
-/** Safari refuses more than 100 changes of the URL in 10 seconds, which a held key would make. */
+/** Debounces URL updates. Safari refuses more than 100 in 10 seconds, which holding down a key would exceed. */
 const URL_DELAY_MILLIS = 120;
 
-function App({ written }: { readonly written: PageData | null }) {
-  const [data, setData] = useState(written);
+function App({ embedded }: { readonly embedded: PageData | null }) {
+  const [data, setData] = useState(embedded);
   const [view, setView] = useView();
   const [progress, setProgress] = useState<number | null>(null);
   const [status, setStatus] = useState('');
@@ -92,13 +102,13 @@ function messageReader({ report: { frames, topicNames, isRedacted }, bytes }: Pa
     });
 }
 
-async function writtenData(): Promise<PageData> {
+async function embeddedData(): Promise<PageData> {
   const report = JSON.parse(new TextDecoder().decode(await unpacked('report-data'))) as Report;
   return { report, bytes: new Uint8Array(await unpacked('frames')) };
 }
 
 document.documentElement.classList.add('live');
 const root = document.getElementById('app') as HTMLElement;
-const written = root.hasChildNodes() ? await writtenData() : null;
+const embedded = root.hasChildNodes() ? await embeddedData() : null;
 root.replaceChildren();
-render(<App written={written} />, root);
+render(<App embedded={embedded} />, root);

@@ -1,16 +1,16 @@
 import type { MessageChoice, MessageView } from '../output/page/message-view.ts';
 import type { PageData } from '../output/page/report.ts';
 
-/** What the page asks its worker. */
+/** A request from the page to its worker. */
 export type Question = { readonly kind: 'read'; readonly files: readonly File[] } | ({ readonly kind: 'message' } & MessageChoice);
 
-/** What the worker answers, by the kind of question. */
+/** The worker's result for each kind of request. */
 export interface Answers {
   readonly read: PageData;
   readonly message: MessageView;
 }
 
-/** What the worker sends. */
+/** A message from the worker: progress, a result, or an error. */
 export type Reply =
   | { readonly share: number }
   | { readonly id: number; readonly answer: Answers[keyof Answers] }

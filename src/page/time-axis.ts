@@ -19,7 +19,7 @@ export class TimeAxis implements TimeSpan {
     this.end = edges.at(-1) ?? 0;
   }
 
-  /** `span` begins and ends at edges. */
+  /** The part of the axis inside a span, which must begin and end at interval edges. */
   within({ start, end }: TimeSpan): TimeAxis {
     return new TimeAxis(this.edges.filter((edge) => edge >= start && edge <= end));
   }
@@ -32,7 +32,7 @@ export class TimeAxis implements TimeSpan {
     return this.overlaps({ start: time, end: time });
   }
 
-  /** From 0 to 1. */
+  /** The position of a time on the axis, from 0 to 1. */
   share(time: number): number {
     return Math.min(1, Math.max(0, (time - this.start) / (this.end - this.start)));
   }
@@ -47,7 +47,7 @@ export class TimeAxis implements TimeSpan {
     return this.box({ start: time, end: time }).x;
   }
 
-  /** The whole intervals that a span touches, since nothing is counted more finely. */
+  /** Widens a span to whole intervals, since the data has no finer resolution. */
   covering({ start, end }: TimeSpan): TimeSpan {
     const first = this.intervals.findLast((interval) => interval.start <= start)?.start ?? this.start;
     return { start: first, end: this.edges.find((edge) => edge >= end && edge > first) ?? this.end };
@@ -69,7 +69,7 @@ export class TimeAxis implements TimeSpan {
     return { step, times: times.filter((time) => time < this.end) };
   }
 
-  /** These four are null where no value of the span is known. */
+  /** `total`, `perSecond`, `peak` and `last` return null if no value in the span is known. */
   total(values: Values, span: TimeSpan): number | null {
     return this.#reduce(values, span, (sum, value) => sum + value);
   }

@@ -1,17 +1,20 @@
 import type { Chart } from '../contract/overview.ts';
 
-/** For each chart, the name of the one series that it shows. */
+/** For each chart, the name of the only series to show; empty to show all. */
 type IsolatedSeries = { readonly [Kind in Chart['kind']]: string };
 
-/** What the reader has chosen. The URL's fragment holds all of it, so that a link shows the same; empty strings are left out there. */
+/**
+ * The state of the user interface. All of it is stored in the URL fragment, so that a link restores the view. Empty strings are omitted
+ * there.
+ */
 export interface View extends IsolatedSeries {
   readonly finding: string;
   /** The selected time, in seconds from the first packet: `12.5-31`. */
   readonly time: string;
-  /** The search in the table of topics, and the column it is sorted by; `-` before that reverses the order. */
+  /** The search text of the topic table, and its sort column. A leading `-` reverses the order. */
   readonly topics: string;
   readonly sort: string;
-  /** Whose steps are shown, and whether with those of setup. */
+  /** The client whose trace is shown, and whether the trace includes setup steps. */
   readonly client: string;
   readonly setup: string;
   /** The search in the list of exchanges, and the list's options. */
@@ -50,7 +53,7 @@ const blank: View = {
   network: '',
 };
 
-/** A fragment without names is the id of an exchange. */
+/** A fragment without `=` is the id of an exchange. */
 export function parseView(fragment: string): View {
   const text = fragment.slice(1);
   return text.includes('=') ? { ...blank, ...Object.fromEntries(new URLSearchParams(text)) } : { ...blank, exchange: text };

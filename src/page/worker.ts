@@ -11,13 +11,13 @@ import { messages } from '../protocol/schema/messages/messages.ts';
 import { Schemas } from '../protocol/schema/schemas.ts';
 import type { Question, Reply } from './questions.ts';
 
-/** As much of a worker's global object as is used: TypeScript's types of it contradict those of a page. */
+/** The part of a worker's global scope that we use. TypeScript's worker types conflict with its DOM types, so both can't be loaded. */
 interface WorkerScope {
   onmessage: (event: { readonly data: { readonly id: number } & Question }) => void;
   postMessage(reply: Reply): void;
 }
 
-/** The page is told of so much more of the captures at a time. */
+/** Progress is reported to the page in steps of at least this fraction. */
 const PROGRESS_STEP = 0.005;
 
 const scope = globalThis as unknown as WorkerScope;

@@ -9,12 +9,12 @@ import { type Pointed, Track } from './tracks.tsx';
 
 interface ChartStyle {
   readonly title: string;
-  /** What the numbers of the legend are. */
+  /** The unit of the numbers in the legend. */
   readonly unit: string;
   readonly about: string;
   readonly legend: 'perSecond' | 'total' | 'peak';
   readonly format?: (value: number) => string;
-  /** The axis reaches at least so high, so that the noise of a healthy cluster looks as small as it is. Not for a series alone. */
+  /** The minimum top of the y axis, so that the noise of a healthy cluster looks small. Ignored while a single series is isolated. */
   readonly leastTop?: number;
 }
 
@@ -52,7 +52,7 @@ const styles: Readonly<Record<Chart['kind'], ChartStyle>> = {
   describes: { title: 'DescribeConfigs', unit: 'requests', legend: 'total', about: 'Requests by client id' },
 };
 
-/** A chart, and a legend with the figures of `span`. A click on an entry of the legend shows that series alone. */
+/** A chart, and a legend with the values for `span`. Clicking a legend entry isolates that series. */
 export function ChartTrack({ chart, span, pointed }: Pointed & { readonly chart: Chart; readonly span: TimeSpan }) {
   const { axis, zoomed, view, browser, emphasis } = usePage();
   const { title, unit, about, legend, leastTop = 0, format = amount } = styles[chart.kind];

@@ -2,7 +2,7 @@ import { many } from '../../base/text/quantities.ts';
 import type { ClientProfile } from '../../contract/overview.ts';
 import { usePage } from '../context.ts';
 
-/** Further ones are folded. */
+/** Clients beyond this number are collapsed. */
 const SHOWN_CLIENTS = 3;
 
 /** What each client did, and with which settings. Unusual clients come first. */

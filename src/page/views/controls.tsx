@@ -42,12 +42,12 @@ export function Checkbox({ name, label }: ViewInput) {
   );
 }
 
-/** A name from the capture, marked while the chosen finding is about it. */
+/** A name from the capture, highlighted while the selected finding is about it. */
 export function Name({ name, subject }: Pick<Series, 'name' | 'subject'>) {
   return <bdi title={name}>{usePage().highlight.subjects.has(subject) ? <mark>{name}</mark> : name}</bdi>;
 }
 
-/** The selected time, on a section that follows it, with a button that clears it. */
+/** A button that shows the selected time range and clears it. Used on sections that are filtered by that range. */
 export function SelectedTime({ time, action }: { readonly time?: TimeSpan; readonly action?: string }) {
   const { selection, browser } = usePage();
   if (selection === null) return null;
@@ -58,7 +58,7 @@ export function SelectedTime({ time, action }: { readonly time?: TimeSpan; reado
   );
 }
 
-/** The packet of a claim, and a link to its exchange where the page has that. */
+/** The packet that is the evidence for a finding or change, linked to its exchange if the report includes that exchange. */
 export function Proof({ at }: Pick<Claim, 'at'>) {
   const { report, browser } = usePage();
   if (at === null) return null;
@@ -68,7 +68,7 @@ export function Proof({ at }: Pick<Claim, 'at'>) {
   return <ExchangeLink exchange={exchange} text={`Show the exchange (${packet})`} />;
 }
 
-/** Only the text where the page lacks the exchange. */
+/** A link to an exchange, or plain text if the report doesn't include the exchange. */
 export function ExchangeLink({ exchange, text }: { readonly exchange: string | undefined; readonly text: string }) {
   const { view } = usePage();
   if (exchange === undefined) return <span>{text}</span>;

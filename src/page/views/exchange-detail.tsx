@@ -10,7 +10,7 @@ import { Checkbox } from './controls.tsx';
 import { Message } from './message.tsx';
 
 const SIZE_BYTES = 4;
-/** What these did is in their request; their response only says that it was done. */
+/** APIs whose request is shown first, because their response only confirms the write. */
 const WRITES = /^(Produce|Envelope|OffsetCommit|Create|Delete|Alter|IncrementalAlter)/;
 
 export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange }) {
@@ -21,7 +21,7 @@ export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange
   const [message, setMessage] = useState<MessageView | Error | null>(null);
   const read = browser?.message;
   useEffect(() => {
-    // The worker replies in order, so the last reply is that of the last choice.
+    // The worker replies in order, so the last reply belongs to the latest selection.
     read?.(exchange, side).then(setMessage, setMessage);
   }, [read, exchange, side]);
   const shown = message instanceof Error ? null : message;

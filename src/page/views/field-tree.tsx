@@ -3,11 +3,11 @@ import type { FieldRow } from '../../output/page/message-view.ts';
 import { NO_SPAN } from '../../output/tree/tree-row.ts';
 import { Rows } from './rows.tsx';
 
-/** A longer tree begins with the elements of its inner arrays folded: configs, partitions. */
+/** In a tree with more rows than this, the elements of inner arrays (configs, partitions) start collapsed. */
 const LONG_TREE = 60;
 const INNER_ELEMENT_DEPTH = 5;
-/** A folded row shows so many of its values. */
-const GIST_VALUES = 2;
+/** The number of values that a collapsed row previews. */
+const PREVIEW_VALUES = 2;
 
 interface FieldTreeProps {
   readonly rows: readonly FieldRow[];
@@ -39,7 +39,7 @@ export function FieldTree({ rows, folded, chosen, onChoose, onToggle }: FieldTre
         <span class="fold" onClick={() => onToggle(index)} />
         <span class={row.field.style}>{row.field.name}</span>
         {row.field.isElement && `[${row.index}]`}{' '}
-        {isExpanded === false && row.field.isElement ? <bdi class="value">{gistOf(rows, index)}</bdi> : <Details row={row} />}
+        {isExpanded === false && row.field.isElement ? <bdi class="value">{previewOf(rows, index)}</bdi> : <Details row={row} />}
       </div>
     );
   }
@@ -101,10 +101,10 @@ function visibleRows(rows: readonly FieldRow[], folded: ReadonlySet<number>): nu
   });
 }
 
-function gistOf(rows: readonly FieldRow[], index: number): string {
+function previewOf(rows: readonly FieldRow[], index: number): string {
   const depth = depthAt(rows, index);
   const texts: string[] = [];
-  for (let child = index + 1; texts.length < GIST_VALUES && depthAt(rows, child) > depth; child++) {
+  for (let child = index + 1; texts.length < PREVIEW_VALUES && depthAt(rows, child) > depth; child++) {
     const row = rows[child] as FieldRow;
     if (row.depth === depth + 1) texts.push(`${row.field.name} ${row.code || row.value}`);
   }

@@ -7,26 +7,26 @@ import { commandOf, spanText } from '../format.ts';
 import { fragmentOf } from '../view.ts';
 import { Proof } from './controls.tsx';
 
-/** With more, the time axis would leave the first screen. */
+/** More root causes would push the timeline off the first screen. */
 const SHOWN_CAUSES = 3;
-/** The first finding is open until the reader chooses another, or closes it. */
+/** The `view.finding` for "all closed". An empty string can't mean that, because the first finding is open by default. */
 const NONE = 'none';
 
 const isProblem = ({ severity }: OverviewFinding) => severity === 'problem';
-const isBlindSpot = ({ code }: OverviewFinding) => code === 'capture-incomplete';
+const isCaptureIncomplete = ({ code }: OverviewFinding) => code === 'capture-incomplete';
 
-/** The root causes, worst first. What the capture could not show is never folded away. */
+/** The root causes, worst first. `capture-incomplete` is never collapsed. */
 export function Findings() {
   const { report, view } = usePage();
   const [isUnfolded, setUnfolded] = useState(false);
   const causes = report.findings.filter(({ causedBy }) => causedBy === null);
   const problems = causes.filter(isProblem).length;
   const room = Math.min(SHOWN_CAUSES, problems || SHOWN_CAUSES);
-  const shown = causes.filter((cause, index) => index < room || isBlindSpot(cause));
+  const shown = causes.filter((cause, index) => index < room || isCaptureIncomplete(cause));
   const folded = causes.filter((cause) => !shown.includes(cause));
   const isChosenFolded = folded.flatMap((cause) => withSymptoms(cause, report.findings)).some(({ id }) => id === view.finding);
   const { lost, connections } = report.record;
-  const isComplete = report.caveats.length + lossTexts(lost).length + connections.tls === 0 && !report.findings.some(isBlindSpot);
+  const isComplete = report.caveats.length + lossTexts(lost).length + connections.tls === 0 && !report.findings.some(isCaptureIncomplete);
   return (
     <section id="findings" aria-label="Findings">
       {problems === 0 && (
@@ -55,7 +55,7 @@ function foldedText(findings: readonly OverviewFinding[]): string {
 
 interface FindingListProps {
   readonly findings: readonly OverviewFinding[];
-  /** Shows its advice and symptoms without being chosen. */
+  /** The finding that shows its advice and symptoms without being selected. */
   readonly opened?: OverviewFinding | undefined;
 }
 

@@ -5,7 +5,7 @@ import { ancestorsOf, FieldTree, initiallyFolded } from './field-tree.tsx';
 import { Rows } from './rows.tsx';
 import { useMedia } from './use-media.ts';
 
-/** A message as a tree and as bytes. What is chosen on one side lights up on the other; at first that is its first error. */
+/** A message as a tree and as bytes. Selecting on one side highlights the other. The first error code, if any, is selected initially. */
 export function Message({ message }: { readonly message: MessageView }) {
   const { rows, regions, hidden, schema } = message;
   const [chosen, setChosen] = useState(() => rows.findIndex(({ field, code }) => field.isError && code !== ''));
@@ -31,7 +31,7 @@ export function Message({ message }: { readonly message: MessageView }) {
         ) : (
           <FieldTree rows={rows} folded={folded} chosen={chosen} onChoose={setChosen} onToggle={toggle} />
         )}
-        <Bytes message={message} lit={row} onChoose={chooseByte} />
+        <Bytes message={message} highlighted={row} onChoose={chooseByte} />
       </div>
       <ul class="regions" aria-label="Colours of the bytes">
         {legend.map((region) => (
@@ -74,11 +74,11 @@ function ChosenField({ row: { field, value, code, start, end, remark } }: { read
 
 interface BytesProps {
   readonly message: MessageView;
-  readonly lit: FieldRow | undefined;
+  readonly highlighted: FieldRow | undefined;
   readonly onChoose: (at: number) => void;
 }
 
-function Bytes({ message: { bytes, regions, hidden }, lit, onChoose }: BytesProps) {
+function Bytes({ message: { bytes, regions, hidden }, highlighted, onChoose }: BytesProps) {
   const width = useMedia('(max-width: 680px)') ? 8 : 16;
 
   function row(index: number, id: string) {
@@ -89,7 +89,7 @@ function Bytes({ message: { bytes, regions, hidden }, lit, onChoose }: BytesProp
       const isHidden = (firstWhere(hidden, ([, end]) => end > at)?.[0] ?? Number.POSITIVE_INFINITY) <= at;
       return {
         at,
-        look: lit && at >= lit.start && at < lit.end ? 'lit' : `region-${region}`,
+        look: highlighted && at >= highlighted.start && at < highlighted.end ? 'lit' : `region-${region}`,
         byte: isHidden ? '**' : byte.toString(16).padStart(2, '0'),
         sign: isHidden ? '*' : byte > 0x1f && byte < 0x7f ? String.fromCharCode(byte) : '·',
       };
@@ -110,7 +110,7 @@ function Bytes({ message: { bytes, regions, hidden }, lit, onChoose }: BytesProp
     );
   }
 
-  const [count, active] = [Math.ceil(bytes.length / width), Math.floor((lit?.start ?? -1) / width)];
+  const [count, active] = [Math.ceil(bytes.length / width), Math.floor((highlighted?.start ?? -1) / width)];
   return <Rows id="bytes" role="group" label="Bytes of the message" count={count} rowPixels={22} active={active} row={row} />;
 }
 

@@ -21,7 +21,7 @@ interface PlotProps {
 /** Width and height of the drawing's own coordinates; it is stretched to its box. */
 const SIZE = 1000;
 
-/** Draws counts as stacked bars, and other values as lines. No text from a capture gets here: the legend is a view of its own. */
+/** Draws counts as stacked bars, and other values as lines. It never receives text from a capture: the legend is a separate component. */
 export function Plot({ axis, lines, leastTop, isStacked, format }: PlotProps) {
   const { top, shapes } = useMemo(() => {
     // The first line matters most, and is drawn last.
@@ -55,7 +55,7 @@ function stacked(lines: readonly Line[]): Line[] {
   });
 }
 
-/** Has points at the start, middle and end of each interval: so a value between two gaps is a short line, not an invisible point. */
+/** Each interval gets points at its start, middle and end, so that a value between two gaps is a short line and not an invisible point. */
 function pathsOf(values: Values, axis: TimeAxis, top: number, isStepped: boolean): { outline: string; area: string } {
   const point = (time: number, value: number) => `${(SIZE * axis.share(time)).toFixed(1)} ${Math.round(SIZE * (1 - value / top))}`;
   let [outline, area] = ['', ''];
@@ -70,7 +70,7 @@ function pathsOf(values: Values, axis: TimeAxis, top: number, isStepped: boolean
   return { outline, area };
 }
 
-/** To a round number at most half as large again. */
+/** Rounds up to a round number that is at most 1.5 times the value. */
 function roundUp(value: number): number {
   if (value <= 0) return 1;
   const power = 10 ** Math.floor(Math.log10(value));

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-/** More than any list is high, with some to spare on both sides. */
+/** More rows than any list shows at once, plus spare rows above and below. */
 const RENDERED_ROWS = 64;
 const SPARE_ROWS = 16;
 const PAGE_ROWS = 10;
@@ -12,15 +12,15 @@ interface RowsProps {
   readonly label: string;
   readonly count: number;
   readonly rowPixels: number;
-  /** Is kept in sight, and keys move from it; -1 for none. */
+  /** The row that is kept in view, and from which the arrow keys move; -1 for none. */
   readonly active: number;
   readonly row: (index: number, id: string) => ComponentChildren;
-  /** Without it, keys scroll. */
+  /** Without this callback, the arrow keys scroll the list. */
   readonly onMove?: (index: number) => void;
   readonly onKey?: (key: string) => void;
 }
 
-/** A list of any length in a box that scrolls: only the rows in sight exist. All are of one height. */
+/** A virtual scrolling list: only the rows near the visible area are in the DOM. All rows have the same height. */
 export function Rows({ id, role, label, count, rowPixels, active, row, onMove, onKey }: RowsProps) {
   const box = useRef<HTMLDivElement>(null);
   const [topRow, setTopRow] = useState(0);

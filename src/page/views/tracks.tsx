@@ -6,13 +6,13 @@ import { clock, spanText } from '../format.ts';
 import type { TimeAxis } from '../time-axis.ts';
 import { Name } from './controls.tsx';
 
-/** Marks closer than this share of the axis have one flag. */
+/** Marks that are closer together than this fraction of the axis share one flag. */
 const FLAG_DISTANCE = 0.02;
 const FLAG_ROWS = 3;
 const FLAG_PIXELS = 20;
 
 export interface Pointed {
-  /** The time under the pointer, or that of a drag. */
+  /** The interval under the pointer, or the range being dragged. */
   readonly pointed: TimeSpan | null;
 }
 
@@ -22,7 +22,7 @@ interface TrackProps extends Pointed {
   readonly children: ComponentChildren;
 }
 
-/** A row of the timeline, with what goes across all of them: marks, the chosen finding, the pointer. */
+/** A row of the timeline, with the overlays that span all rows: marks of changes, the selected finding, and the pointer. */
 export function Track({ kind, label, children, pointed }: TrackProps) {
   const { report, zoomed: axis, highlight } = usePage();
   const lines = useMemo(
@@ -73,7 +73,10 @@ export function LaneTrack({ lane, pointed }: Pointed & { readonly lane: Lane }) 
   );
 }
 
-/** Flags take turns in a few rows, and each may reach to the next one of its row. Harmful changes have rows of their own. */
+/**
+ * Flags for changes, spread round-robin over a few rows. A flag may extend up to the next one in its row. Harmful changes get separate
+ * rows.
+ */
 export function MarkTrack({ pointed }: Pointed) {
   const { report, zoomed: axis } = usePage();
   const flags = useMemo(() => flagsOf(report.marks, axis), [report, axis]);
