@@ -6,24 +6,24 @@ import { auxAt, childEntries, memberEntry, NO_ENTRY, nextAt, nodeAt } from './wa
 
 /** One config of a resource. */
 export interface ConfigEntry {
-  /** Its tape index. */
+  /** Index of its tape entry. */
   readonly index: number;
   readonly key: string;
 }
 
-/** What a DescribeConfigs response says of one config. */
+/** One config in a DescribeConfigs response. */
 export interface DescribedConfig {
   readonly key: string;
   readonly value: string | null;
   /** Null in version 0. */
   readonly source: number | null;
-  /** The flag that version 0 has instead. Kafka 3.9 leaves it false for all configs, so only `true` says anything. */
+  /** Version 0 has this flag instead of `source`. Kafka 3.9 leaves it false for all configs, so only `true` is meaningful. */
   readonly isDefault?: boolean;
-  /** Marked so, or named like a secret. */
+  /** The broker marked the config as sensitive, or its key is named like a secret. */
   readonly isSensitive: boolean;
 }
 
-/** The configs of a resource. One whose name wasn't decoded isn't among them. */
+/** The configs of a resource. Skips a config whose name wasn't decoded. */
 export function* configEntries(decoded: Decoded, resource: number): Generator<ConfigEntry> {
   for (const index of childEntries(decoded, memberEntry(decoded, resource, 'configs'))) {
     const key = textAt(decoded, memberEntry(decoded, index, 'name'));
@@ -31,7 +31,7 @@ export function* configEntries(decoded: Decoded, resource: number): Generator<Co
   }
 }
 
-/** The configs of a DescribeConfigs result with their values, as far as they were decoded, without the entries in `leftOut`. */
+/** The configs of a DescribeConfigs result with their values, as far as they were decoded. Skips the tape entries in `leftOut`. */
 export function* describedConfigs(response: Decoded, result: number, leftOut: ReadonlySet<number> | null): Generator<DescribedConfig> {
   for (const entry of childEntries(response, memberEntry(response, result, 'configs'))) {
     if (leftOut?.has(entry)) continue;
@@ -41,7 +41,7 @@ export function* describedConfigs(response: Decoded, result: number, leftOut: Re
   }
 }
 
-/** Reads a config in one pass over its members: they are many. Null where decoding stopped before it said whether it is sensitive. */
+/** Reads a config in one pass over its fields, since a response has many configs. Null if decoding stopped before `isSensitive`. */
 function configAt(response: Decoded, entry: number): DescribedConfig | null {
   let key = NO_ENTRY;
   let value = NO_ENTRY;
@@ -76,8 +76,8 @@ function configAt(response: Decoded, entry: number): DescribedConfig | null {
 }
 
 /**
- * Whether somebody set a config: its source isn't DEFAULT_CONFIG, or in version 0 it says that it is no default. A config that doesn't say
- * stands in a request that sets it.
+ * Whether a config was set explicitly: its source isn't DEFAULT_CONFIG or, in version 0, `isDefault` is false. A config with neither field
+ * is part of a request that sets it.
  */
 export function isSet(decoded: Decoded, config: number): boolean {
   const source = memberEntry(decoded, config, 'configSource');
@@ -92,7 +92,7 @@ export function asksForAll(request: Decoded, resource: number): boolean {
   return list !== NO_ENTRY && auxAt(request, list) <= 0;
 }
 
-/** The keys that a DescribeConfigs request names for a resource; null where it asks for all. */
+/** The keys that a DescribeConfigs request names for a resource; null if the list is null (all keys) or wasn't decoded. */
 export function keysAsked(decoded: Decoded, resource: number): string[] | null {
   const list = memberEntry(decoded, resource, 'configurationKeys');
   if (list === NO_ENTRY || auxAt(decoded, list) < 0) return null;

@@ -3,10 +3,10 @@ import { utf8Text, uuidText } from '../../base/wire/text.ts';
 import { type Decoded, Word } from './decoded.ts';
 import { auxAt, NO_ENTRY } from './walk.ts';
 
-/** A number where that is exact, a bigint beyond ±2^53. */
+/** A 64-bit integer: a number if that is exact, and a bigint beyond ±2^53. */
 export type Integer = number | bigint;
 
-/** The text of a string entry; null for null and for {@link NO_ENTRY}. Bytes that aren't UTF-8 become U+FFFD, as WHATWG says. */
+/** The text of a string entry; null for a null string and for {@link NO_ENTRY}. Invalid UTF-8 becomes U+FFFD, as WHATWG specifies. */
 export function textAt(decoded: Decoded, index: number): string | null {
   if (index === NO_ENTRY || auxAt(decoded, index) < 0) return null;
   return utf8Text(decoded.bytes, decoded.origin + auxAt(decoded, index), endOf(decoded, index));
@@ -18,7 +18,7 @@ export function contentBuffer(decoded: Decoded, index: number): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset + origin + auxAt(decoded, index), contentBytes(decoded, index));
 }
 
-/** Bytes of a string, bytes or records entry without its length prefix; 0 for null. */
+/** The size of a string, bytes or records entry without its length prefix; 0 for null. */
 export function contentBytes(decoded: Decoded, index: number): number {
   const start = auxAt(decoded, index);
   return start < 0 ? 0 : (decoded.tape[index + Word.end] as number) - start;
@@ -34,13 +34,13 @@ export function numberAt(decoded: Decoded, index: number): number {
   return int64(decoded.bytes, startOf(decoded, index));
 }
 
-/** The value of an int64 entry, without the cost of a bigint where none is needed. */
+/** The exact value of an int64 entry. Avoids the cost of a bigint if a number is exact. */
 export function integerAt(decoded: Decoded, index: number): Integer {
   const value = numberAt(decoded, index);
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : int64At(decoded, index);
 }
 
-/** The value of a varlong entry: zigzag, seven bits a byte, the lowest first (`ByteUtils.readVarlong`). */
+/** The value of a varlong entry: zigzag-encoded, seven bits per byte, least significant first (`ByteUtils.readVarlong`). */
 export function varlongAt(decoded: Decoded, index: number): Integer {
   const { bytes } = decoded;
   const start = startOf(decoded, index);
@@ -76,7 +76,7 @@ export function uuidAt(decoded: Decoded, index: number): string {
   return uuidText(decoded.bytes, startOf(decoded, index));
 }
 
-/** What stands in the place of a secret. */
+/** The placeholder that is printed instead of a secret. */
 export function redactedText(contentBytes: number): string {
   return `<redacted, ${contentBytes} bytes>`;
 }

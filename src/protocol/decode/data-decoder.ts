@@ -6,18 +6,21 @@ import { hasVersion } from '../schema/versions.ts';
 import { FrameDecoder } from './decode-frame.ts';
 import type { Decoded } from './decoded.ts';
 
-/** Decodes data whose version is told elsewhere: batches, records, what stands in fields of bytes. The tape is reused: a result is valid until the next call. */
+/**
+ * Decodes structures that have no Kafka header, so that the caller supplies the version: batches, records and the contents of `bytes`
+ * fields. The tape is reused, so a result is valid only until the next call.
+ */
 export class DataDecoder {
   readonly #decoder = new FrameDecoder();
   readonly #plans = new Map<MessageDefinition, Map<number, MessagePlan>>();
 
-  /** Decodes `bytes[start, end)`; offsets count from `origin`. Null for a version that isn't known. */
+  /** Decodes `bytes[start, end)`; offsets count from `origin`. Null for an unknown version. */
   decode(definition: MessageDefinition, version: number, bytes: Uint8Array, origin: number, start: number, end: number): Decoded | null {
     const plan = this.#planOf(definition, version);
     return plan && this.#decoder.decodeInside(plan, bytes, origin, start, end);
   }
 
-  /** The same, but null too where these bytes are something else: they contradict the schema, or some are left over. */
+  /** Like {@link decode}, but also returns null if the bytes don't match the schema or some are left over. */
   decodeExactly(
     definition: MessageDefinition,
     version: number,

@@ -4,12 +4,17 @@ import { auxAt, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
 const isFailure = (code: number) => code !== 0;
 
-/** The first entry with an error code for which `isMeant` holds, among those from `from` to `until`; {@link NO_ENTRY} where none has one. */
-export function firstError(message: Decoded, isMeant: (code: number) => boolean = isFailure, from = 0, until = message.tapeLength): number {
-  if (isMeant === isFailure && !message.hasErrorCode) return NO_ENTRY;
+/** The first error code entry in the tape range `[from, until)` that satisfies `isWanted`; {@link NO_ENTRY} if there is none. */
+export function firstError(
+  message: Decoded,
+  isWanted: (code: number) => boolean = isFailure,
+  from = 0,
+  until = message.tapeLength,
+): number {
+  if (isWanted === isFailure && !message.hasErrorCode) return NO_ENTRY;
   for (let index = from; index < until; ) {
     const { holdsErrors, names } = nodeAt(message, index);
-    if (names === errorNames && isMeant(auxAt(message, index))) return index;
+    if (names === errorNames && isWanted(auxAt(message, index))) return index;
     index = holdsErrors ? index + ENTRY_WORDS : nextAt(message, index);
   }
   return NO_ENTRY;

@@ -6,7 +6,7 @@ import { FrameDecoder } from './decode-frame.ts';
 import { type Decoded, Word } from './decoded.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from './walk.ts';
 
-/** Where the fields of a request's header stand, counted from the header. */
+/** Offsets of the fields in a request header. */
 const API_VERSION_OFFSET = 2;
 const CORRELATION_ID_OFFSET = 4;
 const CLIENT_ID_OFFSET = 8;
@@ -14,23 +14,23 @@ const FIXED_HEADER_BYTES = 10;
 const IPV4_BYTES = 4;
 const IPV6_BYTES = 16;
 
-/** A request that a broker forwards to the controller in an Envelope (KIP-590), and its answer. */
+/** A request that a broker forwards to the controller in an Envelope (KIP-590), and its response. */
 export interface Forwarded {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly correlationId: number;
-  /** Bytes of the client id, null for null. Not necessarily UTF-8. */
+  /** The raw client id, which need not be UTF-8; null if the request has none. */
   readonly clientId: Uint8Array | null;
-  /** Whose request it is: `User:alice`; null where the envelope doesn't say, or in a form of its own. */
+  /** The original sender, such as `User:alice`; null if the Envelope has no principal, or serializes it in a custom format. */
   readonly principal: string | null;
-  /** The client's address, 4 or 16 bytes; null where it has another length. */
+  /** The client's address, 4 or 16 bytes; null if the field has another length. */
   readonly clientAddress: Uint8Array | null;
-  /** Offsets are those in the envelope's frame. Null where the version has no schema. */
+  /** Offsets count from the start of the Envelope's frame. Null if the version has no schema. */
   readonly request: Decoded | null;
   readonly response: Decoded | null;
 }
 
-/** Opens envelopes. Tapes are reused: a result is valid until the next call. */
+/** Decodes the messages inside Envelopes. Tapes are reused, so a result is valid only until the next call. */
 export class ForwardedDecoder {
   readonly #schemas: Schemas;
   readonly #requests = new FrameDecoder();
@@ -41,7 +41,7 @@ export class ForwardedDecoder {
     this.#schemas = schemas;
   }
 
-  /** What an Envelope request and its response forward; null where the request's data aren't there or too short for a header. */
+  /** Returns null if `requestData` is missing or too short for a request header. */
   decode(request: Decoded, response: Decoded | null): Forwarded | null {
     const data = member(request, 'requestData');
     if (data === NO_ENTRY || contentBytes(request, data) < FIXED_HEADER_BYTES) return null;
@@ -67,7 +67,7 @@ export class ForwardedDecoder {
     return decoder.decodeInside(plan, bytes, origin, origin + auxAt(outer, data), origin + (tape[data + Word.end] as number));
   }
 
-  /** Brokers write principals by `DefaultKafkaPrincipalBuilder`, if not by one of their operator's own. */
+  /** Reads the format of `DefaultKafkaPrincipalBuilder`. Brokers with a custom principal builder may write another. */
   #principal(request: Decoded): string | null {
     const data = member(request, 'requestPrincipal');
     if (data === NO_ENTRY || contentBytes(request, data) < 2) return null;

@@ -8,42 +8,42 @@ import { secretEntries } from './secrets.ts';
 import { headerEntry, memberEntry } from './walk.ts';
 import { WireMemo } from './wire-memo.ts';
 
-/** Smaller frames are decoded as fast as they are found. */
-const LEAST_BYTES = 1024;
-/** Produce and Fetch hardly repeat, except for the fetches of many idle partitions without a session. */
-const LEAST_TRAFFIC_BYTES = 4096;
-/** Largest frame that is kept, with its tape. */
-const MOST_BYTES = 2 << 20;
-/** A frame with more bytes to a field, records above all, is decoded as fast as it is compared. */
-const MOST_FIELD_BYTES = 64;
+/** Smaller frames are decoded as fast as they are looked up in the cache. */
+const MIN_FRAME_BYTES = 1024;
+/** Produce and Fetch frames rarely repeat, except for large sessionless fetches of many idle partitions. */
+const MIN_RECORD_FRAME_BYTES = 4096;
+/** The largest frame that is cached, including its tape. */
+const MAX_CACHED_BYTES = 2 << 20;
+/** A frame with more bytes per field than this, typically records, is decoded as fast as it is compared. */
+const MAX_BYTES_PER_FIELD = 64;
 const SIZE_BYTES = 4;
 const ID_BYTES = 4;
 
-/** A decoded frame, and where its correlation id is on the tape. */
-interface Known {
+/** A cached frame, and the tape index of its correlation id. */
+interface CachedFrame {
   readonly decoded: Decoded;
   readonly idEntry: number;
 }
 
 /**
- * Decodes frame after frame as {@link FrameDecoder} does, which is its slow twin, but each once: who watches a cluster asks again and again,
- * and is answered the same but for the correlation id. Asked for by `npm run bench -- --only dense`.
+ * A {@link FrameDecoder} with a cache, which gives the same results. Monitoring tools repeat the same requests, and get responses that
+ * differ only in the correlation id; such a frame reuses the earlier frame's tape. Benchmark: `npm run bench -- --only dense`.
  */
 export class FrameMemo {
   readonly #decoder = new FrameDecoder();
-  readonly #memo = new WireMemo<Known>(MAX_MEMO_BYTES / 2);
+  readonly #memo = new WireMemo<CachedFrame>(MAX_MEMO_BYTES / 2);
 
-  /** Decodes the frame that `bytes` are, from its size prefix on. What is returned refers to them, and is valid until the next call. */
+  /** `bytes` is one frame, including its size prefix. The result refers to `bytes`, and is valid until the next call. */
   decode(plan: MessagePlan, bytes: Uint8Array): Decoded {
     const { length } = bytes;
-    const isSmall = length < LEAST_BYTES || (length < LEAST_TRAFFIC_BYTES && recordApis.has(plan.apiKey));
+    const isSmall = length < MIN_FRAME_BYTES || (length < MIN_RECORD_FRAME_BYTES && recordApis.has(plan.apiKey));
     if (isSmall || int32(bytes, 0) !== length - SIZE_BYTES) return this.#decoder.decode(plan, bytes, 0, length);
-    // What stands before the id is told by the plan and the length.
+    // The bytes before the correlation id need no comparison: the plan and the length determine them.
     const id = plan.side === 'request' ? 8 : 4;
-    const known = this.#memo.get(plan.root, plan.version, bytes, id + ID_BYTES, length);
-    if (known !== null) {
-      known.decoded.tape[known.idEntry + Word.aux] = int32(bytes, id);
-      return copyOf(known.decoded, bytes, known.decoded.tape, known.decoded.lasting);
+    const cached = this.#memo.get(plan.root, plan.version, bytes, id + ID_BYTES, length);
+    if (cached !== null) {
+      cached.decoded.tape[cached.idEntry + Word.aux] = int32(bytes, id);
+      return copyOf(cached.decoded, bytes, cached.decoded.tape, cached.decoded.lasting);
     }
     const { isMetAgain } = this.#memo;
     const decoded = this.#decoder.decode(plan, bytes, 0, length);
@@ -53,10 +53,10 @@ export class FrameMemo {
 
   #keep(decoded: Decoded, start: number): void {
     const { plan, bytes, tapeLength } = decoded;
-    if (bytes.length + tapeLength * Int32Array.BYTES_PER_ELEMENT > MOST_BYTES) return;
-    if (bytes.length > (tapeLength / ENTRY_WORDS) * MOST_FIELD_BYTES) return;
+    if (bytes.length + tapeLength * Int32Array.BYTES_PER_ELEMENT > MAX_CACHED_BYTES) return;
+    if (bytes.length > (tapeLength / ENTRY_WORDS) * MAX_BYTES_PER_FIELD) return;
     const tape = decoded.tape.slice(0, tapeLength);
-    // Looked for once: what is kept holds what was found.
+    // Fills `decoded.sensitive`, so that repeats of the frame need no search for secrets.
     secretEntries(decoded, false);
     const idEntry = memberEntry(decoded, headerEntry(decoded), 'correlationId');
     const kept = copyOf(decoded, new Uint8Array(0), tape, tape);
@@ -64,7 +64,7 @@ export class FrameMemo {
   }
 }
 
-/** Named one by one, a copy's members make an object of the same shape as the decoder's: all that reads it is compiled once for both. */
+/** Lists the members one by one so that the copy has the same V8 shape as the decoder's result, and its readers stay monomorphic. */
 function copyOf(decoded: Decoded, bytes: Uint8Array, tape: Tape, lasting: Tape | null): Decoded {
   const { plan, origin, length, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, sensitive } = decoded;
   return { plan, bytes, origin, length, tape, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, lasting, sensitive };

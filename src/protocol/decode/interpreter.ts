@@ -4,27 +4,28 @@ import { MAX_TAPE_ENTRIES, MAX_UNKNOWN_TAGS } from '../../limits.ts';
 import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
 import { type DecodeError, ENTRY_WORDS, type Tape, Word } from './decoded.ts';
 
-// Constants of this module, since an imported binding is looked up at each use: a sixth of the decoding time (Node 20).
+// Local copies, because an imported binding is looked up at each use, which costs a sixth of the decoding time (Node 20).
 const { string: STRING, bool: BOOL, tags: TAGS, struct: STRUCT, array: ARRAY, uint16: UINT16, varint: VARINT, varlong: VARLONG } = Kind;
 const { start: START, end: END, aux: AUX, next: NEXT } = Word;
 const WORDS = ENTRY_WORDS;
 
-/** Kafka's own limit for strings, compact ones too. */
+/** Kafka's limit for strings, including compact strings. */
 const MAX_STRING_BYTES = 32_767;
 const MAX_INT32 = 0x7fffffff;
 const MAX_VARLONG_BYTES = 10;
 const MAX_TAPE_WORDS = MAX_TAPE_ENTRIES * WORDS;
-/** A power of two times the first tape's length. */
+/** From this length on, a tape grows straight to its maximum. It is the initial length times a power of two. */
 const LONG_TAPE_WORDS = (1 << 17) * WORDS;
-/** What the methods return that decode, where they couldn't. */
+/** Returned by the decoding methods on failure. */
 const FAILED = -1;
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Walks plan and frame in step and writes the tape.
+ * Decodes a frame by following its plan (the compiled schema), and writes one tape entry for each field.
  *
- * Every method that decodes takes the index in `bytes` where its field starts and returns that behind it, or {@link FAILED}. On the way out
- * of a failure the open structs and arrays are closed and their names make up the path, so that the way in pays nothing.
+ * Each decoding method takes the index in `bytes` where its field starts, and returns the index after the field, or {@link FAILED}. After a
+ * failure, each enclosing struct and array closes its entry and prepends its name to the error's path, so that successful decoding does not
+ * pay for tracking the path.
  */
 export class Interpreter {
   tape: Tape;
@@ -32,26 +33,26 @@ export class Interpreter {
   unknownTagCount = 0;
   hasErrorCode = false;
   error: DecodeError | null = null;
-  /** Where the bytes end that may be read: the frame's, or those of the tagged field that is being decoded. */
+  /** End of the readable bytes of the frame, or of the tagged field that is being decoded. */
   end = 0;
-  /** Where they would end if none were missing. */
+  /** The value that {@link end} would have if no bytes were missing from the capture. */
   frameEnd = 0;
   private bytes: Uint8Array = NO_BYTES;
   private origin = 0;
-  /** Behind the length that {@link lengthOf} or {@link varint} read. */
+  /** Index after the length that {@link lengthOf} or {@link varint} last read. */
   private next = 0;
-  /** Start of what couldn't be decoded. */
+  /** Start of the field that couldn't be decoded. */
   private stopped = 0;
   private lastTag = -1;
 
-  /** Takes `tape` over: each message is written from its start, and it is replaced when it is too short. */
+  /** Takes ownership of `tape`. Each message overwrites it from the start, and it is replaced when it is too short. */
   constructor(tape: Tape) {
     this.tape = tape;
   }
 
   /**
-   * Decodes the message in `bytes[start, end)`, which are borrowed; returns the index behind the body, -1 when it failed. `origin` is the index that
-   * offsets are counted from.
+   * Decodes the message in `bytes[start, end)`, which are borrowed. Returns the index after the body, or -1 on failure. Offsets on the tape
+   * count from `origin`.
    */
   message(plan: MessagePlan, bytes: Uint8Array, origin: number, start: number, end: number): number {
     this.bytes = bytes;
@@ -73,27 +74,27 @@ export class Interpreter {
   }
 
   private frame(node: PlanNode, at: number): number {
-    const behind = this.struct(node, at);
-    if (behind === FAILED) return FAILED;
+    const after = this.struct(node, at);
+    if (after === FAILED) return FAILED;
     const size = int32(this.bytes, at);
     if (size < 0) {
       this.fail(at, 'malformed', `frame size ${size} is not valid`);
       return this.failIn('size');
     }
-    this.frameEnd = behind + size;
+    this.frameEnd = after + size;
     this.end = Math.min(this.end, this.frameEnd);
-    return behind;
+    return after;
   }
 
   private section(node: PlanNode, at: number, path: string): number {
-    const behind = this.struct(node, at);
-    return behind === FAILED ? this.failIn(path) : behind;
+    const after = this.struct(node, at);
+    return after === FAILED ? this.failIn(path) : after;
   }
 
-  // The kinds are in the order of how often they come.
+  // The kinds are tested in order of frequency.
   private field(node: PlanNode, at: number): number {
     const { size } = node;
-    if (size > 0) return at + size <= this.end ? this.leaf(node, at, at + size, this.fixedValue(node, at)) : this.short(at, size);
+    if (size > 0) return at + size <= this.end ? this.leaf(node, at, at + size, this.fixedValue(node, at)) : this.failShort(at, size);
     switch (node.kind) {
       case STRING:
         return this.content(node, at);
@@ -127,7 +128,7 @@ export class Interpreter {
   private struct(node: PlanNode, start: number): number {
     let at = start;
     if (node.nullable) {
-      if (start >= this.end) return this.short(start, 1);
+      if (start >= this.end) return this.failShort(start, 1);
       if ((this.bytes[start] as number) > 0x7f) return this.leaf(node, start, start + 1, -1);
       at++;
     }
@@ -148,8 +149,8 @@ export class Interpreter {
     if (count < 0) return count === -1 ? this.leaf(node, start, this.next, -1) : FAILED;
     let at = this.next;
     const element = node.element as PlanNode;
-    // Kafka's own bound: no element takes less than a byte.
-    if (count > this.frameEnd - at) return this.exceeds(start, `array count ${count}`);
+    // Kafka applies the same bound: every element takes at least one byte.
+    if (count > this.frameEnd - at) return this.failExceedsFrame(start, `array count ${count}`);
     const index = this.open(node, start, count);
     if (index === FAILED) return FAILED;
     for (let i = 0; i < count; i++) {
@@ -167,21 +168,21 @@ export class Interpreter {
     if (length < 0) return length === -1 ? this.leaf(node, start, this.next, -1) : FAILED;
     const from = this.next;
     const until = from + length;
-    if (until > this.end || (length > MAX_STRING_BYTES && node.kind === STRING)) return this.contentRefused(node, start, length);
+    if (until > this.end || (length > MAX_STRING_BYTES && node.kind === STRING)) return this.failContent(node, start, length);
     return this.leaf(node, start, until, from - this.origin);
   }
 
-  private contentRefused(node: PlanNode, start: number, length: number): number {
+  private failContent(node: PlanNode, start: number, length: number): number {
     const what = `${node.kind === STRING ? 'string' : 'bytes'} length ${length}`;
     const until = this.next + length;
-    if (until > this.frameEnd) return this.exceeds(start, what);
+    if (until > this.frameEnd) return this.failExceedsFrame(start, what);
     if (length > MAX_STRING_BYTES && node.kind === STRING) {
       return this.fail(start, 'malformed', `${what} exceeds Kafka's limit of ${MAX_STRING_BYTES}`);
     }
-    return this.short(start, until - start);
+    return this.failShort(start, until - start);
   }
 
-  /** Reads the length prefix at `at`; `next` is behind it. -1 for null, -2 when it failed. */
+  /** Reads the length prefix at `at`, and sets `next` to the index after it. Returns -1 for null and -2 on failure. */
   private lengthOf(node: PlanNode, at: number, prefixBytes: 2 | 4): number {
     let length: number;
     if (node.compact) {
@@ -193,7 +194,7 @@ export class Interpreter {
       if (this.error !== null) return -2;
     } else {
       if (at + prefixBytes > this.end) {
-        this.short(at, prefixBytes);
+        this.failShort(at, prefixBytes);
         return -2;
       }
       length = prefixBytes === 2 ? int16(this.bytes, at) : int32(this.bytes, at);
@@ -205,7 +206,7 @@ export class Interpreter {
     return -2;
   }
 
-  /** Reads an unsigned varint of up to 35 bits at `at`, part of the field at `start`; `next` is behind it. */
+  /** Reads an unsigned varint of up to 35 bits at `at`, and sets `next` to the index after it. Errors are reported at `start`. */
   private varint(at: number, start: number): number {
     if (at < this.end) {
       const first = this.bytes[at] as number;
@@ -221,7 +222,7 @@ export class Interpreter {
     let value = 0;
     let scale = 1;
     for (let i = at; i < at + 5; i++) {
-      if (i >= this.end) return this.short(start, i + 1 - start);
+      if (i >= this.end) return this.failShort(start, i + 1 - start);
       const byte = this.bytes[i] as number;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
@@ -233,7 +234,7 @@ export class Interpreter {
     return this.fail(start, 'malformed', 'varint longer than 5 bytes');
   }
 
-  /** Reads a signed varint, in zigzag: 0, -1, 1, -2 (`ByteUtils.readVarint`). Where it fails there is an `error`. */
+  /** Reads a zigzag-encoded signed varint: 0, -1, 1, -2 (`ByteUtils.readVarint`). The caller must check `error` for a failure. */
   private signedVarint(at: number): number {
     const value = this.varint(at, at);
     if (value <= MAX_INT32) return (value >> 1) ^ -(value & 1);
@@ -242,7 +243,7 @@ export class Interpreter {
 
   private varlong(node: PlanNode, start: number): number {
     for (let at = start; at < start + MAX_VARLONG_BYTES; at++) {
-      if (at >= this.end) return this.short(start, at + 1 - start);
+      if (at >= this.end) return this.failShort(start, at + 1 - start);
       if ((this.bytes[at] as number) < 0x80) return this.leaf(node, start, at + 1, 0);
     }
     return this.fail(start, 'malformed', `varint longer than ${MAX_VARLONG_BYTES} bytes`);
@@ -252,7 +253,7 @@ export class Interpreter {
     const count = this.varint(start, start);
     if (count <= 0) return count === 0 ? this.leaf(node, start, this.next, 0) : FAILED;
     let at = this.next;
-    if (count * 2 > this.frameEnd - at) return this.exceeds(start, `tagged field count ${count}`);
+    if (count * 2 > this.frameEnd - at) return this.failExceedsFrame(start, `tagged field count ${count}`);
     const index = this.open(node, start, count);
     if (index === FAILED) return FAILED;
     for (let i = 0; i < count && at !== FAILED; i++) at = this.taggedField(node, at, i === 0 ? -1 : this.lastTag);
@@ -268,10 +269,10 @@ export class Interpreter {
     if (size === FAILED) return FAILED;
     const content = this.next;
     const until = content + size;
-    if (until > this.frameEnd) return this.exceeds(start, `size ${size} of tag ${tag}`);
+    if (until > this.frameEnd) return this.failExceedsFrame(start, `size ${size} of tag ${tag}`);
     const field = tags.known.get(tag);
     if (field === undefined) {
-      if (until > this.end) return this.short(start, until - start);
+      if (until > this.end) return this.failShort(start, until - start);
       if (this.unknownTagCount === MAX_UNKNOWN_TAGS) {
         return this.fail(start, 'too-large', `more than ${MAX_UNKNOWN_TAGS} unknown tagged fields`);
       }
@@ -279,9 +280,9 @@ export class Interpreter {
     }
     const index = this.open(tags.element as PlanNode, start, tag);
     if (index === FAILED) return FAILED;
-    const behind = field === undefined ? until : this.knownTag(field, content, until);
+    const after = field === undefined ? until : this.knownTag(field, content, until);
     this.lastTag = tag;
-    return this.close(index, behind);
+    return this.close(index, after);
   }
 
   /** Decodes the field of a known tag, which must fill the tag's content `[at, until)`. */
@@ -289,15 +290,15 @@ export class Interpreter {
     const { end, frameEnd } = this;
     this.end = Math.min(end, until);
     this.frameEnd = until;
-    // Kafka has a varint before a struct here, 0 for null, and not the byte that stands before other structs that may be null.
+    // Kafka precedes a tagged struct with a varint that is 0 for null, instead of the marker byte of other nullable structs.
     const isNull = field.kind === STRUCT && field.nullable && at < this.end && this.bytes[at] === 0;
-    let behind = isNull ? this.leaf(field, at, at + 1, -1) : this.field(field, at);
+    let after = isNull ? this.leaf(field, at, at + 1, -1) : this.field(field, at);
     this.end = end;
     this.frameEnd = frameEnd;
-    if (behind !== FAILED && behind < until) {
-      behind = this.fail(behind, 'malformed', `${counted(until - behind, 'byte')} left over in the tagged field`);
+    if (after !== FAILED && after < until) {
+      after = this.fail(after, 'malformed', `${counted(until - after, 'byte')} left over in the tagged field`);
     }
-    return behind === FAILED ? this.failIn(field.jsonName) : behind;
+    return after === FAILED ? this.failIn(field.jsonName) : after;
   }
 
   /** Writes the entry of a field `[start, end)` without children. */
@@ -315,7 +316,7 @@ export class Interpreter {
     return end;
   }
 
-  /** Begins the entry of something with children. Returns its index on the tape, or {@link FAILED}. */
+  /** Begins the entry of a field with children. Returns its index on the tape, or {@link FAILED}. */
   private open(node: PlanNode, start: number, aux: number): number {
     const index = this.tapeLength;
     const next = index + WORDS;
@@ -341,15 +342,15 @@ export class Interpreter {
       this.fail(at, 'too-large', `more than ${MAX_TAPE_ENTRIES} fields in one frame`);
       return false;
     }
-    // Fresh memory takes no room before it is written to: a long tape gets all it may need, and is copied no more.
+    // Memory isn't committed until it is written, so a long tape gets the maximum size at once and is never copied again.
     const grown = new Int32Array(this.tape.length < LONG_TAPE_WORDS ? this.tape.length * 2 : MAX_TAPE_WORDS);
     grown.set(this.tape);
     this.tape = grown;
     return true;
   }
 
-  /** The `needed` bytes from `start` aren't there: missing from the capture, or not in the frame at all. */
-  private short(start: number, needed: number): number {
+  /** Fails because fewer than `needed` bytes follow `start`: either the capture lacks them, or the frame is too short. */
+  private failShort(start: number, needed: number): number {
     if (start + needed <= this.frameEnd) {
       return this.fail(start, 'truncated', `bytes are missing: ${needed} needed, ${this.end - start} there`);
     }
@@ -360,7 +361,7 @@ export class Interpreter {
     );
   }
 
-  private exceeds(start: number, what: string): number {
+  private failExceedsFrame(start: number, what: string): number {
     return this.fail(start, 'malformed', `${what} exceeds the frame: ${counted(this.frameEnd - this.next, 'byte')} left`);
   }
 
@@ -370,7 +371,7 @@ export class Interpreter {
     return FAILED;
   }
 
-  /** Puts the name of what holds the failure before its path. */
+  /** Prepends the name of the enclosing field to the error's path. */
   private failIn(name: string): number {
     const error = this.error as DecodeError;
     const { path } = error;

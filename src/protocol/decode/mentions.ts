@@ -16,7 +16,7 @@ export interface Entity {
   readonly isId?: boolean;
 }
 
-/** An entity where a message names it. A topic with both name and id is mentioned twice. */
+/** One occurrence of an entity in a message. A topic that has both a name and an id is mentioned twice. */
 export interface Mention {
   readonly resource: Entity;
   readonly role: Role;
@@ -24,17 +24,17 @@ export interface Mention {
   readonly struct: number;
 }
 
-/** A struct of a message, with what it is about. */
+/** A struct of a message, with the resource and partition that it refers to. */
 export interface Part {
-  /** Null for the request as a whole. */
+  /** Null if the struct refers to the request as a whole. */
   readonly resource: Entity | null;
-  /** -1 for none. */
+  /** -1 if the struct refers to no partition. */
   readonly partition: number;
   /** Its tape entry. */
   readonly struct: number;
 }
 
-/** An error code, 0 too. */
+/** A struct with an error code, which may be 0. */
 export interface Result extends Part {
   readonly code: number;
 }
@@ -45,10 +45,10 @@ export interface Mentions {
   readonly results: Result[];
 }
 
-/** By `FindCoordinatorRequest.CoordinatorType`. */
+/** Indexed by the codes of `FindCoordinatorRequest.CoordinatorType`. */
 const KEY_TYPES = ['GROUP', 'TRANSACTIONAL_ID', 'SHARE_PARTITION'];
 
-/** What a message of any API names, as far as it was decoded. */
+/** The entities, partitions and error codes in a message of any API, as far as it was decoded. */
 export function mentionsOf(message: Decoded): Mentions {
   const found: Mentions = { names: [], partitions: [], results: [] };
   const body = bodyEntry(message);
@@ -56,7 +56,7 @@ export function mentionsOf(message: Decoded): Mentions {
   return found;
 }
 
-/** Two passes, since a struct may name its subject after its error code. */
+/** Makes two passes over the struct, since its resource name may come after its error code. */
 function collect(message: Decoded, struct: number, outer: Entity | null, found: Mentions): void {
   const end = nextAt(message, struct);
   let resource = outer;
@@ -77,7 +77,7 @@ function collect(message: Decoded, struct: number, outer: Entity | null, found: 
   for (let field = struct + ENTRY_WORDS; field < end; field = nextAt(message, field)) {
     const { kind, names, holdsErrors, holdsNames } = nodeAt(message, field);
     if (names === errorNames) found.results.push({ code: auxAt(message, field), resource, partition, struct });
-    // Not tagged fields: their only error, `topicConfigErrorCode`, is no failure, since the topic was created (KIP-525).
+    // Tagged fields are skipped. Their only error code, `topicConfigErrorCode`, is not a failure: the topic was created (KIP-525).
     else if ((kind === Kind.array || kind === Kind.struct) && (holdsErrors || holdsNames)) collect(message, field, resource, found);
   }
 }
@@ -97,7 +97,7 @@ function entityAt(message: Decoded, struct: number, field: number): Entity | nul
   return typeName === null ? null : { typeName, name };
 }
 
-/** Null for a response, which doesn't say what its keys are. */
+/** The key type of a FindCoordinator request. Null for a response, which has no such field. */
 function keyTypeOf(request: Decoded): string | null {
   if (request.plan.side !== 'request') return null;
   if (request.plan.version === 0) return 'GROUP';

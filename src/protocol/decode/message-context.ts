@@ -13,7 +13,7 @@ import { METADATA_TOPIC, TopicNames } from './topic-names.ts';
 import type { StructValue } from './values.ts';
 import { auxAt, nodeAt } from './walk.ts';
 
-/** Fields of bytes in which groups of consumers exchange what Kafka's clients agree on. */
+/** The `bytes` fields in which consumer groups exchange subscriptions and assignments, with the schema of each. */
 const consumerData: ReadonlyMap<string, 'ConsumerProtocolSubscription' | 'ConsumerProtocolAssignment'> = new Map([
   ['metadata', 'ConsumerProtocolSubscription'],
   ['memberMetadata', 'ConsumerProtocolSubscription'],
@@ -21,45 +21,46 @@ const consumerData: ReadonlyMap<string, 'ConsumerProtocolSubscription' | 'Consum
   ['memberAssignment', 'ConsumerProtocolAssignment'],
 ]);
 
-/** What stands before a field in its message, and says how to read it. */
-interface Surroundings {
+/** The earlier fields of a message that determine how a later field is interpreted. */
+interface PrecedingFields {
   readonly message: Decoded | null;
-  /** Where on the tape looking ended. */
+  /** The tape index up to which the message has been scanned. */
   at: number;
   topic: string | null;
   protocolType: string | null;
   position: bigint;
-  /** Bytes unpacked of the fields of records before it. */
+  /** Bytes decompressed for the earlier records fields of the message. */
   unpackedBytes: number;
-  /** Reads the field itself, if it is one of records: anew each time it is asked for, so that its bytes count once. */
+  /** The decoders of the current records field. They are recreated for each read of the field, so that its bytes count only once. */
   decoders: BatchDecoders | null;
 }
 
 /**
- * What fields mean by what stands around them, or by what was said before in the capture: ids of topics, records, data of groups. Made once a
- * run, and loaded only where other APIs than DescribeConfigs are decoded.
+ * Interprets the fields whose meaning depends on other fields of the message or on earlier messages: topic ids, records, and the
+ * subscriptions and assignments of consumer groups. There is one instance per run, and the module is loaded only if APIs other than
+ * DescribeConfigs are decoded.
  */
 export class MessageContext {
   readonly topics = new TopicNames();
-  /** Told of records that can't be read, each time they are looked at. */
+  /** Called for unreadable records, each time they are read. */
   report: ((message: Decoded, problem: string, offset: number | null) => void) | null = null;
-  readonly #own = new OwnRecords();
+  readonly #internal = new OwnRecords();
   readonly #consumers = new ConsumerProtocol();
   readonly #headers = new DataDecoder();
   readonly #records = new DataDecoder();
   readonly #unpacked = new UnpackedBytes();
   readonly #memo = new BatchMemo();
   readonly #maxUnpackedBytes: number;
-  #around: Surroundings = nothingAround(null);
+  #preceding: PrecedingFields = noPrecedingFields(null);
 
-  /** Of one message no more than about `maxUnpackedBytes` of records are unpacked. */
+  /** At most about `maxUnpackedBytes` of records are decompressed for one message. */
   constructor(maxUnpackedBytes = MAX_UNPACKED_BYTES) {
     this.#maxUnpackedBytes = maxUnpackedBytes;
   }
 
-  /** Learns from a message what it tells about others. */
+  /** Learns topic names from a message, including those in its records of the metadata log. */
   learn(decoded: Decoded): void {
-    this.#around = nothingAround(null);
+    this.#preceding = noPrecedingFields(null);
     if (!decoded.plan.hasContext) return;
     this.topics.learn(decoded);
     const { tapeLength } = decoded;
@@ -72,15 +73,15 @@ export class MessageContext {
     }
   }
 
-  /** The name of the topic whose id the entry at `index` is; null where it isn't one, or nothing told its name. */
+  /** The name for the topic id at `index`; null if the entry is not a topic id, or the name is not known yet. */
   topicName(decoded: Decoded, index: number): string | null {
     return nodeAt(decoded, index).role === 'topicId' ? this.topics.get(uuidAt(decoded, index)) : null;
   }
 
-  /** The records of the entry at `index`; null where they are null, or begin in the midst of a batch. */
+  /** The records of the entry at `index`; null if the field is null or begins in the middle of a batch. */
   records(decoded: Decoded, index: number): RecordsField | null {
-    const around = this.#lookAround(decoded, index);
-    const { topic, position, unpackedBytes } = around;
+    const preceding = this.#scanUpTo(decoded, index);
+    const { topic, position, unpackedBytes } = preceding;
     if (auxAt(decoded, index) < 0) return null;
     const { bytes, origin, tape } = decoded;
     const end = origin + (tape[index + Word.end] as number);
@@ -93,15 +94,15 @@ export class MessageContext {
       unpackedBytes,
       maxUnpackedBytes: this.#maxUnpackedBytes,
     };
-    around.decoders = decoders;
+    preceding.decoders = decoders;
     const field = new RecordsField(topic, report, decoders, bytes, origin, origin + auxAt(decoded, index), end);
-    // A part of a snapshot may begin anywhere (FetchSnapshot).
+    // A chunk of a snapshot may begin at any byte (FetchSnapshot).
     return position === 0n || field.beginsWithBatch ? field : null;
   }
 
-  /** What a record means that Kafka wrote itself; null for users' own. */
+  /** Decodes the key and value of a record that Kafka itself wrote; null for application records. */
   meaningOf(field: RecordsField, batch: RecordBatch, record: BatchRecord): RecordMeaning | null {
-    return this.#own.meaningOf(batch, record, field.topic);
+    return this.#internal.meaningOf(batch, record, field.topic);
   }
 
   /** Whether Kafka itself wrote a batch: control records, or those of an internal topic. */
@@ -109,35 +110,35 @@ export class MessageContext {
     return batch.isControl || (topic !== null && OwnRecords.topics.has(topic));
   }
 
-  /** Whether a message holds records of Kafka's own topics. */
+  /** Whether a message holds records of Kafka's internal topics. */
   holdsOwnRecords(decoded: Decoded): boolean {
     for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {
-      if (nodeAt(decoded, index).kind === Kind.records && OwnRecords.topics.has(this.#lookAround(decoded, index).topic ?? '')) return true;
+      if (nodeAt(decoded, index).kind === Kind.records && OwnRecords.topics.has(this.#scanUpTo(decoded, index).topic ?? '')) return true;
     }
     return false;
   }
 
-  /** Whether keys, values and headers of these records are shown as they are. */
+  /** Whether the keys, values and headers of these records are shown unredacted. */
   showsBytes(field: RecordsField, shown: RecordsShown): boolean {
     return showsBytes(field.topic, shown);
   }
 
-  /** The entries of data that must not be shown. */
+  /** The tape entries of a decoded key or value that must not be shown. */
   secretsOf({ data }: Meaning, { showSecrets }: RecordsShown): ReadonlySet<number> | null {
     return data === null || showSecrets ? null : ownSecrets(data);
   }
 
-  /** A batch's members before its records. */
+  /** The JSON members of a batch, without its records. */
   batchValue(batch: RecordBatch): StructValue {
     return batchValue(batch);
   }
 
-  /** A record's members. */
+  /** The JSON members of a record. */
   recordValue(field: RecordsField, batch: RecordBatch, record: BatchRecord, shown: RecordsShown): StructValue {
     return recordValue(record, this.meaningOf(field, batch, record), field.topic, shown);
   }
 
-  /** The members that stand beside that of the entry at `index`, and say what it means; null where there are none. */
+  /** Extra JSON members that explain the entry at `index`: `recordBatches`, `…Name` or `…Decoded`. Null if there are none. */
   membersBeside(decoded: Decoded, index: number, shown: RecordsShown): StructValue | null {
     const { kind, jsonName } = nodeAt(decoded, index);
     if (kind === Kind.records) return this.#recordsValue(decoded, index, shown);
@@ -160,12 +161,12 @@ export class MessageContext {
     return { recordBatches, ...field.tail };
   }
 
-  /** Whether the records at `index` are of KRaft's metadata log. */
+  /** Whether the records at `index` belong to the KRaft metadata log. */
   holdsMetadata(decoded: Decoded, index: number): boolean {
-    return this.#lookAround(decoded, index).topic === METADATA_TOPIC;
+    return this.#scanUpTo(decoded, index).topic === METADATA_TOPIC;
   }
 
-  /** The records at `index` that Kafka wrote itself, each valid until the next one. */
+  /** The records at `index` that Kafka itself wrote. Each is valid until the next is read. */
   *ownRecords(decoded: Decoded, index: number): Generator<{ readonly record: BatchRecord; readonly meaning: RecordMeaning }, void> {
     const field = this.records(decoded, index);
     if (field === null) return;
@@ -177,33 +178,33 @@ export class MessageContext {
     }
   }
 
-  /** What consumers exchange by a group, if that is what the bytes at `index` are. */
+  /** Decodes the bytes at `index` as a consumer's subscription or assignment; null if they are something else. */
   consumerData(decoded: Decoded, index: number): Meaning | null {
     const name = consumerData.get(nodeAt(decoded, index).jsonName);
     if (name === undefined || auxAt(decoded, index) < 0) return null;
-    const { protocolType } = this.#lookAround(decoded, index);
+    const { protocolType } = this.#scanUpTo(decoded, index);
     return protocolType === null || protocolType === 'consumer' ? this.#consumers.decode(name, contentBuffer(decoded, index)) : null;
   }
 
-  /** Goes on from the field that was asked for before, since they are asked for in their order. */
-  #lookAround(decoded: Decoded, index: number): Surroundings {
-    if (this.#around.message !== decoded || this.#around.at > index) this.#around = nothingAround(decoded);
-    const around = this.#around;
-    if (around.at < index && around.decoders !== null) {
-      around.unpackedBytes = around.decoders.unpackedBytes;
-      around.decoders = null;
+  /** Scans the tape up to `index`. Callers ask for fields in wire order, so the scan resumes where the previous one ended. */
+  #scanUpTo(decoded: Decoded, index: number): PrecedingFields {
+    if (this.#preceding.message !== decoded || this.#preceding.at > index) this.#preceding = noPrecedingFields(decoded);
+    const preceding = this.#preceding;
+    if (preceding.at < index && preceding.decoders !== null) {
+      preceding.unpackedBytes = preceding.decoders.unpackedBytes;
+      preceding.decoders = null;
     }
-    for (; around.at < index; around.at += ENTRY_WORDS) {
-      const { kind, jsonName, role } = nodeAt(decoded, around.at);
-      if (role === 'topicName') around.topic = textAt(decoded, around.at);
-      else if (role === 'topicId') around.topic = this.topics.get(uuidAt(decoded, around.at));
-      else if (jsonName === 'protocolType') around.protocolType = textAt(decoded, around.at);
-      else if (kind === Kind.int64 && jsonName === 'position') around.position = int64At(decoded, around.at);
+    for (; preceding.at < index; preceding.at += ENTRY_WORDS) {
+      const { kind, jsonName, role } = nodeAt(decoded, preceding.at);
+      if (role === 'topicName') preceding.topic = textAt(decoded, preceding.at);
+      else if (role === 'topicId') preceding.topic = this.topics.get(uuidAt(decoded, preceding.at));
+      else if (jsonName === 'protocolType') preceding.protocolType = textAt(decoded, preceding.at);
+      else if (kind === Kind.int64 && jsonName === 'position') preceding.position = int64At(decoded, preceding.at);
     }
-    return around;
+    return preceding;
   }
 }
 
-function nothingAround(message: Decoded | null): Surroundings {
+function noPrecedingFields(message: Decoded | null): PrecedingFields {
   return { message, at: 0, topic: null, protocolType: null, position: 0n, unpackedBytes: 0, decoders: null };
 }

@@ -4,12 +4,13 @@ import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { auxAt, childEntries, memberEntry, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
 /**
- * The request or response of a Produce, Fetch or ShareFetch, in one shape for all versions, as far as it was decoded. These are nearly all
- * messages, and one pass over the tape is several times as fast as a view: `npm run bench -- --only chatty`.
+ * An outline holds the main fields of a Produce, Fetch or ShareFetch request or response, in one shape for all versions, as far as they
+ * were decoded. Nearly all messages are of these APIs, and an outline is built in one pass over the tape, which is several times as fast as
+ * a view (`views.ts`). Benchmark: `npm run bench -- --only chatty`.
  */
 export interface Outline {
   topics: readonly TopicOutline[];
-  /** What leaves the fetch session (KIP-227). */
+  /** The partitions that are removed from the fetch session (KIP-227). */
   forgotten: readonly TopicOutline[];
   acks: number | null;
   transactionalId: string | null;
@@ -25,11 +26,11 @@ export interface Outline {
 }
 
 export interface TopicOutline {
-  /** A name or an id, as the message has it. */
+  /** The topic's name or id, whichever the message has. */
   readonly topic: string;
   readonly isId: boolean;
   readonly partitions: readonly PartitionOutline[];
-  /** As the message claims; -1 where it is cut before that. */
+  /** The count that the message declares; -1 if the message is truncated before it. */
   readonly partitionCount: number;
 }
 
@@ -42,11 +43,11 @@ export interface PartitionOutline {
   highWatermark: number;
   lastStableOffset: number;
   logStartOffset: number;
-  /** A tape entry. */
+  /** Index of the field's tape entry, or `NO_ENTRY`. */
   records: number;
-  /** A tape entry, unless the list is empty. */
+  /** Index of the list's tape entry; `NO_ENTRY` if the list is absent or empty. */
   abortedTransactions: number;
-  /** How many of the records a member of a share group got. */
+  /** The number of records that a member of a share group acquired. */
   acquiredRecords: number;
 }
 
@@ -76,11 +77,11 @@ const bodyRoles = [
 ] as const;
 const topicLists: readonly string[] = ['topics', 'topicData', 'responses'];
 
-/** `inside`: some field inside it has a role. */
+/** What a field contributes to the outline. `inside`: only fields nested in it contribute. */
 type Role = 'none' | 'inside' | 'topics' | 'forgotten' | (typeof bodyRoles | typeof partitionRoles)[number];
 
 const NO_TOPICS: readonly TopicOutline[] = new Array(0);
-/** By node id. */
+/** The roles of each plan, indexed by node id. */
 const rolesByPlan = new WeakMap<MessagePlan, readonly Role[]>();
 
 export function outlineOf(message: Decoded): Outline {
@@ -107,7 +108,7 @@ export function outlineOf(message: Decoded): Outline {
     at = role === 'inside' ? at + ENTRY_WORDS : (tape[at + Word.next] as number);
     if (role === 'none' || role === 'inside') continue;
     const value = tape[entry + Word.aux] as number;
-    // Spelled out: V8 has no fast path for a store whose name varies.
+    // Each assignment is written out, because V8 has no fast path for a store with a computed property name.
     if (role === 'topics') outline.topics = topicsAt(message, entry, roles);
     else if (role === 'forgotten') outline.forgotten = topicsAt(message, entry, roles);
     else if (role === 'throttleTimeMs') outline.throttleTimeMs = value;
@@ -134,18 +135,18 @@ function topicsAt(message: Decoded, list: number, roles: readonly Role[]): reado
     const name = struct + ENTRY_WORDS;
     const partitions = name + ENTRY_WORDS;
     const isId = nodeAt(message, name).kind === Kind.uuid;
-    const isCut = partitions === message.tapeLength;
+    const isTruncated = partitions === message.tapeLength;
     topics[index] = {
       topic: isId ? uuidAt(message, name) : (textAt(message, name) ?? ''),
       isId,
-      partitions: isCut ? [] : partitionsAt(message, partitions, roles),
-      partitionCount: isCut ? -1 : auxAt(message, partitions),
+      partitions: isTruncated ? [] : partitionsAt(message, partitions, roles),
+      partitionCount: isTruncated ? -1 : auxAt(message, partitions),
     };
   }
   return topics;
 }
 
-/** A partition begins with its index; a forgotten one is only that. */
+/** A partition struct begins with its index. A forgotten partition is only an index. */
 function partitionsAt(message: Decoded, list: number, roles: readonly Role[]): PartitionOutline[] {
   const { tape } = message;
   const partitions: PartitionOutline[] = new Array(elementCount(message, list));
@@ -192,7 +193,7 @@ function offsetsInRanges(message: Decoded, list: number): number {
   return sum;
 }
 
-/** Without a struct that is cut before its first field. */
+/** The number of elements on the tape. A struct that is truncated before its first field doesn't count. */
 function elementCount(message: Decoded, list: number): number {
   if (message.error === null) return auxAt(message, list);
   let count = 0;
@@ -210,7 +211,7 @@ function assignRoles(plan: MessagePlan): readonly Role[] {
 function roleOf({ kind, jsonName, known }: PlanNode): Role {
   if (topicLists.includes(jsonName)) return 'topics';
   if (jsonName === 'forgottenTopicsData') return 'forgotten';
-  // From version 15 a follower names itself in a tagged struct (KIP-903).
+  // From version 15 on, a follower's replica id is in a tagged struct (KIP-903).
   if (kind === Kind.tag || jsonName === 'replicaState' || [...known.values()].some((field) => roleOf(field) === 'inside')) return 'inside';
   return [...bodyRoles, ...partitionRoles].find((role) => role === jsonName) ?? 'none';
 }

@@ -3,7 +3,7 @@ import { textAt } from './content.ts';
 import type { Decoded } from './decoded.ts';
 import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from './walk.ts';
 
-/** A resource that a request asks for or a response tells about. */
+/** A config resource, such as a topic or broker, that a request or response names. */
 export interface Resource {
   /** A code of `resourceTypes`. */
   readonly type: number;
@@ -12,17 +12,17 @@ export interface Resource {
 
 /** One element of a message's list of resources, topics or results. */
 export interface ResourceEntry extends Resource {
-  /** Its tape index. */
+  /** Index of its tape entry. */
   readonly index: number;
 }
 
-/** What a response says of one resource. */
+/** The result for one resource in a response. */
 export interface ResultEntry extends ResourceEntry {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
-/** Names of the lists of messages about configs: DescribeConfigs, (Incremental)AlterConfigs and CreateTopics. */
+/** The names of the resource lists in DescribeConfigs, (Incremental)AlterConfigs and CreateTopics. */
 const LISTS: readonly string[] = ['resources', 'results', 'responses', 'topics'];
 
 /** The resources that a message about configs names, in wire order, as far as they were decoded; none for other messages. */
@@ -36,7 +36,7 @@ export function* resourceEntries(decoded: Decoded): Generator<ResourceEntry> {
   }
 }
 
-/** The resources alone, without topics: their lists tell of more than configs. */
+/** The type and name of each resource. Empty for a message with a `topics` list, which is about more than configs. */
 export function resourcesOf(decoded: Decoded): Resource[] {
   const resources = Array.from(resourceEntries(decoded), ({ type, name }) => ({ type, name }));
   return memberEntry(decoded, bodyEntry(decoded), 'topics') === NO_ENTRY ? resources : [];

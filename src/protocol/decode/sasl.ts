@@ -7,19 +7,19 @@ const NUL = 0;
 /** A GS2 header (RFC 5801, section 4): a channel binding flag and an optional authorization identity. */
 const GS2 = /^(?:p=[^,]*|[ny]),(?:a=([^,]*))?,/;
 
-/** What a client's SASL token says. Nothing secret is kept of it. */
+/** The non-secret facts in a client's SASL token. */
 export interface SaslToken {
-  /** Whom the client wants to be; null where the token doesn't say it in plain text. */
+  /** The user that the client authenticates as; null if the token doesn't have it in plain text. */
   readonly user: string | null;
-  /** The delegation token that it logs in by: the broker takes it for that token's owner (KIP-48). */
+  /** The id of the delegation token that the client uses. The broker treats the client as the token's owner (KIP-48). */
   readonly delegationToken: string | null;
-  /** It holds a password, or a token that is as good as one. */
+  /** The token contains a password or a bearer token. */
   readonly exposesSecret: boolean;
 }
 
-const SAYS_NOTHING: SaslToken = { user: null, delegationToken: null, exposesSecret: false };
+const NO_FACTS: SaslToken = { user: null, delegationToken: null, exposesSecret: false };
 
-/** The mechanism that a SaslHandshake request names; null where it wasn't decoded, or the broker doesn't have it. */
+/** The mechanism that a SaslHandshake request names; null if it wasn't decoded, or the broker rejected it. */
 export function handshakeMechanism(request: Decoded, response: Decoded | null): string | null {
   const error = response === null ? NO_ENTRY : memberEntry(response, bodyEntry(response), 'errorCode');
   if (error !== NO_ENTRY && auxAt(response as Decoded, error) !== 0) return null;
@@ -32,52 +32,55 @@ export function saslBytes(message: Decoded): Buffer | null {
   return token === NO_ENTRY || auxAt(message, token) < 0 ? null : contentBuffer(message, token);
 }
 
-/** Reads a client's token. One that isn't the first of its mechanism says nothing: by its form alone a token tells nothing for sure. */
+/**
+ * Reads a client's token. Only the first token of an authentication yields facts. The mechanism must be known, because the form of a token
+ * alone is ambiguous.
+ */
 export function readSaslToken(mechanism: string | null, token: Buffer): SaslToken {
   if (mechanism === 'PLAIN') return plainToken(token);
   if (mechanism === 'OAUTHBEARER') return bearerToken(token);
-  return mechanism?.startsWith('SCRAM-') ? scramToken(token) : SAYS_NOTHING;
+  return mechanism?.startsWith('SCRAM-') ? scramToken(token) : NO_FACTS;
 }
 
-/** Whether a server's token, sent without an error, ends the exchange with success. */
+/** Whether a server's token, sent without an error code, completes the authentication. */
 export function isLastToken(mechanism: string | null, token: Buffer): boolean {
   if (mechanism?.startsWith('SCRAM-')) return token.toString('latin1').startsWith('v=');
   if (mechanism === 'OAUTHBEARER') return token.length === 0;
   return true;
 }
 
-/** The nonce of a server's first or a client's final SCRAM message, which must be the same (RFC 5802, section 5.1); null for other tokens. */
+/** The nonce of a SCRAM server-first or client-final message; null for other tokens. The two must match (RFC 5802, section 5.1). */
 export function scramNonce(mechanism: string | null, token: Buffer): string | null {
   if (!mechanism?.startsWith('SCRAM-')) return null;
   return /^(?:[cm]=[^,]*,)?r=([^,]+),/.exec(token.toString('latin1'))?.[1] ?? null;
 }
 
 /**
- * `[authorization id] NUL user NUL password` (RFC 4616). Kafka's server refuses an identity that isn't its user's (`PlainSaslServer.java`), so
- * that the user is who is served.
+ * `[authorization id] NUL user NUL password` (RFC 4616). Kafka rejects an authorization id that differs from the user
+ * (`PlainSaslServer.java`), so the user is always the principal.
  */
 function plainToken(token: Buffer): SaslToken {
   const first = token.indexOf(NUL);
   const second = token.indexOf(NUL, first + 1);
-  if (first < 0 || second < 0) return SAYS_NOTHING;
+  if (first < 0 || second < 0) return NO_FACTS;
   // A redacted capture has zeros in place of the token.
   const user = token.every((byte) => byte === 0) ? null : token.toString('utf8', first + 1, second);
-  return { ...SAYS_NOTHING, user, exposesSecret: second + 1 < token.length };
+  return { ...NO_FACTS, user, exposesSecret: second + 1 < token.length };
 }
 
 /**
- * `n,[a=authorization id],n=user,r=nonce` (RFC 5802, section 7), in which `=2C` stands for a comma and `=3D` for an equals sign. With the
- * extension `tokenauth=true` the id of a delegation token stands in the user's place.
+ * `n,[a=authorization id],n=user,r=nonce` (RFC 5802, section 7), in which `=2C` encodes a comma and `=3D` an equals sign. With the
+ * extension `tokenauth=true`, the user field holds the id of a delegation token.
  */
 function scramToken(token: Buffer): SaslToken {
   const [, name, extensions] = /^[nyp][^,]*,(?:a=[^,]*)?,(?:m=[^,]*,)?n=([^,]*),r=[^,]*(.*)/s.exec(token.toString('utf8')) ?? [];
-  if (name === undefined) return SAYS_NOTHING;
+  if (name === undefined) return NO_FACTS;
   const user = name.replaceAll('=2C', ',').replaceAll('=3D', '=');
   const isDelegated = extensions?.split(',').includes('tokenauth=true');
-  return isDelegated ? { ...SAYS_NOTHING, delegationToken: user } : { ...SAYS_NOTHING, user };
+  return isDelegated ? { ...NO_FACTS, delegationToken: user } : { ...NO_FACTS, user };
 }
 
-/** RFC 7628, section 3.1. Which claim of the token names the user is the broker's affair, but an identity given must be that user. */
+/** RFC 7628, section 3.1. The broker decides which claim of the token names the user, but an authorization id must equal that user. */
 function bearerToken(token: Buffer): SaslToken {
-  return { ...SAYS_NOTHING, user: GS2.exec(token.toString('utf8'))?.[1] || null, exposesSecret: token.includes('auth=Bearer ') };
+  return { ...NO_FACTS, user: GS2.exec(token.toString('utf8'))?.[1] || null, exposesSecret: token.includes('auth=Bearer ') };
 }

@@ -3,17 +3,18 @@ import { type Decoded, ENTRY_WORDS } from './decoded.ts';
 import { configApis, secretEntries } from './secrets.ts';
 import { nodeAt } from './walk.ts';
 
-/** The tokens of a JAAS config, a list or a sentence. */
+/** Matches the words of a JAAS config, a list or a sentence. */
 const WORD = /[^ \t\r\n"'`=,;:()[\]{}<>]+/g;
-/** Shorter parts of a secret occur in any sentence. */
+/** Shorter parts of a secret would match ordinary text. */
 const MIN_PART_BYTES = 4;
-/** Each whole secret costs a pass over each message; further ones are masked by their words. */
+/** Searching for a whole secret costs a pass over each error message, so secrets beyond this number are only masked word by word. */
 const MAX_WHOLE_SECRETS = 64;
 const MASK = 0x2a;
 
 /**
- * Overwrites with asterisks, in the response's own bytes, what its error messages repeat of the request's secrets. Kafka quotes a whole value
- * (`ConfigException`) or the token at which parsing failed (`JaasConfig`). Lengths stay, and so does the tape. Returns whether anything changed.
+ * Overwrites with asterisks, in the response's bytes, any secret of the request that an error message repeats. Kafka quotes either the
+ * whole value (`ConfigException`) or the word at which parsing failed (`JaasConfig`). Lengths don't change, so the tape stays valid.
+ * Returns whether anything was masked.
  */
 export function maskEchoedSecrets(request: Decoded, response: Decoded): boolean {
   const entries = configApis.has(request.plan.apiKey) ? secretEntries(request, false) : null;

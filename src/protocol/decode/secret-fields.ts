@@ -9,11 +9,11 @@ import { bodyEntry, memberEntry, nextAt, nodeAt } from './walk.ts';
 export interface SecretField {
   /** `resources[0].configs[2].value` */
   readonly path: string;
-  /** The config whose value it is, null for others. */
+  /** The config key, if the field is a config value; otherwise null. */
   readonly key: string | null;
 }
 
-/** The fields of a message that hold secrets, in wire order, and at most so many of them. An empty field holds none. */
+/** The first `limit` fields of a message that hold secrets, in wire order. Empty fields don't count. */
 export function secretFields(decoded: Decoded, limit = Number.POSITIVE_INFINITY): SecretField[] {
   const secrets = secretEntries(decoded, false);
   const found: SecretField[] = [];
@@ -22,10 +22,10 @@ export function secretFields(decoded: Decoded, limit = Number.POSITIVE_INFINITY)
   const visit = (index: number, path: string, parent: number): void => {
     if (secrets.has(index)) {
       if (contentBytes(decoded, index) === 0) return;
-      // The `name` beside another secret, such as a SCRAM credential, is a user's.
+      // For other secrets, such as a SCRAM credential, the sibling field `name` is a user name and not a config key.
       const isConfig = nodeAt(decoded, index).jsonName === 'value';
       const key = isConfig ? textAt(decoded, memberEntry(decoded, parent, 'name')) : null;
-      // A topic's key that is set on a broker stays hidden, as brokers hide it, but it is no secret.
+      // A topic config that is set on a broker is hidden in the output, as brokers hide it too, but it is not reported as a secret.
       if (key === null || decoded.plan.side === 'response' || !isPlainOtherConfig(key)) found.push({ path, key });
       return;
     }

@@ -2,8 +2,8 @@ import { isPlainBrokerConfig } from '../schema/broker-configs.ts';
 import { BROKER, codeName, configTypes } from '../schema/enums.ts';
 
 /**
- * Config keys whose values are secret: Kafka's own configs of type PASSWORD, with or without a listener's prefix, and what other software
- * calls secrets by its key's last words. Only the end of a key counts: `password.encoder.iterations` is none.
+ * Config keys whose values are secret: Kafka's configs of type PASSWORD, with or without a listener prefix, and the suffixes that other
+ * software uses for secrets. Only the end of a key counts, so `password.encoder.iterations` is not a secret.
  */
 const SECRET_KEYS: readonly RegExp[] = [
   /(^|[._-])(password|passwd|passphrase|secret|secrets|token|credential|credentials)$/i,
@@ -13,7 +13,7 @@ const SECRET_KEYS: readonly RegExp[] = [
   /(^|\.)basic\.auth\.user\.info$/i,
 ];
 
-/** The last three letters of the keys above, but for `certificates`, which ends like every `.bytes`. */
+/** The last three letters of the keys above. `certificates` is tested separately, because it ends like every `.bytes` key. */
 const ENDINGS = new Set(['ord', 'swd', 'ase', 'ret', 'ets', 'ken', 'ial', 'als', 'key', 'fig', 'ain', 'nfo'].map(endingOf));
 const CERTIFICATES = endingOf('ate');
 
@@ -31,19 +31,19 @@ export function mayBeSecretKey(bytes: Uint8Array, end: number): boolean {
   return ENDINGS.has(endingAt(bytes, end)) || endingAt(bytes, end - 1) === CERTIFICATES;
 }
 
-/** Whether a value of this code of `configTypes` can be a secret. A number or a boolean is none, whatever its name. */
+/** Whether a config of this type (a code of `configTypes`) can be a secret. Numbers and booleans can't, whatever their key. */
 export function mayHoldSecret(configType: number): boolean {
   return !/^(BOOLEAN|INT|SHORT|LONG|DOUBLE)$/.test(codeName(configTypes, configType));
 }
 
-/** Whether a config's name says that its value is a secret. */
+/** Whether a config key is named like a secret. */
 export function isSecretKey(key: string): boolean {
   return SECRET_KEYS.some((pattern) => pattern.test(key));
 }
 
 /**
- * Whether the value of a resource's config must not be shown. A broker takes each config of its own that it doesn't define for a secret
- * (`KafkaConfig.maybeSensitive`): plugins have their passwords there, by whatever name.
+ * Whether the value of a resource's config must not be shown. Brokers treat every broker config that they don't define as sensitive
+ * (`KafkaConfig.maybeSensitive`), since plugins keep passwords under arbitrary keys, and we do the same.
  */
 export function isSecretConfig(resourceType: number, key: string): boolean {
   return isSecretKey(key) || (resourceType === BROKER && !isPlainBrokerConfig(key));

@@ -7,7 +7,7 @@ import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { isSecretConfig, isSecretKey, mayBeSecretKey, mayHoldSecret } from './secret-keys.ts';
 import { auxAt, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
-/** Fields that hold secrets whatever their value, by API. An envelope holds a whole message, with all that may be in it. */
+/** Fields that are always secret, by API key. An Envelope (58) embeds a whole message, which may contain any secret. */
 const secretFields: ReadonlyMap<number, readonly string[]> = new Map([
   [38, ['hmac']],
   [39, ['hmac']],
@@ -24,9 +24,10 @@ const NO_NODE = -1;
 export const configApis: ReadonlySet<number> = new Set([19, DESCRIBE_CONFIGS, 33, 44]);
 
 /**
- * Tape indexes of the fields whose contents must not be shown; null where there are none. Null values are no secrets. A described config is
- * hidden with its synonyms where it is marked as sensitive, has a secret's name, or was cut before the mark; in a request the key
- * decides ({@link isSecretConfig}). With `showSecrets` only SASL tokens are hidden.
+ * Tape indexes of the fields whose contents must not be shown; null if there are none. Null values are never hidden.
+ *
+ * In a response, a config's value and those of its synonyms are hidden if it is marked as sensitive, is named like a secret, or is
+ * truncated before `isSensitive`. In a request, the key decides ({@link isSecretConfig}). With `showSecrets`, only SASL tokens are hidden.
  */
 export function secretEntries(decoded: Decoded, showSecrets: boolean): ReadonlySet<number> | null {
   const { apiKey } = decoded.plan;
@@ -46,20 +47,23 @@ export function secretEntries(decoded: Decoded, showSecrets: boolean): ReadonlyS
   return null;
 }
 
-/** Whether what can't be decoded of an API's messages must not be shown either: a secret may be in it. */
+/** Whether the undecodable bytes of this API's messages must be hidden too, because they may contain a secret. */
 export function mayHoldSecrets(apiKey: number, showSecrets: boolean): boolean {
   if (apiKey === SASL_AUTHENTICATE || apiKey === SASL_HANDSHAKE) return true;
   return !showSecrets && (secretFields.has(apiKey) || configApis.has(apiKey));
 }
 
-/** Whether a frame of any API has undecoded bytes and contains a SASL token, as when too large a size makes it include the next frame. */
+/**
+ * Whether a frame of any API has undecoded bytes and contains a SASL token. A size prefix that is too large can cause this, by making the
+ * frame include the next one.
+ */
 export function mayLeaveTokenUndecoded({ bytes, origin, length, error, trailingBytes }: Decoded): boolean {
   return (error !== null || trailingBytes > 0) && findToken(bytes.subarray(origin, origin + length)) >= 0;
 }
 
 /**
- * Offset from which the contents of unknown tagged fields must not be shown. A length that is too small leaves the rest of a secret to be
- * read as such fields, and then the frame doesn't fit its schema.
+ * The offset from which the contents of unknown tagged fields must be hidden; Infinity if none must. If a secret's length prefix is too
+ * small, the rest of the secret is decoded as tagged fields, and the frame then has an error or trailing bytes.
  */
 export function secretTagsOffset(decoded: Decoded): number {
   const { unknownTags, error, trailingBytes } = decoded;
@@ -78,12 +82,12 @@ function member(struct: PlanNode, jsonName: string): PlanNode | null {
   return struct.fields.find((field) => field.jsonName === jsonName) ?? null;
 }
 
-/** Id of a struct's member; {@link NO_NODE} where it has none of that name. */
+/** The node id of a struct's field; {@link NO_NODE} if it has no field of that name. */
 function idOf(struct: PlanNode, jsonName: string): number {
   return member(struct, jsonName)?.id ?? NO_NODE;
 }
 
-/** Entries of the fields with these names that aren't null. */
+/** The tape entries of the non-null fields with these names. */
 function entriesOf(decoded: Decoded, jsonNames: readonly string[]): ReadonlySet<number> | null {
   const found = new Set<number>();
   for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {
@@ -92,7 +96,10 @@ function entriesOf(decoded: Decoded, jsonNames: readonly string[]): ReadonlySet<
   return orNull(found);
 }
 
-/** Values, and those of their synonyms, of the structs `config` that are sensitive by mark or name. One pass: `IsSensitive` stands between. */
+/**
+ * The value entries, including those of synonyms, of the `config` structs that are marked as sensitive or named like a secret. One pass is
+ * enough, because `IsSensitive` comes after the value and before the synonyms.
+ */
 function sensitiveValues(decoded: Decoded, config: PlanNode): ReadonlySet<number> | null {
   const { tape, tapeLength } = decoded;
   const name = idOf(config, 'name');
@@ -105,7 +112,7 @@ function sensitiveValues(decoded: Decoded, config: PlanNode): ReadonlySet<number
   let undecided = NO_ENTRY;
   let isSensitive = false;
   for (let index = 0; index < tapeLength; index += ENTRY_WORDS) {
-    // Every entry of a response passes here: `npm run bench -- --only dense`.
+    // Hot loop: it runs for every tape entry of a response. Benchmark: `npm run bench -- --only dense`.
     const id = tape[index] as number;
     if (id === name) {
       key = index;
@@ -123,13 +130,15 @@ function sensitiveValues(decoded: Decoded, config: PlanNode): ReadonlySet<number
   return orNull(found);
 }
 
-/** Whether the entries `key` and `value` of a described config are a secret by name. An empty value is none, nor is a number or a boolean. */
+/**
+ * Whether a config in a response is a secret by its name, given its `key` and `value` entries. Empty values, numbers and booleans are not.
+ */
 export function isUnmarkedSecret(decoded: Decoded, key: number, value: number): boolean {
   if (value === NO_ENTRY || !mayBeSecretKey(decoded.bytes, decoded.origin + (decoded.tape[key + Word.end] as number))) return false;
   return contentBytes(decoded, value) > 0 && isSecretKey(textAt(decoded, key) ?? '') && mayHoldSecret(typeAfter(decoded, value));
 }
 
-/** The type that follows the value of a described config, from DescribeConfigs v3 on. */
+/** The `configType` that follows a config's value, which DescribeConfigs has from version 3 on. */
 function typeAfter(decoded: Decoded, value: number): number {
   if (decoded.plan.apiKey !== DESCRIBE_CONFIGS || decoded.plan.version < 3) return UNKNOWN_TYPE;
   for (let index = value; index < decoded.tapeLength; index = nextAt(decoded, index))
@@ -137,7 +146,10 @@ function typeAfter(decoded: Decoded, value: number): number {
   return UNKNOWN_TYPE;
 }
 
-/** Values of the structs `config` whose name is that of a secret. What CreateTopics sets is of topics; the others name the type before. */
+/**
+ * The value entries of the `config` structs in a request whose keys are secret. CreateTopics only sets topic configs; the other APIs give
+ * the resource type before the configs.
+ */
 function secretKeyValues(decoded: Decoded, config: PlanNode): ReadonlySet<number> | null {
   const { tape, tapeLength } = decoded;
   const name = member(config, 'name')?.id;

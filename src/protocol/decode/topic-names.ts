@@ -5,7 +5,7 @@ import { textAt, uuidAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { bodyEntry, memberEntry, NO_ENTRY, nextAt, nodeAt, roleEntry } from './walk.ts';
 
-/** The topic of KRaft's metadata, which has the same id everywhere (`Uuid.METADATA_TOPIC_ID`). */
+/** The topic of the KRaft metadata log. It has the same id in every cluster (`Uuid.METADATA_TOPIC_ID`). */
 export const METADATA_TOPIC = '__cluster_metadata';
 const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';
 /** `Uuid.ZERO_UUID` */
@@ -15,20 +15,20 @@ interface NameListener {
   named(id: string, name: string): void;
 }
 
-/** The names of topics by their ids, from messages that have both, or from reading ahead. */
+/** Maps topic ids to names. It learns them from messages that have both, or from a pass that reads ahead in the capture. */
 export class TopicNames implements NameListener {
   /** Ids that were {@link shown} without a name. */
   readonly shownIds = new Set<string>();
   readonly #names = new Map([[METADATA_TOPIC_ID, METADATA_TOPIC]]);
   readonly #listeners: NameListener[] = [];
-  readonly #telling = new WeakMap<MessagePlan, readonly PlanNode[]>();
+  readonly #namingNodesByPlan = new WeakMap<MessagePlan, readonly PlanNode[]>();
 
-  /** The name of the topic with this id, as Kafka prints ids; null where nothing told it so far. */
+  /** The name for a topic id in Kafka's text form; null if it is not known yet. */
   get(id: string): string | null {
     return this.#names.get(id) ?? null;
   }
 
-  /** Passes on the names that are known, and from now on each that is learned. */
+  /** Gives the listener all known names, and each name that is learned later. */
   shareWith(listener: NameListener): void {
     if (this.#listeners.includes(listener)) return;
     this.#listeners.push(listener);
@@ -60,39 +60,42 @@ export class TopicNames implements NameListener {
     return name ?? id;
   }
 
-  /** Remembers the topics that a message names beside their ids. */
+  /** Learns from every struct of the message that has both a topic id and a topic name. */
   learn(decoded: Decoded): void {
-    const telling = this.#tellingNodes(decoded.plan);
-    if (telling.length === 0) return;
+    const namingNodes = this.#namingNodes(decoded.plan);
+    if (namingNodes.length === 0) return;
     const { tape, tapeLength, plan } = decoded;
     for (let index = 0; index < tapeLength; index += ENTRY_WORDS) {
-      if (!telling.includes(plan.nodes[tape[index + Word.node] as number] as PlanNode)) continue;
+      if (!namingNodes.includes(plan.nodes[tape[index + Word.node] as number] as PlanNode)) continue;
       const id = roleEntry(decoded, index, 'topicId');
       const name = textAt(decoded, roleEntry(decoded, index, 'topicName'));
       if (id !== NO_ENTRY && name !== null) this.named(uuidAt(decoded, id), name);
     }
   }
 
-  /** Structs that have both. */
-  #tellingNodes(plan: MessagePlan): readonly PlanNode[] {
-    let nodes = this.#telling.get(plan);
+  /** The structs of a plan that have both a topic id and a topic name. */
+  #namingNodes(plan: MessagePlan): readonly PlanNode[] {
+    let nodes = this.#namingNodesByPlan.get(plan);
     if (nodes === undefined) {
       nodes = plan.nodes.filter(
         ({ fields }) => fields.some(({ role }) => role === 'topicId') && fields.some(({ role }) => role === 'topicName'),
       );
-      this.#telling.set(plan, nodes);
+      this.#namingNodesByPlan.set(plan, nodes);
     }
     return nodes;
   }
 }
 
-/** Whether a request is a Fetch or FetchSnapshot of KRaft's metadata log, which names no other topic (`RaftUtil.hasValidTopicPartition`). */
+/**
+ * Whether a request is a Fetch or FetchSnapshot of the KRaft metadata log. Such a request names no other topic
+ * (`RaftUtil.hasValidTopicPartition`), so only the first is checked.
+ */
 export function fetchesMetadataLog(request: Decoded): boolean {
   const topics = metadataLogApis.has(request.plan.apiKey) ? memberEntry(request, bodyEntry(request), 'topics') : NO_ENTRY;
   const topic = topics + ENTRY_WORDS;
   if (topics === NO_ENTRY || topic === nextAt(request, topics)) return false;
   const id = roleEntry(request, topic, 'topicId');
   if (id === NO_ENTRY) return textAt(request, roleEntry(request, topic, 'topicName')) === METADATA_TOPIC;
-  // Nearly all other ids differ in the first byte, and need no string.
+  // Nearly all other ids differ in the first byte, which saves building a string.
   return request.bytes[request.origin + (request.tape[id + Word.start] as number)] === 0 && uuidAt(request, id) === METADATA_TOPIC_ID;
 }

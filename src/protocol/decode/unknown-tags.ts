@@ -1,21 +1,21 @@
 import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
 import { ENTRY_WORDS, type Tape, type UnknownTag, Word } from './decoded.ts';
 
-/** Offset behind the varint at `bytes[at]`, which is known to be sound. */
-function behindVarint(bytes: Uint8Array, at: number): number {
+/** The index after the varint at `bytes[at]`, which must be valid. */
+function skipVarint(bytes: Uint8Array, at: number): number {
   let next = at;
   while ((bytes[next] as number) > 0x7f) next++;
   return next + 1;
 }
 
-/** Where the content of a tagged field begins, counted like `start`: from the frame's size prefix, which is at `bytes[origin]`. */
+/** The offset of the content of the tagged field at `start`. Both count from the frame's size prefix, at `bytes[origin]`. */
 export function tagContent(bytes: Uint8Array, origin: number, start: number): number {
-  return behindVarint(bytes, behindVarint(bytes, origin + start)) - origin;
+  return skipVarint(bytes, skipVarint(bytes, origin + start)) - origin;
 }
 
 /**
- * Finds the tagged fields without a schema on a tape, in wire order, with the path of the struct that each stands in. Made after decoding,
- * since few frames have any and the paths cost more than the decoding.
+ * Finds the tagged fields that are not in the schema, in wire order, each with the path of its enclosing struct. This is a separate pass
+ * after decoding, because few frames have any and building the paths costs more than the decoding.
  */
 export function collectUnknownTags(
   plan: MessagePlan,

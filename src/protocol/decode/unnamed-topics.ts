@@ -3,13 +3,16 @@ import { plural } from '../../base/text/quantities.ts';
 const code = 'topic-id-unnamed' as const;
 const LISTED_IDS = 3;
 
-/** Says that topics are shown by their ids, and how to get their names. */
+/** The diagnostic that topics are shown by id, with advice on how to get their names. */
 export function unnamedTopics(ids: readonly string[]) {
   const subject = ids.length === 1 ? '1 topic is shown by its id' : `${ids.length} topics are shown by their ids`;
   return { code, message: `${subject} (${listed(ids)}). ${HOW_TO_NAME}` };
 }
 
-/** Says what a filter by name couldn't judge. `matching` ids got a name that it asks for only later. */
+/**
+ * The diagnostic that a filter by name couldn't be applied to exchanges with unnamed topic ids. `matching` lists the ids whose names were
+ * learned later and match the filter.
+ */
 export function unjudgedExchanges(count: number | string, ids: readonly string[], matching: readonly string[] = []) {
   const subject = `--resource could not judge ${count} ${plural(Number(count), 'exchange')}, whose topic ids had no name`;
   const advice =

@@ -4,45 +4,47 @@ import { contentBuffer, contentBytes, float64At, integerAt, redactedText, textAt
 import type { Decoded } from './decoded.ts';
 import { auxAt, bodyEntry, childEntries, NO_ENTRY, nodeAt } from './walk.ts';
 
-/** A field's value as Kafka's JSON has it; int64 beyond ±2^53 is a bigint. */
+/** A field's value in the form of Kafka's JSON converters. An int64 beyond ±2^53 is a bigint. */
 export type Value = null | boolean | number | bigint | string | Value[] | StructValue;
-/** A structure: its members by name, in the order of the wire. */
+/** A struct: its members by name, in wire order. */
 export interface StructValue {
   [member: string]: Value;
 }
 
-/** Tape indexes, null where there are none. */
+/** A set of tape indexes; null if it is empty. */
 type Entries = ReadonlySet<number> | null;
-/** Members that stand beside that of an entry, and say what it means; null where there are none. */
+/** Returns extra JSON members that explain a tape entry, such as the name for a topic id; null if there are none. */
 export type MembersBeside = (decoded: Decoded, index: number) => StructValue | null;
 
-/** What of a body is given. */
-interface Choice {
+/** The options of {@link bodyValue}. */
+interface BodyOptions {
   readonly hidden: Entries;
   readonly leftOut: Entries;
-  readonly beside: MembersBeside | null;
+  readonly derived: MembersBeside | null;
 }
 
 /**
- * The body as plain objects, with the names and values of Kafka's own JSON converters and the names of codes beside them. Members that
- * weren't decoded are absent; null if nothing of the body was. The entries in `hidden` (of `secretEntries`) are redacted, the elements of
- * arrays in `leftOut` are absent. `beside` says what fields mean, where anybody knows.
+ * The body as plain objects, with the names and values of Kafka's JSON converters, and an extra member with the name of each code. Fields
+ * that weren't decoded are absent; the result is null if none of the body was decoded.
+ *
+ * The entries in `hidden` (from `secretEntries`) are redacted, and the array elements in `leftOut` are omitted. `derived` supplies extra
+ * members that depend on context.
  */
 export function bodyValue(
   decoded: Decoded,
   hidden: Entries,
   leftOut: Entries = null,
-  beside: MembersBeside | null = null,
+  derived: MembersBeside | null = null,
 ): StructValue | null {
   const index = bodyEntry(decoded);
-  return index === NO_ENTRY ? null : structValue(decoded, index, { hidden, leftOut, beside });
+  return index === NO_ENTRY ? null : structValue(decoded, index, { hidden, leftOut, derived });
 }
 
-function structValue(decoded: Decoded, index: number, choice: Choice): StructValue {
+function structValue(decoded: Decoded, index: number, options: BodyOptions): StructValue {
   const value: StructValue = {};
   for (const child of childEntries(decoded, index)) {
-    if (nodeAt(decoded, child).kind !== Kind.tags) setMember(value, decoded, child, choice);
-    else for (const field of knownTagEntries(decoded, child)) setMember(value, decoded, field, choice);
+    if (nodeAt(decoded, child).kind !== Kind.tags) setMember(value, decoded, child, options);
+    else for (const field of knownTagEntries(decoded, child)) setMember(value, decoded, field, options);
   }
   return value;
 }
@@ -51,29 +53,29 @@ function* knownTagEntries(decoded: Decoded, tags: number): Generator<number> {
   for (const tag of childEntries(decoded, tags)) yield* childEntries(decoded, tag);
 }
 
-function setMember(value: StructValue, decoded: Decoded, index: number, choice: Choice): void {
+function setMember(value: StructValue, decoded: Decoded, index: number, options: BodyOptions): void {
   const node = nodeAt(decoded, index);
   const { jsonName } = node;
-  if (choice.hidden?.has(index)) {
+  if (options.hidden?.has(index)) {
     value[jsonName] = redactedText(contentBytes(decoded, index));
     value[`${jsonName}Redacted`] = true;
     return;
   }
-  // Kafka's converters don't print records, only how large they are.
+  // Kafka's converters print only the size of a records field.
   if (node.kind === Kind.records && auxAt(decoded, index) >= 0) {
     value[`${jsonName}SizeInBytes`] = contentBytes(decoded, index);
   } else {
-    value[jsonName] = entryValue(decoded, index, choice);
+    value[jsonName] = entryValue(decoded, index, options);
     if (node.nameMember !== null && node.names !== null) {
-      // Among times only some are codes.
+      // The only coded int64 is the ListOffsets timestamp, where most values are real times and get no name.
       const name = node.kind === Kind.int64 ? node.names.get(Number(value[jsonName])) : codeName(node.names, auxAt(decoded, index));
       if (name !== undefined) value[node.nameMember] = name;
     }
   }
-  if (choice.beside !== null && decoded.plan.hasContext) Object.assign(value, choice.beside(decoded, index));
+  if (options.derived !== null && decoded.plan.hasContext) Object.assign(value, options.derived(decoded, index));
 }
 
-function entryValue(decoded: Decoded, index: number, choice: Choice): Value {
+function entryValue(decoded: Decoded, index: number, options: BodyOptions): Value {
   const { kind } = nodeAt(decoded, index);
   const aux = auxAt(decoded, index);
   switch (kind) {
@@ -100,9 +102,9 @@ function entryValue(decoded: Decoded, index: number, choice: Choice): Value {
     case Kind.records:
       return aux < 0 ? null : contentBuffer(decoded, index).toString('base64');
     case Kind.array:
-      return aux < 0 ? null : elements(decoded, index, choice.leftOut).map((child) => entryValue(decoded, child, choice));
+      return aux < 0 ? null : elements(decoded, index, options.leftOut).map((child) => entryValue(decoded, child, options));
     case Kind.struct:
-      return aux < 0 ? null : structValue(decoded, index, choice);
+      return aux < 0 ? null : structValue(decoded, index, options);
     default:
       return auxAt(decoded, index);
   }
@@ -113,7 +115,7 @@ function elements(decoded: Decoded, array: number, leftOut: Entries): number[] {
   return leftOut === null ? children : children.filter((child) => !leftOut.has(child));
 }
 
-/** What JSON can't say as a number, Kafka's JSON says as a text. */
+/** JSON has no NaN or Infinity, so Kafka's converters write them as strings. */
 function finite(value: number): number | string {
   return Number.isFinite(value) ? value : String(value);
 }

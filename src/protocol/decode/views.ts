@@ -6,7 +6,10 @@ import { auxAt, bodyEntry, memberEntry, NO_ENTRY, nextAt } from './walk.ts';
 
 export type { Bodies };
 
-/** A struct on a tape. Each struct of a plan has a class with a getter for each field. */
+/**
+ * A view is a typed object that reads a struct from the tape on demand, without copying it. Each struct of a plan gets a class with a
+ * getter for each field.
+ */
 interface View {
   readonly $message: Decoded;
   readonly $entry: number;
@@ -17,8 +20,8 @@ type Read = (message: Decoded, entry: number) => unknown;
 const bodyReaders = new WeakMap<PlanNode, Read>();
 
 /**
- * The body of a message as a typed object; null unless it was decoded to its end. It borrows the message, and each access reads the tape again.
- * An int64 is a number, exact up to 2^53.
+ * A view of a message's body; null unless the body was decoded completely. The view borrows the message, and each access reads the tape
+ * again. An int64 is a number, exact up to 2^53.
  */
 export function viewOf<Name extends keyof Bodies>(message: Decoded | null): Bodies[Name] | null {
   return message === null || message.error !== null ? null : (partialViewOf(message) as Bodies[Name]);
@@ -77,7 +80,7 @@ function arrayReader(readElement: Read): Read {
   return (message, entry) => {
     if (auxAt(message, entry) < 0) return null;
     const end = nextAt(message, entry);
-    // Of its exact length, since the model keeps some: an array that grows has room for 16 more.
+    // Allocated at its exact length, because the cluster model retains some of these arrays and a grown array has 16 spare slots.
     let count = 0;
     for (let child = entry + ENTRY_WORDS; child < end; child = nextAt(message, child)) count++;
     const elements: unknown[] = new Array(count);
@@ -89,7 +92,7 @@ function arrayReader(readElement: Read): Read {
 
 function structReader({ fields }: PlanNode): Read {
   class Struct implements View {
-    // Only declared: V8 leaves its fast path for field initializers that many classes share.
+    // `declare` avoids field initializers: V8 leaves its fast path when many classes share one initializer.
     declare readonly $message: Decoded;
     declare readonly $entry: number;
 
@@ -98,7 +101,7 @@ function structReader({ fields }: PlanNode): Read {
       this.$entry = entry;
     }
   }
-  /** A tagged field has no position. */
+  /** `position` is the field's index in the struct, or null for a tagged field. */
   const define = (field: PlanNode, position: number | null) => {
     const read = readerOf(field);
     Object.defineProperty(Struct.prototype, field.jsonName, {

@@ -2,10 +2,10 @@ import { Kind, type PlanNode } from '../schema/plan.ts';
 import type { Role } from '../schema/roles.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 
-/** What the walks return for an entry that isn't there: the version lacks it, or decoding stopped before it. */
+/** Returned for an entry that isn't on the tape: this version lacks the field, or decoding stopped before it. */
 export const NO_ENTRY = -1;
 
-/** The node of the tape entry at `index`. */
+/** The plan node of the tape entry at `index`. */
 export function nodeAt(decoded: Decoded, index: number): PlanNode {
   return decoded.plan.nodes[decoded.tape[index + Word.node] as number] as PlanNode;
 }
@@ -38,7 +38,7 @@ function sectionEntry(decoded: Decoded, section: PlanNode): number {
   return NO_ENTRY;
 }
 
-/** Index of a struct's member by its JSON name, tagged ones too, or {@link NO_ENTRY}; `index` may be {@link NO_ENTRY} itself. */
+/** Index of a struct's field, tagged or not, by its JSON name, or {@link NO_ENTRY}. `index` may itself be {@link NO_ENTRY}. */
 export function memberEntry(decoded: Decoded, index: number, jsonName: string): number {
   if (index === NO_ENTRY) return NO_ENTRY;
   const until = nextAt(decoded, index);
@@ -50,7 +50,7 @@ export function memberEntry(decoded: Decoded, index: number, jsonName: string): 
   return NO_ENTRY;
 }
 
-/** Index of a struct's first member with a role, or {@link NO_ENTRY}. */
+/** Index of a struct's first field with this role, or {@link NO_ENTRY}. */
 export function roleEntry(decoded: Decoded, index: number, role: Role): number {
   const until = nextAt(decoded, index);
   for (let child = index + ENTRY_WORDS; child < until; child = nextAt(decoded, child))

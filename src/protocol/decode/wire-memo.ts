@@ -1,29 +1,29 @@
 import { int32 } from '../../base/wire/bytes.ts';
 import type { PlanNode } from '../schema/plan.ts';
 
-/** How many fields are remembered as met once. */
+/** Size of the table that remembers the hashes of fields seen once. */
 const SLOTS = 1 << 13;
-/** A hash looks at all of so many bytes, and at 32 to 64 of the others. */
+/** The hash covers this many leading bytes, and a sample of 32 to 64 of the remaining bytes. */
 const HEAD_BYTES = 64;
 const SAMPLES_SHIFT = 5;
 const MIX = 0x9e3779b1;
 const PRIME = 0x01000193;
-/** What an entry takes beside its bytes. */
+/** Memory overhead of one cache entry. */
 const ENTRY_BYTES = 400;
-/** Times that each kept byte must serve on average; where the memory is full before that, all of it is for nothing, and given up. */
-const LEAST_SERVICE = 4;
+/** The average number of hits that each cached byte must have. If the cache fills up before that, it is disabled for good. */
+const MIN_HITS_PER_BYTE = 4;
 
-/** Smaller elements are printed as fast as they are found, larger ones would take all of the memory. */
-const LEAST_ELEMENT_BYTES = 48;
-const MOST_ELEMENT_BYTES = 4096;
+/** Smaller elements are printed as fast as they are looked up, and larger ones would fill the cache. */
+const MIN_ELEMENT_BYTES = 48;
+const MAX_ELEMENT_BYTES = 4096;
 
-/** Whether it pays to remember what was printed of an element of an array with so many bytes. */
+/** Whether it is worth caching the printed form of an array element of this size. */
 export function isRememberedSize(bytes: number): boolean {
-  return bytes >= LEAST_ELEMENT_BYTES && bytes <= MOST_ELEMENT_BYTES;
+  return bytes >= MIN_ELEMENT_BYTES && bytes <= MAX_ELEMENT_BYTES;
 }
 
-/** What was made of a field's bytes. */
-interface Made<Value> {
+/** A field's wire bytes, and the value that was computed from them. */
+interface CacheEntry<Value> {
   readonly node: PlanNode;
   readonly context: number;
   readonly wire: Buffer;
@@ -32,63 +32,67 @@ interface Made<Value> {
 }
 
 /**
- * What was made of fields, by their bytes: brokers answer for topic after topic, and client after client, with the same configs, values and
- * documentation. What a field became is to be kept when it is met a second time. Most fields repeat even within one response for many topics.
+ * A cache of values computed from fields, keyed by the fields' wire bytes. Brokers return the same configs, values and documentation for
+ * every topic and every client, so most fields repeat even within one response. Callers cache a value when its field is seen for the second
+ * time.
  */
 export class WireMemo<Value> {
   readonly #maxBytes: number;
-  readonly #met = new Int32Array(SLOTS);
-  readonly #made = new Map<number, Made<Value>>();
+  readonly #seenHashes = new Int32Array(SLOTS);
+  readonly #entries = new Map<number, CacheEntry<Value>>();
   #memory = 0;
-  /** Wire bytes kept since all was forgotten, and how many they served for. */
-  #kept = 0;
-  #served = 0;
-  #isWorthIt = true;
-  /** Whether the field that {@link get} didn't know was met before: what becomes of it is to be kept. */
+  /** Wire bytes cached since the cache was last cleared, and wire bytes of the hits since then. */
+  #cachedBytes = 0;
+  #hitBytes = 0;
+  #isEnabled = true;
+  /** After a miss of {@link get}: whether the field was seen before, in which case the caller should {@link keep} its value. */
   isMetAgain = false;
 
-  /** Forgets all where it would take more than `maxBytes` of memory. */
+  /** The cache is cleared whenever it would exceed `maxBytes` of memory. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /** What was made of `bytes[start, end)`, if it is known. `context` is what else it depends on, or tells nodes apart that have the same id. */
+  /**
+   * The cached value for `bytes[start, end)`, or null. `context` is part of the key: it stands for anything else that the value depends on,
+   * or distinguishes nodes that have the same id.
+   */
   get(node: PlanNode, context: number, bytes: Uint8Array, start: number, end: number): Value | null {
     this.isMetAgain = false;
-    if (!this.#isWorthIt) return null;
+    if (!this.#isEnabled) return null;
     const hash = hashOf(node, context, bytes, start, end);
-    const known = this.#made.get(hash);
+    const cached = this.#entries.get(hash);
     const length = end - start;
-    if (known !== undefined && known.node === node && known.context === context && known.wire.length === length) {
-      if (known.wire.compare(bytes, start, end) === 0) {
-        this.#served += length;
-        return known.value;
+    if (cached !== undefined && cached.node === node && cached.context === context && cached.wire.length === length) {
+      if (cached.wire.compare(bytes, start, end) === 0) {
+        this.#hitBytes += length;
+        return cached.value;
       }
     }
     const slot = hash & (SLOTS - 1);
-    this.isMetAgain = this.#met[slot] === hash;
-    this.#met[slot] = hash;
+    this.isMetAgain = this.#seenHashes[slot] === hash;
+    this.#seenHashes[slot] = hash;
     return null;
   }
 
-  /** Keeps what was made of `bytes[start, end)`, which are copied; `valueBytes` is the memory that it takes. */
+  /** Caches the value for `bytes[start, end)`, and copies those bytes. `valueBytes` is the memory that the value uses. */
   keep(node: PlanNode, context: number, bytes: Uint8Array, start: number, end: number, value: Value, valueBytes: number): void {
     const hash = hashOf(node, context, bytes, start, end);
     const memory = ENTRY_BYTES + end - start + valueBytes;
-    this.#memory += memory - (this.#made.get(hash)?.memory ?? 0);
+    this.#memory += memory - (this.#entries.get(hash)?.memory ?? 0);
     if (this.#memory > this.#maxBytes) {
-      this.#isWorthIt = this.#served > LEAST_SERVICE * this.#kept;
-      this.#made.clear();
+      this.#isEnabled = this.#hitBytes > MIN_HITS_PER_BYTE * this.#cachedBytes;
+      this.#entries.clear();
       this.#memory = memory;
-      this.#served = 0;
-      this.#kept = 0;
+      this.#hitBytes = 0;
+      this.#cachedBytes = 0;
     }
-    this.#kept += end - start;
-    this.#made.set(hash, { node, context, wire: Buffer.from(bytes.subarray(start, end)), value, memory });
+    this.#cachedBytes += end - start;
+    this.#entries.set(hash, { node, context, wire: Buffer.from(bytes.subarray(start, end)), value, memory });
   }
 }
 
-/** A number of 30 bits, which V8 keeps in place. Fields that differ in their names alone are told apart: names come first. */
+/** A 30-bit hash, which V8 stores unboxed. Names come first in a struct, so hashing its head separates structs that differ only by name. */
 function hashOf(node: PlanNode, context: number, bytes: Uint8Array, start: number, end: number): number {
   let hash = Math.imul(node.id + 1, MIX) ^ Math.imul(context + 1, PRIME) ^ (end - start);
   let at = start;

@@ -1,14 +1,17 @@
+// This folder encodes Kafka messages, for `explain` and for the tests of the decoder. This file encodes values by following a plan,
+// `wire-writer.ts` writes the primitive types, and `smallest-instance.ts` builds the example message that `explain` shows.
+
 import type { StructValue, Value } from '../decode/values.ts';
 import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
 import { WireWriter } from './wire-writer.ts';
 
-/** A tagged field that is written as it is. */
+/** A tagged field whose content is written verbatim. */
 export interface RawTag {
   readonly tag: number;
   readonly content: Uint8Array;
 }
 
-/** Member of a struct that holds tagged fields to be added to those that the schema knows. Their tags must be others than the known ones. */
+/** The key under which a struct holds extra tagged fields. Their tags must differ from those in the schema. */
 export const rawTags: unique symbol = Symbol('raw tagged fields');
 
 /** A struct to encode: values by their JSON names in the form of `bodyValue`; members that the version lacks are ignored. */
@@ -17,9 +20,11 @@ export interface EncodableStruct extends StructValue {
 }
 
 /**
- * Encodes a message as a frame, size prefix first. `header` needs a `correlationId` and, for requests, a `clientId`; api key and version are
- * the plan's. Throws a TypeError or RangeError where a value is missing or not of its field's type: what is encoded is ours, never input.
- * A tagged field that is absent or null is left out.
+ * Encodes a message as a frame, including the size prefix. `header` needs a `correlationId` and, for requests, a `clientId`; the API key
+ * and version come from the plan. A tagged field that is absent or null is left out.
+ *
+ * Throws a TypeError or RangeError if a value is missing or has the wrong type. That is a bug in the caller, since captured input is never
+ * encoded.
  */
 export function encodeFrame(plan: MessagePlan, header: EncodableStruct, body: EncodableStruct): Uint8Array {
   const writer = new WireWriter();
@@ -114,7 +119,7 @@ function writeArray(writer: WireWriter, node: PlanNode, value: Value | undefined
     writeLength(writer, node, -1);
     return;
   }
-  if (!Array.isArray(value)) throw unfit(node, value);
+  if (!Array.isArray(value)) throw typeMismatch(node, value);
   writeLength(writer, node, value.length);
   for (const element of value) writeValue(writer, node.element as PlanNode, element);
 }
@@ -126,7 +131,7 @@ function writeNullableStruct(writer: WireWriter, node: PlanNode, value: Value | 
     return;
   }
   if (node.nullable) writer.int8(1);
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw unfit(node, value);
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw typeMismatch(node, value);
   writeStruct(writer, node, value);
 }
 
@@ -148,9 +153,9 @@ interface Primitives {
 
 function expect<T extends keyof Primitives>(node: PlanNode, value: Value | undefined, type: T): Primitives[T] {
   if (typeof value === type) return value as Primitives[T];
-  throw unfit(node, value);
+  throw typeMismatch(node, value);
 }
 
-function unfit(node: PlanNode, value: Value | undefined): TypeError {
+function typeMismatch(node: PlanNode, value: Value | undefined): TypeError {
   return new TypeError(`${node.name} can't be ${value === undefined ? 'missing' : String(value)}: it is ${node.type}`);
 }

@@ -6,8 +6,8 @@ import { encodeFrame } from './encode.ts';
 const EMPTY_BATCH_CHECKSUM = 0x595fb7dd;
 
 /**
- * The smallest legal instance of a message as the message pages show it: numbers are zero, strings and bytes empty, arrays have one element,
- * records hold one empty batch; no tagged fields.
+ * The smallest legal instance of a message, as `explain` shows it: numbers are zero, strings and bytes are empty, arrays have one element,
+ * records hold one empty batch, and there are no tagged fields.
  */
 export function smallestInstance(plan: MessagePlan): Uint8Array {
   return encodeFrame(plan, { correlationId: 0, clientId: '' }, smallestStruct(plan.body));
@@ -39,7 +39,7 @@ function smallestValue(node: PlanNode): Value {
   }
 }
 
-/** Base64 of a RecordBatch of version 2 without records: 61 bytes, zeros but for the length of what follows it, version and checksum. */
+/** Base64 of an empty RecordBatch: 61 bytes, all zero except for the length, the magic (2) and the CRC. */
 function emptyRecordBatch(): string {
   const batch = Buffer.alloc(61);
   batch.writeInt32BE(49, 8);

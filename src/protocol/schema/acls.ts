@@ -1,6 +1,6 @@
 // How Kafka's authorizer decides (`StandardAuthorizerData`). Codes have the names that kafka-acls prints.
 
-/** As a resource name or a host, it matches every one. */
+/** As a resource name or a host, this matches all resources or hosts. */
 export const WILDCARD = '*';
 export const ANY_PRINCIPAL = 'User:*';
 
@@ -14,12 +14,12 @@ export interface Acl {
   readonly permission: string;
 }
 
-/** What a request needs, and who sent it. */
+/** The operation that a request needs on a resource, and who sent the request. */
 export interface Access {
   readonly typeName: string;
   readonly name: string;
   readonly operation: string;
-  /** Null where it isn't known. Only ACLs for any principal match it then. */
+  /** Null if it isn't known. Then only ACLs for `User:*` match. */
   readonly principal: string | null;
   readonly host: string;
 }
@@ -44,13 +44,13 @@ export interface AclFilter {
 
 type Resource = Pick<Access, 'typeName' | 'name'>;
 
-/** An ALLOW of these operations also allows the key. A DENY implies nothing. */
+/** Maps an operation to the others whose ALLOW implies it. A DENY implies nothing. */
 const impliedBy = new Map([
   ['DESCRIBE', ['READ', 'WRITE', 'DELETE', 'ALTER']],
   ['DESCRIBE_CONFIGS', ['ALTER_CONFIGS']],
 ]);
 
-/** A DENY wins over every ALLOW, however specific. Super users, whom no capture shows, are exempt from all this. */
+/** A DENY overrides every ALLOW, however specific. Super users are exempt from ACLs, but a capture doesn't show who they are. */
 export function authorize(acls: readonly Acl[], access: Access): AclDecision {
   const ofResource = acls.filter((acl) => coversResource(acl, access));
   const matching = ofResource.filter((acl) => mismatchesOf(acl, access).length === 0);

@@ -1,6 +1,6 @@
 import { codesOf } from './codes.ts';
 
-/** Keys of the APIs that the code treats by themselves. */
+/** The keys of the APIs that the code refers to by name. */
 export const PRODUCE = 0;
 export const FETCH = 1;
 export const METADATA = 3;
@@ -29,7 +29,7 @@ export const recordApis: ReadonlySet<number> = new Set([PRODUCE, FETCH, FETCH_SN
 /** APIs by which controllers and brokers fetch the metadata log from each other. */
 export const metadataLogApis: ReadonlySet<number> = new Set([FETCH, FETCH_SNAPSHOT]);
 
-/** APIs whose messages have topics by their ids, in some version without their names. */
+/** APIs that identify topics by id, in at least one version without the name. */
 export const topicIdApis: ReadonlySet<number> = new Set([
   0, 1, 4, 6, 8, 9, 20, 28, 56, 68, 69, 73, 75, 76, 77, 78, 79, 83, 84, 85, 86, 87, 90, 91, 92,
 ]);
@@ -37,12 +37,15 @@ export const topicIdApis: ReadonlySet<number> = new Set([
 /** APIs with a message that has both the id and the name of a topic. A test compares the list with the schemas. */
 export const topicNameApis: ReadonlySet<number> = new Set([METADATA, 4, 6, CREATE_TOPICS, 20, 69, 75, 77, 90, 91, 92]);
 
-/** What is known of an API of Kafka. */
+/** The name and version ranges of a Kafka API. */
 export interface ApiFacts {
   readonly key: number;
   /** As Kafka 4.4 names it. */
   readonly name: string;
-  /** Highest version of any release up to 4.4, or that clients send ahead of one (ApiVersions 5, KIP-1242). The lowest is 0: captures hold old clients. */
+  /**
+   * The highest version in any release up to 4.4, or that clients already send before its release (ApiVersions 5, KIP-1242). Versions are
+   * decoded down to 0, since captures contain old clients.
+   */
   readonly lastVersion: number;
   /** First version with flexible headers; null if there is none. */
   readonly flexibleFrom: number | null;
@@ -50,8 +53,8 @@ export interface ApiFacts {
   readonly minimumInKafka4: number | null;
 }
 
-// key, name, last version, flexible from, minimum in Kafka 4: the union of the message definitions in
-// the kafka-clients jars, old and new (test/differential/kafka-jars.test.ts holds it).
+// Columns: key, name, last version, flexible from, minimum in Kafka 4. This is the union of the message definitions in old and new
+// kafka-clients jars; test/differential/kafka-jars.test.ts checks it.
 const rows: readonly (readonly [number, string, number, number | null, number | null])[] = [
   [0, 'Produce', 13, 9, 3],
   [1, 'Fetch', 18, 12, 4],
@@ -163,7 +166,10 @@ const formerNames: ReadonlyMap<string, number> = new Map([
   ['ListClientMetricsResources', 74],
 ]);
 
-/** The key of an API by its current or former name (DescribeConfigs, DESCRIBE_CONFIGS, DescribeConfigsRequest) or its digits; null if there is none. */
+/**
+ * The key of an API, given its current or former name (DescribeConfigs, DESCRIBE_CONFIGS, DescribeConfigsRequest) or its number. Null if
+ * there is no such API.
+ */
 export function apiKeyNamed(text: string): number | null {
   const wanted = text.toLowerCase().replaceAll(/(?<=[a-z])(?:[-_]|request$|response$)/g, '');
   for (const [key, name] of apiNames) if (name.toLowerCase() === wanted || String(key) === wanted) return key;
@@ -177,8 +183,8 @@ export function apiFacts(key: number): ApiFacts | null {
 }
 
 /**
- * Whether a version of an API is flexible, which decides its headers. A version above the known range is: flexible stays flexible.
- * Null for an unknown API.
+ * Whether a version of an API is flexible, which determines its header versions. Versions above the known range are flexible if the last
+ * known one is. Null for an unknown API.
  */
 export function isFlexible(key: number, version: number): boolean | null {
   const facts = factsByKey.get(key);

@@ -1,21 +1,21 @@
 import { MAGIC } from './record-batch.ts';
 
-/** Offset and length, which stand before what the length counts. */
+/** The size of the offset and length fields that begin a batch. The length doesn't include them. */
 export const LOG_OVERHEAD = 12;
 export const LENGTH_OFFSET = 8;
 export const MAGIC_OFFSET = 16;
 /** Bytes of a batch before its records. */
 export const BATCH_HEADER_BYTES = 61;
-/** The smallest message of magic 0. Those of magic 1 have their timestamp within as many bytes. */
+/** The size of the smallest message of magic 0. With magic 1, the timestamp ends at this offset. */
 export const MESSAGE_HEADER_BYTES = 26;
 export const MESSAGE_ATTRIBUTES_OFFSET = 17;
 
 export const Attribute = { codec: 0x07, logAppendTime: 0x08, transactional: 0x10, control: 0x20, deleteHorizon: 0x40 } as const;
 
-/** The length field that a scan writes where the capture lacks a batch's header. */
+/** The length that `pipeline/kafka/record-scan.ts` writes for a batch whose header is missing from the capture. */
 export const MISSING_LENGTH = -0x4d495353;
 
-/** Why no batch has this magic and length field; null if one may. */
+/** Why this magic and length field can't begin a batch; null if they can. */
 export function batchProblem(magic: number, length: number): string | null {
   if (length === MISSING_LENGTH) return 'a batch header is missing from the capture';
   if (magic > MAGIC) return `a batch of format ${magic}, which isn't known`;
@@ -24,15 +24,18 @@ export function batchProblem(magic: number, length: number): string | null {
 }
 
 /**
- * How many bytes of the batch at `start` are needed to count its records: its header. A compressed message of magic 0 or 1 has no
- * count (`AbstractLegacyRecordBatch.countOrNull`), so it is needed whole.
+ * How many bytes of the batch at `start` are needed to count its records. Usually the header is enough, but a compressed message of magic 0
+ * or 1 has no count (`AbstractLegacyRecordBatch.countOrNull`), so all of it is needed.
  */
 export function countedBytes(bytes: Uint8Array, start: number, batchBytes: number): number {
   if (bytes[start + MAGIC_OFFSET] === MAGIC) return BATCH_HEADER_BYTES;
   return ((bytes[start + MESSAGE_ATTRIBUTES_OFFSET] as number) & Attribute.codec) === 0 ? MESSAGE_HEADER_BYTES : batchBytes;
 }
 
-/** `RED`: what `--redact` writes where a batch's records began. No record begins so (its attributes are 0), and no codec's frame. */
+/**
+ * `RED`, which `--redact` writes at the start of a batch's records. Neither a real record (its attributes byte is 0) nor the output of a
+ * codec can begin with these bytes.
+ */
 export const REDACTED_MARK = Uint8Array.of(0x52, 0x45, 0x44);
 
 export function isRedactedAt(bytes: Uint8Array, start: number, end: number): boolean {

@@ -1,4 +1,4 @@
-/** The code with a name, which may be `UNKNOWN(9)`. Throws for any other name: that is a typo in the source. */
+/** The code for a name, which may be `UNKNOWN(9)`. Throws for a name that isn't in `names`, which means a typo in our source. */
 export function codeNamed(names: ReadonlyMap<number, string>, name: string): number {
   for (const [code, each] of names) if (each === name) return code;
   const [, unknown] = /^UNKNOWN\((.*)\)$/.exec(name) ?? [];

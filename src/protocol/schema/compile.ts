@@ -6,13 +6,13 @@ import { Kind, type MessagePlan, type PlanNode } from './plan.ts';
 import { type Role, roleOf } from './roles.ts';
 import { hasVersion } from './versions.ts';
 
-/** Deepest nesting of a message definition. Kafka's deepest is 6; the interpreter's recursion is bounded by it. */
+/** The maximum nesting of a message definition, which bounds the interpreter's recursion. Kafka's deepest has 6 levels. */
 const MAX_DEPTH = 32;
 
 const NO_FIELDS: readonly PlanNode[] = [];
 const NO_TAGS: ReadonlyMap<number, PlanNode> = new Map();
 
-/** Types of Kafka's message JSON that aren't structs; `nullable_string` is the message pages' word for the client id's type. */
+/** The non-struct types of Kafka's message JSON, and `nullable_string`, the type of the client id in `headers.ts`. */
 const primitives: ReadonlyMap<string, Kind> = new Map([
   ['bool', Kind.bool],
   ['int8', Kind.int8],
@@ -49,7 +49,7 @@ export function jsonNameOf(name: string): string {
   return interned(joined.charAt(0).toLowerCase() + joined.slice(1));
 }
 
-/** V8 interns property keys, and compares interned strings by address: members are looked up by name on every hot path. */
+/** V8 interns property keys, and compares interned strings by address. That matters because hot paths look up fields by name. */
 function interned(text: string): string {
   return Object.keys({ [text]: true })[0] as string;
 }
@@ -76,7 +76,7 @@ class Nodes {
 
   add(facts: NodeFacts): PlanNode {
     const { names = null, role = null, element = null, fields = NO_FIELDS, known = NO_TAGS } = facts;
-    // All tagged fields share one tag's node: what may be in it is told by the section.
+    // All tagged fields share one `Kind.tag` node, so the possible children of a tagged fields section are its known tags.
     const children = facts.kind === Kind.tags ? [...known.values()] : [element, ...fields];
     const node: PlanNode = {
       id: this.list.length,
@@ -191,9 +191,8 @@ class DefinitionCompiler {
 }
 
 /**
- * Makes the plan of a message in one version: the frame from its size prefix on, or without that where it stands in another message
- * (`embedded`). Throws if the definition isn't sound (a type that isn't
- * there, nesting without end): a mistake in our data, never input.
+ * Compiles the plan of a message in one version. The plan begins with the size prefix, unless the message is `embedded` in another. Throws
+ * if the definition is invalid (an undefined type, endless nesting), which is a bug in our data and never caused by input.
  */
 export function compileMessage(
   definition: MessageDefinition,

@@ -11,28 +11,28 @@ const ownerOfType: ReadonlyMap<number, KeyOwner> = new Map([
   [CLIENT_METRICS, 'client-metrics'],
 ]);
 
-/** What a key is in a run of minor releases, both ends included. */
+/** The definition of a config key in a range of minor releases, both ends included. */
 export interface KeyRevision {
   readonly since: string;
   readonly until: string;
   /** A name of `configTypes`. */
   readonly type: string;
   readonly default: string | null;
-  /** How a broker's key can change while it runs (KIP-226); null for other owners. */
+  /** How a broker config can be updated at run time (KIP-226); null for other owners. */
   readonly update: 'read-only' | 'per-broker' | 'cluster-wide' | 'dynamic-only' | null;
-  /** Brokers may leave it out of their descriptions. */
+  /** Brokers may omit the key from DescribeConfigs responses. */
   readonly isInternal: boolean;
 }
 
-/** A key as the last release that has it defines it. */
+/** A config key as defined by the latest release that has it. */
 export interface ConfigKey extends KeyRevision {
   readonly name: string;
   readonly owner: KeyOwner;
-  /** As its validator prints itself: `[0,...]`, `[compact, delete]`. */
+  /** The valid values, as Kafka's validator prints them: `[0,...]`, `[compact, delete]`. */
   readonly valid: string | null;
-  /** The broker keys that give the value, in order of precedence; empty for a broker key that has no other name. */
+  /** The broker keys that supply the value, in order of precedence; empty for a broker key without synonyms. */
   readonly fallbacks: readonly string[];
-  /** Newest first. */
+  /** The definitions in earlier releases, newest first. */
   readonly earlier: KeyRevision[];
 }
 
@@ -49,12 +49,13 @@ export function configKey(resourceType: number, name: string): ConfigKey | undef
   return keys?.find(({ owner }) => owner === ownerOfType.get(resourceType));
 }
 
-const lastingKeys = new Map<number, readonly string[]>();
+const alwaysDescribedKeys = new Map<number, readonly string[]>();
 
-/** The keys that every release in the catalogue describes for a resource type, whether they are set or not. */
+/** The keys that DescribeConfigs returns for a resource type in every release of the catalogue, whether they are set or not. */
 export function keysOfEveryRelease(resourceType: number): readonly string[] {
-  const keys = lastingKeys.get(resourceType) ?? [...configKeys().keys()].filter((name) => isAlwaysDescribed(configKey(resourceType, name)));
-  lastingKeys.set(resourceType, keys);
+  const keys =
+    alwaysDescribedKeys.get(resourceType) ?? [...configKeys().keys()].filter((name) => isAlwaysDescribed(configKey(resourceType, name)));
+  alwaysDescribedKeys.set(resourceType, keys);
   return keys;
 }
 
@@ -83,7 +84,10 @@ export function isClientKey({ owner }: ConfigKey): boolean {
   return owner === 'producer' || owner === 'consumer' || owner === 'admin';
 }
 
-/** Brokers call a topic's retention.ms a default even where it comes from their log.retention.hours (`ConfigHelper.configSynonyms`). */
+/**
+ * Whether a value has the source DEFAULT_CONFIG although no release has it as the default. Brokers report a topic's retention.ms like this
+ * if it comes from their log.retention.hours (`ConfigHelper.configSynonyms`).
+ */
 export function isForeignDefault(resourceType: number, name: string, value: string | null, source: number | null): boolean {
   const key = source === DEFAULT_CONFIG ? configKey(resourceType, name) : undefined;
   return key?.default ? [key, ...key.earlier].every((revision) => revision.default !== value) : false;
@@ -105,7 +109,7 @@ export function misplacedText(resourceType: number, name: string): string | null
 
 let topicKeys: ReadonlyMap<string, string> | null = null;
 
-/** The topic's config that falls back on a broker's; null where none does. */
+/** The topic config that falls back on this broker config; null if there is none. */
 export function topicKeyOf(brokerKey: string): string | null {
   topicKeys ??= new Map(
     [...configKeys().keys()].flatMap((key) => configKey(TOPIC, key)?.fallbacks.map((each) => [each, key] as const) ?? []),

@@ -4,7 +4,7 @@
  */
 export interface FieldDefinition {
   readonly name: string;
-  /** `int8`, `string`, `[]string`, or the name of a struct, whose fields are {@link fields} or stand in `commonStructs`. */
+  /** `int8`, `string`, `[]string`, or the name of a struct, whose fields are in {@link fields} or in `commonStructs`. */
   readonly type: string;
   /** Versions that have the field: `0+`, `1-4`, `3`. */
   readonly versions: string;
@@ -12,7 +12,7 @@ export interface FieldDefinition {
   /** Versions in which it is a tagged field, with {@link tag}. */
   readonly taggedVersions?: string;
   readonly tag?: number;
-  /** Versions with compact lengths, where they aren't the message's: `none` for the client id. */
+  /** Versions with compact lengths, if they differ from the message's: `none` for the client id. */
   readonly flexibleVersions?: string;
   readonly default?: string | number | boolean;
   /** What the value identifies (`EntityType.java`). */
@@ -31,22 +31,22 @@ export interface StructDefinition {
 }
 
 /**
- * A message as data: a request, a response, a header, or data that stands in a field of bytes. `metadata`, `coordinator-key` and
- * `coordinator-value` are the records of Kafka's own topics.
+ * The schema of a request, a response, a header, or `data` that is serialized in a `bytes` field. `metadata`, `coordinator-key` and
+ * `coordinator-value` are the records of Kafka's internal topics.
  */
 export interface MessageDefinition {
-  /** Key of the API; of a record the number of its type; absent for all else. */
+  /** The API key of a request or response, or the type number of a record; otherwise absent. */
   readonly apiKey?: number;
   readonly type: 'request' | 'response' | 'header' | 'data' | 'metadata' | 'coordinator-key' | 'coordinator-value';
   readonly listeners?: readonly string[];
   readonly name: string;
   /** Names it had in older releases. */
   readonly formerNames?: readonly string[];
-  /** Comment lines that stand before `validVersions` in Kafka's file, without their slashes. */
+  /** The comment lines before `validVersions` in Kafka's file, without their slashes. */
   readonly comments?: readonly string[];
   /** All versions that are decoded: the union of old and new releases. */
   readonly validVersions: string;
-  /** `validVersions` as Kafka 4 has it, where it is less: the version range on the message's page. */
+  /** The `validVersions` of Kafka 4, if that range is narrower. `explain` shows this range. */
   readonly pageVersions?: string;
   readonly flexibleVersions: string;
   /** Lengths are signed varints, as in records. */

@@ -56,8 +56,8 @@ export const describeConfigsRequest: MessageDefinition = {
 };
 
 /**
- * The response (`DescribeConfigsResponse.json`). `IsDefault` is in no definition of today: version 0 has it where later versions have
- * `ConfigSource`, and its meaning is told in our words.
+ * The response (`DescribeConfigsResponse.json`). Version 0 has `IsDefault` where later versions have `ConfigSource`. Kafka's current
+ * definition lacks that field, so its description is ours.
  */
 export const describeConfigsResponse: MessageDefinition = {
   apiKey: 32,

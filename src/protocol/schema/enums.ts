@@ -1,14 +1,14 @@
 import { apiNames } from './api-keys.ts';
 import { errorNames } from './error-codes.ts';
 
-/** Codes of {@link resourceTypes} that the code treats by themselves. */
+/** The codes of {@link resourceTypes} that the code refers to by name. */
 export const TOPIC = 2;
 export const BROKER = 4;
 export const BROKER_LOGGER = 8;
 export const CLIENT_METRICS = 16;
 export const GROUP = 32;
 
-/** Codes of {@link configSources}: a value that nobody set, and those that are set dynamically. */
+/** The codes of {@link configSources} that the code refers to by name. */
 export const DEFAULT_CONFIG = 5;
 export const DYNAMIC_TOPIC_CONFIG = 1;
 export const DYNAMIC_BROKER_CONFIG = 2;
@@ -90,11 +90,11 @@ const coordinatorTypes = codes(0, ['GROUP', 'TRANSACTION', 'SHARE']);
 export const compressionTypes = codes(0, ['NONE', 'GZIP', 'SNAPPY', 'LZ4', 'ZSTD']);
 /** `AcknowledgeType.java` */
 const acknowledgeTypes = codes(1, ['ACCEPT', 'RELEASE', 'REJECT', 'RENEW']);
-/** What the key of a record in a control batch says (`ControlRecordType.java`). */
+/** The record types in a control batch, which the record's key holds (`ControlRecordType.java`). */
 export const controlRecordTypes = codes(0, [
   ...['ABORT', 'COMMIT', 'LEADER_CHANGE', 'SNAPSHOT_HEADER', 'SNAPSHOT_FOOTER', 'KRAFT_VERSION', 'KRAFT_VOTERS'],
 ]);
-/** What stands in the place of a time in ListOffsets (`ListOffsetsRequest.java`). */
+/** The special timestamps of ListOffsets (`ListOffsetsRequest.java`). */
 const offsetTimestamps = codes(-6, [
   ...['EARLIEST_PENDING_UPLOAD_TIMESTAMP', 'LATEST_TIERED_TIMESTAMP', 'EARLIEST_LOCAL_TIMESTAMP', 'MAX_TIMESTAMP'],
   ...['EARLIEST_TIMESTAMP', 'LATEST_TIMESTAMP'],
@@ -104,7 +104,7 @@ function codes(first: number, names: readonly string[]): ReadonlyMap<number, str
   return new Map(names.map((name, index) => [first + index, name]));
 }
 
-/** The names of a coded field's values, and the JSON member that holds the name, if one does. */
+/** A field whose numbers are enum codes: their names, and the extra JSON member that holds the name, if any. */
 export interface CodedField {
   readonly names: ReadonlyMap<number, string>;
   readonly nameMember: string | null;
@@ -113,7 +113,7 @@ export interface CodedField {
 const ACLS = /Acls|^AccessControlEntryRecord$/;
 const CONFIGS = /Config(s|Resources)(Request|Response)$|^ConfigRecord$/;
 
-/** Coded fields by name and type, and the messages in which the name means that. */
+/** The coded fields, matched by field name, type and message name. */
 const coded: readonly (readonly [field: RegExp, type: string, messages: RegExp, names: ReadonlyMap<number, string>])[] = [
   [/^ResourceTypes?$/, 'int8', CONFIGS, resourceTypes],
   [/^ConfigSource$/, 'int8', /^(DescribeConfigs|CreateTopics)/, configSources],
@@ -135,8 +135,8 @@ const coded: readonly (readonly [field: RegExp, type: string, messages: RegExp, 
 ];
 
 /**
- * What the values of a message's field are called; null where they are plain numbers. `type` is that of a value, of an array's elements too.
- * Fields named `…ErrorCode` hold error codes in every message.
+ * The names of a field's codes; null if its values are plain numbers. For an array, `type` is the element type. Fields named `…ErrorCode`
+ * hold error codes in every message.
  */
 export function codedField(message: string, field: string, type: string): CodedField | null {
   const member = field.charAt(0).toLowerCase() + field.slice(1);

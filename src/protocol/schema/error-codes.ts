@@ -1,6 +1,6 @@
 import { codesOf } from './codes.ts';
 
-/** Error codes that the code treats by themselves. */
+/** The error codes that the code refers to by name. */
 export const OFFSET_OUT_OF_RANGE = 1;
 export const UNKNOWN_TOPIC = 3;
 export const INVALID_TOPIC = 17;
@@ -152,7 +152,7 @@ const names: readonly string[] = [
   'CONTROLLER_ID_NOT_REGISTERED',
 ];
 
-/** Whether an error says that a right is missing: on a topic, a group, the cluster, a transactional id or a delegation token. */
+/** Whether an error is an authorization failure: on a topic, a group, the cluster, a transactional id or a delegation token. */
 export function isAuthorizationError(code: number | null): boolean {
   return code !== null && (errorNames.get(code)?.endsWith('_AUTHORIZATION_FAILED') ?? false);
 }

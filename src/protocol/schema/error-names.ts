@@ -21,7 +21,7 @@ const aliases: Readonly<Record<string, number>> = {
   GroupNotEmptyException: 68,
 };
 
-/** Without package, case, separators and suffix, TOPIC_AUTHORIZATION_FAILED and TopicAuthorizationException are the same. */
+/** Drops package, case, separators and suffix, so that TOPIC_AUTHORIZATION_FAILED and TopicAuthorizationException compare equal. */
 function stem(name: string): string {
   return name
     .toLowerCase()

@@ -4,18 +4,20 @@ import { errorNames } from './error-codes.ts';
 /** What an error code means to an operator. Sources: `Errors.java` of Kafka 4.2, and how its brokers and Java clients handle each code. */
 export interface ErrorFacts {
   /**
-   * `success`: success in disguise, or a normal step of the protocol. `retriable`: routine if a retry succeeds; besides Kafka's
-   * `RetriableException`s, these are the errors that clients recover from by themselves, as by rejoining a group.
+   * - `success`: the code is a normal step of the protocol, or the desired state already holds.
+   * - `retriable`: routine if a retry succeeds. This covers Kafka's `RetriableException`s, and other errors from which clients recover by
+   *   themselves, for example by rejoining a group.
+   * - `failure`: all other errors.
    */
   readonly kind: 'success' | 'retriable' | 'failure';
   /** A sentence without its capital letter and full stop. */
   readonly meaning: string;
   /** The broker and topic configs that `meaning` names. */
   readonly configKeys: readonly string[];
-  /** A sentence; null for a failure. */
+  /** A sentence that says when the error is harmless; null for a failure. */
   readonly routineWhen: string | null;
   readonly action: string;
-  /** JSON names of the request fields that explain it, at any depth. Not every version has all of them. */
+  /** JSON names of the request fields that explain the error, at any depth. Not every version has all of them. */
   readonly fields: readonly string[];
 }
 
@@ -538,7 +540,7 @@ const TELEMETRY_TOO_SOON = retriable('the request came before the push interval 
 const TRANSACTIONAL_ID = { fields: ['transactionalId'] };
 const INSTANCE_ID = { fields: ['groupInstanceId'] };
 
-/** What differs from {@link errorTable}, by API name and error name. */
+/** Overrides of {@link errorTable} for single APIs, by API name and error name. */
 export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partial<ErrorFacts>>>>> = {
   Produce: {
     REQUEST_TIMED_OUT: {
@@ -652,7 +654,7 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     UNSUPPORTED_ASSIGNOR: { fields: ['serverAssignor'] },
     INVALID_REGULAR_EXPRESSION: { fields: ['subscribedTopicRegex'] },
   },
-  // `DescribeConsumerGroupsHandler` goes on with DescribeGroups after either.
+  // After either error, `DescribeConsumerGroupsHandler` falls back to DescribeGroups.
   ConsumerGroupDescribe: {
     GROUP_ID_NOT_FOUND: NO_SUCH_GROUP,
     UNSUPPORTED_VERSION: success('the consumer group protocol is not enabled', 'The admin client falls back to DescribeGroups.'),
@@ -677,7 +679,7 @@ export function errorFacts(apiKey: number, code: number): ErrorFacts {
   return specific === undefined ? general : { ...general, ...specific };
 }
 
-/** Whether `code` is a normal step of the protocol or a success in disguise, as is 0. Nothing that is made for people counts it as an error. */
+/** Whether `code` is 0 or of kind `success`. Output for people doesn't count such a code as an error. */
 export function isRoutineError(apiKey: number, code: number): boolean {
   return code === 0 || errorFacts(apiKey, code).kind === 'success';
 }

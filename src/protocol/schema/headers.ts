@@ -3,7 +3,7 @@ import type { MessageDefinition } from './definition.ts';
 
 const CONTROLLED_SHUTDOWN = 7;
 
-/** What stands before a request's body (`RequestHeader.json`); the field names and meanings are those of the message pages. */
+/** The request header (`RequestHeader.json`). Field names and descriptions are those that `explain` prints. */
 export const requestHeader: MessageDefinition = {
   type: 'header',
   name: 'RequestHeader',
@@ -24,7 +24,7 @@ export const requestHeader: MessageDefinition = {
   ],
 };
 
-/** What stands before a response's body (`ResponseHeader.json`). */
+/** The response header (`ResponseHeader.json`). */
 export const responseHeader: MessageDefinition = {
   type: 'header',
   name: 'ResponseHeader',
@@ -33,7 +33,7 @@ export const responseHeader: MessageDefinition = {
   fields: [{ name: 'correlation_id', type: 'int32', versions: '0+', about: 'matches the correlation_id of the request' }],
 };
 
-/** What stands before data that Kafka keeps in a field of bytes (`MessageUtil.toVersionPrefixedBytes`). */
+/** The version that precedes data which Kafka serializes into a `bytes` field (`MessageUtil.toVersionPrefixedBytes`). */
 export const versionPrefix: MessageDefinition = {
   type: 'header',
   name: 'Version',
@@ -42,10 +42,10 @@ export const versionPrefix: MessageDefinition = {
   fields: [{ name: 'version', type: 'int16', versions: '0+', about: 'version of the data that follow' }],
 };
 
-/** What stands before data whose version is told elsewhere: nothing. */
+/** An empty header, for data whose version is stored elsewhere. */
 export const noHeader: MessageDefinition = { type: 'header', name: 'None', validVersions: '0', flexibleVersions: 'none', fields: [] };
 
-/** What stands before a response's body that was logged without its header. */
+/** An empty header, for a response body that was logged without its header. */
 export const absentHeader: MessageDefinition = { ...noHeader, name: 'ResponseHeader' };
 
 /** Whether a request's header has a client id: all but that of ControlledShutdown 0 (`ApiMessageTypeGenerator.java`). */

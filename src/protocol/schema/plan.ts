@@ -1,6 +1,6 @@
 import type { Role } from './roles.ts';
 
-/** What a field's bytes are. The tape's `aux` means something else for each. */
+/** The wire type of a field. It determines the meaning of the `aux` word on the tape (`decode/decoded.ts`). */
 export const Kind = {
   bool: 0,
   int8: 1,
@@ -11,7 +11,7 @@ export const Kind = {
   int64: 6,
   float64: 7,
   uuid: 8,
-  /** Signed, of up to 32 and 64 bits, in as many bytes as they need: in records alone. */
+  /** Signed variable-length integers of up to 32 and 64 bits. Only records use them. */
   varint: 9,
   varlong: 10,
   string: 11,
@@ -22,19 +22,19 @@ export const Kind = {
   struct: 15,
   /** A tagged fields section: count, then one {@link Kind.tag} child each. */
   tags: 16,
-  /** One tagged field; its child, where the tag is known, is the field. */
+  /** One tagged field. If the tag is in the schema, the field's value is its only child. */
   tag: 17,
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
 
-/** One field of one message in one version, ready for the interpreter. Plans are built once and shared: treat them as frozen. */
+/** One field of a {@link MessagePlan}. Plans are built once and shared, so treat them as frozen. */
 export interface PlanNode {
   /** Position in {@link MessagePlan.nodes}. */
   readonly id: number;
   readonly kind: Kind;
-  /** Bytes of a field of fixed size; 0 for others. */
+  /** The size in bytes of a fixed-size field; 0 for others. */
   readonly size: number;
-  /** As in the message definition: `ResourceType`; elements have the type's name. */
+  /** As in the message definition: `ResourceType`. An array's element has the name of its type. */
   readonly name: string;
   /** As Kafka's JSON converters print it: `resourceType`. */
   readonly jsonName: string;
@@ -46,25 +46,28 @@ export interface PlanNode {
   readonly compact: boolean;
   /** Lengths are signed varints (records). */
   readonly varintLength: boolean;
-  /** Names of a coded member's values. */
+  /** The names of the values, if the field holds an enum code. */
   readonly names: ReadonlyMap<number, string> | null;
   /** JSON member that holds the code's name: `resourceTypeName`. */
   readonly nameMember: string | null;
-  /** It is an error code, or something in it is. */
+  /** The field is an error code, or may contain one. */
   readonly holdsErrors: boolean;
-  /** What its value identifies; null for an array, whose element has the role. */
+  /** What the value identifies. Null for an array: its element has the role. */
   readonly role: Role | null;
-  /** It names a resource or a partition, or something in it does. */
+  /** The field names a resource or a partition, or contains a field that does. */
   readonly holdsNames: boolean;
-  /** What an array holds; of a node of {@link Kind.tags}, the node of {@link Kind.tag} that all its fields' entries have. */
+  /** The element of an array. For {@link Kind.tags}, the {@link Kind.tag} node that all its tagged fields share. */
   readonly element: PlanNode | null;
-  /** What a struct holds, in wire order; in flexible versions a node of {@link Kind.tags} is last. */
+  /** The fields of a struct, in wire order. In flexible versions the last is a {@link Kind.tags} node. */
   readonly fields: readonly PlanNode[];
-  /** Known tagged fields of a node of {@link Kind.tags}. */
+  /** For {@link Kind.tags}: the tagged fields in the schema, by tag number. */
   readonly known: ReadonlyMap<number, PlanNode>;
 }
 
-/** A message in one version: its frame from the size prefix on, or, where another message holds it, from its header on. */
+/**
+ * A plan is a message definition compiled for one version: a tree of exactly the fields that this version has, which the decoder follows.
+ * It covers the frame from its size prefix on or, for a message embedded in another, from its header on.
+ */
 export interface MessagePlan {
   /** `DescribeConfigsRequest`. */
   readonly name: string;
@@ -72,15 +75,15 @@ export interface MessagePlan {
   readonly version: number;
   readonly side: 'request' | 'response';
   readonly flexible: boolean;
-  /** `RequestHeader` or `ResponseHeader` in this version. */
+  /** The version of the `RequestHeader` or `ResponseHeader`. */
   readonly headerVersion: number;
-  /** A struct of three: `Frame` {size}, the header, the body; of the last two where there is no frame. */
+  /** A struct whose fields are {@link frame} (unless that is null), {@link header} and {@link body}. */
   readonly root: PlanNode;
-  /** Null for a message inside another one, which has no size prefix. */
+  /** A struct with the size prefix; null for an embedded message, which has none. */
   readonly frame: PlanNode | null;
   readonly header: PlanNode;
   readonly body: PlanNode;
   readonly nodes: readonly PlanNode[];
-  /** It has fields that mean more than the bytes of their struct tell: records, ids of topics, data of other schemas. */
+  /** The message has `records`, `bytes` or `uuid` fields, which `MessageContext` may be able to interpret. */
   readonly hasContext: boolean;
 }

@@ -3,7 +3,7 @@ export type Outcome = 'accepted' | 'refused' | 'unconfirmed';
 
 /** REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND: the leader has appended the batch, and may yet commit it. */
 const appendedErrors: readonly number[] = [7, 20];
-/** The broker has the batch already (`Sender.completeBatch`). */
+/** The broker already has the batch (`Sender.completeBatch`). */
 const DUPLICATE_SEQUENCE_NUMBER = 46;
 
 /** `errorCode` is null without a response. */

@@ -2,7 +2,7 @@ import { apiKeysOf } from './api-keys.ts';
 
 // Which quota a broker applies to a client (`ClientQuotaManager`).
 
-/** Whom a quota is for: the user first, then the client id. A null name is the default for all of its type. */
+/** The entity that a quota applies to: the user first, then the client id. A null name is the default for all entities of its type. */
 export type QuotaEntity = readonly { readonly type: string; readonly name: string | null }[];
 
 export interface QuotaTarget {
@@ -23,7 +23,7 @@ export interface QuotaClient {
 /** The filter of a DescribeClientQuotas request. A component without a name matches every name, and the default too. */
 export interface QuotaFilter {
   readonly components: readonly { readonly type: string; readonly name?: string | null }[];
-  /** Leaves out entities that have further types. */
+  /** Excludes entities that have other types besides those in `components`. */
   readonly isStrict: boolean;
 }
 
@@ -47,7 +47,10 @@ export function quotaKeysOf(apiKey: number): string[] {
   return [...quotaKeys].filter(([, { apis }]) => apis === 'all' || apis.has(apiKey)).map(([key]) => key);
 }
 
-/** The entities whose quotas can apply to a client, in order of precedence. No quota of a client id applies to an empty one, not even the default. */
+/**
+ * The entities whose quotas can apply to a client, in order of precedence. A client with an empty client id gets no client-id quota, not
+ * even the default one.
+ */
 export function quotaEntitiesOf({ user, clientId }: QuotaClient): QuotaEntity[] {
   const users = (user === null ? [null] : [user, null]).map((name) => ({ type: 'user', name }));
   const clientIds = (clientId ? [clientId, null] : []).map((name) => ({ type: 'client-id', name }));

@@ -1,12 +1,12 @@
 import type { MessageDefinition } from './definition.ts';
 
-/** What a message of the time before batches has for its `magic`: 0 without a timestamp, 1 with one. */
+/** The highest `magic` of the legacy message formats: 0 has no timestamp, and 1 has one. */
 export const LEGACY_MAGIC_MAX = 1;
 export const MAGIC = 2;
 
 /**
- * What stands before the records of a batch (`DefaultRecordBatch.java`). The meanings are those of Kafka's documentation, "Message Format".
- * Records follow behind it, compressed or not.
+ * The header of a record batch (`DefaultRecordBatch.java`). The descriptions follow "Message Format" in Kafka's documentation. The records
+ * follow the header, compressed or not.
  */
 export const recordBatch: MessageDefinition = {
   type: 'data',
@@ -56,7 +56,7 @@ export const record: MessageDefinition = {
   ],
 };
 
-/** A message of the time before batches (`LegacyRecord.java`), in the version of its `magic`. One that is compressed has others in its value. */
+/** A legacy message (`LegacyRecord.java`), whose version is its `magic`. A compressed message wraps other messages in its value. */
 export const legacyMessage: MessageDefinition = {
   type: 'data',
   name: 'Message',

@@ -120,9 +120,9 @@ export const operationsByApi: Readonly<Record<string, Partial<Record<ResourceTyp
 };
 
 /**
- * The ACL whose absence makes this API return this error; null for any other error. Three requests need another ACL than their response
- * suggests: the Fetch of a `follower`, Metadata that would `auto-create` a topic which the client may describe, and the WriteTxnMarkers by
- * which an `operator` aborts a transaction (KIP-1037).
+ * The ACL whose absence makes this API return this error; null for any other error. In three circumstances a request needs a different ACL
+ * than its error suggests: the Fetch of a `follower`, a Metadata request that would `auto-create` a topic which the client may describe,
+ * and a WriteTxnMarkers with which an `operator` aborts a transaction (KIP-1037).
  */
 export function requiredAcl(apiKey: number, code: number, circumstance?: 'follower' | 'auto-create' | 'operator'): RequiredAcl | null {
   const resourceType = resourceTypeOfError[errorNames.get(code) ?? ''];

@@ -3,7 +3,7 @@ import type { FieldDefinition } from './definition.ts';
 /** What a field's value identifies. A `coordinatorKey` is a group or a transactional id, as the request's `keyType` says. */
 export type Role = NonNullable<FieldDefinition['entityType']> | 'topicId' | 'partition' | 'coordinatorKey' | 'resourceName';
 
-/** What Kafka's definitions leave without an `entityType`. Patterns match `Message.Field type`. */
+/** The roles of fields that have no `entityType` in Kafka's definitions. Patterns match `Message.Field type`. */
 const unmarked: readonly (readonly [RegExp, Role])[] = [
   [/\.TopicId uuid$/, 'topicId'],
   [/\.(Index|Partition|PartitionIndex|PartitionId) int32$|\.(Partitions|PartitionIndexes) \[\]int32$/, 'partition'],

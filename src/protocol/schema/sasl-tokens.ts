@@ -1,5 +1,5 @@
-// What SASL tokens look like. After SaslHandshake v0 they are sent with a size prefix and no header, so only their content tells them from
-// Kafka messages. The patterns match bytes read as Latin-1.
+// Recognises SASL tokens. After SaslHandshake v0 they are sent with a size prefix and no header, so only their content distinguishes them
+// from Kafka messages. The patterns match bytes read as Latin-1.
 
 /** A printable character in UTF-8. */
 const CHARACTER = String.raw`(?:[ -~]|[\xc2-\xf4][\x80-\xbf]{1,3})`;
@@ -22,7 +22,7 @@ const SIGNATURE = [
 
 /** PLAIN is `[authorization id] NUL user NUL password` (RFC 4616, section 2). */
 const ANYWHERE = new RegExp(String.raw`${SIGNATURE}|\0(?<user>${CHARACTER}{2,255})\0(?=${CHARACTER}{4})`, 'g');
-/** No Kafka message begins with five characters: it has a zero byte at the latest after its correlation id. */
+/** No Kafka message begins with five printable characters: it has a zero byte at the latest right after its correlation id. */
 const BEGINNING = new RegExp(String.raw`^(?:${SIGNATURE}|${CHARACTER}{5}|(?:\0${CHARACTER}{2,}|(${CHARACTER}+)\0\1)\0${CHARACTER})`);
 /** Tokens that are too short for the patterns above, or cut short. */
 const SHORT = [
@@ -32,7 +32,7 @@ const SHORT = [
 ].join('|');
 const WHOLE = new RegExp(`^(?:${SHORT})$`);
 
-/** Two bytes may as well be an error code. */
+/** Two bytes could just as well be an error code. */
 const MIN_TOKEN_BYTES = 3;
 /** Enough to recognise a token, with the longest identities that RFC 4616 requires servers to accept. */
 export const MAX_SIGNATURE_BYTES = 1024;
@@ -49,7 +49,8 @@ export function findToken(bytes: Uint8Array): number {
   for (const { index, groups } of text.matchAll(ANYWHERE)) {
     const user = groups?.['user'];
     if (user === undefined) return index;
-    // Two Kafka strings look the same if their lengths are printable. Then the first byte is the length of what follows it, or one more.
+    // Two adjacent Kafka strings also match if their length bytes are printable. In that case the first byte of `user` is the length of the
+    // rest, or one more, so such matches are skipped.
     if (user.charCodeAt(0) > user.length) return text.endsWith(user, index) ? index - user.length : index;
   }
   return -1;

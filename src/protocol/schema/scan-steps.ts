@@ -1,23 +1,23 @@
 import { Kind, type MessagePlan, type PlanNode } from './plan.ts';
 
-/** What follows a step's number. */
+/** What follows the length or count that a step reads. */
 export const Follows = {
   nothing: 0,
-  /** So many bytes. */
+  /** That many bytes. */
   content: 1,
-  /** So many bytes of record batches. */
+  /** That many bytes of record batches. */
   records: 2,
-  /** So many times the steps before `jump`. */
+  /** That many array elements. The steps from here up to `jump` describe one element. */
   elements: 3,
-  /** The array's next element, at `jump`, if it has one more. This step has no number. */
+  /** The end of an element: continue at `jump` if the array has another. This step reads no number. */
   nextElement: 4,
 } as const;
 export type Follows = (typeof Follows)[keyof typeof Follows];
 
-/** The `numberBytes` of an unsigned varint: its first byte. */
+/** The `numberBytes` of an unsigned varint, of which only the first byte is certain to exist. */
 export const VARINT = 1;
 
-/** Fields of fixed size, then a length or count. */
+/** One step of a scan: `fixedBytes` of fixed-size fields, then a length or count of `numberBytes`. */
 export interface ScanStep {
   readonly fixedBytes: number;
   readonly numberBytes: 0 | typeof VARINT | 2 | 4;
@@ -29,7 +29,10 @@ export interface ScanStep {
 
 const compiled = new WeakMap<MessagePlan, readonly ScanStep[] | null>();
 
-/** A plan flattened to its lengths, for a walk that can pause at any byte; null for a message without records. */
+/**
+ * Flattens a plan to a list of its lengths and counts, so that `pipeline/kafka/record-scan.ts` can follow a streaming frame and pause at
+ * any byte. Null for a message without records.
+ */
 export function scanSteps(plan: MessagePlan): readonly ScanStep[] | null {
   if (!compiled.has(plan)) compiled.set(plan, plan.nodes.some(({ kind }) => kind === Kind.records) ? flatten(plan) : null);
   return compiled.get(plan) ?? null;

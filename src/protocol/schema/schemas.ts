@@ -1,3 +1,12 @@
+// This folder describes the Kafka protocol as data. A message definition (`definition.ts`) covers all versions of a message, in the form of
+// Kafka's message JSON. `compile.ts` turns it into a plan (`plan.ts`) for one version, which the decoder follows.
+//
+// - Definitions: `messages/` (generated), `describe-configs.ts`, `headers.ts`, `record-batch.ts`.
+// - APIs and codes: `api-keys.ts`, `enums.ts`, `error-codes.ts`, and `error-table.ts` for what each error means.
+// - Config keys: `configs/` (generated), `config-keys.ts`, `broker-configs.ts`.
+// - The broker's rules for ACLs and quotas: `acls.ts`, `required-acls.ts`, `quotas.ts`.
+// - For code that reads raw bytes: `batch-layout.ts`, `scan-steps.ts`, `sasl-tokens.ts`, `throttle-time.ts`.
+
 import { compileMessage } from './compile.ts';
 import type { MessageDefinition } from './definition.ts';
 import { describeConfigsRequest, describeConfigsResponse } from './describe-configs.ts';
@@ -7,11 +16,11 @@ import { hasVersion } from './versions.ts';
 
 export type MessageSide = MessagePlan['side'];
 
-/** The message definitions of a run and their plans, compiled when first asked for. Knows DescribeConfigs from the start. */
+/** The message definitions of a run, and their plans, which are compiled on first use. DescribeConfigs is always included. */
 export class Schemas {
   private readonly definitions = new Map<string, MessageDefinition>();
   private readonly dataPlans = new Map<string, MessagePlan>();
-  /** Plans of messages in frames of their own, and of those that others hold. */
+  /** The plans of messages in their own frames. `embeddedPlans` has those of messages inside other messages. */
   private readonly plans = { request: new Map<number, MessagePlan>(), response: new Map<number, MessagePlan>() };
   private readonly embeddedPlans = { request: new Map<number, MessagePlan>(), response: new Map<number, MessagePlan>() };
 
@@ -19,7 +28,7 @@ export class Schemas {
     this.add([describeConfigsRequest, describeConfigsResponse]);
   }
 
-  /** Adds messages; one that is already known stays as it is. */
+  /** Adds definitions, without replacing any that is already known. */
   add(definitions: Iterable<MessageDefinition>): void {
     for (const definition of definitions) {
       const key = `${definition.type} ${definition.apiKey ?? definition.name}`;
@@ -37,7 +46,7 @@ export class Schemas {
     return this.planOf(apiKey, version, side, false);
   }
 
-  /** The same for a message that another one holds, which has no size prefix. */
+  /** Like {@link plan}, for a message embedded in another, which has no size prefix. */
   embeddedPlan(apiKey: number, version: number, side: MessageSide): MessagePlan | null {
     return this.planOf(apiKey, version, side, true);
   }
@@ -52,7 +61,7 @@ export class Schemas {
     return plan;
   }
 
-  /** The plan of data in a field of bytes: an int16 with its version, then the data. Null if that isn't known. */
+  /** The plan of data serialized in a `bytes` field: an int16 version, then the data. Null for an unknown name or version. */
   dataPlan(name: string, version: number): MessagePlan | null {
     const definition = this.definitions.get(`data ${name}`);
     if (definition === undefined || !hasVersion(definition.validVersions, version)) return null;

@@ -1,7 +1,9 @@
 /** APIs whose responses have no throttle time, or not as their first field. */
-const ELSEWHERE: ReadonlySet<number> = new Set([0, 4, 5, 6, 7, 17, 18, 27, 36, 38, 39, 40, 41, 47, 52, 53, 54, 55, 58, 83, 84, 85, 86, 87]);
-/** First versions whose responses begin with it, where that isn't 0. */
-const SINCE: ReadonlyMap<number, number> = new Map([
+const NO_LEADING_THROTTLE_TIME: ReadonlySet<number> = new Set([
+  0, 4, 5, 6, 7, 17, 18, 27, 36, 38, 39, 40, 41, 47, 52, 53, 54, 55, 58, 83, 84, 85, 86, 87,
+]);
+/** The first version whose response begins with the throttle time, by API key, if that version isn't 0. */
+const FIRST_VERSIONS: ReadonlyMap<number, number> = new Map([
   [1, 1],
   [2, 2],
   [3, 3],
@@ -19,7 +21,10 @@ const SINCE: ReadonlyMap<number, number> = new Map([
   [23, 2],
 ]);
 
-/** Whether a response's body begins with its throttle time in milliseconds. `test/protocol/schema/throttle-time.test.ts` compares with Kafka's definitions. */
+/**
+ * Whether a response's body begins with its throttle time in milliseconds. `test/protocol/schema/throttle-time.test.ts` checks this against
+ * Kafka's definitions.
+ */
 export function beginsWithThrottleTime(apiKey: number, version: number): boolean {
-  return !ELSEWHERE.has(apiKey) && version >= (SINCE.get(apiKey) ?? 0);
+  return !NO_LEADING_THROTTLE_TIME.has(apiKey) && version >= (FIRST_VERSIONS.get(apiKey) ?? 0);
 }

@@ -7,8 +7,8 @@ export interface VersionRange {
 const NONE: VersionRange = { first: 0, last: -1 };
 
 /**
- * Reads a version range of Kafka's message JSON: `0+`, `1-4`, `3` or `none`. Throws on anything else: such a text is a mistake in our
- * data, never input.
+ * Parses a version range of Kafka's message JSON: `0+`, `1-4`, `3` or `none`. Throws on anything else, which is a bug in our data and never
+ * caused by input.
  */
 export function parseVersions(text: string): VersionRange {
   if (text === 'none') return NONE;
@@ -19,7 +19,7 @@ export function parseVersions(text: string): VersionRange {
   return { first, last: match[2] === undefined ? first : Number(match[2]) };
 }
 
-/** Whether `version` lies in the range that `text` says; false where there is no text. */
+/** Whether `version` lies in the range `text`; false if `text` is undefined. */
 export function hasVersion(text: string | undefined, version: number): boolean {
   if (text === undefined) return false;
   const range = parseVersions(text);

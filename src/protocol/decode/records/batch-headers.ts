@@ -31,34 +31,34 @@ const At = {
 };
 const MESSAGE_TIMESTAMP_OFFSET = 18;
 
-/** The whole batches of a records field, in sum. What isn't there is -1. */
+/** Totals over the complete batches of a records field. Values that aren't available are -1. */
 export interface Batches {
-  /** Batches and records, without transaction markers. */
+  /** The numbers of batches and of records, excluding transaction markers. */
   count: number;
   records: number;
-  /** On the wire, with transaction markers. */
+  /** Size on the wire, including transaction markers. */
   bytes: number;
   firstOffset: number;
   nextOffset: number;
   /** A bit for each code of `compressionTypes`. */
   codecs: number;
-  /** Of the first batch. */
+  /** The CRC of the first batch. */
   checksum: number;
-  /** Only of a Produce, which has one batch for a partition (`ProduceRequest.validateRecords`). */
+  /** This and the next five members are set only for Produce, which has one batch per partition (`ProduceRequest.validateRecords`). */
   magic: number;
   maxTimestamp: number;
   baseTimestamp: number;
   producerId: number;
   producerEpoch: number;
   baseSequence: number;
-  /** Why a batch isn't counted. */
+  /** Why a batch couldn't be counted; null if all were. */
   problem: string | null;
 }
 
 const NO_BATCHES = noBatches();
 const CUT = 'a batch is cut off';
 
-/** Sums the records field at a tape entry. `isScanned`: its frame has `omittedBytes`. */
+/** Sums the records field at a tape entry. `isScanned`: the frame has `omittedBytes`, so the field holds only batch headers. */
 export function batchesAt(message: Decoded | null, entry: number, isScanned: boolean): Batches {
   if (message === null || entry === NO_ENTRY) return NO_BATCHES;
   const isProduced = message.plan.side === 'request';
@@ -110,9 +110,12 @@ export function noBatches(): Batches {
   };
 }
 
-/** A cursor over the batch headers of a records field, which it borrows: `while (batches.next())`. What an old format lacks is -1. */
+/**
+ * A cursor over the batch headers of a records field, which it borrows: `while (batches.next())`. Fields that message formats 0 and 1 lack
+ * are -1.
+ */
 export class BatchHeaders {
-  /** Of the whole batch on the wire. */
+  /** The size of the whole current batch on the wire. */
   bytes = 0;
   records = 0;
   /** Why some batch was not counted; known when {@link next} has returned false. */
@@ -125,7 +128,7 @@ export class BatchHeaders {
   readonly #end: number;
   readonly #isScanned: boolean;
 
-  /** The field's content is `field[start, end)`. `isScanned`: its frame has `omittedBytes`. */
+  /** The field's content is `field[start, end)`. `isScanned`: the frame has `omittedBytes`, so the field holds only batch headers. */
   constructor(field: Uint8Array, start: number, end: number, isScanned: boolean) {
     this.#field = field;
     this.#next = start;
@@ -133,7 +136,7 @@ export class BatchHeaders {
     this.#isScanned = isScanned;
   }
 
-  /** Moves to the next batch that is whole and has a valid count. */
+  /** Moves to the next batch that is complete and has a valid record count. */
   next(): boolean {
     const field = this.#field;
     for (let at = this.#next; at + MAGIC_OFFSET < this.#end; at = this.#next) {
@@ -206,7 +209,7 @@ export class BatchHeaders {
     return int64(this.#field, this.#at + offset);
   }
 
-  /** Compaction leaves fewer records than offsets, never more. */
+  /** Reads the record count of a format 2 batch. After compaction a batch may have fewer records than offsets, but never more. */
   #countBatch(): boolean {
     this.#attributes = int16(this.#field, this.#at + At.attributes);
     this.records = int32(this.#field, this.#at + At.count);
@@ -216,7 +219,7 @@ export class BatchHeaders {
     return false;
   }
 
-  /** A compressed message holds others in its value. */
+  /** Counts a message of format 0 or 1. A compressed message wraps other messages in its value, which must be decompressed. */
   #countMessage(): boolean {
     const field = this.#field;
     this.#attributes = (field[this.#at + MESSAGE_ATTRIBUTES_OFFSET] as number) & Attribute.codec;

@@ -1,9 +1,9 @@
 import { crc32c } from '../../../base/wire/crc32c.ts';
 import { MAX_BATCH_MEMO_BYTES } from '../../../limits.ts';
 
-/** A smaller batch is checked sooner than it is copied and looked up. */
+/** For a smaller batch, computing the CRC is faster than copying it and looking it up. */
 const MIN_BYTES = 1 << 10;
-/** The largest batch that is kept, and the room that is left for its records. */
+/** The largest batch that is cached, and also the space reserved for its decompressed records. */
 const MAX_BYTES = MAX_BATCH_MEMO_BYTES / 8;
 
 interface Entry {
@@ -12,8 +12,9 @@ interface Entry {
 }
 
 /**
- * The latest batches that had a valid checksum, with their records decompressed. A broker sends the bytes that the checksum covers
- * unchanged to each follower and consumer, so its capture holds each batch several times: `npm run bench -- --only busy`.
+ * Caches the latest batches that had a valid CRC, with their decompressed records, so that each batch is checked and decompressed once. A
+ * broker sends the bytes that the CRC covers unchanged to every follower and consumer, so its capture holds each batch several times.
+ * Benchmark: `npm run bench -- --only busy`.
  */
 export class BatchMemo {
   readonly #byChecksum = new Map<number, Entry>();
@@ -32,7 +33,7 @@ export class BatchMemo {
     return true;
   }
 
-  /** The current batch's records, if they were kept. Borrowed until the next {@link check}. */
+  /** The current batch's decompressed records, if they are cached. Valid until the next {@link check}. */
   get records(): Buffer | null {
     return this.#current?.records ?? null;
   }

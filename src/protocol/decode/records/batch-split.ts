@@ -1,12 +1,12 @@
 import { int32 } from '../../../base/wire/bytes.ts';
 import { batchProblem, LOG_OVERHEAD, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
 
-/** Finds one batch after the other, as `ByteBufferLogInputStream` does. */
+/** Splits a records field into batches, as `ByteBufferLogInputStream` does. */
 export class BatchSplit {
-  /** The batch that was found is `bytes[start, end)`; when there is no more, `start` is where the rest begins. */
+  /** The current batch is `bytes[start, end)`. After the last batch, `start` is where the remaining bytes begin. */
   start: number;
   end: number;
-  /** Why what follows is no batch; null where the last one is cut off, or nothing follows. */
+  /** Why the remaining bytes are not a batch; null if there are none, or the last batch is merely truncated. */
   error: string | null = null;
   readonly #bytes: Uint8Array;
   readonly #until: number;

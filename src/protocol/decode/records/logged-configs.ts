@@ -6,18 +6,18 @@ import type { MessageContext } from '../message-context.ts';
 import type { Resource } from '../resources.ts';
 import { auxAt, bodyEntry, memberEntry, nodeAt } from '../walk.ts';
 
-/** What KRaft's metadata log says of a config: every change of one is a record in it. */
+/** A config change in the KRaft metadata log, which has a record for every change. */
 export interface LoggedConfig extends Resource {
-  /** Null where the resource itself is gone, with all its configs. */
+  /** Null if the resource itself was deleted, with all its configs. */
   readonly key: string | null;
-  /** Null where the config is taken back. */
+  /** Null if the config was deleted. */
   readonly value: string | null;
   readonly offset: bigint;
   /** When the controller wrote it, in milliseconds since 1970. */
   readonly timestamp: bigint;
 }
 
-/** The configs in the metadata log that a message holds, in the log's order. */
+/** The config changes in a message's records of the metadata log, in log order. */
 export function* loggedConfigs(message: Decoded, context: MessageContext): Generator<LoggedConfig> {
   if (!message.plan.hasContext) return;
   for (let index = 0; index < message.tapeLength; index += ENTRY_WORDS) {
@@ -25,7 +25,7 @@ export function* loggedConfigs(message: Decoded, context: MessageContext): Gener
   }
 }
 
-/** The same of the records at `index`, which are of the metadata log. */
+/** The config changes in the records field at `index`, which must belong to the metadata log. */
 function* configsIn(message: Decoded, index: number, context: MessageContext): Generator<LoggedConfig> {
   for (const { record, meaning } of context.ownRecords(message, index)) {
     const data = meaning.value?.data;

@@ -6,15 +6,15 @@ const CONTENT_SIZE = 0x08;
 const DICTIONARY_ID = 0x01;
 /** Magic number, flags, block size, and the checksum of the header. */
 const HEADER_BYTES = 7;
-/** A block that was left as it is. */
-const PLAIN_BLOCK = 0x80000000;
-const LEAST_MATCH_BYTES = 4;
+/** Flag in a block's size: the block is stored uncompressed. */
+const UNCOMPRESSED_BLOCK = 0x80000000;
+const MIN_MATCH_BYTES = 4;
 /** A length of 15 continues in the bytes that follow, up to one that isn't 255. */
 const CONTINUED = 15;
 
 /**
- * Unpacks an LZ4 frame (lz4_Frame_format.md 1.6.4). Its checksums are passed over: the batch has its own, and clients of old wrote wrong ones
- * (KAFKA-3160).
+ * Decompresses an LZ4 frame (lz4_Frame_format.md 1.6.4). Its checksums are ignored: the batch has its own CRC, and old clients wrote
+ * incorrect ones (KAFKA-3160).
  */
 export function unpackLz4(bytes: Buffer, into: UnpackedBytes): void {
   if (bytes.length < HEADER_BYTES || bytes.readUInt32LE(0) !== FRAME_MAGIC) throw new UnpackError('no LZ4 frame');
@@ -25,14 +25,14 @@ export function unpackLz4(bytes: Buffer, into: UnpackedBytes): void {
     const word = bytes.readUInt32LE(at);
     if (word === 0) return;
     const start = at + 4;
-    const end = start + (word % PLAIN_BLOCK);
-    if (word >= PLAIN_BLOCK) into.literals(start, end);
+    const end = start + (word % UNCOMPRESSED_BLOCK);
+    if (word >= UNCOMPRESSED_BLOCK) into.literals(start, end);
     else unpackBlock(bytes, start, end, into);
     at = end + ((flags & BLOCK_CHECKSUMS) === 0 ? 0 : 4);
   }
 }
 
-/** A block is a row of literals, and of matches with what came before (lz4_Block_format.md). */
+/** A block is a sequence of literals and of matches that refer to earlier output (lz4_Block_format.md). */
 function unpackBlock(bytes: Buffer, start: number, end: number, into: UnpackedBytes): void {
   if (end > bytes.length) throw new UnpackError('an LZ4 block ends too early');
   let at = start;
@@ -49,7 +49,7 @@ function unpackBlock(bytes: Buffer, start: number, end: number, into: UnpackedBy
     at += 2;
     let length = token & 15;
     for (let more = length === CONTINUED; more; more = bytes[at++] === 255) length += lengthByte(bytes, at, end);
-    into.repeat(distance, length + LEAST_MATCH_BYTES);
+    into.repeat(distance, length + MIN_MATCH_BYTES);
   }
 }
 

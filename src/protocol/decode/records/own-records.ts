@@ -13,7 +13,7 @@ import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../walk.ts';
 import type { BatchRecord, RecordBatch } from './record-batch.ts';
 
 const VERSION_BYTES = 2;
-/** Control records whose message begins with its version itself (`ControlRecordUtils.java`). */
+/** The schemas of control records whose value has the version as its first field, by record type (`ControlRecordUtils.java`). */
 const controlValues: ReadonlyMap<number, string> = new Map([
   [2, 'LeaderChangeMessage'],
   [3, 'SnapshotHeaderRecord'],
@@ -23,16 +23,19 @@ const controlValues: ReadonlyMap<number, string> = new Map([
 ]);
 const LAST_END_OF_TRANSACTION = 1;
 
-/** What the bytes of a key or value mean. Its tape is valid until the next record is looked at. */
+/**
+ * A decoded key or value of an internal record, or a consumer's subscription or assignment. Its tape is valid until the next one is
+ * decoded.
+ */
 export interface Meaning {
-  /** `CONFIG_RECORD`; null where the key tells it. */
+  /** Such as `CONFIG_RECORD`; null if the type follows from the record's key or from the field. */
   readonly type: string | null;
   readonly version: number;
-  /** Null where the type and version say all. */
+  /** Null if there is nothing besides the type and version. */
   readonly data: Decoded | null;
 }
 
-/** What a record of Kafka's own means; null where it isn't known. */
+/** The decoded key and value of an internal record. Each is null if it is absent or couldn't be decoded. */
 export interface RecordMeaning {
   readonly key: Meaning | null;
   readonly value: Meaning | null;
@@ -40,9 +43,9 @@ export interface RecordMeaning {
 
 const data = new Map(messages.filter(({ type }) => type === 'data').map((definition) => [definition.name, definition]));
 
-/** Reads what Kafka itself writes: control records, and the records of its own topics. */
+/** Decodes the records that Kafka itself writes: control records, and the records of internal topics. */
 export class OwnRecords {
-  /** Kafka's own topics. */
+  /** The internal topics whose records have a schema. */
   static readonly topics: ReadonlySet<string> = new Set(Object.keys(ownRecords));
   readonly #keys = new DataDecoder();
   readonly #values = new DataDecoder();
@@ -53,7 +56,7 @@ export class OwnRecords {
     ]),
   );
 
-  /** What a record means; null where a user wrote it. `topic` is null where it isn't known. */
+  /** Returns null for an application record. `topic` is null if the name isn't known. */
   meaningOf(batch: RecordBatch, record: BatchRecord, topic: string | null): RecordMeaning | null {
     if (batch.isControl) return this.#control(fieldOf(record, 'key'), fieldOf(record, 'value'));
     const definitions = topic === null ? undefined : this.#definitions.get(topic);
@@ -68,10 +71,10 @@ export class OwnRecords {
     const meaning = { type: controlRecordTypes.get(type) ?? 'UNKNOWN', version: int16(key.bytes, key.start), data: null };
     if (sizeOf(value) < VERSION_BYTES) return { key: meaning, value: null };
     const version = int16(value.bytes, value.start);
-    const isEnd = type <= LAST_END_OF_TRANSACTION;
-    const definition = data.get(isEnd ? 'EndTxnMarker' : (controlValues.get(type) ?? ''));
-    const start = value.start + (isEnd ? VERSION_BYTES : 0);
-    // Newer versions are read as the newest that is known: they only add.
+    const isTransactionMarker = type <= LAST_END_OF_TRANSACTION;
+    const definition = data.get(isTransactionMarker ? 'EndTxnMarker' : (controlValues.get(type) ?? ''));
+    const start = value.start + (isTransactionMarker ? VERSION_BYTES : 0);
+    // Newer versions only add fields, so they are read as the newest known version.
     const decoded =
       definition &&
       this.#values.decode(definition, Math.min(version, lastVersion(definition)), value.bytes, value.origin, start, value.end);
@@ -121,11 +124,11 @@ export class OwnRecords {
   }
 }
 
-/** What a consumer subscribes to or was assigned, as groups exchange it (`ConsumerProtocol.java`). */
+/** Decodes the subscriptions and assignments that consumer groups exchange (`ConsumerProtocol.java`). */
 export class ConsumerProtocol {
   readonly #decoder = new DataDecoder();
 
-  /** Null where the bytes are something else: groups may exchange what they like. */
+  /** Returns null if the bytes don't match the schema. The broker doesn't interpret them, so a group may use any format. */
   decode(name: 'ConsumerProtocolSubscription' | 'ConsumerProtocolAssignment', bytes: Uint8Array): Meaning | null {
     const definition = data.get(name);
     const version = bytes.length < VERSION_BYTES ? -1 : int16(bytes, 0);
@@ -137,7 +140,7 @@ export class ConsumerProtocol {
   }
 }
 
-/** Secrets in a record of Kafka's own: passwords among configs, and what belongs to the passwords of users. */
+/** The tape entries of the secrets in an internal record: secret config values and SCRAM credentials. */
 export function ownSecrets(decoded: Decoded): ReadonlySet<number> | null {
   const body = bodyEntry(decoded);
   const entriesOf = (...names: string[]) =>
@@ -156,7 +159,7 @@ export function ownSecrets(decoded: Decoded): ReadonlySet<number> | null {
   }
 }
 
-/** Where a key or value stands; empty for null. */
+/** The position of a record's key or value; an empty range for null. */
 interface Field {
   readonly bytes: Uint8Array;
   readonly origin: number;
@@ -181,7 +184,7 @@ function lastVersion({ validVersions }: MessageDefinition): number {
   return parseVersions(validVersions).last;
 }
 
-/** `ConfigRecord` → `CONFIG_RECORD`, as Kafka's enums of types have it. */
+/** `ConfigRecord` → `CONFIG_RECORD`, as in Kafka's enums of record types. */
 function typeName(name: string): string {
   return name.replace(/(?<=.)(?=[A-Z])/g, '_').toUpperCase();
 }

@@ -1,6 +1,9 @@
 import { MAX_RETRIED_BATCHES } from '../../../limits.ts';
 
-/** Forgets what wasn't set for long, in two generations. Retries follow within seconds, so that is no loss to report. */
+/**
+ * A bounded map in two generations, which evicts the keys that weren't set recently. Retries follow within seconds, so an eviction loses
+ * nothing and is not reported.
+ */
 export class Recent<Key, Value> {
   #young = new Map<Key, Value>();
   #old = new Map<Key, Value>();

@@ -1,3 +1,15 @@
+// This folder reads the record batches in a `records` field.
+//
+// - `records-field.ts` and `batch-split.ts` split a field into batches, and this file reads one batch and its records.
+// - `batch-headers.ts` reads only the headers, for counting; `skipped-batches.ts` finds markers and aborted batches; `resends.ts` finds
+//   retries.
+// - `internal-records.ts` decodes the records that Kafka itself writes; `logged-configs.ts` finds config changes among them.
+// - `record-values.ts` converts batches and records to JSON.
+// - `batch-memo.ts` ensures that a batch which followers and consumers fetch again is checked and decompressed only once.
+// - `unpack.ts` decompresses: gzip with Node's zlib, and zstd with Node's zstd, or with fzstd if that is missing or fails. `lz4.ts` and
+//   `snappy.ts` are our own code, because the packages lz4js and snappyjs loop forever on some damaged input
+//   (test/protocol/decode/records/codecs.test.ts has five such inputs for snappyjs).
+
 import { crc32 } from '../../../base/platform/zlib.ts';
 import { uint32 } from '../../../base/wire/bytes.ts';
 import { BATCH_HEADER_BYTES, isRedactedAt, LOG_OVERHEAD, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
@@ -25,7 +37,7 @@ const DELETE_HORIZON = 0x40;
 
 /** One record of a batch. Its tape is valid until the next one is read. */
 export interface BatchRecord {
-  /** A `Record`, or a `Message` where the batch is one. */
+  /** A `Record`, or a `Message` in formats 0 and 1. */
   readonly decoded: Decoded;
   readonly offset: Integer;
   /** Milliseconds since 1970; null for magic 0, which has none. */
@@ -34,21 +46,21 @@ export interface BatchRecord {
   readonly isLast: boolean;
 }
 
-/** Reads the batches of one field of records, by decoders that all fields share. */
+/** The decoders and buffers that all records fields share, and the decompression budget of the current message. */
 export interface BatchDecoders {
   readonly headers: DataDecoder;
   readonly records: DataDecoder;
   readonly unpacked: UnpackedBytes;
   readonly memo: BatchMemo;
-  /** Bytes unpacked of the message so far, those of the fields before this one included. */
+  /** Bytes decompressed for the message so far, including its earlier records fields. */
   unpackedBytes: number;
-  /** When they are as many, further batches are told by their headers alone. */
+  /** Once this many bytes are decompressed, only the headers of further compressed batches are read. */
   readonly maxUnpackedBytes: number;
 }
 
-/** A batch of records, or of the time before batches a message. */
+/** A record batch (magic 2), or a legacy message (magic 0 or 1). */
 export class RecordBatch {
-  /** The batch's header, or the whole message, with the offsets of the frame that holds it. Valid until the next batch is read. */
+  /** The batch header, or the whole legacy message. Offsets are those of the enclosing frame. Valid until the next batch is read. */
   readonly header: Decoded;
   readonly magic: number;
   readonly attributes: number;
@@ -83,12 +95,12 @@ export class RecordBatch {
     return this.attributes & CODEC_MASK;
   }
 
-  /** As Kafka's configs call it: `none`, `gzip`. */
+  /** The codec as Kafka's configs name it: `none`, `gzip`. */
   get compression(): string {
     return (compressionTypes.get(this.codec) ?? `unknown(${this.codec})`).toLowerCase();
   }
 
-  /** Something stands behind the header, or should. */
+  /** Whether the batch has bytes after its header or claims to have records. False for a redacted batch. */
   get holdsRecords(): boolean {
     if (this.#isRedacted) return false;
     return this.isLegacy || this.#end > this.#start + BATCH_HEADER_BYTES || auxAt(this.header, this.#member('recordsCount')) > 0;
@@ -98,7 +110,7 @@ export class RecordBatch {
     return !this.isLegacy && isRedactedAt(this.header.bytes, this.#start + BATCH_HEADER_BYTES, this.#end);
   }
 
-  /** Records have the time when the broker appended them. */
+  /** The records' timestamps are the time at which the broker appended them. */
   get isLogAppendTime(): boolean {
     return this.magic > 0 && (this.attributes & LOG_APPEND_TIME) !== 0;
   }
@@ -113,12 +125,12 @@ export class RecordBatch {
     return !this.isLegacy && (this.attributes & TRANSACTIONAL) !== 0;
   }
 
-  /** Its records are Kafka's own: ends of transactions, changes of leaders. */
+  /** A control batch holds Kafka's own records, such as transaction markers and leader changes. */
   get isControl(): boolean {
     return !this.isLegacy && (this.attributes & CONTROL) !== 0;
   }
 
-  /** In the place of the first timestamp stands when a compacted batch's tombstones go (KIP-534). */
+  /** `baseTimestamp` holds the time at which compaction may remove the batch's tombstones (KIP-534). */
   get hasDeleteHorizon(): boolean {
     return !this.isLegacy && (this.attributes & DELETE_HORIZON) !== 0;
   }
@@ -132,17 +144,17 @@ export class RecordBatch {
     return this.#isChecksumValid;
   }
 
-  /** Offset behind its last byte, counted as the header's are. */
+  /** The offset after the batch's last byte, counted from the header's origin. */
   get endOffset(): number {
     return this.#end - this.header.origin;
   }
 
-  /** A number of the header. */
+  /** The value of an int64 field of the header. */
   number(member: string): Integer {
     return integerAt(this.header, this.#member(member));
   }
 
-  /** The records as far as they are sound. Where they are compressed their tapes have offsets in what was unpacked. */
+  /** The records up to the first invalid one. For a compressed batch, their offsets on the tape refer to the decompressed bytes. */
   records(): Generator<BatchRecord, void> {
     return this.isLegacy ? this.#messages() : this.#records();
   }
@@ -171,7 +183,7 @@ export class RecordBatch {
     if (at < end) this.error ??= `${end - at} bytes are left over after the last record`;
   }
 
-  /** A message is its own record, or holds others where it is compressed. */
+  /** An uncompressed legacy message is itself the only record. A compressed one wraps other messages. */
   *#messages(): Generator<BatchRecord, void> {
     const { header } = this;
     const offset = this.number('offset');
@@ -182,7 +194,7 @@ export class RecordBatch {
       const packed = contentBuffer(header, this.#member('value'));
       if (isRedactedAt(packed, 0, packed.length)) return;
       const { bytes, start, end } = this.#content(packed, 0, 0, packed.length);
-      // Offsets inside magic 1 count from the first, and that of the whole is the last one's (KIP-31).
+      // With magic 1, the inner offsets are relative, and the wrapper has the absolute offset of the last inner message (KIP-31).
       const shift = this.magic === 0 ? 0 : addIntegers(offset, -lastOffset(bytes, start, end));
       const appendTime = this.isLogAppendTime ? timestamp : null;
       const split = new BatchSplit(bytes, start, end);
@@ -206,7 +218,7 @@ export class RecordBatch {
     }
   }
 
-  /** Where the records stand: in the frame, or unpacked. */
+  /** The bytes of the records: a range of the frame, or the decompressed copy. */
   #content(bytes: Uint8Array, origin: number, start: number, end: number) {
     if (this.codec === 0) return { bytes, origin, start, end };
     const decoders = this.#decoders;
@@ -228,7 +240,7 @@ export class RecordBatch {
     return unpacked;
   }
 
-  /** The members that stand behind its records in JSON; known when these were read. */
+  /** The JSON members that follow the batch's records. Valid after {@link records} has ended. */
   get tail(): StructValue | null {
     return this.error === null ? null : { recordsError: this.error };
   }
@@ -238,7 +250,7 @@ export class RecordBatch {
   }
 }
 
-/** A record's length must be that of its fields. */
+/** Checks that a record's length field equals the size of its other fields. */
 function sizeProblem(decoded: Decoded, body: number): string | null {
   const length = memberEntry(decoded, body, 'length');
   const stated = auxAt(decoded, length);

@@ -8,13 +8,13 @@ import type { BatchRecord, RecordBatch } from './record-batch.ts';
 
 /** What may be shown of records. */
 export interface RecordsShown {
-  /** Keys, values and headers: customers' data. */
+  /** Keys, values and headers, which are application data. */
   readonly showRecords: boolean;
-  /** Passwords in records of Kafka's own. */
+  /** Passwords in the records of internal topics. */
   readonly showSecrets: boolean;
 }
 
-/** A batch's members before its records, called as Kafka's documentation and classes call them. */
+/** The JSON members of a batch without its records, named as in Kafka's documentation and classes. */
 export function batchValue(batch: RecordBatch): StructValue {
   const { crc = null, magic = null, attributes = null, ...header } = bodyValue(batch.header, null) ?? {};
   const common = {
@@ -40,12 +40,15 @@ export function batchValue(batch: RecordBatch): StructValue {
   };
 }
 
-/** Whether keys, values and headers of a topic's records are shown as they are: what Kafka's own topics hold may be a password. */
+/**
+ * Whether the keys, values and headers of a topic's records are shown unredacted. Internal topics may hold passwords, so they also need
+ * `showSecrets`.
+ */
 export function showsBytes(topic: string | null, { showRecords, showSecrets }: RecordsShown): boolean {
   return showRecords && (showSecrets || topic === null || !OwnRecords.topics.has(topic));
 }
 
-/** A record, with what it means where Kafka wrote it. `topic` is null where it isn't known. */
+/** The JSON members of a record, with the decoded key and value if it is an internal record. `topic` is null if it isn't known. */
 export function recordValue(record: BatchRecord, meaning: RecordMeaning | null, topic: string | null, shown: RecordsShown): StructValue {
   const { decoded, offset, timestamp } = record;
   const body = bodyEntry(decoded);
@@ -66,7 +69,7 @@ export function recordValue(record: BatchRecord, meaning: RecordMeaning | null, 
   return value;
 }
 
-/** `{type, version, data}`, as kafka-dump-log has them. */
+/** `{type, version, data}`, as kafka-dump-log prints them. */
 export function meaningValue({ type, version, data }: Meaning, { showSecrets }: RecordsShown): StructValue {
   return {
     ...(type === null ? {} : { type }),
@@ -75,7 +78,7 @@ export function meaningValue({ type, version, data }: Meaning, { showSecrets }: 
   };
 }
 
-/** Text where the bytes are UTF-8, else base64, which a member beside it says. */
+/** Sets the member as text if the bytes are UTF-8. Otherwise it is base64, and a member `…Encoding` says so. */
 function setBytes(struct: StructValue, member: string, decoded: Decoded, entry: number, isShown: boolean): void {
   if (auxAt(decoded, entry) < 0) {
     struct[member] = null;

@@ -2,18 +2,18 @@ import type { StructValue } from '../values.ts';
 import { BatchSplit } from './batch-split.ts';
 import { type BatchDecoders, RecordBatch } from './record-batch.ts';
 
-/** Takes what is wrong with records, and the offset of their batch. */
+/** Receives a problem with records, and the offset of their batch in the frame. */
 export type ReportRecords = (problem: string, offset: number) => void;
 
-/** A field of records: the batches that stand in `bytes[start, end)`. */
+/** A field of type `records`: the batches in `bytes[start, end)`. */
 export class RecordsField {
-  /** The topic that they are of; null where it isn't known. */
+  /** The name of the records' topic; null if it isn't known. */
   readonly topic: string | null;
-  /** Bytes of a last batch that is cut off, as brokers do at the fetch size limit; known behind the batches. */
+  /** The size of a truncated last batch, which brokers send at the fetch size limit. Set when {@link batches} has ended. */
   partialBytes = 0;
-  /** Why what follows the batches is none; known behind them. */
+  /** Why the bytes after the last batch are not a batch. Set when {@link batches} has ended. */
   error: string | null = null;
-  /** Told of each batch that can't be read to its end, and of what is none. */
+  /** Called for each batch that can't be read to its end, and for bytes that are not a batch. */
   readonly #report: ReportRecords;
   readonly #decoders: BatchDecoders;
   readonly #bytes: Uint8Array;
@@ -40,7 +40,7 @@ export class RecordsField {
     this.#end = end;
   }
 
-  /** Whether the first batch is whole and has the checksum that it says. */
+  /** Whether the first batch is complete and has a valid CRC. */
   get beginsWithBatch(): boolean {
     for (const batch of this.batches()) return batch.isChecksumValid;
     return false;
@@ -58,7 +58,7 @@ export class RecordsField {
     this.error = split.error;
     this.partialBytes = this.#end - split.start;
   }
-  /** The members that stand behind its batches in JSON; known behind them. */
+  /** The JSON members that follow the field's batches. Valid after {@link batches} has ended. */
   get tail(): StructValue | null {
     if (this.error !== null) return { recordsError: this.error };
     return this.partialBytes === 0 ? null : { partialBatchBytes: this.partialBytes };

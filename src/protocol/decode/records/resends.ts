@@ -1,9 +1,12 @@
 import { outcomeOf } from '../../schema/produce-outcome.ts';
 import { Recent } from './recent.ts';
 
-/** No producer gives up sooner on a request that the broker still accepts. */
+/** We assume that no producer uses a shorter request timeout. A response that takes this long counts as a stall. */
 const MIN_TIMEOUT_MILLIS = 500;
-/** How many requests in flight at a timeout are remembered. The Java producer has five (`max.in.flight.requests.per.connection`). */
+/**
+ * How many requests are remembered after a stall or at the start of a connection. The Java producer has up to five in flight
+ * (`max.in.flight.requests.per.connection`).
+ */
 const MAX_IN_FLIGHT = 64;
 
 /** The batches of one partition in one Produce request that asked for a response. */
@@ -14,7 +17,7 @@ export interface Attempt {
   readonly stream: number;
   readonly topic: string;
   readonly partition: number;
-  /** Covers the records and their timestamps. */
+  /** The batch's CRC, which covers the records and their timestamps. */
   readonly checksum: number;
   readonly maxTimestamp: number;
   /** Null without a response. */
@@ -39,7 +42,7 @@ export interface Resend<Sent extends Attempt> {
 }
 
 interface ConnectionState {
-  /** Of its latest response. */
+  /** Capture time of the connection's latest response, in milliseconds. */
   answeredAt: number;
   /** Responses since the connection began or last stalled. */
   responses: number;
@@ -70,7 +73,7 @@ export class Resends<Sent extends Attempt = Attempt> {
       this.#connections.set(stream, { answeredAt, responses: 1 });
       return 1;
     }
-    // Counted from the previous response, so that a request that only queued behind others is no stall.
+    // Measured from the previous response, so that a request that merely queued behind others doesn't count as a stall.
     const hasStalled = answeredAt - Math.max(sentAt, connection.answeredAt) >= MIN_TIMEOUT_MILLIS;
     if (hasStalled) connection.responses = 0;
     if (answeredAt !== connection.answeredAt) connection.responses++;
@@ -89,11 +92,11 @@ function isSameBatch(one: Attempt, other: Attempt): boolean {
   );
 }
 
-/** Equal records of one millisecond make equal batches, so equality alone shows no retry. */
+/** Identical records within one millisecond produce identical batches, so equality alone doesn't prove a retry. */
 function hadReasonToRetry({ errorCode, sentAt, answeredAt, stream }: Attempt, retry: Attempt): boolean {
   if (errorCode !== null && errorCode !== 0) return true;
   const mayHaveTimedOut = errorCode === null || answeredAt - sentAt >= MIN_TIMEOUT_MILLIS;
-  // A client that gives up waiting closes the connection.
+  // A client whose request times out closes the connection, so its retry uses another one.
   return mayHaveTimedOut && stream !== retry.stream;
 }
 

@@ -17,11 +17,11 @@ export interface Marker {
 export interface SkippedBatches {
   readonly markers: Marker[];
   abortedRecords: number;
-  /** The offset from which all batches are markers or aborted; -1 if the last batch is neither. */
+  /** The offset from which all remaining batches are markers or aborted; -1 if the last batch is neither. */
   tail: number;
 }
 
-/** `isScanned`: the frame has `omittedBytes`. */
+/** `isScanned`: the frame has `omittedBytes`, so its records fields hold only batch headers. */
 export function skippedBatchesOf(
   response: Decoded,
   { records, abortedTransactions }: PartitionOutline,
@@ -30,7 +30,7 @@ export function skippedBatchesOf(
   const start = response.origin + auxAt(response, records);
   const batch = new BatchHeaders(response.bytes, start, start + contentBytes(response, records), isScanned);
   const upcoming = abortedTransactions === NO_ENTRY ? [] : latestFirst(response, abortedTransactions);
-  /** First offsets, by producer id. */
+  /** The first offset of each aborted transaction whose marker is still to come, by producer id. */
   const aborting = upcoming.length === 0 ? null : new Map<number, number>();
   const skipped: SkippedBatches = { markers: [], abortedRecords: 0, tail: -1 };
   while (batch.next()) {

@@ -1,6 +1,6 @@
 import { UnpackError, type UnpackedBytes } from './unpacked-bytes.ts';
 
-/** How snappy-java's streams begin, as Kafka's own clients write them: this, and two versions of four bytes each. Blocks follow. */
+/** The Java client writes snappy-java's stream format: this magic, two versions of four bytes each, and then the blocks. */
 const STREAM_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]);
 const STREAM_HEADER_BYTES = 16;
 /** Literals of more bytes than this have their length in the one to four bytes that follow. */
@@ -8,7 +8,7 @@ const SHORT_LITERALS = 60;
 const LITERALS = 0;
 const SHORT_COPY = 1;
 
-/** Unpacks a stream of snappy-java's, or what librdkafka and others send: one block without anything around it. */
+/** Decompresses a snappy-java stream, or the single unframed block that librdkafka and other clients send. */
 export function unpackSnappy(bytes: Buffer, into: UnpackedBytes): void {
   if (!bytes.subarray(0, STREAM_MAGIC.length).equals(STREAM_MAGIC)) {
     unpackBlock(bytes, 0, bytes.length, into);
@@ -23,7 +23,10 @@ export function unpackSnappy(bytes: Buffer, into: UnpackedBytes): void {
   }
 }
 
-/** A block (format_description.txt of google/snappy): its length when unpacked, then a row of literals and copies, told by two bits. */
+/**
+ * A block (format_description.txt of google/snappy) has its uncompressed length, then a sequence of literals and copies. The low two bits
+ * of each tag byte give the element's kind.
+ */
 function unpackBlock(bytes: Buffer, start: number, end: number, into: UnpackedBytes): void {
   let at = start;
   while ((bytes[at] ?? 0) > 0x7f) at++;

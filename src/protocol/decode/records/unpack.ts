@@ -7,7 +7,7 @@ import { unpackZstd } from './zstd.ts';
 
 type Codec = (bytes: Buffer, into: UnpackedBytes) => void;
 
-/** By their codes in a batch's attributes. */
+/** Keyed by the compression code in a batch's attributes. */
 const codecs: ReadonlyMap<number, Codec> = new Map([
   [1, unpackGzip],
   [2, unpackSnappy],
@@ -15,13 +15,13 @@ const codecs: ReadonlyMap<number, Codec> = new Map([
   [4, unpackZstd],
 ]);
 
-/** What was unpacked, borrowed until the next batch is, and in words why it isn't all. */
+/** The decompressed bytes, valid until the next batch is decompressed. `error` says why they are incomplete. */
 export interface Unpacked {
   readonly bytes: Buffer;
   readonly error: string | null;
 }
 
-/** Unpacks the records of a batch that are compressed: as much as is sound, and no more than {@link MAX_UNPACKED_BATCH_BYTES}. */
+/** Decompresses a batch's records up to the first error, and to at most {@link MAX_UNPACKED_BATCH_BYTES}. */
 export function unpack(codec: number, bytes: Buffer, into = new UnpackedBytes()): Unpacked {
   into.begin(bytes);
   const unpackBy = codecs.get(codec);
@@ -30,14 +30,14 @@ export function unpack(codec: number, bytes: Buffer, into = new UnpackedBytes())
     unpackBy(bytes, into);
     return { bytes: into.bytes, error: null };
   } catch (error) {
-    // fzstd's and zlib's errors are plain ones.
+    // fzstd and zlib throw plain `Error`s, so all errors are caught and not only `UnpackError`.
     return { bytes: into.bytes, error: (error as Error).message };
   }
 }
 
 function unpackGzip(bytes: Buffer, into: UnpackedBytes): void {
   try {
-    // What is cut short is given as far as it goes.
+    // Z_SYNC_FLUSH returns the available output of a truncated stream instead of throwing.
     const unpacked = gunzipSync(bytes, { maxOutputLength: MAX_UNPACKED_BATCH_BYTES, finishFlush: zlibConstants.Z_SYNC_FLUSH });
     into.takeOver(unpacked);
   } catch (error) {

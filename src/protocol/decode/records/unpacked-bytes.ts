@@ -9,10 +9,10 @@ const LONG_COPY_BYTES = 128;
 /** Short copies move this many bytes at a time, so they read and write past their end. */
 const STRIDE = 8;
 
-/** Compressed data that contradict themselves, or are more than is unpacked. */
+/** The compressed data are corrupt, or decompress to more than the limit. */
 export class UnpackError extends Error {}
 
-/** The output of a codec, reused from batch to batch. It grows as bytes come, up to {@link MAX_UNPACKED_BATCH_BYTES}. */
+/** The output buffer of a codec, reused from batch to batch. It grows on demand, up to {@link MAX_UNPACKED_BATCH_BYTES}. */
 export class UnpackedBytes {
   #data: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
   #view = viewOf(this.#data);
@@ -20,7 +20,7 @@ export class UnpackedBytes {
   #input = this.#data;
   #inputView = this.#view;
 
-  /** All that was unpacked. Borrowed until more comes. */
+  /** The output so far. Valid until the next write. */
   get bytes(): Buffer {
     return this.#data.subarray(0, this.#length);
   }
@@ -33,7 +33,7 @@ export class UnpackedBytes {
     this.#inputView = viewOf(input);
   }
 
-  /** Holds these bytes in the place of its own. */
+  /** Uses these bytes as the output, without copying them. */
   takeOver(bytes: Buffer): void {
     this.#use(bytes);
     this.#length = bytes.length;
@@ -53,7 +53,7 @@ export class UnpackedBytes {
     else throw new UnpackError('the compressed data end too early');
   }
 
-  /** Appends `length` of the bytes that begin `distance` before the end, which may be fewer: then they come again and again. */
+  /** Appends `length` bytes, copied from `distance` bytes before the end of the output. If `length` exceeds `distance`, they repeat. */
   repeat(distance: number, length: number): void {
     if (distance === 0 || distance > this.#length) throw new UnpackError('the compressed data refer to bytes before their beginning');
     const to = this.#extend(length);

@@ -9,10 +9,13 @@ const CONTENT_CHECKSUM = 0x04;
 const WINDOW_OFFSET = 5;
 const MAX_BLOCK_BYTES = 1 << 17;
 const RLE_BLOCK = 1;
-/** fzstd moves its window once a block. More than this in all, half a second, needs blocks far smaller than the 128 KiB of Kafka's clients. */
+/**
+ * fzstd moves its whole window once per block. This limits the total to about half a second of work, which only blocks far smaller than the
+ * 128 KiB of Kafka's clients can reach.
+ */
 const MAX_MOVED_BYTES = 2 ** 32;
 
-/** Unpacks a Zstandard frame (RFC 8878). Those of Kafka's clients don't say how much they hold: it is counted while it comes. */
+/** Decompresses a Zstandard frame (RFC 8878). Kafka's clients don't declare the content size, so it is limited during decompression. */
 export function unpackZstd(bytes: Buffer, into: UnpackedBytes): void {
   if (bytes.length < 6 || bytes.readUInt32LE(0) !== FRAME_MAGIC) throw new UnpackError('no zstd frame');
   const frame = new Uint8Array(bytes);
@@ -20,7 +23,7 @@ export function unpackZstd(bytes: Buffer, into: UnpackedBytes): void {
   const { blocks, isWhole } = walkBlocks(bytes, blocksAt);
   let windowBytes = contentBytes;
   if (((bytes[4] as number) & SINGLE_SEGMENT) === 0) {
-    // fzstd allocates the whole window at once, though no frame refers to more than it holds.
+    // fzstd allocates the whole declared window at once. A frame can't refer back further than its own content, so shrink the window.
     const needed = Math.ceil(Math.log2(blocks * MAX_BLOCK_BYTES)) - 10;
     const descriptor = Math.min(frame[WINDOW_OFFSET] as number, needed << 3);
     frame[WINDOW_OFFSET] = descriptor;
@@ -33,7 +36,9 @@ export function unpackZstd(bytes: Buffer, into: UnpackedBytes): void {
   else new Decompress((part) => into.append(part)).push(frame, true);
 }
 
-/** Four times as fast as fzstd, but gives nothing of a frame that is damaged or too large: fzstd then saves its first blocks. */
+/**
+ * Node's zstd is four times as fast as fzstd, but returns nothing for a damaged or oversized frame. fzstd then recovers its first blocks.
+ */
 function unpackNatively(frame: Uint8Array): Buffer | undefined {
   try {
     return zstdDecompressSync?.(frame, { maxOutputLength: MAX_UNPACKED_BATCH_BYTES });
@@ -42,7 +47,7 @@ function unpackNatively(frame: Uint8Array): Buffer | undefined {
   }
 }
 
-/** Where the first block is, and what the frame says that it holds, 0 where it doesn't (section 3.1.1.1). */
+/** The offset of the first block, and the declared content size, or 0 if there is none (RFC 8878, section 3.1.1.1). */
 function readHeader(bytes: Buffer): { readonly blocksAt: number; readonly contentBytes: number } {
   const flags = bytes[4] as number;
   const isSingleSegment = (flags & SINGLE_SEGMENT) !== 0;
@@ -54,7 +59,7 @@ function readHeader(bytes: Buffer): { readonly blocksAt: number; readonly conten
   return { blocksAt: sizeAt + sizeBytes, contentBytes };
 }
 
-/** `isWhole`: the bytes are exactly one frame. Node's zstd reports neither a truncated frame nor what follows one. */
+/** Counts the blocks. `isWhole`: the bytes are exactly one frame. Node's zstd reports neither a truncated frame nor trailing bytes. */
 function walkBlocks(bytes: Buffer, start: number): { readonly blocks: number; readonly isWhole: boolean } {
   const end = bytes.length - (((bytes[4] as number) & CONTENT_CHECKSUM) === 0 ? 0 : 4);
   let blocks = 1;
