@@ -1,10 +1,13 @@
 import type { CauseMembers, HistoryRow } from './rows.ts';
 
-/** With a request in `by`, `notBefore` is the time of that request. Otherwise the change came about between two listings, at these two times. */
+/**
+ * If `by` has a request, `notBefore` is the time of that request. Otherwise the change happened between two listings, at `notBefore` and
+ * `notAfter`.
+ */
 export interface AccessChangeMembers extends Pick<HistoryRow, 'clusterId' | 'notBefore' | 'notAfter'> {
-  /** The accepted request; null where the capture lacks it. */
+  /** The accepted request that made the change; null if it isn't in the capture. */
   readonly by: Omit<CauseMembers, 'op' | 'value' | 'valueRedacted'> | null;
-  /** `none`: it was already so. `unknown`: the capture doesn't show how it was before. */
+  /** `none`: the ACL or quota was already in that state. `unknown`: the capture doesn't show the earlier state. */
   readonly effect: 'changed' | 'none' | 'unknown';
 }
 
@@ -27,16 +30,16 @@ export interface AclChangeRow extends AccessChangeMembers {
 }
 
 export interface QuotaValue {
-  /** A number, as text like the value of a config; null where it isn't set or isn't known. */
+  /** The quota as a string, like the value of a config; null if it isn't set or isn't known. */
   readonly value: string | null;
-  /** Null where the capture doesn't show it. */
+  /** Whether the quota is set; null if the capture doesn't show that. */
   readonly isSet: boolean | null;
 }
 
 /** A quota was set or removed. */
 export interface QuotaChangeRow extends AccessChangeMembers {
   readonly type: 'quotaChange';
-  /** Whom the quota is for. Null is the default for all users, client ids or addresses. */
+  /** The entity that the quota applies to. A null name means the default for all users, client ids or addresses. */
   readonly entity: { readonly user?: string | null; readonly clientId?: string | null; readonly address?: string | null };
   readonly key: string;
   readonly from: QuotaValue;

@@ -7,7 +7,7 @@ export function addressOf(bytes: Uint8Array): string {
   return addressText(6, int32(bytes, 0), int32(bytes, 4), int32(bytes, 8), int32(bytes, 12));
 }
 
-/** The address of `192.0.2.1:51234` or `[2001:db8::1]:9092`, without port and brackets; one that stands alone stays as it is. */
+/** The address of `192.0.2.1:51234` or `[2001:db8::1]:9092`, without port and brackets. A bare address is returned unchanged. */
 export function hostOf(endpoint: string): string {
   const colon = endpoint.indexOf(':');
   const isAlone = colon < 0 || (endpoint[0] !== '[' && endpoint.includes(':', colon + 1));

@@ -1,16 +1,16 @@
 import type { ExchangeRecord } from './records.ts';
 
-// The bodies of DescribeConfigs in all their versions, as NDJSON and the library give them. Members that only some versions have are optional.
-// These are types, not interfaces, since only those may stand for a `StructValue`.
+// The bodies of DescribeConfigs in all versions, as NDJSON and the library give them. Members that only some versions have are optional.
+// These are type aliases because an interface is not assignable to `StructValue`.
 
-/** What a client asks: the configs of some resources. */
+/** The body of a DescribeConfigs request. */
 export type DescribeConfigsRequest = {
   resources: {
     resourceType: number;
     /** `TOPIC`, `BROKER` … */
     resourceTypeName: string;
     resourceName: string;
-    /** Null for all. */
+    /** The requested keys; null requests all keys. */
     configurationKeys: string[] | null;
   }[];
   /** From version 1 on. */
@@ -19,15 +19,15 @@ export type DescribeConfigsRequest = {
   includeDocumentation?: boolean;
 };
 
-/** What a broker answers. */
+/** The body of a DescribeConfigs response. */
 export type DescribeConfigsResponse = {
   throttleTimeMs: number;
   results: DescribeConfigsResult[];
 };
 
-/** The answer about one resource. */
+/** The result for one resource. */
 export type DescribeConfigsResult = {
-  /** 0 where there is none. */
+  /** 0 if there is no error. */
   errorCode: number;
   /** `NONE`, `TOPIC_AUTHORIZATION_FAILED` … */
   errorName: string;
@@ -41,20 +41,20 @@ export type DescribeConfigsResult = {
 /** One config of a resource. */
 export type DescribedConfig = {
   name: string;
-  /** Null where the broker keeps it to itself; `<redacted, 24 bytes>` for a secret that it sent. */
+  /** Null if the broker withholds the value; `<redacted, 24 bytes>` for a secret that the broker sent. */
   value: string | null;
   valueRedacted?: true;
   readOnly: boolean;
-  /** Version 0 alone. */
+  /** Only in version 0. */
   isDefault?: boolean;
-  /** From version 1 on, as are the next and the synonyms. */
+  /** From version 1 on, as are `configSourceName` and `synonyms`. */
   configSource?: number;
   /** `DYNAMIC_TOPIC_CONFIG`, `DEFAULT_CONFIG` … */
   configSourceName?: string;
   isSensitive: boolean;
-  /** Where the value would come from, the first being in force. */
+  /** The configs that can supply the value, in order of precedence. The first one is in effect. */
   synonyms?: ConfigSynonym[];
-  /** From version 3 on, as are the next ones. */
+  /** From version 3 on, as are `configTypeName` and `documentation`. */
   configType?: number;
   configTypeName?: string;
   documentation?: string | null;
@@ -69,26 +69,26 @@ export type ConfigSynonym = {
   sourceName: string;
 };
 
-/** A body that ends where its bytes did: any member may be missing. */
+/** A body that may be truncated, so that any member may be missing. */
 export type Incomplete<Body> = Body extends readonly (infer Item)[]
   ? Incomplete<Item>[]
   : Body extends object
     ? { [Member in keyof Body]?: Incomplete<Body[Member]> }
     : Body;
 
-/** A DescribeConfigs exchange of which everything is there. */
+/** A DescribeConfigs exchange whose request and response were both decoded completely. */
 export interface CompleteDescribeConfigsExchange extends ExchangeRecord {
   readonly status: 'complete';
   readonly request: DescribeConfigsRequest;
   readonly response: DescribeConfigsResponse;
 }
 
-/** A DescribeConfigs exchange that lacks its answer, or a part. */
+/** A DescribeConfigs exchange without a response, or with a body that was decoded only in part. */
 export interface IncompleteDescribeConfigsExchange extends ExchangeRecord {
   readonly status: 'partial' | 'unanswered';
   readonly request: Incomplete<DescribeConfigsRequest> | null;
   readonly response: Incomplete<DescribeConfigsResponse> | null;
 }
 
-/** A DescribeConfigs exchange: ask its `status` first, and the compiler knows whether the bodies are whole. */
+/** A DescribeConfigs exchange. Checking `status` narrows the type to complete or incomplete bodies. */
 export type DescribeConfigsExchange = CompleteDescribeConfigsExchange | IncompleteDescribeConfigsExchange;

@@ -3,10 +3,10 @@ import { captureName } from './capture-name.ts';
 import type { DiagnosticRecord } from './records.ts';
 import { isoTime } from './time.ts';
 
-/** Members that a diagnostic's record has where they are known, in order. */
+/** The optional members that are copied from a diagnostic to its record, in output order. */
 const POSITION_MEMBERS = ['fileOffset', 'stream', 'side', 'streamOffset', 'path', 'bytes', 'count'] as const;
 
-/** What the codes say where the diagnostic says no more. */
+/** The default `problem` of a code, for diagnostics that don't give one. */
 const problemOfCode: Readonly<Partial<Record<DiagnosticCode, CaptureProblem>>> = {
   'capture-unreadable': 'unreadable',
   'capture-truncated': 'cut-off',

@@ -92,8 +92,8 @@ export function forwardedHead(forwarded: Forwarded): Omit<ForwardedRecord, 'requ
 }
 
 /**
- * From the request's last byte to the response's last byte; null where either isn't there or has no time, negative where they were recorded
- * in the wrong order.
+ * Milliseconds from the request's last byte to the response's last byte. Null if either is missing or has no timestamp, and negative if
+ * they were captured in the wrong order.
  */
 export function latencyMillis({ request, response }: Exchange): number | null {
   return millisBetween(request.last, response?.last ?? null);

@@ -1,6 +1,6 @@
 /**
- * The argument of a filter that matches this text and no other. It can't be taken for an option, and has no character of the text that means
- * anything to a shell: those are written as `\u003b`.
+ * A filter argument that matches exactly this text. It can't be mistaken for an option, and characters of the text that are special to a
+ * shell are escaped, as in `\u003b`.
  */
 export function exactPattern(text: string): string {
   if (/^\w[\w.@=+-]*$/.test(text)) return text;

@@ -5,7 +5,7 @@ import type { ExchangeDetail, ExchangeDetailRecord, FramePacket, FramePacketReco
 import { isoTime } from './time.ts';
 import { endpointsFilter, packetsFilter, streamFilter } from './wireshark-filter.ts';
 
-/** The record of all that is known of an exchange beside its own. */
+/** The `exchange-detail` record that `show` prints in addition to the exchange's own record. */
 export function exchangeDetailRecord(detail: ExchangeDetail): ExchangeDetailRecord {
   const { requestFirst, requestLast, responseFirst, responseLast, ...millis } = detail.timing;
   return {
@@ -44,7 +44,7 @@ function displayFilter({ exchange: { connection, correlationId }, captures }: Ex
   return captures.length > 1 ? endpointsFilter(connection, correlationId) : streamFilter(connection.stream, correlationId);
 }
 
-/** The packets by their numbers: those found, or else the first and the last of each frame. */
+/** A Wireshark filter by packet numbers: all packets of the two frames if they were found, else the first and last of each frame. */
 function frameFilter({ exchange, requestPackets, responsePackets }: ExchangeDetail): string {
   const { request, response } = exchange;
   const numbers = [

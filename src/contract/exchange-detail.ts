@@ -5,56 +5,62 @@ import type { Count, Time } from './scalars.ts';
 /** A packet that carries bytes of a frame. */
 export interface FramePacketRecord {
   readonly packet: Count;
-  /** Where several captures are read. */
+  /** The name of the packet's capture. Present only if several captures are read. */
   readonly capture?: string;
   readonly time: Time | null;
-  /** Bytes of the frame in it. */
+  /** The number of the frame's bytes in this packet. */
   readonly bytes: Count;
-  /** A retransmission or duplicate. */
+  /** The packet is a retransmission or a duplicate. */
   readonly isRepeat: boolean;
 }
 
-/** Null for what isn't known. */
+/** The durations of an exchange in milliseconds; each is null if it isn't known. */
 export interface ExchangeDurations {
-  /** From the request's first byte to its last. */
+  /** Milliseconds from the request's first byte to its last. */
   readonly requestMs: number | null;
-  /** From the request's last byte, or its turn on the connection, to the response's first; includes the network to the broker. */
+  /**
+   * Milliseconds from the request's last byte to the response's first, without the time queued behind earlier requests on the connection.
+   * Includes the network between the capture point and the broker.
+   */
   readonly brokerMs: number | null;
-  /** From the response's first byte to its last. */
+  /** Milliseconds from the response's first byte to its last. */
   readonly responseMs: number | null;
-  /** From the request's last byte to the response's last. */
+  /** Milliseconds from the request's last byte to the response's last. */
   readonly latencyMs: number | null;
-  /** The throttle time in the response. */
+  /** The `throttleTimeMs` of the response. */
   readonly throttleMs: number | null;
 }
 
-/** The least round trips on an exchange's path up to its time; null where TCP had not shown them yet. */
+/** The minimum round-trip times on an exchange's path up to the time of the exchange; null if TCP had given no sample yet. */
 export interface RoundTrip {
-  /** Between client and broker. @added */
+  /** The minimum round-trip time between client and broker so far; null if unknown. @added */
   readonly rttMs: number | null;
-  /** Between the capture point and the broker. @added */
+  /** The minimum round-trip time between the capture point and the broker so far; null if unknown. @added */
   readonly rttToServerMs: number | null;
 }
 
-/** What `show` knows of an exchange beside its record: when its bytes passed, in which packets, and how Wireshark finds it. */
+/** The details that `show` adds to an exchange: its timing, the packets that carried it, and Wireshark filters to find it. */
 export interface ExchangeDetailRecord extends ExchangeDurations, RoundTrip {
   readonly type: 'exchange-detail';
   readonly number: Count;
-  /** UTC, of the packets with the first and the last byte of the two frames; null for what isn't in the capture. */
+  /** The UTC times of the packets with the first and last byte of each frame; null for a packet that isn't in the capture. */
   readonly times: {
     readonly requestFirst: Time | null;
     readonly requestLast: Time | null;
     readonly responseFirst: Time | null;
     readonly responseLast: Time | null;
   };
-  /** In the order of the capture; null where they weren't looked for (standard input is read once) or not found for sure. */
+  /**
+   * The packets of the request, in capture order. Null if they weren't searched for (standard input can be read only once) or couldn't be
+   * identified with certainty.
+   */
   readonly requestPackets: readonly FramePacketRecord[] | null;
   readonly responsePackets: readonly FramePacketRecord[] | null;
-  /** Display filters of Wireshark, and what tells it that the port speaks Kafka. */
+  /** Wireshark display filters for the exchange, and the "Decode As" rule that makes Wireshark decode the port as Kafka. */
   readonly wireshark: { readonly displayFilter: string; readonly frameFilter: string; readonly decodeAs: string };
 }
 
-/** The four instants of an exchange, as they were captured, and what lies between. Null for what isn't known. */
+/** The packets with the first and last byte of each frame, and the durations between them. Unknown values are null. */
 export interface ExchangeTiming extends ExchangeDurations {
   readonly requestFirst: PacketPosition;
   readonly requestLast: PacketPosition | null;
@@ -65,13 +71,13 @@ export interface ExchangeTiming extends ExchangeDurations {
 /** A packet that carries bytes of a frame. */
 export interface FramePacket {
   readonly at: PacketPosition;
-  /** Bytes of the frame in it, on the wire. */
+  /** The number of the frame's bytes that this packet had on the wire. */
   readonly bytes: number;
   /** A retransmission or duplicate: sent again, or recorded twice. */
   readonly isRepeat: boolean;
 }
 
-/** What the record is made of. */
+/** The input from which an {@link ExchangeDetailRecord} is built. */
 export interface ExchangeDetail {
   readonly number: number;
   readonly exchange: Exchange;

@@ -6,17 +6,16 @@ import { bodyValue, type StructValue } from '../protocol/decode/values.ts';
 import { forwardedHead, recordHead, recordTail, type Sparse } from './envelope.ts';
 import type { ExchangeRecord } from './records.ts';
 
-/** What a record needs to know beside its exchange. */
 export interface RecordOptions {
   /** Names of the captures, by index. */
   readonly captures: readonly string[];
-  /** Give sensitive values. */
+  /** Include sensitive values. */
   readonly showSecrets: boolean;
-  /** Give keys, values and headers of records. */
+  /** Include the keys, values and headers of Kafka records. */
   readonly showRecords?: boolean;
 }
 
-/** The exchange as a plain object that owns all it holds: what a line of NDJSON parses to. */
+/** The exchange as a plain object that borrows no buffers. It equals the parsed line of NDJSON. */
 export function exchangeRecord(decoded: DecodedExchange, options: RecordOptions): ExchangeRecord {
   return {
     ...withoutUndefined(recordHead(decoded, options.captures)),
@@ -39,8 +38,8 @@ function bodyOf(
   context: MessageContext | null,
   { showSecrets, showRecords = false }: RecordOptions,
 ): StructValue | null {
-  const beside = context && ((message: Decoded, index: number) => context.membersBeside(message, index, { showRecords, showSecrets }));
-  return decoded && bodyValue(decoded, secretEntries(decoded, showSecrets), leftOut, beside);
+  const derived = context && ((message: Decoded, index: number) => context.membersBeside(message, index, { showRecords, showSecrets }));
+  return decoded && bodyValue(decoded, secretEntries(decoded, showSecrets), leftOut, derived);
 }
 
 function forwardedPart({ forwarded, context }: DecodedExchange, options: RecordOptions): Pick<ExchangeRecord, 'forwarded'> {

@@ -4,7 +4,6 @@ import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../protocol/decode/walk
 import type { ExchangeTiming } from './exchange-detail.ts';
 import { millisBetween } from './time.ts';
 
-/** When an exchange's bytes passed, and how long what took. */
 export function exchangeTiming({ exchange, response: decoded }: DecodedExchange): ExchangeTiming {
   const { request, response } = exchange;
   const responseFirst = response?.first ?? null;
@@ -15,15 +14,15 @@ export function exchangeTiming({ exchange, response: decoded }: DecodedExchange)
     responseFirst,
     responseLast,
     requestMs: millisBetween(request.first, request.last),
-    brokerMs: without(millisBetween(request.last, responseFirst), exchange.waited),
+    brokerMs: withoutQueueTime(millisBetween(request.last, responseFirst), exchange.waited),
     responseMs: millisBetween(responseFirst, responseLast),
     latencyMs: millisBetween(request.last, responseLast),
     throttleMs: decoded === null ? null : throttleMillis(decoded),
   };
 }
 
-/** What a request waited for its turn isn't the broker's. */
-function without(millis: number | null, waited: Waited | null | undefined): number | null {
+/** Subtracts the time that a request was queued behind others, which is not the broker's processing time. */
+function withoutQueueTime(millis: number | null, waited: Waited | null | undefined): number | null {
   return millis === null || !waited ? millis : millis - waited.nanos / 1e6;
 }
 

@@ -1,7 +1,7 @@
-/** A `problem` did harm, or will; all else is a `notice`, and so is the symptom of another finding. */
+/** A `problem` did harm or will do harm. Any other finding is a `notice`, as is a symptom of another finding. */
 export type FindingSeverity = 'problem' | 'notice';
 
-/** The closed list of the output contract. Each code has a rule of the same name in `analysis/rules/`. */
+/** All finding codes of the output contract. Each has a rule of the same name in `analysis/rules/`. */
 export const findingCodes = [
   'address-shared',
   'advertised-unreachable',
@@ -89,5 +89,5 @@ export const findingCodes = [
   'zero-window',
 ] as const;
 
-/** What a finding is about. */
+/** The kind of a finding. */
 export type FindingCode = (typeof findingCodes)[number];

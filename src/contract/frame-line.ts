@@ -7,7 +7,7 @@ import { recordTail } from './envelope.ts';
 import type { ErrorRecord, ForwardedRecord, UnknownTagRecord } from './records.ts';
 import type { Count, Integer } from './scalars.ts';
 
-/** One frame that `decode` was given. Offsets count from its first byte, also where it has no size prefix. */
+/** One frame given to the `decode` command. Offsets count from its first byte, even if it has no size prefix. */
 export interface FrameLine {
   readonly type: 'frame';
   readonly side: 'request' | 'response';
@@ -15,17 +15,19 @@ export interface FrameLine {
   readonly apiName: string;
   /** The version in which the body was decoded. */
   readonly apiVersion: Integer;
-  /** Of a response without its request or `--api-version`: the versions in which it decodes to its last byte. */
+  /** For a response without its request or `--api-version`: the versions in which it decodes exactly to its last byte. */
   readonly fittingVersions?: readonly Integer[];
   /** Null for a response body that was given without its header. */
   readonly correlationId: Integer | null;
-  /** Of a response, that of its request. */
+  /** For a response, the client id of its request. */
   readonly clientId: string | null;
-  /** What its size prefix says; null where it has none. */
+  /** The value of the size prefix; null if the frame has none. */
   readonly size: Integer | null;
-  /** As `request` or `response` of an exchange. Null where none of it was decoded, as in a version without a schema. */
+  /**
+   * The body, in the same form as `request` or `response` of an exchange. Null if none of it was decoded, as in a version without a schema.
+   */
   readonly body: StructValue | null;
-  /** What an Envelope forwards. */
+  /** The message inside an Envelope. */
   readonly forwarded?: ForwardedRecord;
   /** Where decoding stopped. */
   readonly error?: ErrorRecord;

@@ -1,4 +1,4 @@
-/** What a value from a capture is, and so which pseudonym `--redact` gives it. */
+/** The kind of a value from a capture, which determines its pseudonym under `--redact`. */
 export type ValueKind =
   | 'client'
   | 'topic'
@@ -16,29 +16,32 @@ export type ValueKind =
 export interface TypedValue {
   readonly kind: ValueKind;
   readonly value: string;
-  /** As the sentence has it: quoted, or with a unit. */
+  /** The value as it appears in the sentence: quoted, or with a unit. */
   readonly shown: string;
-  /** It is named only for comparison. The finding is not about it, so a filter for it doesn't choose the finding. */
+  /** The value is named only for comparison. The finding is not about it, so a filter for the value doesn't select the finding. */
   readonly isPeer?: true;
 }
 
-/** A node id, an error name or a config key: `--redact` keeps it, and a finding is about it. */
+/** A node id, an error name or a config key that a finding is about. `--redact` leaves it unchanged. */
 export interface Term {
   readonly kind: 'broker' | 'error' | 'config';
   readonly name: string;
 }
 
-/** What a sentence counts instead of naming it. It has no text, but a filter for one of its parts finds the sentence. */
+/** Items that a sentence only counts instead of listing. They add no text, but a filter for one of them still matches the sentence. */
 export interface Omitted {
   readonly kind: 'omitted';
   readonly name: '';
   readonly parts: Message;
 }
 
-/** A sentence, or a part of one: our own words, and values from a capture. */
+/**
+ * A sentence for people (not a Kafka message), or part of one. It keeps our own words apart from values from the capture, so that
+ * `--redact` can replace the values and filters can match them.
+ */
 export type Message = readonly (string | TypedValue | Term | Omitted)[];
 
-/** A string must be a literal, so that a name can't get into a sentence without its kind. */
+/** Rejects strings that aren't literals, so that a name from the capture can't enter a sentence without its kind. */
 type Part<Given> = string extends Given ? never : Given;
 
 /** The tag of a template: ``message`${topic(name)} has ${count} partitions` ``. */
@@ -56,12 +59,12 @@ export function message<const Parts extends readonly (Message | number | string)
   return pieces;
 }
 
-/** Text that `--redact` keeps: our own words, and names of codes. */
+/** Text that `--redact` leaves unchanged: our own words, and names of codes. */
 export function plain(text: string): Message {
   return [text];
 }
 
-/** A value from a capture; in double quotes, as JSON has it, unless `shown` says otherwise. */
+/** A value from a capture. By default it is shown as a JSON string, in double quotes. */
 export function typed(kind: ValueKind, value: string, shown: string = JSON.stringify(value)): Message {
   return [{ kind, value, shown }];
 }
@@ -82,12 +85,12 @@ type Messages = Readonly<Record<string, Message | null>>;
 
 const MESSAGES = Symbol('messages');
 
-/** Attaches the messages from which members of a row were made. They are not enumerable: the row stays plain data. */
+/** Attaches the messages from which a row's text members were rendered. They are not enumerable, so the row stays plain data. */
 export function withMessages<Row extends object>(row: Row, messages: Messages): Row {
   return Object.defineProperty(row, MESSAGES, { value: messages });
 }
 
-/** The message from which a member of a row was made, if any. */
+/** The message from which a member of a row was rendered, if any. */
 export function messageOf(row: object, member: string): Message | null {
   return (row as { [MESSAGES]?: Messages })[MESSAGES]?.[member] ?? null;
 }

@@ -1,4 +1,7 @@
-/** The topics that findings are about. Only the tables of `timeline --key` get it, and name them however long a list is. */
+/**
+ * The topics that findings are about. This row is passed only to the tables of `timeline --key`, which name these topics even when they
+ * shorten a list.
+ */
 export interface NotableTopicsRow {
   readonly type: 'notable-topics';
   readonly topics: readonly string[];

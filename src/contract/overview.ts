@@ -2,7 +2,8 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { ProfileLine } from './profile-row.ts';
 import type { FindingRow } from './rows.ts';
 
-// What the page of `report` shows of the cluster. Times are milliseconds since 1970, and texts are final: redacted where that was asked for.
+// The data that the `report` page shows about the cluster. Times are milliseconds since 1970. Texts are ready to display, and already
+// redacted if that was requested.
 
 export interface TimeSpan {
   readonly start: number;
@@ -16,7 +17,7 @@ export type SubjectKey = `${'topic' | 'group' | 'client' | 'host' | 'broker' | '
 export type Values = readonly (number | null)[];
 
 export interface Overview {
-  /** The intervals of the time axis lie between these. Empty where the packets have no times. */
+  /** The boundaries of the intervals of the time axis. Empty if the packets have no timestamps. */
   readonly edges: readonly number[];
   readonly findings: readonly OverviewFinding[];
   readonly marks: readonly Mark[];
@@ -26,16 +27,16 @@ export interface Overview {
   readonly charts: readonly Chart[];
   readonly topics: readonly TopicTraffic[];
   readonly clients: readonly ClientProfile[];
-  /** By topic id. */
+  /** Topic names by topic id. */
   readonly topicNames: Readonly<Record<string, string>>;
-  /** What there was no room for, by a singular noun. */
+  /** The numbers of items that were left out for lack of space, keyed by a singular noun. */
   readonly omitted: Readonly<Record<string, number>>;
 }
 
 /** A `profile` row in words. */
 export interface ClientProfile {
   readonly title: string;
-  /** Its software and principal. */
+  /** The client's software and principal. */
   readonly identity: string;
   readonly lines: readonly ProfileLine[];
   readonly settings: string;
@@ -43,7 +44,7 @@ export interface ClientProfile {
 
 export type PacketId = Pick<PacketPosition, 'capture' | 'number'>;
 
-/** Something that a packet proves. */
+/** A statement, with the packet that is its evidence. */
 export interface Claim {
   readonly text: string;
   readonly at: PacketId | null;
@@ -55,22 +56,22 @@ export interface OverviewFinding extends Claim, Pick<FindingRow, 'code' | 'sever
   readonly causedBy: string | null;
   readonly span: TimeSpan | null;
   readonly subjects: readonly SubjectKey[];
-  /** What to do about it. */
+  /** The recommended action. */
   readonly action: string;
 }
 
 /** A config change, or another admin operation. */
 export interface Mark extends Claim {
   readonly time: number | null;
-  /** Null where the request isn't in the capture. */
+  /** Who sent the request; null if the request isn't in the capture. */
   readonly by: string | null;
-  /** For the timeline, which has little room: a config change begins with its key. */
+  /** A short text for the timeline. For a config change it begins with the key. */
   readonly label: string;
-  /** Its label is shown before those of others. */
+  /** The labels of harmful changes take priority over other labels. */
   readonly isHarmful: boolean;
 }
 
-/** The states of one thing, one after the other. */
+/** One row of the timeline: the successive states of a config, a broker or a network path. */
 export interface Lane {
   readonly name: string;
   readonly detail: string;
@@ -84,10 +85,10 @@ export interface Band extends TimeSpan {
 }
 
 export interface Chart {
-  /** Values of `latency` (milliseconds) and `lag` (records) are levels; the others count what happened in each interval. */
+  /** `latency` (milliseconds) and `lag` (records) are gauges. The other kinds count events in each interval. */
   readonly kind: 'produced' | 'consumed' | 'errors' | 'latency' | 'lag' | 'describes' | 'network';
   readonly series: readonly Series[];
-  /** Series that aren't drawn. */
+  /** The number of series that aren't drawn. */
   readonly omitted: number;
 }
 
@@ -99,9 +100,9 @@ export interface Series {
 
 /** The values of a topic and of its producers and consumers count records. */
 export interface TopicTraffic extends Series {
-  /** The capture has only its id. */
+  /** The capture has only the topic's id. */
   readonly isUnnamed: boolean;
-  /** Produced. */
+  /** Bytes produced. */
   readonly bytes: Values;
   readonly producers: readonly Series[];
   /** Groups, and consumers whose group isn't known. */

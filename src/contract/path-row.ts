@@ -2,40 +2,40 @@ import type { Count } from './scalars.ts';
 
 /** One direction of a network path. */
 export interface PathDirectionMembers {
-  /** TCP payload, each byte once. */
+  /** Bytes of TCP payload, not counting retransmissions. */
   readonly bytes: Count;
-  /** Segments with data, as on the wire, retransmissions included; null without TCP headers, and in extracts. */
+  /** Segments with data as they were on the wire, including retransmissions. Null without TCP headers, and in extracts. */
   readonly segments: Count | null;
-  /** Segments that the network lost: a lower bound. Null where the capture has no ACKs to tell. */
+  /** A lower bound for the segments that the network lost. Null if the capture has no ACKs from which to infer it. */
   readonly lost: Count | null;
-  /** How often the receiver closed its window. */
+  /** How often the receiver advertised a zero window. */
   readonly zeroWindows: Count | null;
-  /** Bytes in equal parts of the chosen time. */
+  /** Bytes in each of several equal intervals of the selected time range. */
   readonly bytesOverTime: readonly Count[] | null;
 }
 
-/** The network between a client host and a server, from TCP and IP headers. Counts are of the whole capture. */
+/** The network path between a client host and a server, from TCP and IP headers. Counts cover the whole capture. */
 export interface PathRow {
   readonly type: 'path';
-  /** An address without a port. */
+  /** The client's address, without a port. */
   readonly client: string;
   readonly server: string;
-  /** Null where Kafka can't be read. */
+  /** The client ids seen on this path; null if the Kafka traffic can't be read. */
   readonly clientIds: readonly string[] | null;
   readonly connections: Count;
-  /** Connections with a reset. */
+  /** The number of connections with a TCP reset. */
   readonly resets: Count;
-  /** The least round trip, both sides of the capture point together. */
+  /** The minimum round-trip time between client and server: the sum of both sides of the capture point. */
   readonly rttMs: number | null;
-  /** The least MTU that routers reported by ICMP, in either direction; absent where none did. */
+  /** The lowest MTU that routers reported by ICMP, in either direction; absent if none did. */
   readonly pathMtu?: Count;
   readonly toServer: PathDirectionMembers;
   readonly toClient: PathDirectionMembers;
-  /** What findings say of it. */
+  /** The faults that findings report for this path. */
   readonly faults: readonly PathFaultKind[];
 }
 
-/** What went wrong on a network path. `unacknowledged`: data was not acknowledged, and the capture leaves several causes or none. */
+/** A fault on a network path. `unacknowledged`: data was not acknowledged, and the capture doesn't point to a single cause. */
 export type PathFaultKind =
   | 'cut'
   | 'mtu'

@@ -1,40 +1,46 @@
 import type { Count, Time } from './scalars.ts';
 
-/** What one client id on one host did in the whole capture, and with which settings. What the capture doesn't show is null or absent. */
+/**
+ * What one client id on one host did in the whole capture, and with which settings. Values that the capture doesn't show are null or
+ * absent.
+ */
 export interface ProfileRow {
   readonly type: 'profile';
   readonly clientId: string | null;
-  /** Its host. */
+  /** The client's host. */
   readonly client: string;
-  /** The first, if it had several. */
+  /** The client's principal; the first one if it had several. */
   readonly principal: string | null;
   readonly software: readonly Software[] | null;
-  /** The settings that its requests show, under the Java client's keys. Several values are `a or b`, many numbers `a to b`. */
+  /**
+   * The settings that the client's requests reveal, under the Java client's config keys. Several values are written `a or b`, and many
+   * numbers `a to b`.
+   */
   readonly configs: Readonly<Record<string, string>>;
-  /** Each has the 1,000 largest topics. */
+  /** The topics that the client wrote to. This list and `reads` each have at most the 1,000 largest topics. */
   readonly writes: readonly TopicWrites[];
   readonly reads: readonly TopicReads[];
   readonly timing: readonly RequestTiming[];
-  /** The steps that succeeded in the capture, in this order. */
+  /** The stages of a client's life cycle that succeeded in the capture, in life-cycle order. */
   readonly stages: readonly Stage[];
-  /** How often it started during the capture: it had no connection, opened one, and asked for the brokers. */
+  /** How often the client started during the capture: it had no connection, opened one, and asked for the brokers. */
   readonly starts: Count;
-  /** Who closed its last connection; null if one was open at the end. */
+  /** Who closed the client's last connection; null if a connection was open at the end of the capture. */
   readonly endedBy: 'client' | 'server' | null;
-  /** Its first request; `capture` only if several are read. */
+  /** The packet of the client's first request. `capture` is present only if several captures are read. */
   readonly packet: Count;
   readonly capture?: string;
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
-  /** What sets it apart from a client that runs steadily, the most telling first. None of it need be a fault. */
+  /** How the client differs from one that runs steadily, the most significant trait first. A trait need not be a fault. */
   readonly unusual: readonly Trait[];
-  /** For people: what it did and how it ended. It may change in any version. */
+  /** A description for people of what the client did and how it ended. The wording may change in any version. */
   readonly text: string;
-  /** The same, a line for each subject. */
+  /** The description as separate lines, one for each subject. */
   readonly lines: readonly ProfileLine[];
 }
 
-/** What a client says it is, in ApiVersions. */
+/** The software name and version that a client sends in ApiVersions. */
 export interface Software {
   readonly name: string;
   readonly version: string;
@@ -42,9 +48,9 @@ export interface Software {
 
 /** What a client wrote to one topic. */
 export interface TopicWrites {
-  /** Its name, or its id where the capture doesn't show the name. */
+  /** The topic's name, or its id if the capture doesn't show the name. */
   readonly topic: string;
-  /** As in the `flow` row of `traffic`. */
+  /** The number of records, counted as in the `flow` row of `traffic`. */
   readonly records: Count | null;
   readonly compression: string | null;
   readonly recordsPerBatch: number | null;
@@ -52,32 +58,35 @@ export interface TopicWrites {
 
 /** What a client read from one topic. */
 export interface TopicReads extends TopicWrites {
-  /** At least so many of the records had been delivered to it before. */
+  /** A lower bound for the records that had already been delivered to this client before. */
   readonly recordsAgain: Count;
   readonly group: string | null;
-  /** Its requests that committed offsets of the topic. 0 only where the capture would have shown one. */
+  /** The number of the client's requests that committed offsets of the topic. It is 0 only if the capture would have shown a commit. */
   readonly commits: Count | null;
 }
 
-/** Where the time of its Produce, Fetch or ShareFetch requests went: the means for one request, which add up to the time between two on a connection. */
+/**
+ * A breakdown of the time of a client's Produce, Fetch or ShareFetch requests. The values are means per request, in milliseconds, and add
+ * up to the time between two requests on a connection.
+ */
 export interface RequestTiming {
   readonly apiName: string;
-  /** The broker had the whole request, and no reason to wait. */
+  /** Time during which the broker had the whole request and no reason to wait. */
   readonly brokerMs: number | null;
-  /** The client let the broker wait for records. The broker's work within that wait can't be told from it. */
+  /** Time during which the client let the broker wait for records. It includes any work of the broker during that wait. */
   readonly askedWaitMs: number | null;
-  /** The request or the response was on its way. */
+  /** Time during which the request or the response was in transit. */
   readonly transitMs: number | null;
-  /** From the response to the next request on the connection. */
+  /** Time from the response to the next request on the connection. */
   readonly pauseMs: number | null;
-  /** A quota made it wait. */
+  /** Time during which a quota made the client wait. */
   readonly throttledMs: number | null;
 }
 
-/** A step in the life of a client. */
+/** A stage in the life cycle of a client. */
 export type Stage = 'connect' | 'login' | 'metadata' | 'join' | 'sync' | 'read' | 'write' | 'commit' | 'leave';
 
-/** The most telling first. */
+/** Ordered by significance, the highest first. */
 export const traits = [
   'errors',
   'aborts',

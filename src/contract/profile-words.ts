@@ -20,7 +20,7 @@ const traitWords: Readonly<Record<Trait, string>> = {
 };
 const NAMED_TRAITS = 2;
 
-/** For people, clients come in the order of their most telling trait. */
+/** Sorts clients by their most significant trait, for display. */
 export function unusualFirst(rows: Iterable<ProfileRow>): ProfileRow[] {
   const rank = ({ unusual: [first] }: ProfileRow) => (first === undefined ? traits.length : traits.indexOf(first));
   return [...rows].sort((one, other) => rank(one) - rank(other));

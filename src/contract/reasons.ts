@@ -21,12 +21,12 @@ export function reasonText(reason: Reason): string {
   return reasonWords[reason];
 }
 
-/** Why there is no response, to stand behind that there is none. That its version has no schema is no reason. */
+/** The suffix for "no response" that gives the reason, or an empty string. An unsupported version doesn't explain a missing response. */
 export function missingReason(reason: Reason | null): string {
   return reason === null || reason === 'version-unsupported' ? '' : `: ${reasonWords[reason]}`;
 }
 
-/** What became of an exchange, in words: `partial: bytes missing from the capture`. */
+/** The status of an exchange in words: `partial: packets missing from the capture`. */
 export function statusText(status: Status, reason: Reason | null): string {
   return reason === null ? status : `${status}: ${reasonWords[reason]}`;
 }

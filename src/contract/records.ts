@@ -1,3 +1,13 @@
+// This folder defines the output contract: the objects that commands print as NDJSON and that the library returns. Here a "record" or "row"
+// is one such object, not a Kafka record. The doc comments of these types become the descriptions in the JSON Schema (see `scalars.ts`).
+//
+// - This file has the records of exchanges, diagnostics and run totals. `exchange-record.ts`, `exchange-members.ts` and
+//   `diagnostic-record.ts` build the first two.
+// - `rows.ts`, `*-row.ts` and `*-rows.ts` have the rows of `summary`, `timeline`, `diff`, `traffic` and `trace`.
+// - `exchange-detail.ts` is for `show`, `frame-line.ts` for `decode`, and `overview.ts` for the `report` page.
+// - `message.ts` has the sentences that `--redact` can rewrite, and `*-words.ts` the wording that several outputs share.
+// - `json-schema/` assembles the JSON Schema.
+
 import type { CaptureProblem, DiagnosticCode, Severity, Side } from '../diagnostics.ts';
 import type { KafkaConnection, Reason, Status } from '../pipeline/kafka/exchange.ts';
 import type { DecodeError } from '../protocol/decode/decoded.ts';
@@ -7,33 +17,33 @@ import type { Count, Integer, Time } from './scalars.ts';
 /** How a connection was encrypted. */
 export type Encryption = NonNullable<KafkaConnection['tls']>;
 
-/** Version of the records' form; a major one of this package's may raise it. */
+/** The version of the record format. Only a major release of this package may raise it. */
 export const SCHEMA_VERSION = 1;
 
-/** Where a frame stands in its capture. */
+/** The position of a frame (one size-prefixed request or response) in its capture. */
 export interface FrameRecord {
-  /** Number from 1, as Wireshark counts, of the packet with the first byte. */
+  /** The number of the packet with the frame's first byte, counted from 1 as in Wireshark. */
   readonly packet: Count;
-  /** Packet that completed the frame; null if it never ended. */
+  /** The number of the packet that completed the frame; null if the frame never ended. */
   readonly lastPacket: Count | null;
-  /** UTC, of the packet with the first byte; null where the capture has no times. */
+  /** The UTC time of the packet with the first byte; null if the capture has no timestamps. */
   readonly time: Time | null;
-  /** Without the size prefix. */
+  /** The size of the frame, without the size prefix. */
   readonly bytes: Integer;
-  /** Offset of the size prefix in its direction, counted from the first byte seen. */
+  /** The offset of the size prefix in this direction of the TCP stream, counted from the first byte seen. */
   readonly streamOffset: Count;
-  /** Capture of `packet`, where it isn't the record's. */
+  /** The capture that holds `packet`, if it differs from the exchange's `capture`. */
   readonly capture?: string;
-  /** Capture of `lastPacket`, where it isn't that of `packet`. */
+  /** The capture that holds `lastPacket`, if it differs from that of `packet`. */
   readonly lastCapture?: string;
 }
 
-/** What a request waited for before the broker began with it: part of the latency, and not the broker's. */
+/** The time that a request was queued before the broker began to process it. It is part of the latency, but not of the broker's time. */
 export interface WaitedRecord {
   readonly ms: number;
-  /** Name of the API of the request ahead of it on the connection. */
+  /** The API name of the preceding request on the connection, which had to be answered first. */
   readonly behind: string;
-  /** The part of it during which a quota throttled the connection; absent where none did. */
+  /** The part of `ms` during which a quota throttled the connection; absent if none did. */
   readonly mutedMs?: number;
 }
 
@@ -42,76 +52,79 @@ export interface ErrorRecord {
   readonly side: 'request' | 'response';
   readonly code: DecodeError['code'];
   readonly message: string;
-  /** In the frame, counted from its size prefix. */
+  /** The byte offset in the frame, counted from its size prefix. */
   readonly offset: Count;
-  /** `results[0].configs[12].name` */
+  /** The field at which decoding stopped: `results[0].configs[12].name`. */
   readonly path: string;
 }
 
-/** A tagged field that this version of the message doesn't have. */
+/** A tagged field that is not in the schema of this message version. */
 export interface UnknownTagRecord {
   readonly side: 'request' | 'response';
-  /** Of the struct that holds it; empty for the body itself. */
+  /** The path of the enclosing struct; empty for the body itself. */
   readonly path: string;
   readonly tag: Count;
   readonly hex: string;
 }
 
-/** A request that one broker forwards to another in an Envelope, and its answer. */
+/** A request that a broker forwards to the controller in an Envelope, and its response. */
 export interface ForwardedRecord {
   readonly apiKey: Integer;
   readonly apiName: string;
   readonly apiVersion: Integer;
   readonly correlationId: Integer;
   readonly clientId: string | null;
-  /** `User:alice`; null where the envelope doesn't say. */
+  /** The original sender, such as `User:alice`; null if the Envelope has no readable principal. */
   readonly principal: string | null;
-  /** Null where the envelope has none. */
+  /** The original client's address; null if the Envelope has none. */
   readonly clientAddress: string | null;
-  /** Null where they aren't there, or have no schema. */
+  /** The forwarded request's body. It and `response` are null if they are missing or have no schema. */
   readonly request: StructValue | null;
   readonly response: StructValue | null;
 }
 
-/** What may be told of an authentication. */
+/** The non-secret facts of a SASL authentication. */
 export interface SaslRecord {
-  /** Null where the SaslHandshake isn't in the capture. */
+  /** The SASL mechanism; null if the SaslHandshake isn't in the capture. */
   readonly mechanism: string | null;
-  /** As PLAIN and SCRAM send it in plain text, else null. */
+  /** The user name, if the mechanism sends it in plain text, as PLAIN and SCRAM do; otherwise null. */
   readonly user: string | null;
 }
 
-/** One exchange. A line of NDJSON has the same members, in this order. */
+/** One exchange: a request and its response. A line of NDJSON has the same members, in this order. */
 export interface ExchangeRecord {
   readonly type: 'exchange';
   readonly schemaVersion: typeof SCHEMA_VERSION;
   readonly status: Status;
-  /** Present unless the exchange is complete. */
+  /** Why the exchange isn't complete; absent if it is. */
   readonly reason?: Reason;
-  /** From 1, in the order of printing without filters. */
+  /** The exchange's position in the unfiltered output, counted from 1. */
   readonly number: Count;
   /**
-   * A stable id, independent of other captures and of filters; `show` takes it.
+   * A stable id, independent of other captures and of filters. The `show` command accepts it.
    * @pattern ^[a-z][a-z0-9]{15}$
    * @added
    */
   readonly id: string;
-  /** Path as given, `-` for standard input. */
+  /** The path of the capture as it was given; `-` for standard input. */
   readonly capture: string;
-  /** UTC, of the packet with the request's first byte; null where the capture has no times. */
+  /** The UTC time of the packet with the request's first byte; null if the capture has no timestamps. */
   readonly time: Time | null;
-  /** From the request's last byte to the response's last byte; null if not known, negative where they were recorded in the wrong order. */
+  /**
+   * Milliseconds from the request's last byte to the response's last byte. Null if unknown, and negative if they were captured in the wrong
+   * order.
+   */
   readonly latencyMs: number | null;
-  /** Only where it is a millisecond or more. */
+  /** The time that the request was queued behind an earlier one. Present only if it is a millisecond or more. */
   readonly waited?: WaitedRecord;
-  /** As Wireshark counts `tcp.stream`. */
+  /** The number of the TCP connection, counted like Wireshark's `tcp.stream`. */
   readonly stream: Count;
-  /** `192.0.2.1:51234`, `[2001:db8::1]:51234` */
+  /** The client's address and port: `192.0.2.1:51234`, `[2001:db8::1]:51234`. */
   readonly client: string;
   readonly server: string;
   /** The original client, from the PROXY protocol header of a load balancer. */
   readonly proxiedFor?: string;
-  /** Where the connection was decrypted. */
+  /** Present if the connection was decrypted. */
   readonly tls?: Encryption;
   readonly apiKey: Integer;
   readonly apiName: string;
@@ -120,14 +133,14 @@ export interface ExchangeRecord {
   readonly clientId: string | null;
   readonly requestFrame: FrameRecord;
   readonly responseFrame: FrameRecord | null;
-  /** Kafka's own JSON for the message, with the names of coded members beside them. */
+  /** The body in the form of Kafka's JSON converters, with an extra member for the name of each code. */
   readonly request: StructValue | null;
   readonly response: StructValue | null;
-  /** What an Envelope forwards. */
+  /** The messages inside an Envelope. */
   readonly forwarded?: ForwardedRecord;
-  /** Of a SaslAuthenticate: who authenticates, and how. */
+  /** For SaslAuthenticate: the user and the mechanism. */
   readonly sasl?: SaslRecord;
-  /** Configs that `--key` and `--non-default` kept back of this exchange, where there are any. */
+  /** The number of configs that `--key` and `--non-default` removed from this exchange; absent if there are none. */
   readonly configsLeftOut?: Count;
   readonly error?: ErrorRecord;
   readonly unknownTags?: readonly UnknownTagRecord[];
@@ -139,46 +152,46 @@ export interface DiagnosticRecord {
   readonly severity: Severity;
   readonly code: DiagnosticCode;
   readonly message: string;
-  /** Why a capture isn't read, or not to its end. */
+  /** Why a capture couldn't be read, or not to its end. */
   readonly problem?: CaptureProblem;
   readonly capture?: string;
   readonly packet?: Count;
-  /** When that packet was captured. */
+  /** The time at which `packet` was captured. */
   readonly time?: Time;
   readonly fileOffset?: Count;
   readonly stream?: Count;
   readonly side?: Side;
   readonly streamOffset?: Count;
   readonly path?: string;
-  /** Bytes lost or concerned. */
+  /** The number of bytes lost or affected. */
   readonly bytes?: Count;
   /** Number of occurrences, 1 if absent. */
   readonly count?: Count;
 }
 
-/** What a run read and found, and what it lost. */
+/** Totals of a run: what was read, what was found, and what was lost. */
 export interface SummaryRecord {
   readonly type: 'summary';
   readonly packets: Count;
-  /** Of the captures, decompressed. */
+  /** The size of the captures, after decompression. */
   readonly bytes: Count;
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
   readonly connections: { readonly kafka: Count; readonly tls: Count; readonly other: Count };
   readonly frames: { readonly requests: Count; readonly responses: Count };
   readonly exchanges: { readonly complete: Count; readonly partial: Count; readonly unanswered: Count };
-  /** Exchanges that filters left out, where there are any. */
+  /** The number of exchanges that filters excluded; absent if there are none. */
   readonly filteredOut?: Count;
-  /** Everything skipped, cut or missing, by diagnostic code. */
+  /** Everything that was skipped, truncated or missing, by diagnostic code. */
   readonly lost: Losses;
 }
 
 /** What was lost under one diagnostic code. */
 export interface Loss {
   readonly count: Count;
-  /** 0 where no bytes are concerned, or their number is unknown. */
+  /** The number of bytes affected; 0 if there are none or their number is unknown. */
   readonly bytes: Count;
-  /** The part of it that was in flight when the capture began or ended; absent if there is none. */
+  /** The part of the loss that was in flight when the capture began or ended; absent if there is none. */
   readonly atEdges?: { readonly count: Count; readonly bytes: Count };
 }
 

@@ -1,6 +1,6 @@
 import { resourceTypes } from '../protocol/schema/enums.ts';
 
-/** `topic orders`, by the type's name; a broker without a name stands for what all brokers share (KIP-226). */
+/** Such as `topic orders`. A broker resource with an empty name is the cluster-wide default for all brokers (KIP-226). */
 export function resourceText(typeName: string, name: string): string {
   return typeName === 'BROKER' && name === '' ? 'all brokers' : `${plainName(typeName)} ${name}`;
 }

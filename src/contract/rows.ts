@@ -9,20 +9,21 @@ import type { Losses } from './records.ts';
 import type { Count, Integer, Principal, Time } from './scalars.ts';
 import type { GroupRow, TopicRow } from './traffic-rows.ts';
 
-// The rows that summary, timeline and diff print, one a line of NDJSON, with the members in this order. Packet numbers count from 1 as
-// Wireshark does; beside each stands the name of its capture where several are read. Times are UTC, null where the capture has none.
+// The rows that `summary`, `timeline` and `diff` print. Each is one line of NDJSON, with the members in this order. Packet numbers count
+// from 1 as in Wireshark, and come with the name of their capture if several are read. Times are UTC, or null if the capture has no
+// timestamps.
 
-/** A packet, and the capture that it is numbered in where several are read. */
+/** A reference to a packet: its number and, if several captures are read, its capture. */
 export interface PacketRef {
-  /** Number from 1, as Wireshark counts. */
+  /** The packet number, counted from 1 as in Wireshark. */
   readonly packet: Count;
-  /** Only if several captures are read. */
+  /** The name of the packet's capture. Present only if several captures are read. */
   readonly capture?: string;
 }
 
-/** A secret is replaced by its length, and says so beside it. */
+/** A value that may be a secret. A secret is replaced by its length, and `valueRedacted` is set. */
 export interface Redactable {
-  /** Null for null; `<redacted, 24 bytes>` for a secret. */
+  /** The value, which may be null; `<redacted, 24 bytes>` for a secret. */
   readonly value: string | null;
   readonly valueRedacted?: true;
 }
@@ -36,7 +37,10 @@ export interface ResourceMembers {
   readonly resourceName: string;
 }
 
-/** Milliseconds, to the microsecond, at most 0.1 % too high (the maximum is exact). Null where nothing could be measured. */
+/**
+ * Percentiles in milliseconds, with microsecond resolution. They are at most 0.1 % too high, and the maximum is exact. Null if nothing
+ * could be measured.
+ */
 export interface Percentiles {
   readonly p50: number;
   readonly p95: number;
@@ -44,23 +48,23 @@ export interface Percentiles {
   readonly max: number;
 }
 
-/** What was read: one row. */
+/** Totals of the captures that were read. There is one such row. */
 export interface CaptureRow {
   readonly type: 'capture';
   readonly packets: Count;
   readonly bytes: Count;
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
-  /** From the first to the last packet. */
+  /** Seconds from the first packet to the last. */
   readonly seconds: number | null;
   readonly connections: { readonly kafka: Count; readonly tls: Count; readonly other: Count };
-  /** Of DescribeConfigs. */
+  /** The numbers of DescribeConfigs exchanges, by status. */
   readonly exchanges: { readonly complete: Count; readonly partial: Count; readonly unanswered: Count };
-  /** Everything skipped, cut or missing, by diagnostic code. */
+  /** Everything that was skipped, truncated or missing, by diagnostic code. */
   readonly lost: Losses;
   /** Cluster ids seen in Metadata responses. */
   readonly clusters: readonly string[];
-  /** Kafka connections whose beginning isn't in the capture, so that their principals may not be known. */
+  /** The number of Kafka connections that began before the capture. Their principals may be unknown. */
   readonly withoutBeginning: Count;
 }
 
@@ -73,91 +77,97 @@ export interface ApiRow {
   readonly answered: Count;
   /** Responses that hold an error code other than 0; null for an API whose bodies aren't decoded. */
   readonly errors: Count | null;
-  /** Without size prefixes. */
+  /** The total size of the requests, without size prefixes. */
   readonly requestBytes: Count;
   readonly responseBytes: Count;
-  /** From the request's last byte to the response's last byte, as packets were captured: at the broker's host most of the network is left out. */
+  /**
+   * Time from the request's last byte to the response's last byte, at the capture point. A capture on the broker's host excludes most of
+   * the network time.
+   */
   readonly latencyMs: Percentiles | null;
-  /** From the request's last byte, or its turn on the connection, to the response's first byte; includes the network to the broker. */
+  /**
+   * Time from the request's last byte to the response's first byte, without the time queued behind earlier requests on the connection.
+   * Includes the network between the capture point and the broker.
+   */
   readonly brokerMs: Percentiles | null;
-  /** From the response's first byte to its last. */
+  /** Time from the response's first byte to its last. */
   readonly transferMs: Percentiles | null;
-  /** `brokerMs` without the least round trip from the capture point to the broker, once TCP has shown that. @added */
+  /** `brokerMs` minus the minimum round-trip time between the capture point and the broker, once TCP has given a sample. @added */
   readonly atBrokerMs: Percentiles | null;
-  /** Responses that say the client was throttled, and the longest time; null for an API whose bodies aren't decoded. */
+  /** The number of responses that report throttling, and the longest throttle time; null for an API whose bodies aren't decoded. */
   readonly throttled: { readonly responses: Count; readonly maxMs: number } | null;
-  /** Those of `errors` that hold only codes of normal protocol steps, such as MEMBER_ID_REQUIRED. @added */
+  /** The responses among `errors` whose codes are all normal protocol steps, such as MEMBER_ID_REQUIRED. @added */
   readonly routineErrors: Count | null;
 }
 
-/** A client of DescribeConfigs. */
+/** A client that sent DescribeConfigs requests. */
 export interface ClientRow {
   readonly type: 'client';
   readonly clientId: string | null;
-  /** From ApiVersions on the same connections; null where none told it. */
+  /** The software named in ApiVersions requests on the same connections; null if none named it. */
   readonly software: readonly Software[] | null;
-  /** Without ports. */
+  /** The client's addresses, without ports. */
   readonly addresses: readonly string[];
-  /** As brokers write them; null among them where it isn't known. */
+  /** The client's principals, in the brokers' notation. A null element stands for an unknown principal. */
   readonly principals: readonly (string | null)[];
   readonly connections: Count;
   readonly requests: Count;
   readonly answered: Count;
-  /** Requests by version. */
+  /** The numbers of requests, by API version. */
   readonly versions: Readonly<Record<string, Count>>;
-  /** Over the capture; null where it has no length. */
+  /** The mean over the whole capture; null if the capture has no duration. */
   readonly requestsPerMinute: number | null;
-  /** Most requests within any 60 seconds; null where there are no times. */
+  /** The most requests within any 60 seconds; null if the capture has no timestamps. */
   readonly mostIn60Seconds: Count | null;
-  /** Null where no request could be decoded. */
+  /** The mean number of resources in a request; null if no request could be decoded. */
   readonly resourcesPerRequest: number | null;
   /** Share of the resources for which all keys were requested, 0 to 1. */
   readonly allKeysShare: number | null;
-  /** Without size prefixes. */
+  /** The total size of the requests, without size prefixes. */
   readonly requestBytes: Count;
   readonly responseBytes: Count;
-  /** 100 or more requests in some 60 seconds, and an all-keys share of 0.9 or more. */
+  /** True if the client sent 100 or more requests within 60 seconds, and `allKeysShare` is 0.9 or more. */
   readonly storm: boolean;
-  /** Packet of its first request. @added */
+  /** The packet of the client's first request. @added */
   readonly packet: Count | null;
   readonly capture?: string;
 }
 
-/** One thing that an operator would want to be told, in words. */
+/** A problem or notable event that an operator should know about, described in words. */
 export interface FindingRow {
   readonly type: 'finding';
   readonly code: FindingCode;
   readonly severity: FindingSeverity;
-  /** A few short sentences that need neither the title nor another row. Names from the capture stand in double quotes, as JSON has them. */
+  /** A few short sentences that can be read without the title or other rows. Names from the capture are quoted as JSON strings. */
   readonly text: string;
   /** What was observed, in about a dozen words. Absent only in rows that an earlier release wrote. */
   readonly title?: string;
   readonly count: Count;
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
-  /** The first; null where no packet shows it. */
+  /** The first packet that shows the finding; null if no packet does. */
   readonly packet: Count | null;
   readonly capture?: string;
   readonly client?: string;
   readonly server?: string;
-  /** The name that clients asked `server` for in their TLS handshakes. Several brokers may share one address. */
+  /** The server name (SNI) that clients sent to `server` in their TLS handshakes. Several brokers may share one address. */
   readonly serverName?: string;
   readonly clientId?: string | null;
   readonly principal?: Principal;
   readonly resourceTypeName?: string;
   readonly resourceName?: string;
-  /** Arguments of a command that shows the evidence, without the capture. */
+  /** The arguments of a kafka-dissect command that shows the evidence, without the capture's path. */
   readonly see: readonly string[];
-  /** Unique in its run. Absent only in rows that an earlier release wrote, as is `causedBy`. */
+  /** An id that is unique within one run. It and `causedBy` are absent only in rows that an earlier release wrote. */
   readonly id?: string;
   /** The id of the finding that explains this one. */
   readonly causedBy?: string | null;
 }
 
-/** Resources that a client was not told about. */
+/** A resource for which a client's DescribeConfigs requests got an error. */
 export interface RefusalRow extends ResourceMembers, PacketRef {
   readonly type: 'refusal';
-  /** The first. @added */
+  /** The packet of the first occurrence. @added */
   readonly packet: Count;
   readonly clientId: string | null;
   readonly address: string;
@@ -169,60 +179,60 @@ export interface RefusalRow extends ResourceMembers, PacketRef {
   readonly count: Count;
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
-  /** `DESCRIBE_CONFIGS on TOPIC orders` */
+  /** The ACL that the client lacks, such as `DESCRIBE_CONFIGS on TOPIC orders`; null for other errors. */
   readonly missingAcl: string | null;
   readonly hint: string | null;
 }
 
-/** What is done to a config. */
+/** The operation that an alter request applies to a config. */
 export type Operation = 'SET' | 'DELETE' | 'APPEND' | 'SUBTRACT' | 'REPLACE_ALL';
 
 /** A config that an alter request changes. */
 export interface ChangeMembers extends Redactable {
   readonly key: string;
   /**
-   * `REPLACE_ALL` for AlterConfigs, which also takes away all keys that it doesn't name. `UNKNOWN(9)` for a code that isn't known.
+   * `REPLACE_ALL` is used for AlterConfigs, which also removes all keys that it doesn't name. An unknown code is written `UNKNOWN(9)`.
    * @asType string
    * @pattern ^(SET|DELETE|APPEND|SUBTRACT|REPLACE_ALL|UNKNOWN\(-?[0-9]+\))$
    */
   readonly op: Operation | `UNKNOWN(${number})`;
 }
 
-/** One resource of an AlterConfigs or IncrementalAlterConfigs. */
+/** One resource of an AlterConfigs or IncrementalAlterConfigs request. */
 export interface AlterationRow extends ResourceMembers, PacketRef {
   readonly type: 'alteration';
-  /** Present where the capture shows that all configs already were as the request wants them. */
+  /** Present if the capture shows that all configs already had the requested values. */
   readonly changedNothing?: true;
   readonly time: Time | null;
   readonly apiKey: Integer;
   readonly apiName: string;
   readonly apiVersion: Integer;
   readonly clientId: string | null;
-  /** Without port where only the copy in an Envelope was seen. */
+  /** The client's address and port. It has no port if only the forwarded copy in an Envelope was seen. */
   readonly client: string;
   readonly server: string;
   readonly principal: Principal;
   readonly changes: readonly ChangeMembers[];
   readonly validateOnly: boolean;
-  /** Null where the answer wasn't seen. */
+  /** Null if the response isn't in the capture. */
   readonly errorCode: Integer | null;
   readonly errorName: string | null;
   /** The error message in the response. @added */
   readonly errorMessage: string | null;
-  /** The Envelope in which a broker forwarded it to the controller; null where none was seen. */
+  /** The packet of the Envelope in which a broker forwarded the request to the controller; null if none was seen. */
   readonly forwardedIn: PacketRef | null;
 }
 
-/** One topic of a CreateTopics. */
+/** One topic of a CreateTopics request. */
 export interface CreatedRow extends PacketRef {
   readonly type: 'created';
   readonly time: Time | null;
   readonly topic: string;
-  /** A secret's value is `<redacted, 24 bytes>`. */
+  /** The requested configs, by key. A secret's value is `<redacted, 24 bytes>`. */
   readonly configs: Readonly<Record<string, string | null>>;
-  /** As requested; null leaves it to the broker. @added */
+  /** The requested number of partitions; null if the request leaves it to the broker. @added */
   readonly partitions: Integer | null;
-  /** As requested; null leaves it to the broker. @added */
+  /** The requested replication factor; null if the request leaves it to the broker. @added */
   readonly replicationFactor: Integer | null;
   readonly deleted?: TopicDeletion;
   readonly validateOnly: boolean;
@@ -246,7 +256,7 @@ export interface TopicDeletion extends PacketRef {
   readonly principal: Principal;
 }
 
-/** A request in a version that the broker doesn't know. */
+/** A request in a version that the broker doesn't support. */
 export interface UnsupportedRow extends PacketRef {
   readonly type: 'unsupported';
   readonly clientId: string | null;
@@ -258,7 +268,7 @@ export interface UnsupportedRow extends PacketRef {
   readonly outcome: 'closed' | 'error-35';
 }
 
-/** Requests that a broker of Kafka 4 would refuse. */
+/** Requests that a Kafka 4 broker would reject, because their API or version was removed. */
 export interface BelowKafka4Row {
   readonly type: 'belowKafka4';
   readonly clientId: string | null;
@@ -270,7 +280,7 @@ export interface BelowKafka4Row {
   readonly requests: Count;
 }
 
-/** A connection that doesn't speak Kafka in plain text. */
+/** A connection that doesn't carry plaintext Kafka traffic. */
 export interface NotKafkaRow extends PacketRef {
   readonly type: 'notKafka';
   readonly client: string;
@@ -278,36 +288,36 @@ export interface NotKafkaRow extends PacketRef {
   readonly protocol: ForeignProtocol['name'];
 }
 
-/** TLS connections of one listener of which the same is known, and which had the same end. */
+/** A group of TLS connections to one listener that have the same parameters and the same outcome. */
 export interface TlsRow extends PacketRef {
   readonly type: 'tls';
   readonly server: string;
   /** The server name (SNI) that clients sent; null where they sent none. */
   readonly serverName: string | null;
-  /** `TLSv1.3`; null where the server never said. */
+  /** The TLS version, such as `TLSv1.3`; null if the server never announced one. */
   readonly version: string | null;
-  /** `TLS_AES_256_GCM_SHA384` */
+  /** The cipher suite, such as `TLS_AES_256_GCM_SHA384`. */
   readonly cipher: string | null;
-  /** The server's certificate; in TLS 1.3 only if decrypted. */
+  /** The server's certificate. In TLS 1.3 it is available only if the connection was decrypted. */
   readonly certificate: CertificateFacts | null;
   readonly connections: Count;
-  /** Connections that were decrypted. */
+  /** The number of connections that were decrypted. */
   readonly decrypted: Count;
-  /** Why they weren't, or not whole; null where all was read. */
+  /** Why the connections couldn't be read as Kafka, or only in part; null if all was read. */
   readonly reason: TlsReason | null;
   /** The TLS alert that ended the connection. */
   readonly alert: { readonly from: Side; readonly name: string; readonly text: string } | null;
 }
 
-/** A secret that crossed in plain text; never its value. */
+/** A secret that was sent in plain text. The row never holds its value. */
 export interface ExposureRow extends PacketRef {
   readonly type: 'exposure';
   readonly apiName: string;
-  /** Path in the body: `resources[0].configs[2].value`. */
+  /** The path of the field in the body: `resources[0].configs[2].value`. */
   readonly field: string;
   readonly clientId: string | null;
   readonly principal: Principal;
-  /** The config whose value it is; null for what is no config. */
+  /** The config key, if the secret is a config value; otherwise null. */
   readonly key: string | null;
 }
 
@@ -332,21 +342,21 @@ export type SummaryRow =
   | ProfileRow;
 
 export interface ConfigMembers extends ResourceMembers {
-  /** Node id as text where Metadata tells it, else the address of the server that answered. */
+  /** The node id as a string if a Metadata response shows it; otherwise the address of the server that answered. */
   readonly broker: string;
   readonly key: string;
-  /** Where it is known: two clusters both have a broker 1. */
+  /** Present if it is known. It distinguishes brokers of different clusters that have the same node id. */
   readonly clusterId?: string;
 }
 
-/** A value and where the broker has it from. */
+/** A config value and its source. */
 export interface SourcedValue extends Redactable {
   /** A code of Kafka's `DescribeConfigsResponse.ConfigSource`. */
   readonly source: Integer;
   readonly sourceName: string;
 }
 
-/** A time during which all answers agreed. Instants are those of the responses' last bytes. */
+/** A period during which all responses reported the same value for a config. Times are those of the responses' last bytes. */
 export interface ValueRow extends ConfigMembers, SourcedValue {
   readonly type: 'value';
   readonly isSensitive: boolean;
@@ -355,9 +365,9 @@ export interface ValueRow extends ConfigMembers, SourcedValue {
   readonly lastSeen: Time | null;
   readonly lastPacket: Count;
   readonly observations: Count;
-  /** Observations by client id; `(null)` for none. */
+  /** The numbers of observations by client id; the key `(null)` is for requests without one. */
   readonly clients: Readonly<Record<string, Count>>;
-  /** Captures of the two packets, where several are read. */
+  /** The capture of `firstPacket`. It and `lastCapture` are present only if several captures are read. */
   readonly firstCapture?: string;
   readonly lastCapture?: string;
 }
@@ -371,7 +381,7 @@ export interface CauseMembers extends PacketRef, Redactable {
   readonly op: ChangeMembers['op'];
 }
 
-/** A change between two values: it came about after `notBefore` and before `notAfter`. */
+/** A config changed from one value to another, at some time between `notBefore` and `notAfter`. */
 export interface ChangeRow extends ConfigMembers, ChangeCauses {
   readonly type: 'change';
   readonly from: SourcedValue;
@@ -382,9 +392,9 @@ export interface ChangeRow extends ConfigMembers, ChangeCauses {
 export interface ChangeCauses {
   readonly notBefore: Time | null;
   readonly notAfter: Time | null;
-  /** The successful requests that altered this config in that span. */
+  /** The successful requests that altered this config between `notBefore` and `notAfter`. */
   readonly by: readonly CauseMembers[];
-  /** Those that altered what this config falls back on. */
+  /** The successful requests that altered a config from which this one inherits its value. */
   readonly inherited: readonly (CauseMembers & ResourceMembers & { readonly key: string })[];
 }
 
@@ -403,24 +413,30 @@ export interface HistoryValue extends KnownValue {
   readonly isSet: boolean | null;
 }
 
-/** What shows a change: the response to its request, a record of the metadata log, or DescribeConfigs responses. */
+/** The evidence for a change: the response to its request, a record of the metadata log, or DescribeConfigs responses. */
 export type ConfigEvidence = 'accepted' | 'metadata-log' | 'described';
 
-/** `none`: the config already had that value. `unknown`: the old value isn't in the capture. `not-applied`: brokers kept reporting the old value. */
+/**
+ * `none`: the config already had that value. `unknown`: the old value isn't in the capture. `not-applied`: brokers kept reporting the old
+ * value.
+ */
 export type ConfigEffect = 'changed' | 'none' | 'unknown' | 'not-applied';
 
-/** One change of a config in the cluster, however many brokers reported it. With a request in `by` or `inherited`, `notBefore` is the time of that request. */
+/**
+ * One change of a config in the cluster, however many brokers reported it. If `by` or `inherited` has a request, `notBefore` is the time of
+ * that request.
+ */
 export interface HistoryRow extends ResourceMembers, Pick<ConfigMembers, 'key' | 'clusterId'>, ChangeCauses {
   readonly type: 'history';
-  /** Null unless other brokers keep another value. */
+  /** The broker on which the config changed, if other brokers keep a different value; otherwise null. */
   readonly broker: string | null;
   readonly from: HistoryValue;
   readonly to: HistoryValue;
-  /** A secret: brokers never report its value. */
+  /** The config is a secret, so brokers never report its value. */
   readonly isSensitive: boolean;
   readonly evidence: readonly ConfigEvidence[];
   readonly effect: ConfigEffect;
-  /** Only for a config that the topic was created with. */
+  /** The deletion of the topic. Present only for a config that the topic was created with. */
   readonly deleted?: TopicDeletion;
 }
 
@@ -432,16 +448,16 @@ export interface UnseenRow {
   readonly type: 'unseen';
   readonly reason: 'no-packets' | 'no-kafka' | 'no-configs' | 'encrypted' | 'lost' | 'limit' | 'outdated' | 'one-sided';
   readonly count: Count;
-  /** For people; holds nothing from the capture. */
+  /** A text for people. It contains no data from the capture. */
   readonly explanation: string;
 }
 
 /** The last value seen on one side of a comparison. */
 export interface SideValue extends Redactable {
-  /** Null where only answers of version 0 told the value. */
+  /** The code of the config source; null if the value was seen only in version 0 responses, which have no source. */
   readonly source: Integer | null;
   readonly sourceName: string | null;
-  /** When it was last seen. */
+  /** When the value was last seen. */
   readonly time: Time | null;
 }
 
@@ -449,9 +465,9 @@ export interface SideValue extends Redactable {
 export interface DifferenceRow extends ResourceMembers {
   readonly type: 'difference';
   readonly key: string;
-  /** Null where that side has no such config. */
+  /** The value on the left side. It and `right` are null if that side has no such config. */
   readonly left: SideValue | null;
   readonly right: SideValue | null;
-  /** The left and the right one, where two topics are compared. */
+  /** The names of the left and the right topic, if two topics are compared. */
   readonly topics?: readonly string[];
 }

@@ -1,6 +1,6 @@
-// The build generates the JSON Schema from the types in this folder and their comments (tools/record-schemas.ts). These aliases and
-// the tags in comments say what TypeScript can't. `@added` marks a member that an earlier release didn't print: the schema doesn't
-// require it, so that stored NDJSON stays valid.
+// The build generates the JSON Schema from the types in this folder, and their doc comments become its descriptions
+// (tools/record-schemas.ts). These aliases and the tags in comments express constraints that TypeScript can't. `@added` marks a member that
+// an earlier release didn't print: the schema doesn't require it, so that stored NDJSON stays valid.
 
 /** @asType integer */
 export type Integer = number;
@@ -17,5 +17,5 @@ export type Count = number;
  */
 export type Time = string;
 
-/** As brokers write it: `User:bob`; null where it isn't known. */
+/** A principal in the brokers' notation, such as `User:bob`; null if it isn't known. */
 export type Principal = string | null;

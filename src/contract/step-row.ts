@@ -1,7 +1,7 @@
 import type { PacketRef } from './rows.ts';
 import type { Count, Time } from './scalars.ts';
 
-/** Something that a client did, or a run of such things. Each chosen exchange counts in exactly one step. */
+/** One step of a trace: something that a client did, or a series of repeats of it. Each selected exchange counts in exactly one step. */
 export interface StepRow extends PacketRef {
   readonly type: 'step';
   /**
@@ -11,30 +11,30 @@ export interface StepRow extends PacketRef {
   readonly kind: 'routine' | 'setup' | 'connection' | 'change' | 'error';
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
-  /** Exchanges or events that were folded into it. */
+  /** The number of exchanges or events that were merged into this step. */
   readonly count: Count;
   readonly clientId: string | null;
-  /** Address and port, of the first of them. */
+  /** The client's address and port in the step's first exchange or event. */
   readonly client: string;
-  /** The source in its PROXY header, where `client` is a load balancer. */
+  /** The source address from the PROXY protocol header, if `client` is a load balancer. */
   readonly clientHost?: string;
-  /** Address and port, of the first of them. */
+  /** The server's address and port in the step's first exchange or event. */
   readonly server: string;
-  /** Of all of them: the node id where the capture shows it, else the address. */
+  /** All brokers involved in the step: the node id if the capture shows it, else the address. */
   readonly brokers: readonly string[];
-  /** Null for an event of TCP or TLS. */
+  /** The name of the API; null for a TCP or TLS event. */
   readonly apiName: string | null;
   /** The first error in the response. */
   readonly errorName: string | null;
-  /** Of the slowest exchange. */
+  /** The latency of the step's slowest exchange. */
   readonly maxLatencyMs: number | null;
-  /** For people: it may change in any version. */
+  /** A description for people. The wording may change in any version. */
   readonly text: string;
 }
 
-/** The trace on a page. */
+/** The trace that the `report` page shows. */
 export interface PageSteps {
   readonly steps: readonly StepRow[];
-  /** Says what is missing; empty if nothing is. */
+  /** A note on what the trace leaves out; empty if it is complete. */
   readonly stepsNote: string;
 }

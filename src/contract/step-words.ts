@@ -6,10 +6,10 @@ import type { StepRow } from './step-row.ts';
 // How the terminal and the page present steps.
 
 const LISTED_BROKERS = 5;
-/** Shorter times are left out. */
+/** Shorter durations are not shown. */
 const NOTABLE_MILLIS = 100;
 const MANY_CONNECTIONS = 10;
-/** In the text of each step that states how long a connection stalled. */
+/** Appears in the text of every step that states how long a connection stalled. */
 export const STALL_LABEL = 'stall:';
 
 export function clientHost(step: Pick<StepRow, 'client' | 'clientHost'>): string {
@@ -20,7 +20,7 @@ export function clientKey(step: Pick<StepRow, 'clientId' | 'client' | 'clientHos
   return `${clientHost(step)} ${step.clientId ?? ''}`;
 }
 
-/** By {@link clientKey}: the client id, with the host where the id doesn't tell clients apart. */
+/** Display names by {@link clientKey}: the client id, with the host added if several clients share the id. */
 export function clientNames(steps: readonly StepRow[]): Map<string, string> {
   const clients = [...indexed(steps, clientKey).values()].map(([first]) => first);
   const byId = indexed(clients, ({ clientId }) => clientId);
@@ -32,7 +32,7 @@ export function clientNames(steps: readonly StepRow[]): Map<string, string> {
   return new Map(clients.map((step) => [clientKey(step), nameOf(step)]));
 }
 
-/** Setup is left out, except for a client that got no further. */
+/** Removes the setup steps, except for clients that never got past setup. */
 export function withoutSetup(steps: readonly StepRow[]): StepRow[] {
   const working = new Set(steps.filter(({ kind, apiName }) => kind !== 'setup' && apiName !== null).map(clientKey));
   return steps.filter((step) => step.kind !== 'setup' || !working.has(clientKey(step)));
@@ -51,9 +51,12 @@ export function brokersText(steps: readonly StepRow[]): string {
     : `${plural(all.length, 'broker')} ${all.sort((a, b) => Number(a) - Number(b))}`;
 }
 
-/** From the first request to the last response. Beside a few connects it would read as the time that connecting took. */
+/**
+ * The duration from a step's first request to its last response. It is omitted for a step of a few connects, where readers would mistake it
+ * for the time that connecting took.
+ */
 export function spanText({ kind, count, apiName, text, firstTime, lastTime }: StepRow): string {
-  // A stall has its duration in its text; the time of its packets would be a second one.
+  // A stall already has its duration in its text, and the span of its packets would show a second, different one.
   if (apiName === null && text.includes(STALL_LABEL)) return '';
   if (kind === 'connection' && count < MANY_CONNECTIONS) return '';
   const millis = Date.parse(lastTime ?? '') - Date.parse(firstTime ?? '');

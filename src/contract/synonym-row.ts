@@ -1,6 +1,9 @@
 import type { KnownValue, ResourceMembers } from './rows.ts';
 
-/** The values that compete for one config. Only the tables of `timeline --key` get it: programs have the `synonyms` of the exchanges. */
+/**
+ * The synonyms that can supply the value of one config. This row is passed only to the tables of `timeline --key`; programs can read the
+ * `synonyms` of the exchanges instead.
+ */
 export interface SynonymRow extends ResourceMembers {
   readonly type: 'synonyms';
   readonly key: string;

@@ -1,31 +1,31 @@
 import { nanosBetween, type PacketPosition, type PacketTime } from '../pipeline/capture/packet.ts';
 
-/** Furthest second from 1970 in either direction that a Date can hold (ECMA-262, Time Values and Time Range). */
+/** The most seconds before or after 1970 that a Date can hold (ECMA-262, Time Values and Time Range). */
 export const MAX_SECONDS = 8.64e12;
 const NANOS_PER_MILLI = 1e6;
 
 /**
- * UTC as ISO 8601, with 9 decimals where the packet's interface has a resolution finer than a microsecond, else 6:
- * `2026-11-29T17:05:00.123456Z`. Null where the capture has no time for the packet, or one that no calendar goes to.
+ * UTC as ISO 8601, with 9 decimals if the packet's interface has a resolution finer than a microsecond, else 6:
+ * `2026-11-29T17:05:00.123456Z`. Null if the packet has no timestamp, or one outside the range of a Date.
  */
 export function isoTime(at: Instant): string | null {
   if (!(Math.abs(at.seconds) <= MAX_SECONDS)) return null;
   return `${calendarTime(at.seconds, at)}Z`;
 }
 
-/** When a packet was captured, apart from which one it is. */
+/** The capture time of a packet, without its number. */
 export type Instant = Pick<PacketPosition, 'seconds' | 'nanos' | 'fine'>;
 
-/** What {@link isoTime} wrote. */
+/** The inverse of {@link isoTime}. */
 export function parseIsoTime(text: string): Instant {
   const [second = '', decimals = ''] = text.slice(0, -'Z'.length).split('.');
   return { seconds: Date.parse(`${second}Z`) / 1000, nanos: Number(decimals.padEnd(9, '0')), fine: decimals.length > 6 };
 }
 
-/** What was formatted last: a Date is slow, and exchanges come nearly in order. */
+/** Caches the last formatted second and minute, since Date is slow and exchanges come nearly in time order. */
 const last = { minute: Number.NaN, minuteText: '', seconds: Number.NaN, text: '' };
 
-/** Date and time of day of seconds from 1970, with the packet's decimals: `2026-11-29T17:05:00.123456`. */
+/** Formats seconds since 1970 as date and time of day, with the packet's decimals: `2026-11-29T17:05:00.123456`. */
 export function calendarTime(seconds: number, { nanos, fine }: Instant): string {
   if (seconds !== last.seconds) {
     const minute = Math.floor(seconds / 60);
@@ -38,8 +38,8 @@ export function calendarTime(seconds: number, { nanos, fine }: Instant): string 
 }
 
 /**
- * Milliseconds from one packet to another; null where either isn't there or has no time. Exact: the quotient is the double nearest to the
- * true value, and prints with the decimals that the captures had.
+ * Milliseconds from one packet to another; null if either is missing or has no timestamp. The result is the double nearest to the true
+ * value, so it prints with exactly the decimals that the captures had.
  */
 export function millisBetween(from: PacketTime | null, to: PacketTime | null): number | null {
   if (from === null || to === null) return null;

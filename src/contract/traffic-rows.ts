@@ -1,34 +1,34 @@
 import type { Count, Integer, Time } from './scalars.ts';
 
-// The rows of `traffic`. What the capture doesn't show is null. Bytes are those of record batches as sent, compressed or not.
+// The rows of `traffic`. Values that the capture doesn't show are null. Bytes are those of record batches as sent, after any compression.
 
-/** Members named `…OverTime` divide the capture, or what `--since` and `--until` leave of it, into so many equal parts. */
+/** Members named `…OverTime` divide the capture, or the range that `--since` and `--until` select, into this many equal intervals. */
 export const TIME_PARTS = 12;
 
 /** The topic that a row is about. */
 export interface TopicMembers {
-  /** Its name, or its id where the capture doesn't show the name. */
+  /** The topic's name, or its id if the capture doesn't show the name. */
   readonly topic: string;
   readonly topicId: string | null;
-  /** Where the captures have several clusters. */
+  /** Present if the captures contain several clusters. */
   readonly clusterId?: string;
 }
 
 /** The totals of a topic's flows. */
 export interface TopicRow extends TopicMembers {
   readonly type: 'topic';
-  /** Of its producers. */
+  /** The number of records that producers wrote to the topic. */
   readonly records: Count | null;
   readonly bytes: Count | null;
   readonly recordsRefused: Count | null;
-  /** Those of `records` whose transactions were seen to abort; null where no transaction was seen to end. @added */
+  /** The part of `records` whose transactions were seen to abort; null if no transaction was seen to end. @added */
   readonly recordsAborted: Count | null;
   readonly bytesConsumed: Count | null;
   readonly bytesReplicated: Count | null;
-  /** Client ids of the three largest producers, and how many client ids there are. */
+  /** The client ids of the three largest producers. `producerCount` is the number of all producing client ids. */
   readonly producers: readonly (string | null)[];
   readonly producerCount: Count;
-  /** In equal parts of the capture's duration. */
+  /** Bytes in each of several equal intervals of the capture's duration. */
   readonly bytesOverTime: readonly Count[] | null;
 }
 
@@ -37,54 +37,54 @@ export interface FlowRow extends TopicMembers {
   readonly type: 'flow';
   readonly role: 'producer' | 'consumer' | 'follower';
   readonly clientId: string | null;
-  /** The host: a client has a connection to each broker. */
+  /** The client's host, without a port, since a client has a connection to each broker. */
   readonly client: string;
   readonly principal: string | null;
   readonly group: string | null;
-  /** Exchanges that name the topic: an idle fetch session names none. */
+  /** The number of exchanges that name the topic. The requests of an idle fetch session name no topic. */
   readonly requests: Count;
-  /** Of a producer, the accepted and the unconfirmed ones. Never transaction markers. */
+  /** The number of records, excluding transaction markers. For a producer, it counts accepted and unconfirmed records. */
   readonly records: Count | null;
   readonly bytes: Count | null;
   readonly recordsRefused: Count | null;
   /**
-   * Those of `records` that are of aborted transactions. A consumer with read_committed receives them, and drops them.
-   * Null for other consumers, and for a producer of which no transaction was seen to end. @added
+   * The part of `records` that belongs to aborted transactions. A consumer with read_committed receives these records and drops them. Null
+   * for other consumers, and for a producer none of whose transactions was seen to end. @added
    */
   readonly recordsAborted: Count | null;
-  /** Of a producer: the transactions that wrote to the topic and were seen to end; null without any. @added */
+  /** For a producer: the transactions that wrote to the topic and were seen to end; null if there are none. @added */
   readonly transactions: { readonly committed: Count; readonly aborted: Count } | null;
-  /** How often a partition's batches were cut or malformed: above 0, `records` and `bytes` are too low. */
+  /** How often a partition's batches were truncated or malformed. If this is above 0, `records` and `bytes` are too low. */
   readonly uncounted: Count;
-  /** Partition results by error name, each attempt counted. */
+  /** The numbers of partition results by error name. Every attempt counts. */
   readonly errors: Readonly<Record<string, Count>>;
-  /** Of the latest Produce; -1 is `all`. */
+  /** The `acks` of the latest Produce request; -1 means `all`. */
   readonly acks: Integer | null;
-  /** `none`, `lz4`; several are separated by commas. */
+  /** The compression codec, such as `none` or `lz4`. Several codecs are separated by commas. */
   readonly compression: string | null;
   readonly recordsPerBatch: number | null;
-  /** At most 5 % too high. That of a Fetch includes its wait for records. */
+  /** Latency percentiles, at most 5 % too high. The latency of a Fetch includes its wait for records. */
   readonly latencyMs: { readonly p50: number; readonly p95: number; readonly p99: number; readonly max: number } | null;
   readonly firstTime: Time | null;
   readonly lastTime: Time | null;
-  /** In equal parts of the capture's duration. */
+  /** Bytes in each of several equal intervals of the capture's duration. */
   readonly bytesOverTime: readonly Count[] | null;
 }
 
-/** What went into a partition and out of it. A batch that was sent again counts once, by its last attempt. */
+/** The traffic into and out of one partition. A batch that was resent counts once, with the outcome of its last attempt. */
 export interface PartitionRow extends TopicMembers {
   readonly type: 'partition';
   readonly partition: Integer;
   readonly leader: Integer | null;
-  /** Accepted; an idempotent retry counts once. */
+  /** Records that the broker accepted. An idempotent retry counts once. */
   readonly recordsProduced: Count | null;
-  /** Unless a retry was accepted. */
+  /** Records that the broker refused, unless a retry was accepted. */
   readonly recordsRefused: Count | null;
-  /** With acks=0, without a response, or appended but not acknowledged by the ISR. */
+  /** Records that may or may not be in the log: sent with acks=0, without a response, or appended but not acknowledged by the ISR. */
   readonly recordsUnconfirmed: Count | null;
-  /** Those of `recordsProduced` whose transactions were seen to abort; null where no transaction was seen to end. @added */
+  /** The part of `recordsProduced` whose transactions were seen to abort; null if no transaction was seen to end. @added */
   readonly recordsAborted: Count | null;
-  /** Of the topic's produced and unconfirmed records in the capture, from 0 to 1. */
+  /** This partition's share of the topic's produced and unconfirmed records in the capture, from 0 to 1. */
   readonly share: number | null;
   readonly bytesProduced: Count | null;
   readonly bytesConsumed: Count | null;
@@ -95,15 +95,24 @@ export interface PartitionRow extends TopicMembers {
 
 /** How far a group is behind. */
 export interface LagMembers {
-  /** High watermark minus committed offset; null if one is unknown, or the group has passed the last high watermark seen. */
+  /** The high watermark minus the committed offset. Null if either is unknown, or the group has passed the last high watermark seen. */
   readonly lag: Count | null;
-  /** When both were first known. */
+  /** The lag at the time when the high watermark and the committed offset were first both known. */
   readonly firstLag: Count | null;
-  /** How long the oldest uncommitted record had waited at the end; null if the capture didn't see it arrive, or with `lastKnown`. */
+  /**
+   * How long the oldest uncommitted record had waited at the end of the capture. Null if the capture doesn't show its arrival, or if
+   * `lastKnown` is set.
+   */
   readonly lagSeconds: number | null;
-  /** The same, or for such a record the time since the capture first showed that it exists. With `lastKnown`, the wait until then. */
+  /**
+   * A lower bound for `lagSeconds`. If the record's arrival wasn't seen, it counts from when the capture first showed that the record
+   * exists. If `lastKnown` is set, it is the wait until that time.
+   */
   readonly lagSecondsAtLeast: number | null;
-  /** Where the capture would not show later commits of the group: until when it does, and the lag then. Otherwise null. @added */
+  /**
+   * Set if the capture would not show the group's later commits: the last time at which the lag is known, and the lag at that time.
+   * Otherwise null. @added
+   */
   readonly lastKnown: { readonly time: Time; readonly lag: Count } | null;
 }
 
@@ -111,10 +120,10 @@ export interface LagMembers {
 export interface GroupRow extends TopicMembers, LagMembers {
   readonly type: 'group';
   readonly group: string;
-  /** Partitions of the topic, and those of them whose lag is known. */
+  /** The number of the topic's partitions. `partitionsKnown` counts those whose lag is known. */
   readonly partitions: Count;
   readonly partitionsKnown: Count;
-  /** In equal parts of the capture's duration. */
+  /** The lag in each of several equal intervals of the capture's duration. */
   readonly lagOverTime: readonly (Count | null)[] | null;
 }
 
@@ -123,7 +132,7 @@ export interface LagRow extends TopicMembers, LagMembers {
   readonly type: 'lag';
   readonly group: string;
   readonly partition: Integer;
-  /** The last that were seen. */
+  /** The last committed offset that was seen. `highWatermark` is likewise the last one seen. */
   readonly committed: Count | null;
   readonly committedTime: Time | null;
   readonly highWatermark: Count | null;

@@ -1,17 +1,20 @@
 import { isIP } from '../base/platform/node.ts';
 import { hostOf, portOf } from './address.ts';
 
-/** Finds an exchange in a capture that was read alone. */
+/** A Wireshark display filter for an exchange, if only one capture was read. */
 export function streamFilter(stream: number, correlationId: number): string {
   return `tcp.stream eq ${stream} and kafka.correlation_id == ${correlationId}`;
 }
 
-/** Finds an exchange in whichever file holds it: Wireshark counts streams in each file, and we over all files. */
+/**
+ * A filter for an exchange if several captures were read. It can't use `tcp.stream`: Wireshark numbers streams per file, and we number them
+ * across all files.
+ */
 export function endpointsFilter({ client, server }: { readonly client: string; readonly server: string }, correlationId: number): string {
   return `${endpointFilter(client)} and ${endpointFilter(server)} and kafka.correlation_id == ${correlationId}`;
 }
 
-/** Where a pseudonym stands for the address, the port has to do. */
+/** If the address is a pseudonym, the filter uses only the port. */
 function endpointFilter(endpoint: string): string {
   const address = hostOf(endpoint);
   const port = `tcp.port == ${portOf(endpoint)}`;

@@ -5,25 +5,25 @@ import { Kind, type PlanNode } from '../protocol/schema/plan.ts';
 import { keptFields, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
-/** What holds an entry of a tape. */
+/** The struct or array that directly contains a tape entry. */
 export interface Holder {
   readonly index: number;
   readonly node: PlanNode;
 }
 
-/** The text to put in the place of the string at `index`, which isn't null; null where it stays. */
-export function pseudonymAt(decoded: Decoded, index: number, holder: Holder, pseudonyms: Pseudonyms): string | null {
-  const { jsonName } = holder.node.kind === Kind.array ? holder.node : nodeAt(decoded, index);
+/** The pseudonym for the non-null string at `index`; null if the string is left unchanged. */
+export function pseudonymAt(decoded: Decoded, index: number, parent: Holder, pseudonyms: Pseudonyms): string | null {
+  const { jsonName } = parent.node.kind === Kind.array ? parent.node : nodeAt(decoded, index);
   const text = textAt(decoded, index) ?? '';
-  if (keptFields.has(jsonName) || isConfigKey(jsonName, holder.node)) return null;
+  if (keptFields.has(jsonName) || isConfigKey(jsonName, parent.node)) return null;
   if (jsonName === 'host' || jsonName === 'clientHost') return pseudonyms.host(text);
   const { role } = nodeAt(decoded, index);
   if (role === 'topicName') return pseudonyms.of('topic', text);
-  const kind = kindOf(decoded, jsonName, text, holder);
+  const kind = kindOf(decoded, jsonName, text, parent);
   return kind === null ? null : pseudonyms.of(kind, text);
 }
 
-/** The `name` beside a `value`. */
+/** A field `name` is a config key if its struct also has a field `value`. */
 function isConfigKey(jsonName: string, { fields }: PlanNode): boolean {
   return jsonName === 'name' && fields.some((field) => field.jsonName === 'value');
 }

@@ -1,11 +1,11 @@
 import { GROUP, TOPIC } from '../protocol/schema/enums.ts';
-/** Fields of messages whose texts say nothing of whose cluster it is. A config's key, the `name` beside a `value`, is another. */
+/** Message fields that are not redacted, since their texts don't identify a cluster. Config keys are also kept (`frame-pseudonyms.ts`). */
 export const keptFields: ReadonlySet<string> = new Set([
   ...['configurationKeys', 'documentation', 'mechanism', 'mechanisms', 'protocolType', 'protocolName'],
   ...['clientSoftwareName', 'clientSoftwareVersion'],
 ]);
 
-/** The same of rows: names of codes and keys, times, places in captures. */
+/** Row members that are not redacted: names of codes, config keys, times, and positions in captures. */
 export const keptMembers: ReadonlySet<string> = new Set([
   ...[
     'code',
@@ -30,7 +30,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],
 ]);
 
-/** Of what kind the texts of other fields and members are; those that aren't listed are `text`. */
+/** The pseudonym kind of the other fields and members. Any that isn't listed has the kind `text`. */
 export const memberKinds: ReadonlyMap<string, string> = new Map([
   ['clientId', 'client'],
   ['clientIds', 'client'],
@@ -50,11 +50,11 @@ export const memberKinds: ReadonlyMap<string, string> = new Map([
   ['user', 'user'],
 ]);
 
-/** Resources that have numbers for names, those of brokers. */
+/** The resource types whose names are node ids: BROKER and BROKER_LOGGER. */
 const BROKER_TYPES: ReadonlySet<number> = new Set([4, 8]);
 const NUMBER = /^\d+$/;
 
-/** Of what kind the name of a resource of this type is; null where it stays, as the ids of brokers do. */
+/** The pseudonym kind for a resource name; null for a broker's node id, which is not redacted. */
 export function resourceKind(resourceType: number | null, name: string): string | null {
   if (resourceType !== null && BROKER_TYPES.has(resourceType) && NUMBER.test(name)) return null;
   return resourceType === TOPIC ? 'topic' : resourceType === GROUP ? 'group' : 'resource';

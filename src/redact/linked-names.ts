@@ -18,22 +18,23 @@ const QUOTA_WORDS = /^(user|client-id|ip|(producer|consumer)_byte_rate|request_p
 const INTERNAL_TOPICS = /^__(consumer_offsets|transaction_state|share_group_state)$/;
 
 /**
- * Like {@link pseudonymAt}, for a capture that will be analysed: Kafka's own words stay, and a name in an ACL or a quota gets the
- * pseudonym that it has in other requests. Printed exchanges keep the keyed pseudonyms that they were released with.
+ * Like {@link pseudonymAt}, for an extract that will be analysed again. Names that Kafka defines are kept, and a name in an ACL or quota
+ * gets the same pseudonym as in other requests. Printed exchanges don't use this, so that their pseudonyms for a given key stay as
+ * released.
  */
-export function linkedPseudonymAt(decoded: Decoded, index: number, holder: Holder, pseudonyms: Pseudonyms): string | null {
+export function linkedPseudonymAt(decoded: Decoded, index: number, parent: Holder, pseudonyms: Pseudonyms): string | null {
   const { apiKey } = decoded.plan;
   const { jsonName, role } = nodeAt(decoded, index);
   const text = textAt(decoded, index) ?? '';
-  const beside = (name: string) => memberEntry(decoded, holder.index, name);
+  const sibling = (name: string) => memberEntry(decoded, parent.index, name);
   if (role === 'topicName' && INTERNAL_TOPICS.test(text)) return null;
   if (aclApis.has(apiKey)) {
     if (ACL_WORDS.test(text)) return null;
     if (jsonName === 'principal') return pseudonyms.principal(text);
-    if (jsonName === 'resourceName') return pseudonyms.of(aclKinds.get(auxAt(decoded, beside('resourceType'))) ?? 'resource', text);
+    if (jsonName === 'resourceName') return pseudonyms.of(aclKinds.get(auxAt(decoded, sibling('resourceType'))) ?? 'resource', text);
   } else if (quotaApis.has(apiKey)) {
-    if (jsonName === 'entityName') return pseudonyms.of(textAt(decoded, beside('entityType')) === 'user' ? 'user' : 'client', text);
+    if (jsonName === 'entityName') return pseudonyms.of(textAt(decoded, sibling('entityType')) === 'user' ? 'user' : 'client', text);
     if (QUOTA_WORDS.test(text)) return null;
   }
-  return pseudonymAt(decoded, index, holder, pseudonyms);
+  return pseudonymAt(decoded, index, parent, pseudonyms);
 }

@@ -1,27 +1,27 @@
 import { createHmac, randomBytes } from '../base/platform/node.ts';
 
-/** Hexadecimal digits of a pseudonym: two of a million texts share one in one of 500 cases. */
+/** Hexadecimal digits in a pseudonym. Among a million texts, the chance of any collision is about 1 in 500. */
 const DIGITS = 12;
 const KEY_BYTES = 32;
-/** Pseudonyms remembered, since the same texts come again and again; beyond it they are made anew. */
+/** The size of the pseudonym cache. The same texts recur often; when the cache is full, it is cleared. */
 const MAX_REMEMBERED = 16_384;
 const UUID_BYTES = 16;
 const PORT = /:\d+$/;
 
 /**
- * Names to put in the place of others: the same for the same text and key, so that what is said of one thing still shows as such, and without
- * the key not to be told from chance (HMAC, RFC 2104, with SHA-256).
+ * Generates pseudonyms with HMAC-SHA-256 (RFC 2104). The same text and key always give the same pseudonym, so references to one thing stay
+ * recognisable. Without the key, a pseudonym is indistinguishable from a random value.
  */
 export class Pseudonyms {
   readonly #key: Uint8Array;
   readonly #known = new Map<string, string>();
 
-  /** `key` is any text; where it is empty, one is made up that is forgotten with this object. */
+  /** `key` is any text. If it is empty, a random key is generated, which is never stored. */
   constructor(key: string) {
     this.#key = key === '' ? randomBytes(KEY_BYTES) : Buffer.from(key);
   }
 
-  /** `topic-3f9a2b1c04de`. Texts of different kinds have different ones. An empty text stays empty. */
+  /** Such as `topic-3f9a2b1c04de`. The same text gets a different pseudonym for each kind. An empty text stays empty. */
   of(kind: string, text: string): string {
     if (text === '') return '';
     const identity = `${kind}\0${text}`;
@@ -33,24 +33,24 @@ export class Pseudonyms {
     return made;
   }
 
-  /** Of a host name or an IP address, bracketed or not: `host-3f9a2b1c04de`. */
+  /** The pseudonym of a host name or an IP address, with or without brackets: `host-3f9a2b1c04de`. */
   host(host: string): string {
     return this.of('host', host.replace(/^\[(.*)\]$/, '$1').toLowerCase());
   }
 
-  /** Of an address with a port, which stays: `host-3f9a2b1c04de:9092`. */
+  /** The pseudonym of an address with a port. The port is kept: `host-3f9a2b1c04de:9092`. */
   endpoint(endpoint: string): string {
     const [port = ''] = PORT.exec(endpoint) ?? [];
     return this.host(endpoint.slice(0, endpoint.length - port.length)) + port;
   }
 
-  /** As brokers write principals: `User:user-3f9a2b1c04de`. Nobody stays nobody. */
+  /** The pseudonym of a principal. Its type is kept, as in `User:user-3f9a2b1c04de`, and so is the name `ANONYMOUS`. */
   principal(principal: string): string {
     const [, type = '', name = principal] = /^(\w+:)(.*)$/s.exec(principal) ?? [];
     return name === 'ANONYMOUS' ? principal : type + this.of('user', name);
   }
 
-  /** The sixteen bytes that stand for others. */
+  /** A 16-byte pseudonym for a UUID or other bytes. */
   uuid(bytes: Uint8Array): Uint8Array {
     return this.#digest(`uuid\0${Buffer.from(bytes).toString('hex')}`).subarray(0, UUID_BYTES);
   }

@@ -18,38 +18,41 @@ import type { Pseudonyms } from './pseudonyms.ts';
 const CRC_OFFSET = MAGIC_OFFSET + 1;
 const ATTRIBUTES_OFFSET = CRC_OFFSET + 4;
 const MARKER = Attribute.transactional | Attribute.control;
-/** A batch with one `EndTransactionMarker`, which says only commit or abort, and the coordinator's epoch. */
+/** The size of a batch with one `EndTransactionMarker`. It holds only commit or abort and the coordinator's epoch, so it is kept. */
 const MARKER_BYTES = 78;
 
-/** A records field of the same size with the batch headers, and nothing of keys, values and record headers. */
+/** A copy of a records field, of the same size, that keeps the batch headers and drops all keys, values and record headers. */
 export function redactBatches(field: Uint8Array, pseudonyms: Pseudonyms): Uint8Array {
   const [source, redacted] = [Buffer.from(field.buffer, field.byteOffset, field.length), Buffer.alloc(field.length)];
   const split = new BatchSplit(field, 0, field.length);
   while (split.next()) {
     const [from, to] = [source.subarray(split.start, split.end), redacted.subarray(split.start, split.end)];
-    const isSound = from[MAGIC_OFFSET] === MAGIC ? redactBatch(from, to, pseudonyms) : redactMessage(from, to);
-    // After a wrong length, what looks like a header may be a value.
-    if (!isSound) return redacted;
+    const isValid = from[MAGIC_OFFSET] === MAGIC ? redactBatch(from, to, pseudonyms) : redactMessage(from, to);
+    // The batch's length may be wrong, and then what looks like the next header could be part of a record value.
+    if (!isValid) return redacted;
   }
-  // A batch that is cut off, as at the fetch size limit, stays one.
+  // A truncated last batch, as at the fetch size limit, stays truncated.
   const rest = field.length - split.start;
   if (split.error === null && rest >= LOG_OVERHEAD) redacted.writeInt32BE(rest + BATCH_HEADER_BYTES, split.start + LENGTH_OFFSET);
   return redacted;
 }
 
-/** A short value could be guessed from the CRC. The new one depends on a pseudonym of the old one, so that equal batches stay equal. */
+/**
+ * Replaces the CRC too, because a short value could be guessed from it. The new CRC depends on a pseudonym of the old one, so that equal
+ * batches stay equal. Returns whether the old CRC was valid.
+ */
 function redactBatch(from: Buffer, to: Buffer, pseudonyms: Pseudonyms): boolean {
-  const isSound = crc32c(from, ATTRIBUTES_OFFSET, from.length) === from.readUInt32BE(CRC_OFFSET);
-  if (isSound && from.length === MARKER_BYTES && (from.readInt16BE(ATTRIBUTES_OFFSET) & MARKER) === MARKER) from.copy(to);
+  const isValid = crc32c(from, ATTRIBUTES_OFFSET, from.length) === from.readUInt32BE(CRC_OFFSET);
+  if (isValid && from.length === MARKER_BYTES && (from.readInt16BE(ATTRIBUTES_OFFSET) & MARKER) === MARKER) from.copy(to);
   else {
     const identity = pseudonyms.uuid(from.subarray(CRC_OFFSET, ATTRIBUTES_OFFSET)).subarray(0, 4);
     Buffer.concat([from.subarray(0, BATCH_HEADER_BYTES), REDACTED_MARK, identity]).copy(to);
-    to.writeInt32BE(crc32c(to, ATTRIBUTES_OFFSET, to.length) ^ (isSound ? 0 : 1), CRC_OFFSET);
+    to.writeInt32BE(crc32c(to, ATTRIBUTES_OFFSET, to.length) ^ (isValid ? 0 : 1), CRC_OFFSET);
   }
-  return isSound;
+  return isValid;
 }
 
-/** Magic 0 and 1. A compressed message has no count in its header, so that follows the mark. */
+/** Redacts a message of magic 0 or 1. A compressed one has no record count in its header, so the count is written after the mark. */
 function redactMessage(from: Buffer, to: Buffer): boolean {
   const key = from[MAGIC_OFFSET] === 0 ? MESSAGE_ATTRIBUTES_OFFSET + 1 : MESSAGE_HEADER_BYTES;
   const value = key + 8;

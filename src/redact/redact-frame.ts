@@ -11,9 +11,11 @@ const SIZE_BYTES = 4;
 const SIZE_ENTRY = 2 * ENTRY_WORDS;
 
 /**
- * The message as if it had been sent with pseudonyms: another frame, on whose tape every entry stands where it stood, so that whatever prints
- * messages prints this one. Its offsets and sizes are its own. Bytes, tagged fields without a schema and what isn't decoded become zeros,
- * but for batch headers and, with a `context`, consumers' subscriptions and assignments.
+ * Rewrites a message as if it had been sent with pseudonyms. The result is a new frame with its own offsets and sizes, but every tape entry
+ * keeps its index, so any printer can print it.
+ *
+ * `bytes` and `records` fields, unknown tagged fields and undecoded bytes are zeroed. Batch headers are kept and, with a `context`,
+ * consumers' subscriptions and assignments are kept with pseudonyms.
  */
 export function redactDecoded(
   decoded: Decoded,
@@ -22,49 +24,49 @@ export function redactDecoded(
   nameAt = pseudonymAt,
 ): Decoded {
   const rewriter = new FrameRewriter(decoded);
-  const holders: (Holder & { readonly next: number })[] = [];
+  const parents: (Holder & { readonly next: number })[] = [];
   for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {
-    while (holders.length > 0 && (holders.at(-1)?.next ?? 0) <= index) holders.pop();
+    while (parents.length > 0 && (parents.at(-1)?.next ?? 0) <= index) parents.pop();
     const node = nodeAt(decoded, index);
-    const holder = holders.at(-1);
+    const parent = parents.at(-1);
     const consumerData = node.kind === Kind.bytes ? context?.consumerData(decoded, index)?.data : null;
-    if (node.kind === Kind.string && holder !== undefined) rewriter.string(index, (at) => nameAt(decoded, at, holder, pseudonyms));
+    if (node.kind === Kind.string && parent !== undefined) rewriter.string(index, (at) => nameAt(decoded, at, parent, pseudonyms));
     else if (node.kind === Kind.uuid) rewriter.uuid(index, pseudonyms);
-    // A part of a snapshot may begin inside a value.
+    // A chunk of a snapshot may begin inside a record value, so it is zeroed entirely.
     else if (node.kind === Kind.records && decoded.plan.apiKey !== FETCH_SNAPSHOT) rewriter.records(index, pseudonyms);
     else if (consumerData) rewriter.bytes(index, redactDecoded(consumerData, pseudonyms).bytes);
     else if (isOpaque(decoded, index)) rewriter.blank(index);
     else if (node.kind === Kind.tag) rewriter.tag(index);
-    if (node.kind >= Kind.array) holders.push({ index, node, next: nextAt(decoded, index) });
+    if (node.kind >= Kind.array) parents.push({ index, node, next: nextAt(decoded, index) });
   }
   return rewriter.finish();
 }
 
-/** Bytes that aren't looked into. */
+/** Whether an entry's content is not decoded: a `bytes` or `records` field, or an unknown tagged field. */
 function isOpaque(decoded: Decoded, index: number): boolean {
   const { kind } = nodeAt(decoded, index);
   return kind === Kind.bytes || kind === Kind.records || (kind === Kind.tag && nextAt(decoded, index) === index + ENTRY_WORDS);
 }
 
-/** `bytes` take the place of `[start, end)` of the old frame. */
+/** `bytes` replace `[start, end)` of the old frame. */
 interface Edit {
   readonly start: number;
   readonly end: number;
   bytes: Uint8Array;
 }
 
-/** Collects edits from front to back, and builds the other frame of them. */
+/** Collects edits in wire order, and builds the new frame from them. */
 class FrameRewriter {
   readonly #decoded: Decoded;
   readonly #tape: Int32Array;
   readonly #edits: Edit[] = [];
-  /** Tagged fields with a schema: the index of the edit of their size, and the old offset of their end. */
+  /** For each tagged field in the schema: the index of the edit that rewrites its size, and its end offset in the old frame. */
   readonly #tags: { readonly edit: number; readonly end: number }[] = [];
   readonly #parts: Uint8Array[] = [];
-  /** Offset in the old frame up to which parts were made. */
+  /** The offset in the old frame up to which `#parts` has been built. */
   #until = 0;
   #length = 0;
-  /** Old offsets, ascending, from which on everything stands by the shift beside it elsewhere. */
+  /** Ascending offsets in the old frame. From `#from[i]` on, bytes move by `#shifts[i]` in the new frame. */
   readonly #from: number[] = [0];
   readonly #shifts: number[] = [0];
 
@@ -79,7 +81,7 @@ class FrameRewriter {
     if (text !== null) this.bytes(index, Buffer.from(text));
   }
 
-  /** Other content for a string or bytes that aren't null. */
+  /** Replaces the content and length prefix of a non-null string or bytes field. */
   bytes(index: number, bytes: Uint8Array): void {
     const { compact, kind } = nodeAt(this.#decoded, index);
     const prefix = compact
@@ -102,7 +104,7 @@ class FrameRewriter {
     if (bytes.some((byte) => byte !== 0)) this.#replace(start, end, pseudonyms.uuid(bytes));
   }
 
-  /** Zeros in the place of the content; the lengths before it stay. */
+  /** Overwrites the content with zeros, and keeps its length prefix. */
   blank(index: number): void {
     const end = this.#word(index, Word.end);
     const isTag = nodeAt(this.#decoded, index).kind === Kind.tag;
@@ -110,14 +112,14 @@ class FrameRewriter {
     if (content >= 0 && content < end) this.#replace(content, end, new Uint8Array(end - content));
   }
 
-  /** A tagged field begins with its size (KIP-482), which changes with the texts in it. */
+  /** A tagged field has a size prefix (KIP-482), which must change when the strings in it do. */
   tag(index: number): void {
     const { start, end } = this.#tagSize(index);
     this.#tags.push({ edit: this.#edits.length, end: this.#word(index, Word.end) });
     this.#replace(start, end, this.#old(start, end));
   }
 
-  /** Inner ones first: a size may need another byte itself. */
+  /** Inner fields come first, because a size may itself grow by a byte and change the size of the enclosing field. */
   #resizeTags(): void {
     for (const { edit, end } of this.#tags.toReversed()) {
       let growth = 0;
@@ -161,19 +163,19 @@ class FrameRewriter {
     this.#tape[index + Word.end] = this.#moved(this.#word(index, Word.end));
   }
 
-  /** The size says what the old one said, of the new frame. */
+  /** Adjusts the size prefix by the total change in length. */
   #setSize(bytes: Buffer): void {
     const size = (this.#decoded.tape[SIZE_ENTRY + Word.aux] as number) + (this.#shifts.at(-1) ?? 0);
     this.#tape[SIZE_ENTRY + Word.aux] = size;
     bytes.writeInt32BE(size, 0);
   }
 
-  /** Where the size of a tagged field stands: between its tag and its content. */
+  /** The span of a tagged field's size, which lies between its tag and its content. */
   #tagSize(index: number): { start: number; end: number } {
     const { bytes, origin } = this.#decoded;
-    const behindVarint = (at: number): number => ((bytes[origin + at] ?? 0) < 0x80 ? at + 1 : behindVarint(at + 1));
-    const start = behindVarint(this.#word(index, Word.start));
-    return { start, end: behindVarint(start) };
+    const skipVarint = (at: number): number => ((bytes[origin + at] ?? 0) < 0x80 ? at + 1 : skipVarint(at + 1));
+    const start = skipVarint(this.#word(index, Word.start));
+    return { start, end: skipVarint(start) };
   }
 
   #replace(start: number, end: number, bytes: Uint8Array): void {

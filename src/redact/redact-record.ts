@@ -4,18 +4,18 @@ import { resourceTypes } from '../protocol/schema/enums.ts';
 import { keptMembers, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
-/** Members that are addresses with ports, and without. */
+/** Members that hold an address with a port. Those of `HOST_MEMBERS` have no port. */
 const ENDPOINT_MEMBERS: ReadonlySet<string> = new Set(['client', 'server', 'proxiedFor', 'connection']);
 const HOST_MEMBERS: ReadonlySet<string> = new Set(['address', 'addresses', 'clientHost']);
 const PRINCIPAL_MEMBERS: ReadonlySet<string> = new Set(['principal', 'principals']);
-/** Members whose names are what is to be hidden: counts by client id, configs by key. */
+/** Members that are maps and need special handling: counts keyed by client id, and config values keyed by config key. */
 const COUNTS_BY_CLIENT = 'clients';
 const CONFIGS_BY_KEY = 'configs';
 const SOFTWARE = 'software';
 /** The arguments of a command. */
 const ARGUMENTS = 'see';
-/** A length in the place of a secret. */
-const LENGTH_ALONE = /^<redacted, \d+ bytes>$/;
+/** Matches the placeholder of a secret, which reveals only its length. */
+const SECRET_PLACEHOLDER = /^<redacted, \d+ bytes>$/;
 const NUMBER = /^\d+$/;
 
 type Json = string | number | boolean | bigint | null | undefined | readonly Json[] | JsonObject;
@@ -23,7 +23,7 @@ interface JsonObject {
   readonly [member: string]: Json;
 }
 
-/** A copy of a row with pseudonyms in the place of names, addresses and values. A text that it doesn't know is hidden. */
+/** A copy of a row with names, addresses and values replaced by pseudonyms. Strings of unrecognised members are replaced too. */
 export function redactRow<Row extends object>(row: Row, pseudonyms: Pseudonyms): Row {
   return redactStruct(row as unknown as JsonObject, pseudonyms) as unknown as Row;
 }
@@ -34,14 +34,14 @@ function redactStruct(struct: JsonObject, pseudonyms: Pseudonyms): JsonObject {
   return redacted;
 }
 
-function redactMember(member: string, value: Json, holder: JsonObject, pseudonyms: Pseudonyms): Json {
-  if (typeof value === 'string') return redactText(member, value, holder, pseudonyms);
+function redactMember(member: string, value: Json, parent: JsonObject, pseudonyms: Pseudonyms): Json {
+  if (typeof value === 'string') return redactText(member, value, parent, pseudonyms);
   if (typeof value !== 'object' || value === null || member === SOFTWARE) return value;
   if (member === ARGUMENTS) {
-    const command = commandOf(holder);
+    const command = commandOf(parent);
     return command === null ? [] : argumentsOf(redactedCommand(command));
   }
-  if (isList(value)) return value.map((element) => redactMember(member, element, holder, pseudonyms));
+  if (isList(value)) return value.map((element) => redactMember(member, element, parent, pseudonyms));
   if (member === COUNTS_BY_CLIENT) {
     return Object.fromEntries(Object.entries(value).map(([id, count]) => [id === '(null)' ? id : pseudonyms.of('client', id), count]));
   }
@@ -56,15 +56,15 @@ function isList(value: readonly Json[] | JsonObject): value is readonly Json[] {
   return Array.isArray(value);
 }
 
-function redactText(member: string, text: string, holder: JsonObject, pseudonyms: Pseudonyms): string {
-  const message = messageOf(holder, member);
+function redactText(member: string, text: string, parent: JsonObject, pseudonyms: Pseudonyms): string {
+  const message = messageOf(parent, member);
   if (message !== null) return messageText(message, (value) => redactValue(value, pseudonyms));
-  if (keptMembers.has(member) || LENGTH_ALONE.test(text)) return text;
+  if (keptMembers.has(member) || SECRET_PLACEHOLDER.test(text)) return text;
   if (ENDPOINT_MEMBERS.has(member)) return pseudonyms.endpoint(text);
   if (HOST_MEMBERS.has(member)) return pseudonyms.host(text);
   if (PRINCIPAL_MEMBERS.has(member)) return pseudonyms.principal(text);
   if (member === 'broker' || member === 'brokers') return NUMBER.test(text) || text === '(metadata log)' ? text : pseudonyms.endpoint(text);
-  if (member === 'resourceName') return redactResource(text, holder, pseudonyms);
+  if (member === 'resourceName') return redactResource(text, parent, pseudonyms);
   return pseudonyms.of(memberKinds.get(member) ?? 'text', text);
 }
 
@@ -87,7 +87,7 @@ function redactResource(name: string, { resourceType, resourceTypeName }: JsonOb
 const QUOTED = /"(?:[^"\\]|\\.)*"/g;
 const ENDPOINT = /(?:\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:.]+\])(?::\d+)?/gi;
 
-/** A sentence with pseudonyms for the addresses and quoted texts in it. */
+/** Replaces the addresses and quoted strings in a sentence with pseudonyms. */
 export function redactMessage(message: string, pseudonyms: Pseudonyms): string {
   return message
     .replace(QUOTED, (quoted) => `"${pseudonyms.of('text', quoted)}"`)

@@ -1,3 +1,10 @@
+// This folder implements `--redact`. `pseudonyms.ts` generates the pseudonyms, and `kinds.ts` lists which fields and members get which
+// kind.
+//
+// - `redact-frame.ts` rewrites a decoded message, with `frame-pseudonyms.ts` for its strings (`linked-names.ts` in extracts) and
+//   `redact-batches.ts` for its records.
+// - `redact-record.ts` rewrites output rows and the texts of diagnostics.
+
 import type { ValueKind } from '../contract/message.ts';
 import type { Diagnostic } from '../diagnostics.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
@@ -13,8 +20,8 @@ import { pseudonymOf, redactMessage, redactRow } from './redact-record.ts';
 const SIZE_BYTES = 4;
 
 /**
- * Puts pseudonyms in the place of client ids, addresses, names and values, right before anything is printed: what is printed can be given
- * away and still tells what belongs together. Config keys, codes, ids of brokers, ports, times and places in captures stay.
+ * Replaces client ids, addresses, names and values with pseudonyms, just before anything is printed. The output can then be shared, and
+ * still shows which items belong together. Config keys, codes, broker ids, ports, times and positions in captures are kept.
  */
 export class Redactor {
   readonly #pseudonyms: Pseudonyms;
@@ -23,7 +30,7 @@ export class Redactor {
     this.#pseudonyms = pseudonyms;
   }
 
-  /** Owns its bytes and tapes. */
+  /** A redacted copy of the exchange, which owns its bytes and tapes. */
   exchange(decoded: DecodedExchange, { isForExtract = false } = {}): DecodedExchange {
     const nameAt = isForExtract ? linkedPseudonymAt : pseudonymAt;
     const { exchange, sasl, forwarded } = decoded;
@@ -46,7 +53,7 @@ export class Redactor {
       response,
       sasl: sasl && { ...sasl, user: sasl.user && this.#pseudonyms.of('user', sasl.user) },
       forwarded: forwarded && this.#forwarded(forwarded),
-      // Records are gone now, and names of topics would tell the ids.
+      // The records are now zeroed, and the context would reveal the real names of topic ids.
       context: null,
     };
   }
@@ -81,7 +88,7 @@ export class Redactor {
     return clientId && Buffer.from(this.#pseudonyms.of('client', Buffer.from(clientId).toString('utf8')));
   }
 
-  /** Bytes have no pseudonym that could be told from an address: that of the client is left out. */
+  /** The client's address is dropped: it is stored as raw bytes, and a pseudonym in that form would look like a real address. */
   #forwarded(forwarded: Forwarded): Forwarded {
     const { clientId, principal, request, response } = forwarded;
     return {
@@ -95,7 +102,7 @@ export class Redactor {
   }
 }
 
-/** The frame of a redacted message; zeros where it isn't decoded. */
+/** The frame of a redacted message. A frame that wasn't decoded is zeroed. */
 function redactFrame(frame: Frame, decoded: Decoded | null): Frame {
   if (decoded === null) return { ...frame, bytes: new Uint8Array(frame.bytes.length) };
   const missing = SIZE_BYTES + frame.size - frame.bytes.length;

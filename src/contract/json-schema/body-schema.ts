@@ -19,7 +19,10 @@ const primitives: Readonly<Record<string, JsonSchema>> = {
   bytes: { type: 'string', contentEncoding: 'base64' },
 };
 
-/** What groups of consumers exchange, and the records of Kafka's own topics: their members go by their type and version. */
+/**
+ * The schema of the `…Decoded` members: consumer subscriptions and assignments, and internal records. The members of `data` depend on the
+ * type and version.
+ */
 export const meaningSchema: JsonSchema = {
   type: 'object',
   properties: { type: text, version: integer, data: { type: 'object' } },
@@ -29,8 +32,8 @@ export const meaningSchema: JsonSchema = {
 type Member = readonly [name: string, schema: JsonSchema];
 
 /**
- * The schema of a message's body in all its versions, from its definition: Kafka's own JSON, with what this project says beside its members.
- * No member is required: versions differ, and a damaged message ends anywhere. Fields of records refer to `recordBatch`.
+ * The schema of a message body in all its versions, built from its definition: Kafka's JSON form, plus the members that we add. No member
+ * is required, since versions differ and a damaged message may end anywhere. Records fields refer to `recordBatch`.
  */
 export function bodySchema(definition: MessageDefinition): JsonSchema {
   return structSchema(definition, definition.fields);
@@ -45,20 +48,20 @@ function memberSchemas(message: MessageDefinition, field: FieldDefinition): Memb
   const name = field.name.charAt(0).toLowerCase() + field.name.slice(1);
   if (field.type === 'records') return recordMembers(name);
   const schema = { ...fieldSchema(message, field), ...(field.about === undefined ? {} : { description: field.about }) };
-  return [[name, schema], ...membersBeside(message, field, name)];
+  return [[name, schema], ...derivedMembers(message, field, name)];
 }
 
-function membersBeside({ name: message, apiKey = -1 }: MessageDefinition, { name: field, type }: FieldDefinition, name: string): Member[] {
-  const beside: Member[] = [];
+function derivedMembers({ name: message, apiKey = -1 }: MessageDefinition, { name: field, type }: FieldDefinition, name: string): Member[] {
+  const derived: Member[] = [];
   const nameMember = codedField(message, field, type)?.nameMember ?? null;
-  if (nameMember !== null) beside.push([nameMember, text]);
-  if (mayBeSecret(apiKey, name)) beside.push([`${name}Redacted`, { const: true }]);
-  if (name === 'topicId') beside.push(['topicIdName', text]);
-  if (type === 'bytes' && /metadata$|assignment$/i.test(name)) beside.push([`${name}Decoded`, meaningSchema]);
-  return beside;
+  if (nameMember !== null) derived.push([nameMember, text]);
+  if (mayBeSecret(apiKey, name)) derived.push([`${name}Redacted`, { const: true }]);
+  if (name === 'topicId') derived.push(['topicIdName', text]);
+  if (type === 'bytes' && /metadata$|assignment$/i.test(name)) derived.push([`${name}Decoded`, meaningSchema]);
+  return derived;
 }
 
-/** Null, or how large they are and what they are. */
+/** A records field is printed either as null, or as its size and its batches. */
 function recordMembers(name: string): Member[] {
   return [
     [name, { type: 'null' }],

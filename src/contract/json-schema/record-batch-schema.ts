@@ -5,7 +5,7 @@ import type { JsonSchema } from './json-schema.ts';
 const flag: JsonSchema = { type: 'boolean' };
 const text: JsonSchema = { type: 'string' };
 
-/** Keys, values and headers: a length alone without `--show-records`, base64 where they aren't UTF-8. */
+/** A key, value or header is printed as its length unless `--show-records` is given, and as base64 if it isn't UTF-8. */
 const bytesMembers = (name: string) => ({
   [name]: { type: ['string', 'null'] },
   [`${name}Redacted`]: { const: true },
@@ -29,7 +29,7 @@ const record = {
   additionalProperties: false,
 };
 
-/** The schema of a batch of records, or of a message of the time before batches. */
+/** The schema of a record batch, or of a legacy message (magic 0 or 1). */
 export function recordBatchSchema(): JsonSchema {
   const { key: _, value: __, ...legacy } = bodySchema(legacyMessage)['properties'] as Readonly<Record<string, JsonSchema>>;
   return {

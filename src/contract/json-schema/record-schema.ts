@@ -1,3 +1,6 @@
+// This folder builds the JSON Schema of the NDJSON output. The schemas of the records in `printed-record.ts` are generated from their types
+// at build time. `body-schema.ts` and `record-batch-schema.ts` derive those of Kafka's messages from their definitions.
+
 import { recordSchemas } from '#record-schemas';
 import type { MessageDefinition } from '../../protocol/schema/definition.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/schema/describe-configs.ts';
@@ -8,8 +11,8 @@ import type { JsonSchema } from './json-schema.ts';
 import { recordBatchSchema } from './record-batch-schema.ts';
 
 /**
- * The JSON Schema (draft 2020-12) of every record that is printed as a line of NDJSON, by whichever command. `type` tells them apart. `$defs`
- * has the bodies of each API by its name: `alterConfigsRequest`, `alterConfigsResponse`.
+ * The JSON Schema (draft 2020-12) of every record that any command prints as a line of NDJSON. The member `type` distinguishes them.
+ * `$defs` has the bodies of each API by name: `alterConfigsRequest`, `alterConfigsResponse`.
  */
 export function recordSchema(): JsonSchema {
   const definitions = bodyDefinitions();
@@ -28,7 +31,7 @@ export function recordSchema(): JsonSchema {
   };
 }
 
-/** All requests and responses; of DescribeConfigs those with Kafka's own words on each field. */
+/** All request and response definitions. For DescribeConfigs it uses those that have Kafka's description of each field. */
 function bodyDefinitions(): MessageDefinition[] {
   const all = messages.filter(({ type }) => type === 'request' || type === 'response');
   const described = [describeConfigsRequest, describeConfigsResponse];
