@@ -1,22 +1,22 @@
 import { type ByteSource, SourceError, type SourceWarning } from '../../base/platform/byte-source.ts';
 import type { Archive, ArchivedFile } from './archive-reader.ts';
 
-/** Passes kept where they stopped. Files in random order need about twice the square root of their number (patience sorting). */
+/** Idle passes kept open at their position. Files in random order need about twice the square root of their number (patience sorting). */
 const MAX_IDLE_PASSES = 32;
 
-/** One reading of an archive from its front. */
+/** One sequential read of an archive from its start. */
 interface Pass {
   readonly archive: Archive;
-  /** The file at which it stands; null behind the last one, and behind damage. */
+  /** The file at the current position; null after the last file, and after damage. */
   file: ArchivedFile | null;
   index: number;
-  /** Null while it skips files. */
+  /** Receives the warnings about the open file. Null while the pass skips files. */
   warn: SourceWarning | null;
 }
 
 /**
- * Opens the files of an archive in any order, and several at once. A compressed archive can only be read forward, so each open file has a pass of its
- * own, which serves later files afterwards.
+ * Opens the files of an archive in any order, and several at once. A compressed archive can only be read forward, so each open file has its
+ * own pass over the archive. When a file has been read, its pass is reused for a later file.
  */
 export class ArchivePasses {
   readonly #reopen: (warn: SourceWarning) => Promise<Archive>;
@@ -28,7 +28,7 @@ export class ArchivePasses {
     this.#reopen = reopen;
   }
 
-  /** The bytes of the file with that index. */
+  /** Opens the file with that index in the archive. */
   async open(index: number, warn: SourceWarning): Promise<ByteSource> {
     const [nearest] = [...this.#idle].filter((pass) => pass.index <= index).sort((a, b) => b.index - a.index);
     const pass = nearest ?? (await this.#begin());
@@ -45,14 +45,14 @@ export class ArchivePasses {
         const bytes = await file.source.read(target, start, end);
         if (bytes > 0 || state !== 'reading') return bytes;
         state = 'read';
-        // A zip archive verifies a file's checksum on leaving it.
+        // The checksum of a file in a zip archive is verified when the pass moves on to the next file.
         await advance(pass);
         return 0;
       },
       close: async () => {
         const before = state;
         state = 'closed';
-        if (before === 'read') await this.#keep(pass);
+        if (before === 'read') await this.#keepIdle(pass);
         else if (before === 'reading') await this.#end(pass);
       },
       get inputBytesRead() {
@@ -73,7 +73,7 @@ export class ArchivePasses {
     return pass;
   }
 
-  async #keep(pass: Pass): Promise<void> {
+  async #keepIdle(pass: Pass): Promise<void> {
     pass.warn = null;
     this.#idle.add(pass);
     const [oldest] = this.#idle;
@@ -87,7 +87,7 @@ export class ArchivePasses {
   }
 }
 
-/** Damage between files was reported when the archive was listed. */
+/** Moves to the next file. Damage between files is ignored here: it was reported when the archive was listed. */
 async function advance(pass: Pass): Promise<void> {
   pass.index++;
   pass.file = null;

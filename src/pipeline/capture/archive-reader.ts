@@ -7,58 +7,58 @@ import { KeyLogFound } from './packed-key-log.ts';
 import { type Packet, Step } from './packet.ts';
 import type { CaptureReader } from './record-reader.ts';
 
-/** One file of an archive. Its bytes are there until the next one is asked for. */
+/** One file of an archive. Its bytes can be read until the next file is requested. */
 export interface ArchivedFile {
   readonly name: string;
   readonly source: ByteSource;
-  /** Why its bytes can't be read, and what helps; null where they can. */
+  /** Why the file can't be read, with advice for the user; null if it can be read. */
   readonly problem: string | null;
 }
 
-/** An archive that passes by once, as through a pipe. */
+/** An archive that is read once from start to end, as from a pipe. */
 export interface Archive {
-  /** Where its bytes come from. */
+  /** The source of the archive's own bytes. */
   readonly input: ByteSource;
-  /** In its order. Throws a {@link SourceError} where the archive is damaged. */
+  /** The files in archive order. Throws a {@link SourceError} if the archive is damaged. */
   readonly files: AsyncIterator<ArchivedFile>;
 }
 
-/** Gives the reader of an archive's file with that index, or throws a {@link CaptureError} where it is no capture. */
+/** Returns a reader for the archive's file with that index. Throws a {@link CaptureError} if the file is not a capture. */
 type FileOpener = (source: ByteSource, index: number) => Promise<CaptureReader>;
 
-/** Files that aren't read for one reason. */
-interface Refused {
-  /** About the first, whose name stands in quotes. */
+/** A group of files that are skipped for the same reason. */
+interface SkippedFiles {
+  /** Describes the first file of the group. `file` is that file's name, in quotes. */
   readonly diagnostic: Diagnostic;
   readonly file: string;
-  isTold: boolean;
+  isReported: boolean;
   more: number;
 }
 
-/** What differs in the reasons of files of one kind: their beginnings, and numbers. */
-const PARTICULARS = /"[^"]*"|[\da-f]*\d[\da-f]*/g;
+/** The parts of a reason that differ from file to file: quoted content and numbers. They are removed to group the files. */
+const VARIABLE_PARTS = /"[^"]*"|[\da-f]*\d[\da-f]*/g;
 
-/** Folders, and what macOS puts beside files and into folders. */
-const UNTOLD = /(^|\/)(\._[^/]*|\.DS_Store)?$/;
+/** Skipped without a diagnostic: directories, and the metadata files that macOS adds. */
+const SILENTLY_SKIPPED = /(^|\/)(\._[^/]*|\.DS_Store)?$/;
 
-/** Reads the captures in an archive, one after the other in its order. Packets are numbered through. */
+/** Reads the captures in an archive one after the other, in archive order. Packet numbers continue from one capture to the next. */
 export class ArchiveReader implements CaptureReader {
   readonly packet: Packet;
   readonly goesBack = true;
   readonly #archive: Archive;
   readonly #openFile: FileOpener;
-  /** Files met so far, captures or not. */
+  /** Files seen so far, captures or not. */
   #files = 0;
   readonly #diagnostics: DiagnosticSink;
   #reader: CaptureReader | null = null;
-  /** The capture at work has given all its packets. */
-  #isOver = false;
-  /** Of the captures before it. */
+  /** The current capture has no more packets. */
+  #isCaptureEnded = false;
+  /** Bytes read from the earlier captures. */
   #bytesBefore = 0;
-  /** What isn't read, by the reason: a bundle for support has thousands of logs. */
-  readonly #refused = new Map<string, Refused>();
+  /** Skipped files, grouped by reason: a support bundle can hold thousands of logs. */
+  readonly #skipped = new Map<string, SkippedFiles>();
 
-  /** The readers of `openFile` fill `packet`. */
+  /** The readers that `openFile` returns must fill `packet`. */
   constructor(archive: Archive, packet: Packet, diagnostics: DiagnosticSink, openFile: FileOpener) {
     this.#archive = archive;
     this.packet = packet;
@@ -66,38 +66,38 @@ export class ArchiveReader implements CaptureReader {
     this.#openFile = openFile;
   }
 
-  /** Goes to the first capture. Throws a {@link CaptureError} where the archive, called `name`, holds none. */
+  /** Opens the first capture. Throws a {@link CaptureError} if the archive has none; `name` is the archive's name for that error. */
   async open(name: string): Promise<this> {
     await this.#openNext();
-    const [first] = this.#refused.values();
+    const [first] = this.#skipped.values();
     if (this.#reader === null)
       throw new CaptureError(
         name,
         `no file in this archive is a capture that can be read${first === undefined ? '' : `; ${first.diagnostic.message}`}`,
       );
-    this.#tellRefused();
+    this.#reportSkipped();
     return this;
   }
 
   next(): Step {
     if (this.#reader === null) return Step.ended;
     const step = this.#reader.next();
-    this.#isOver = step === Step.ended;
-    return this.#isOver ? Step.starved : step;
+    this.#isCaptureEnded = step === Step.ended;
+    return this.#isCaptureEnded ? Step.starved : step;
   }
 
   async fill(): Promise<void> {
-    if (!this.#isOver) {
+    if (!this.#isCaptureEnded) {
       await this.#reader?.fill();
       return;
     }
     await this.skipCapture();
   }
 
-  /** Goes on to the next capture; false where none is left. */
+  /** Moves on to the next capture. Returns false if none is left. */
   async skipCapture(): Promise<boolean> {
     await this.#openNext();
-    this.#tellRefused();
+    this.#reportSkipped();
     return this.#reader !== null;
   }
 
@@ -123,7 +123,7 @@ export class ArchiveReader implements CaptureReader {
     await this.#reader?.close();
     this.#bytesBefore = this.bytesRead;
     this.#reader = null;
-    this.#isOver = false;
+    this.#isCaptureEnded = false;
     const { files } = this.#archive;
     try {
       for (let next = await files.next(); this.#reader === null && !next.done; ) {
@@ -132,32 +132,32 @@ export class ArchiveReader implements CaptureReader {
       }
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      this.#refused.set(error.message, { diagnostic: this.#diagnostic(error.code, error.message), file: '', isTold: false, more: 0 });
+      this.#skipped.set(error.message, { diagnostic: this.#diagnostic(error.code, error.message), file: '', isReported: false, more: 0 });
     }
   }
 
   async #tryFile({ name, source, problem }: ArchivedFile): Promise<CaptureReader | null> {
     const index = this.#files++;
-    if (UNTOLD.test(name)) return null;
-    // What can't be looked into may be a capture.
-    if (problem !== null) return this.#refuse(name, problem, 'capture-unreadable');
+    if (SILENTLY_SKIPPED.test(name)) return null;
+    // A file that can't be unpacked may be a capture, so it is reported as unreadable.
+    if (problem !== null) return this.#skip(name, problem, 'capture-unreadable');
     const opened = await this.#openFile(source, index).catch(captureError);
     if (!(opened instanceof CaptureError)) return opened;
-    if (opened instanceof KeyLogFound) return this.#refuse(name, opened.reason, 'key-log-found');
+    if (opened instanceof KeyLogFound) return this.#skip(name, opened.reason, 'key-log-found');
     if (opened.problem === 'empty') return null;
-    return this.#refuse(name, withoutAdvice(opened.reason), opened.cause instanceof SourceError ? opened.cause.code : 'record-suspicious');
+    return this.#skip(name, withoutAdvice(opened.reason), opened.cause instanceof SourceError ? opened.cause.code : 'record-suspicious');
   }
 
-  #refuse(name: string, reason: string, code: DiagnosticCode): null {
+  #skip(name: string, reason: string, code: DiagnosticCode): null {
     const file = quoted(Buffer.from(name));
-    const kind = reason.replaceAll(PARTICULARS, '');
-    const known = this.#refused.get(kind);
+    const kind = reason.replaceAll(VARIABLE_PARTS, '');
+    const known = this.#skipped.get(kind);
     if (known !== undefined) known.more++;
     else
-      this.#refused.set(kind, {
-        diagnostic: this.#diagnostic(code, `${file} in it ${fateOf(code)}: ${reason}`),
+      this.#skipped.set(kind, {
+        diagnostic: this.#diagnostic(code, `${file} in it ${outcomeText(code)}: ${reason}`),
         file,
-        isTold: false,
+        isReported: false,
         more: 0,
       });
     return null;
@@ -167,19 +167,19 @@ export class ArchiveReader implements CaptureReader {
     return { code, message, capture: this.packet.capture };
   }
 
-  /** Not before there is a capture: else one of them is all that is said. */
-  #tellRefused(): void {
-    for (const refused of this.#refused.values()) {
-      const { diagnostic, file, isTold, more } = refused;
-      if (!isTold) this.#diagnostics.report(diagnostic);
-      refused.isTold = true;
+  /** Only called once a capture has been found. For an archive without any, `open` throws one error with the first reason instead. */
+  #reportSkipped(): void {
+    for (const skipped of this.#skipped.values()) {
+      const { diagnostic, file, isReported, more } = skipped;
+      if (!isReported) this.#diagnostics.report(diagnostic);
+      skipped.isReported = true;
       if (this.#reader === null && more > 0)
-        this.#diagnostics.report({ ...diagnostic, message: `one more like ${file} ${fateOf(diagnostic.code)}`, count: more });
+        this.#diagnostics.report({ ...diagnostic, message: `one more like ${file} ${outcomeText(diagnostic.code)}`, count: more });
     }
   }
 }
 
-function fateOf(code: DiagnosticCode): string {
+function outcomeText(code: DiagnosticCode): string {
   return code === 'key-log-found' ? 'is used to decrypt TLS' : "isn't read";
 }
 

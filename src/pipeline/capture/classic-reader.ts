@@ -7,12 +7,12 @@ import type { SlidingWindow } from './sliding-window.ts';
 
 const RECORD_HEADER_BYTES = 16;
 const MODIFIED_RECORD_HEADER_BYTES = 24;
-/** Record headers in a row that noise won't give. */
+/** After damage, reading resumes at this many plausible record headers in a row. Random bytes are unlikely to look like that. */
 const CHAIN_RECORDS = 3;
-/** How far from the good records' times those of a chain may be. */
+/** The timestamps of those records must be this close to that of the first or the last good record. */
 const CHAIN_SECONDS = 86_400;
 
-/** So many zeros are no records without bytes, but what a crash left: a system writes files in blocks of at least as many. */
+/** A run of this many zeros is taken as the result of a crash, not as empty records: file systems write blocks of at least this size. */
 const CRASH_BYTES = 4_096;
 
 /** Which field of a record header is the captured length. */
@@ -32,13 +32,13 @@ export class ClassicReader extends RecordReader {
   readonly #maxCapturedLength: number;
   readonly #fractionsPerSecond: number;
   readonly #nanosPerFraction: number;
-  /** Times of the first good record and of the last one; NaN before the first. */
+  /** Timestamps of the first and the last good record; NaN before the first. */
   #firstSeconds = Number.NaN;
   #lastSeconds = Number.NaN;
-  /** Offset in the file where zeros end that are records without bytes. */
+  /** File offset of the end of the last run of zeros that was accepted as empty records. */
   #zerosEnd = 0;
 
-  /** The window stands behind the file header. */
+  /** The window must be positioned after the file header. */
   constructor(window: SlidingWindow, header: ClassicHeader, packet: Packet, diagnostics: DiagnosticSink) {
     super(window, packet, diagnostics);
     this.#littleEndian = header.littleEndian;
@@ -90,7 +90,7 @@ export class ClassicReader extends RecordReader {
       packet.nanos = fraction * this.#nanosPerFraction;
     } else this.#carry(seconds, fraction);
     if (capturedLength > originalLength) this.reportLengths(capturedLength);
-    // A record of zeros has no time: it wasn't captured in 1970.
+    // An all-zero record has no timestamp: it wasn't captured in 1970.
     if (packet.fileOffset < this.#zerosEnd && capturedLength === 0) packet.seconds = Number.NaN;
     else this.#lastSeconds = seconds;
     if (Number.isNaN(this.#firstSeconds)) this.#firstSeconds = seconds;
@@ -107,7 +107,7 @@ export class ClassicReader extends RecordReader {
     let last = this.#lastSeconds;
     let at = offset;
     for (let record = 0; record < CHAIN_RECORDS; record++) {
-      // At the end of the file a shorter chain will do, if it ends there to the byte or is itself cut.
+      // At the end of the file a shorter chain is enough: one record that ends exactly there, or two records.
       if (at + headerBytes > window.end) {
         if (!window.ended) return at + headerBytes - offset;
         return (record > 0 && at === window.end) || record > 1 ? Chain.found : Chain.none;
@@ -127,7 +127,10 @@ export class ClassicReader extends RecordReader {
     return Chain.found;
   }
 
-  /** Whether the zeros at the window's start are no records: they go on for long, or to the end of the file. Null where it takes more bytes to tell. */
+  /**
+   * Whether the zeros at the window's start were left by a crash: the run is long, or reaches the end of the file. Null if more bytes are
+   * needed to decide.
+   */
   #isCrash(): boolean | null {
     const { bytes, start, end, ended } = this.window;
     const offset = this.window.offsetOf(start);
@@ -150,7 +153,10 @@ export class ClassicReader extends RecordReader {
     return this.#lengths === Lengths.originalFirst ? first : Math.max(first, second);
   }
 
-  /** A fraction of more than a second: some writers count on instead of carrying, some put nanoseconds under the magic of microseconds. */
+  /**
+   * Handles a fraction of a second or more. Some writers don't carry it into the seconds, and some write nanoseconds under the microsecond
+   * magic.
+   */
   #carry(seconds: number, fraction: number): void {
     const carried = Math.floor(fraction / this.#fractionsPerSecond);
     this.setTime(seconds + carried, (fraction - carried * this.#fractionsPerSecond) * this.#nanosPerFraction);

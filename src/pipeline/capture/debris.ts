@@ -1,9 +1,9 @@
-/** Bytes of a text that are shown of it. */
+/** At most this many bytes of a text are quoted in a diagnostic. */
 const SHOWN_BYTES = 60;
 /** Fewer bytes may look like text by chance. */
 const LEAST_TEXT_BYTES = 8;
 
-/** Bytes between records, or behind the last one, that are none: what they are, without keeping them. */
+/** Classifies bytes between records, or after the last one, that are not a record. Only the beginning of a text is stored. */
 export class Debris {
   length = 0;
   #zeros = true;
@@ -26,7 +26,7 @@ export class Debris {
     return this.#zeros;
   }
 
-  /** What a program said into the same file, such as tcpdump's counts at its end. */
+  /** The bytes are text that a program wrote to the same file, such as the packet counts that tcpdump prints when it exits. */
   get isText(): boolean {
     return this.#text && this.length >= LEAST_TEXT_BYTES;
   }
@@ -36,12 +36,12 @@ export class Debris {
   }
 }
 
-/** Not a control character, but for white space and the escapes of a terminal. */
+/** True for any byte but a control character. White space and ESC, which starts a terminal's escape sequences, count as text. */
 export function isTextByte(byte: number): boolean {
   return byte >= 0x20 || (byte >= 0x09 && byte <= 0x0d) || byte === 0x1b;
 }
 
-/** The text in quotes, on one line and cut. */
+/** The text in quotes, on one line, and shortened to `SHOWN_BYTES`. */
 export function quoted(text: Uint8Array, length = text.length): string {
   const line = Buffer.from(text.subarray(0, SHOWN_BYTES)).toString().trim().replace(/\s+/g, ' ');
   return `"${line}${length > SHOWN_BYTES ? '…' : ''}"`;

@@ -2,24 +2,24 @@ import { type ByteSource, SourceError, type SourceWarning } from '../../base/pla
 import type { SlidingWindow } from './sliding-window.ts';
 
 /**
- * What the decompressors have in common: output waits in a queue, and while the reader is busy with what it got, the next piece is
- * decompressed, where that goes on in a thread of Node's.
+ * Base class of the decompressors. Output waits in a queue. While the reader processes one piece, the next is decompressed, in parallel if
+ * Node does that work in its thread pool.
  */
 export abstract class DecompressedSource implements ByteSource {
   protected readonly input: SlidingWindow;
   protected readonly warn: SourceWarning;
   protected readonly format: string;
-  /** Nothing is to come. */
+  /** No more output will be produced. */
   protected ended = false;
   readonly #output: Uint8Array[] = [];
   #used = 0;
   #failure: SourceError | null = null;
-  #ahead: Promise<void> | null = null;
-  #isLeft = false;
-  /** Who reads it was told why it ends before its time. */
+  #readAhead: Promise<void> | null = null;
+  #isAbandoned = false;
+  /** `read` has thrown the error that ended this source early. */
   hasFailed = false;
 
-  /** `input` stands at the magic number of the `format`; it belongs to this source from now on. */
+  /** `input` must be positioned at the format's magic number. This source owns it from now on. */
   constructor(format: string, input: SlidingWindow, warn: SourceWarning) {
     this.format = format;
     this.input = input;
@@ -35,8 +35,8 @@ export abstract class DecompressedSource implements ByteSource {
   }
 
   async read(target: Uint8Array, start: number, end: number): Promise<number> {
-    await (this.#ahead ?? this.#advance());
-    if (this.#isLeft) return 0;
+    await (this.#readAhead ?? this.#advance());
+    if (this.#isAbandoned) return 0;
     if (this.#output.length === 0 && this.#failure !== null) {
       this.hasFailed = true;
       throw this.#failure;
@@ -51,25 +51,25 @@ export abstract class DecompressedSource implements ByteSource {
       this.#output.shift();
       this.#used = 0;
     }
-    if (this.#output.length === 0) this.#ahead = this.#advance();
+    if (this.#output.length === 0) this.#readAhead = this.#advance();
     return at - start;
   }
 
   async close(): Promise<void> {
     this.ended = true;
     await this.input.source.close();
-    await this.#ahead;
+    await this.#readAhead;
     this.release();
   }
 
   /**
-   * Gives nothing more, and moves the input behind what belongs to this source: to its offset `end`, or where that isn't known as far as the
-   * compressed bytes go.
+   * Stops producing output, and moves the input past the bytes of this source: to input offset `end`, or, if `end` is null, to the end of
+   * the compressed data.
    */
   async leave(end: number | null): Promise<void> {
     const { input } = this;
-    this.#isLeft = true;
-    await this.#ahead;
+    this.#isAbandoned = true;
+    await this.#readAhead;
     while (end === null && !this.ended) {
       this.#output.length = 0;
       await this.#advance();
@@ -78,13 +78,13 @@ export abstract class DecompressedSource implements ByteSource {
     this.release();
   }
 
-  /** Takes the next piece of input, gives what comes of it to {@link give}, and sets `ended` where nothing follows. */
+  /** Consumes the next piece of input, passes its output to {@link enqueue}, and sets `ended` if nothing follows. */
   protected abstract step(): Promise<void>;
 
-  /** Frees what zlib holds. */
+  /** Frees zlib's resources. */
   protected abstract release(): void;
 
-  /** Puts decompressed bytes, which are the source's from now on, into the queue. */
+  /** Adds decompressed bytes to the queue, and takes ownership of them. */
   protected readonly give = (bytes: Uint8Array): void => {
     if (bytes.length > 0) this.#output.push(bytes);
   };
@@ -93,18 +93,18 @@ export abstract class DecompressedSource implements ByteSource {
     if (!(await this.input.skip(bytes))) throw this.cut();
   }
 
-  /** Why the input ended before its time. */
+  /** The error for an input that ended too early. */
   protected cut(): SourceError {
     const kind = this.format === 'zip' || this.format === 'tar' ? 'archive' : 'stream';
     return this.input.failure ?? new SourceError('capture-truncated', `the ${this.format} ${kind} is cut short`);
   }
 
-  /** Reports a checksum that isn't that of the last `bytes` decompressed bytes. */
+  /** Reports that the checksum over the last `bytes` decompressed bytes is wrong. */
   protected warnOfChecksum(bytes: number): void {
     this.warn('capture-corrupt', `the ${this.format} checksum does not match: some of the bytes before it are wrong`, bytes);
   }
 
-  /** Goes on until there is output or nothing to come. Never rejects: nobody may be waiting for it. */
+  /** Decompresses until there is output or the input ends. Never rejects, since it also runs in the background with nobody awaiting it. */
   async #advance(): Promise<void> {
     try {
       while (this.#output.length === 0 && !this.ended) await this.step();

@@ -1,18 +1,18 @@
 import type { createInflateRaw } from '../../base/platform/zlib.ts';
 
-/** A stream of zlib's that decompresses. */
+/** A decompressing stream of Node's zlib module. */
 export type DecompressingStream = ReturnType<typeof createInflateRaw>;
 
-/** Feeds such a stream piece by piece. */
+/** Feeds a zlib stream piece by piece. */
 export class Decompressor {
   #failure: Error | null = null;
   #wake: () => void = () => {};
   readonly #stream: DecompressingStream;
 
-  /** What is decompressed goes to `take`, before the `push` that it comes of resolves. */
-  constructor(stream: DecompressingStream, take: (chunk: Uint8Array) => void) {
+  /** `onOutput` receives the output of each `push` before that `push` resolves. */
+  constructor(stream: DecompressingStream, onOutput: (chunk: Uint8Array) => void) {
     this.#stream = stream;
-    stream.on('data', take);
+    stream.on('data', onOutput);
     stream.on('error', (error) => {
       this.#failure = error;
       this.#wake();
@@ -21,7 +21,9 @@ export class Decompressor {
     stream.on('close', () => this.#wake());
   }
 
-  /** Decompresses `bytes`, which are borrowed until it resolves, to how many of them were part of the stream. Rejects where they are damaged. */
+  /**
+   * Decompresses `bytes`, and resolves to how many of them belonged to the stream. They are borrowed until then. Rejects on damaged data.
+   */
   async push(bytes: Uint8Array): Promise<number> {
     const before = this.#stream.bytesWritten;
     await new Promise<void>((resolve) => {

@@ -1,4 +1,3 @@
-/** A capture format by its file header. */
 export type CaptureFormat = 'pcap' | 'pcapng';
 
 /** Length of a classic file header; section headers of pcapng are longer. */
@@ -8,7 +7,7 @@ const PCAP_MAGICS: readonly number[] = [0xa1b2c3d4, 0xa1b23c4d, 0xa1b2cd34];
 const SECTION_HEADER = 0x0a0d0d0a;
 const BYTE_ORDER_MAGIC = 0x1a2b3c4d;
 
-/** The format that the four bytes at `offset` stand for; null where they are no magic number of a capture. */
+/** The capture format whose magic number is at `offset`; null if there is none. */
 export function formatOfMagic(view: DataView, offset: number): CaptureFormat | null {
   const magic = view.getUint32(offset);
   if (magic === SECTION_HEADER) return 'pcapng';
@@ -16,8 +15,8 @@ export function formatOfMagic(view: DataView, offset: number): CaptureFormat | n
 }
 
 /**
- * The format whose file header stands at `offset`, told by more than its magic number, since records may hold that by chance; null where there is
- * none, and `'cut'` where there may be one and the bytes end within it.
+ * The format of the file header at `offset`, or null if there is none. Checks more than the magic number, which packet data may contain by
+ * chance. Returns `'cut'` if the magic number matches but the bytes end inside the header.
  */
 export function fileHeaderAt(view: DataView, offset: number, end: number): CaptureFormat | 'cut' | null {
   const format = end - offset < 4 ? null : formatOfMagic(view, offset);

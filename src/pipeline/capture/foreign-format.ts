@@ -6,14 +6,17 @@ import { describeText, WITH_DECODE, WITH_W } from './foreign-text.ts';
 /** Bytes that {@link describeForeign} looks at; fewer where the file is shorter. */
 export const DESCRIBED_BYTES = 4_096;
 
-/** What is read, for the message to somebody who brought something else. */
+/** Tells a user who gave another kind of file which formats are supported. */
 const ACCEPTED_FORMATS = 'pcap and pcapng captures are read, also compressed with gzip or zstd, and in zip and tar archives';
 
 const CONVERTED = 'editcap -F pcap IN OUT converts it';
-/** Where the format has no link type, or one of its own. */
+/** For formats that have no link type, or a proprietary one. */
 const CONVERTED_ETHERNET = 'editcap -F pcap -T ether IN OUT converts it';
 
-/** First bytes in hexadecimal, what they stand for, and what converts it to a capture, if anything does. Most are those of Wireshark's wiretap. */
+/**
+ * A pattern for the first bytes in hexadecimal, the name of the format, and how to convert it, if possible. Most signatures are from
+ * Wireshark's wiretap library.
+ */
 const FOREIGN_FORMATS: readonly (readonly [start: RegExp, name: string, help?: string])[] = [
   [/^425a68/, 'a bzip2 file', unpacked('bzip2 -dc')],
   [/^fd377a585a/, 'an xz file', unpacked('xz -dc')],
@@ -23,7 +26,7 @@ const FOREIGN_FORMATS: readonly (readonly [start: RegExp, name: string, help?: s
   [/^4c5a4950/, 'an lzip file', unpacked('lzip -dc')],
   [/^894c5a4f/, 'an lzop file', unpacked('lzop -dc')],
   [/^4d534346/, 'a Windows cabinet file', unpacked('7z x -so')],
-  // A session key for an RSA or an elliptic one, or a password (RFC 9580, section 5).
+  // A session key packet: encrypted with an RSA key, an elliptic-curve key or a password (RFC 9580, section 5).
   [/^85(?:..){2}03|^84..03|^8c..04/, 'a file encrypted by gpg', unpacked('gpg -d')],
   [/^6167652d656e6372797074696f6e/, 'a file encrypted by age', unpacked('age -d -i KEY')],
   [/^53616c7465645f5f/, 'a file encrypted by openssl; decrypt it first'],
@@ -38,21 +41,21 @@ const FOREIGN_FORMATS: readonly (readonly [start: RegExp, name: string, help?: s
   [/^69707472616365/, 'an iptrace capture of AIX', CONVERTED_ETHERNET],
   [/^1c0001a[bc]|^a[bc]01001c/, 'a capture of an IXIA device', CONVERTED],
   [/^7f766572/, 'an OmniPeek capture', CONVERTED],
-  // Lengths without a magic number, then year and month.
+  // No magic number: two lengths, then year and month.
   [/^(?:(.{4})(?:\1)00|....0000)..070[1-9a-c]/, 'a CommView capture', CONVERTED_ETHERNET],
   [/^a{8}/, 'a capture of 5View', CONVERTED],
   [/^01104c0001/, 'a LANalyzer capture', CONVERTED],
   [/^05564e46/, 'a Visual Networks capture', CONVERTED],
   [/^4f62736572766572506b74/, 'an Observer capture', CONVERTED],
   [/^(?:..){1,16}4e6574[57]363616c6572/, 'a trace of NetScaler', 'start nstrace -size 0 -traceformat PCAP records one that is read'],
-  // The first three bytes of a section header, one of them lost.
+  // The block type of a section header (0a 0d 0d 0a), with one CR removed.
   [/^0a0d0a/, 'a pcapng capture that lost its CRs, as by FTP in ASCII mode', 'it can not be repaired: copy it again, in binary mode'],
   [
     /^0[012]000000.{8}(?:d4c3b2a1|4d3cb2a1|0a0d0d0a|746370)/,
     "a stream of Docker's API",
     'docker exec and docker logs take its headers out',
   ],
-  // The first buffer of an event trace log: its size, and twice how much of it is used.
+  // The first buffer of an event trace log: its size, then its used size twice.
   [/^00(?!0000)....00(?!0{8})(.{8})\1/, 'a Windows event trace log', 'pktmon etl2pcap IN --out OUT, or etl2pcapng IN OUT, converts it'],
   [/^7f454c46/, 'a program'],
   [/^25504446/, 'a PDF document'],
@@ -60,11 +63,11 @@ const FOREIGN_FORMATS: readonly (readonly [start: RegExp, name: string, help?: s
   [/^53514c69/, 'an SQLite database'],
   [/^50415231/, 'a Parquet file'],
   [/^(?:00)+$/, 'a file of zeros'],
-  // Offset, length and epoch of the first batch of records, then its format.
+  // The first record batch: base offset, length, leader epoch, then magic byte 2.
   [/^0000(?:..){6}00(?:..){7}02/, 'a Kafka log segment, not a capture', 'kafka-dump-log.sh --files FILE prints it'],
 ];
 
-/** Says what it is that isn't read, by its first {@link DESCRIBED_BYTES}, and what would make a capture of it. */
+/** Identifies an unsupported file by its first {@link DESCRIBED_BYTES}. Returns a message that says what it is and how to get a capture. */
 export function describeForeign(bytes: Uint8Array): string {
   if (bytes.length === 0) return `the file is empty; ${ACCEPTED_FORMATS}`;
   if (bytes.length < 4) return `the file has only ${counted(bytes.length, 'byte')}; ${ACCEPTED_FORMATS}`;
@@ -79,7 +82,9 @@ export function describeForeign(bytes: Uint8Array): string {
   return `this is an unknown format (it begins with the bytes ${start.slice(0, 8)}); ${ACCEPTED_FORMATS}; a split one by cat PART.. | kafka-dissect -`;
 }
 
-/** The same for a file among others, without what would help somebody who took it for a capture. */
+/**
+ * Removes the general advice from a message of {@link describeForeign}. For files in an archive, which the user didn't mean as captures.
+ */
 export function withoutAdvice(description: string): string {
   const advice = [ACCEPTED_FORMATS, WITH_W].map((text) => description.indexOf(`; ${text}`)).find((at) => at >= 0);
   return description.slice(0, advice);
@@ -89,7 +94,10 @@ function unpacked(command: string): string {
   return `${command} FILE | kafka-dissect - reads what is in it`;
 }
 
-/** Endace's records have no magic number: a little-endian time in 2⁻³² s, type, flags and a big-endian length, and so has the next one. */
+/**
+ * ERF has no magic number, so the first two record headers are checked: a little-endian time in 2⁻³² s, type, flags and a big-endian
+ * length.
+ */
 function isErf(bytes: Uint8Array): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let at = 0;
@@ -104,7 +112,7 @@ function isErf(bytes: Uint8Array): boolean {
   return true;
 }
 
-/** Requests as Wireshark saves them from Follow > TCP Stream: size, API, version and correlation id, then the client's id. */
+/** Whether the bytes are raw requests, as Wireshark's Follow > TCP Stream saves them: size, API key, version, correlation id, client id. */
 function isRequest(bytes: Uint8Array): boolean {
   if (bytes.length < 14) return false;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -3,16 +3,16 @@ import { uint16 } from '../../base/wire/bytes.ts';
 import { isTextByte, quoted } from './debris.ts';
 import { formatOfMagic } from './file-header.ts';
 
-/** Advice to somebody who has text. */
+/** Advice for a user who gave a text file instead of a capture. */
 export const WITH_W = 'tcpdump, tshark and dumpcap write a capture with -w FILE';
 export const WITH_DECODE = 'kafka-dissect decode FILE prints Kafka frames without a capture';
-const THROUGH_TEXT =
+const REENCODED_ADVICE =
   'bytes were lost and it can not be repaired: write it on the other machine, with tcpdump -w FILE, and copy it, or use cmd or PowerShell 7.4';
 
-/** How a line of a key log begins: RFC 9850, section 2, and what extract-tls-secrets writes of TLS 1.2. */
+/** The start of a key log line: as in RFC 9850, section 2, or as extract-tls-secrets writes it for TLS 1.2. */
 const KEY_LOG = /^(?:(?:CLIENT_RANDOM|[A-Z_]+_TRAFFIC_SECRET(?:_0)?|EXPORTER_SECRET) +|RSA Session-ID:)[\da-f]+ /im;
 
-/** What texts people take for captures, or were given for one. */
+/** Kinds of text that users mistake for a capture, each with a description and advice. */
 const TEXTS: readonly (readonly [pattern: RegExp, what: string])[] = [
   [/^\s*<(?:!doctype html|html)/i, 'a web page, saved in place of the file itself: a login page, most likely; download it again'],
   [/^\s*<\?xml.*<pdml/s, `PDML, which is XML output of tshark, without the packets; ${WITH_W}`],
@@ -39,11 +39,12 @@ const TEXTS: readonly (readonly [pattern: RegExp, what: string])[] = [
   [/^0{3,8}:?\s+(?:[0-9a-f]{2}\s+){8}/im, `a hex dump; text2pcap IN OUT converts packets to a capture, and ${WITH_DECODE}`],
 ];
 
-/** Says what a text is, and what would help; null where the bytes are none. */
+/** Returns a message that says what kind of text this is, with advice. Null if the bytes are not text. */
 export function describeText(bytes: Uint8Array): string | null {
-  const wide = wideText(bytes);
-  if (wide?.includes('\0')) return `this is a capture that Windows PowerShell took for text and wrote as UTF-16; ${THROUGH_TEXT}`;
-  if (wide === null && wasText(bytes)) return `this is a capture that a program took for text and wrote as UTF-8; ${THROUGH_TEXT}`;
+  const wide = utf16Text(bytes);
+  if (wide?.includes('\0')) return `this is a capture that Windows PowerShell took for text and wrote as UTF-16; ${REENCODED_ADVICE}`;
+  if (wide === null && wasReencodedAsUtf8(bytes))
+    return `this is a capture that a program took for text and wrote as UTF-8; ${REENCODED_ADVICE}`;
   const text = textOf(bytes);
   if (text === null) return null;
   const known = TEXTS.find(([pattern]) => pattern.test(text));
@@ -58,23 +59,23 @@ export function isKeyLog(bytes: Uint8Array): boolean {
   return KEY_LOG.test(textOf(bytes) ?? '');
 }
 
-/** Null where the bytes are no text. */
+/** Decodes UTF-8, or UTF-16 with a byte-order mark. Null if the bytes are not text. */
 export function textOf(bytes: Uint8Array): string | null {
-  return wideText(bytes) ?? (bytes.every(isTextByte) ? new TextDecoder().decode(bytes) : null);
+  return utf16Text(bytes) ?? (bytes.every(isTextByte) ? new TextDecoder().decode(bytes) : null);
 }
 
-/** UTF-16 with a byte-order mark, as Windows PowerShell redirects; null where it is none. */
-function wideText(bytes: Uint8Array): string | null {
+/** Decodes UTF-16 with a byte-order mark, which Windows PowerShell writes for redirected output. Null without that mark. */
+function utf16Text(bytes: Uint8Array): string | null {
   const mark = uint16(bytes, 0);
   if (mark !== 0xfffe && mark !== 0xfeff) return null;
   return new TextDecoder(mark === 0xfffe ? 'utf-16le' : 'utf-16be').decode(bytes);
 }
 
 /**
- * A little-endian magic number of pcap, read in UTF-8, Latin-1 or the code page of consoles (437), and written in UTF-8; or the line ends that the one of pcapng
- * is made of, and its byte-order magic.
+ * Whether a capture was decoded as text and written back as UTF-8. Recognizes the little-endian pcap magic decoded as UTF-8, Latin-1 or
+ * code page 437, and the pcapng magic (which consists of CRs and LFs) with converted line ends, followed by its byte-order magic.
  */
-function wasText(bytes: Uint8Array): boolean {
+function wasReencodedAsUtf8(bytes: Uint8Array): boolean {
   const start = Buffer.from(bytes.subarray(0, 32)).toString('hex');
   return /^(?:efbbbf)?(?:efbfbdc3b2efbfbd|c394c383c2b2c2a1|e29598e2949ce29693c3ad|(?:0d0a|0a){3}(?:..){4,12}4d3c2b1a)/.test(start);
 }

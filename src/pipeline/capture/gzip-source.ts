@@ -13,8 +13,8 @@ const COMMENT = 0x10;
 const RESERVED = 0xe0;
 
 /**
- * Decompresses gzip (RFC 1952): members one after the other, as pigz and bgzip write them. Members are taken apart here and only their
- * deflate streams go to zlib, because its own handling of them drops good output when something else follows in the same read.
+ * Decompresses gzip (RFC 1952), including several members in a row, as pigz and bgzip write them. Headers and trailers are parsed here and
+ * only the deflate streams go to zlib, because zlib's gzip mode drops good output when other data follows a member in the same read.
  */
 export class GzipSource extends InflatingSource {
   #member: DeflateStream | null = null;
@@ -45,7 +45,7 @@ export class GzipSource extends InflatingSource {
     await this.#checkTrailer(member);
   }
 
-  /** True if another member follows. Zeros at the end are padding, of tapes for example. */
+  /** True if another member follows. Trailing zeros are padding, as on tapes. */
   async #nextMember(): Promise<boolean> {
     const { input } = this;
     if ((await input.require(2)) && input.bytes[input.start] === 0x1f && input.bytes[input.start + 1] === 0x8b) return true;
@@ -71,7 +71,7 @@ export class GzipSource extends InflatingSource {
     if ((flags & HEADER_CRC) !== 0) await this.skip(2);
   }
 
-  /** Skips a text of any length and the zero that ends it. */
+  /** Skips a zero-terminated string of any length. */
   async #skipText(): Promise<void> {
     const { input } = this;
     for (;;) {

@@ -4,18 +4,18 @@ import { INFLATE_BYTES } from '../../limits.ts';
 import { DecompressedSource } from './decompressed-source.ts';
 import { Decompressor } from './decompressor.ts';
 
-/** Output that one call of zlib fills. Up to so much good output in front of damage is lost: zlib doesn't hand it over with its error. */
+/** Size of zlib's output chunks. Up to this much good output before damage is lost, since zlib doesn't return it with the error. */
 const OUTPUT_BYTES = 1 << 16;
-/** More output than this of one piece of input makes the next one smaller. */
+/** If one piece of input inflates to more than this, the next piece is made smaller. */
 const INFLATED_BYTES = 1 << 20;
 const LEAST_PIECE_BYTES = 512;
 
-/** What the formats have in common that hold deflate streams (RFC 1951). */
+/** Base class of the formats that contain deflate streams (RFC 1951). */
 export abstract class InflatingSource extends DecompressedSource {
-  /** Compressed bytes to inflate next: few until it is known how they swell. */
+  /** Compressed bytes to inflate next. Starts small, until the compression ratio is known. */
   #pieceBytes = LEAST_PIECE_BYTES;
 
-  /** Inflates the next piece of the input, as far as it belongs to the stream. */
+  /** Inflates the next piece of input, up to the end of the deflate stream. */
   protected async inflate(stream: DeflateStream): Promise<void> {
     const { input } = this;
     if (!(await input.require(1))) throw this.cut();
@@ -28,29 +28,29 @@ export abstract class InflatingSource extends DecompressedSource {
     this.#fitPiece(taken, stream.lengthBytes - before);
   }
 
-  /** Takes less at once of what swells, so that it isn't held in memory, and more again of what doesn't. */
+  /** Adapts the piece size to the compression ratio, so that highly compressed data doesn't fill the memory. */
   #fitPiece(taken: number, inflated: number): void {
     if (inflated > INFLATED_BYTES) this.#pieceBytes = Math.max(LEAST_PIECE_BYTES, Math.floor((taken * INFLATED_BYTES) / inflated));
     else this.#pieceBytes = Math.min(INFLATE_BYTES, 2 * this.#pieceBytes);
   }
 }
 
-/** A deflate stream, with the checksum of what comes out of it. */
+/** A deflate stream, with the CRC-32 and the length of its output. */
 export class DeflateStream {
   ended = false;
   checksum = 0;
   lengthBytes = 0;
   readonly #inflate: Decompressor;
 
-  constructor(give: (bytes: Uint8Array) => void) {
+  constructor(onOutput: (bytes: Uint8Array) => void) {
     this.#inflate = new Decompressor(createInflateRaw({ chunkSize: OUTPUT_BYTES }), (chunk) => {
-      give(chunk);
+      onOutput(chunk);
       this.checksum = crc32(chunk, this.checksum);
       this.lengthBytes += chunk.length;
     });
   }
 
-  /** Inflates `bytes`, which are borrowed until it resolves, to how many of them were part of the stream. */
+  /** Inflates `bytes`, and resolves to how many of them belonged to the stream. They are borrowed until then. */
   async inflate(bytes: Uint8Array): Promise<number> {
     const taken = await this.#inflate.push(bytes);
     this.ended = taken < bytes.length;

@@ -9,40 +9,43 @@ import type { CaptureReader, RecordReader } from './record-reader.ts';
 import type { SlidingWindow } from './sliding-window.ts';
 import { SNIFF_BYTES } from './sniff.ts';
 
-/** Where what a capture holds beside its packets goes. */
+/** Receivers for everything in a capture other than packets. */
 export interface CaptureSinks {
   readonly diagnostics: DiagnosticSink;
   readonly secrets?: SecretsSink;
 }
 
 /**
- * Reads a file that holds a capture, or several of either format one after the other, as `cat`, `zcat` and `unzip -p` put them together.
- * Packets are numbered through.
+ * Reads a file that holds one capture, or several concatenated ones of either format, as `cat`, `zcat` and `unzip -p` produce. Packet
+ * numbers continue from one capture to the next.
  */
 export class JoinedReader implements CaptureReader {
   readonly packet: Packet;
   readonly #window: SlidingWindow;
   readonly #sinks: CaptureSinks;
   #reader: RecordReader;
-  /** When the capture before ended, in seconds; null where there was none, and once the next one's beginning was compared with it. */
-  #endBefore: number | null;
+  /** Time of the previous capture's last packet, in seconds. Null if there is none, or once it was compared with the next packet's time. */
+  #previousEndSeconds: number | null;
 
   private constructor(window: SlidingWindow, sinks: CaptureSinks, reader: RecordReader) {
     this.packet = reader.packet;
-    this.#endBefore = endOf(reader.packet);
+    this.#previousEndSeconds = endOf(reader.packet);
     this.#window = window;
     this.#sinks = sinks;
     this.#reader = reader;
   }
 
-  /** The window stands at the first file header; `packet` is filled anew for each record, and numbered on. Rejects with a {@link SourceError} where that can't be read. */
+  /**
+   * The window must be positioned at the first file header. `packet` is overwritten for each record, and numbering continues from its
+   * current number. Rejects with a {@link SourceError} if the header can't be read.
+   */
   static async open(window: SlidingWindow, packet: Packet, sinks: CaptureSinks): Promise<JoinedReader> {
     return new JoinedReader(window, sinks, await readerOf(window, packet, sinks));
   }
 
   next(): Step {
     const step = this.#reader.next();
-    if (this.#endBefore !== null && step === Step.packet) this.#compareWith(this.#endBefore);
+    if (this.#previousEndSeconds !== null && step === Step.packet) this.#checkTimeOrder(this.#previousEndSeconds);
     return step;
   }
 
@@ -51,14 +54,14 @@ export class JoinedReader implements CaptureReader {
       await this.#reader.fill();
       return;
     }
-    this.#endBefore = endOf(this.packet);
+    this.#previousEndSeconds = endOf(this.packet);
     this.#reader = await readerOf(this.#window, this.packet, this.#sinks);
   }
 
-  /** Captures that were joined, or archived, in another order than that of time: a connection in several of them has its end before its beginning. */
-  #compareWith(endBefore: number): void {
-    this.#endBefore = null;
-    if (!(this.packet.seconds < endBefore - 1)) return;
+  /** Warns if the captures were concatenated or archived out of time order: the end of a connection may then come before its start. */
+  #checkTimeOrder(previousEndSeconds: number): void {
+    this.#previousEndSeconds = null;
+    if (!(this.packet.seconds < previousEndSeconds - 1)) return;
     this.#sinks.diagnostics.report({
       code: 'record-suspicious',
       message:
@@ -85,7 +88,7 @@ export class JoinedReader implements CaptureReader {
   }
 }
 
-/** A reader for the format whose file header stands at the window's start. */
+/** Returns a reader for the format whose file header is at the window's start. */
 async function readerOf(window: SlidingWindow, packet: Packet, sinks: CaptureSinks): Promise<RecordReader> {
   packet.extract = null;
   packet.hasOtherTap = false;
@@ -107,7 +110,7 @@ function unreadable(reason: string): SourceError {
   return new SourceError('capture-unreadable', reason);
 }
 
-/** Of a capture by its last packet; null where it has none. */
+/** The end time of a capture in seconds, given its last packet; null if it had no packets. */
 function endOf(last: Packet): number | null {
   return last.number === 0 ? null : last.seconds;
 }

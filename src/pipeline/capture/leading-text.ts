@@ -5,8 +5,8 @@ import type { SlidingWindow } from './sliding-window.ts';
 import { isPrintedSection } from './terminal.ts';
 
 /**
- * Looks for a capture that begins behind text: what tcpdump said to the same terminal or file, or the greeting of a login. Gives how many bytes
- * stand before it, or null where none begins within {@link MAX_LEADING_TEXT_BYTES}.
+ * Looks for a capture that is preceded by text, such as tcpdump's own messages or a login banner. Returns the length of that text in bytes,
+ * or null if no capture begins within {@link MAX_LEADING_TEXT_BYTES}.
  */
 export async function findCapture(window: SlidingWindow): Promise<number | null> {
   for (let before = 0; before < MAX_LEADING_TEXT_BYTES; before++) {

@@ -10,15 +10,15 @@ import { emptyPacket, Step } from './packet.ts';
 import type { CaptureReader } from './record-reader.ts';
 import { SlidingWindow, windowBuffer } from './sliding-window.ts';
 
-/** An archive that can be read again from its front. */
+/** An archive that can be reopened and read again from its start. */
 export interface ArchiveFile {
   readonly name: string;
   readonly capture: number;
   readonly diagnostics: DiagnosticSink;
-  /** The captures that are being read, of archives around and inside this one too. */
+  /** The captures that are open now, including those of enclosing and nested archives. */
   readonly reading: Set<CaptureReader>;
   reopen(warn: SourceWarning): Promise<Archive>;
-  /** Gives the reader of a file in it, or throws a {@link CaptureError}. `reopen` gives the same bytes again. */
+  /** Returns a reader for a file in the archive, or throws a {@link CaptureError}. `reopen` opens the same file again. */
   read(
     window: SlidingWindow,
     reopen: () => Promise<ByteSource>,
@@ -29,8 +29,12 @@ export interface ArchiveFile {
 const ignore = () => {};
 
 /**
- * Reads the captures of an archive merged by time, as if they were loose files. `listing`, a first pass, is used up for their first times. Null where
- * they are too many. Throws a {@link CaptureError} where there is none.
+ * Reads the captures of an archive merged by time, as if they were separate files. Returns null if there are more than
+ * {@link MAX_MERGED_ARCHIVE_CAPTURES}, and throws a {@link CaptureError} if there is none.
+ *
+ * `listing` is a first pass over the archive, which finds the time of each capture's first packet. After that, each open capture has its
+ * own pass over the archive (`archive-passes.ts`), so nothing is unpacked to disk. An archive from a pipe can't be read twice:
+ * `ArchiveReader` reads its captures in archive order, and a capture that is older than the one before it is reported.
  */
 export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise<CaptureReader | null> {
   const { capture, diagnostics } = file;
@@ -47,7 +51,7 @@ export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise
       const window = new SlidingWindow(source, MERGED_READ_BYTES, listingBuffer);
       const reader = await file.read(window, reopener(index), { diagnostics: { report: ignore }, reading: new Set() });
       const one = new MergedCapture(index);
-      // One that is cut before its first packet comes last, so as not to shift the numbers of the others.
+      // A capture that ends before its first packet is sorted last, so that it doesn't shift the packet numbers of the others.
       if (!(await one.begin(reader))) one.seconds = Number.POSITIVE_INFINITY;
       captures.push(one);
       return reader;
@@ -61,7 +65,7 @@ export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise
     return null;
   }
 
-  // Damage inside a capture is reported when that is read, with its packet.
+  // Damage inside a capture is reported later with its packet number, when the capture is read. Any other damage is reported on close.
   let damage = listed.filter(({ code }) => code === 'capture-truncated' || code === 'capture-corrupt');
   for (const diagnostic of listed) if (!damage.includes(diagnostic)) diagnostics.report(diagnostic);
   const sink: DiagnosticSink = {
@@ -91,11 +95,11 @@ export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise
   });
 }
 
-/** An archive is one capture: its packets are numbered through, in the merged order. */
+/** Presents an archive as one capture, whose packets are numbered in merged order. */
 class MergedArchive extends MergedReader {
   readonly #onClose: () => Promise<void>;
   readonly #file: ArchiveFile;
-  #isCrowded = false;
+  #hasReportedOverlap = false;
   #number = 0;
   #isEnded = false;
 
@@ -112,7 +116,7 @@ class MergedArchive extends MergedReader {
   }
 
   override next(): Step {
-    // An archive around this one sets the number from which it goes on.
+    // An enclosing archive may have changed the packet number since the last call.
     this.#number = this.packet.number;
     const step = super.next();
     this.packet.number = this.#number + Number(step === Step.packet);
@@ -120,7 +124,7 @@ class MergedArchive extends MergedReader {
     return step;
   }
 
-  /** A damaged record takes its number at once, a packet when it is its turn. */
+  /** A damaged record gets its packet number at once. A good packet gets its number only when it is returned in merged order. */
   protected override nextOf(reader: CaptureReader): Step {
     reader.packet.number = this.#number;
     const step = reader.next();
@@ -133,12 +137,12 @@ class MergedArchive extends MergedReader {
     const { reading, diagnostics, capture } = this.#file;
     if (reading.size < MAX_OPEN_ARCHIVE_CAPTURES) return true;
     const message = `more than ${MAX_OPEN_ARCHIVE_CAPTURES} of its captures overlap in time, so some are read out of order; unpack the archive first`;
-    if (!this.#isCrowded) diagnostics.report({ code: 'record-suspicious', message, capture });
-    this.#isCrowded = true;
+    if (!this.#hasReportedOverlap) diagnostics.report({ code: 'record-suspicious', message, capture });
+    this.#hasReportedOverlap = true;
     return false;
   }
 
-  /** Passes read ahead, so that their sum is an estimate. */
+  /** An estimate, since the passes read ahead. */
   override get inputBytesRead(): number {
     const { inputBytes = super.inputBytesRead } = this;
     return this.#isEnded ? inputBytes : Math.min(inputBytes, super.inputBytesRead);

@@ -5,15 +5,15 @@ import type { CaptureReader } from './record-reader.ts';
 export class MergedCapture {
   /** Index among the captures given, or among the files of its archive. */
   readonly capture: number;
-  /** Null while the capture isn't open, which one that has packets only later needn't be. */
+  /** Null while the capture is closed. A file is not opened until its packets are due. */
   reader: CaptureReader | null = null;
-  /** The reader's packet is the one that is next. */
+  /** The reader holds a packet that has not been returned yet. */
   ready = false;
-  /** See {@link CaptureReader.goesBack}. */
+  /** See {@link CaptureReader.mayGoBackInTime}. */
   goesBack = false;
   /** See `Packet.tap`; null before its first packet. */
   tap: number | null = null;
-  /** Time of the packet that is next, where known, else of the one before it; before all others while there was none. */
+  /** Time of the next packet if known, else of the previous one. -Infinity before the first packet with a time, so that it sorts first. */
   seconds = Number.NEGATIVE_INFINITY;
   nanos = 0;
 
@@ -21,7 +21,7 @@ export class MergedCapture {
     this.capture = capture;
   }
 
-  /** Reads up to the first packet, for its time. Returns whether there is one. */
+  /** Reads up to the first packet to learn its time. Returns whether there is a packet. */
   async begin(reader: CaptureReader): Promise<boolean> {
     this.goesBack = reader.goesBack ?? false;
     let step = reader.next();
@@ -36,7 +36,7 @@ export class MergedCapture {
     this.nanos = position.nanos;
   }
 
-  /** Its next packet comes after the other's: by time, and at the same time by the order in which the captures were named. */
+  /** Whether this capture's next packet comes after the other's. At equal times, the capture that was named first wins. */
   isAfter(other: MergedCapture): boolean {
     if (this.seconds !== other.seconds) return this.seconds > other.seconds;
     if (this.nanos !== other.nanos) return this.nanos > other.nanos;

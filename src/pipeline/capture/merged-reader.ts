@@ -3,32 +3,35 @@ import type { MergedCapture } from './merged-capture.ts';
 import { emptyPacket, nanosBetween, type Packet, Step } from './packet.ts';
 import type { CaptureReader } from './record-reader.ts';
 
-/** Opens a capture's reader; one that can't be opened any more is reported, and null. */
+/** Opens the reader of a capture. If that fails, reports the problem and returns null. */
 export type CaptureOpener = (one: MergedCapture) => Promise<CaptureReader | null>;
 
-/** Reads several captures as one: always the one whose next packet is the earliest, and each one in its own order. */
+/**
+ * Merges several captures by time: the earliest of their next packets is returned first. Each capture keeps its own order, even if its
+ * timestamps go backwards. `open-captures.ts` has the full rules.
+ */
 export class MergedReader implements CaptureReader {
   readonly packet: Packet;
   readonly inputBytes: number | undefined;
   readonly goesBack: boolean;
   readonly #open: CaptureOpener;
-  /** The one that gives packets; null while none is chosen. */
+  /** The capture that is being read; null while none is chosen. */
   #current: MergedCapture | null = null;
-  /** The others, the latest first, so that the next one is taken from the end. */
+  /** The other captures, sorted latest first, so that the next one is popped from the end. */
   readonly #waiting: MergedCapture[] = [];
-  /** Readers at their end, to be closed at the next chance to wait for it. */
+  /** Readers that have ended. `next` is synchronous, so they are closed by the next `fill` or `close`. */
   #finished: CaptureReader[] = [];
-  /** Of all captures but the current one: they are asked for after every read, and thousands may be open. */
+  /** Running totals over all captures but the current one: they are queried after every read, and thousands of captures may be open. */
   #otherBytesRead = 0;
   #otherInputBytesRead = 0;
-  /** The latest capture of each tap. */
+  /** The latest capture of each tap (capture point), indexed by `Packet.tap`. */
   readonly #taps: MergedCapture[] = [];
 
   constructor(merged: readonly MergedCapture[], inputBytes: number | undefined, open: CaptureOpener) {
     this.inputBytes = inputBytes;
     this.goesBack = merged.some((one) => one.goesBack);
     this.#open = open;
-    for (const one of merged) this.#wait(one);
+    for (const one of merged) this.#enqueue(one);
     this.packet = emptyPacket();
   }
 
@@ -78,12 +81,15 @@ export class MergedReader implements CaptureReader {
     return this.#otherInputBytesRead + (this.#current?.reader?.inputBytesRead ?? 0);
   }
 
-  /** Whether another capture may be opened beside those that are. */
+  /** Whether one more capture may be opened. */
   protected mayOpenAnother(): boolean {
     return true;
   }
 
-  /** A capture continues one that has ended: the nearest by name, since a tap's rotated files are named together. */
+  /**
+   * A capture takes over the tap of a capture that has ended, or else gets a new tap. Of several ended captures it continues the nearest in
+   * the input order, since the rotated files of one tap are listed together.
+   */
   #assignTap(one: MergedCapture): number {
     const distance = ({ capture }: MergedCapture) => Math.abs(one.capture - 1 - capture);
     const [before] = this.#taps.filter(({ reader }) => reader === null).sort((a, b) => distance(a) - distance(b));
@@ -92,7 +98,7 @@ export class MergedReader implements CaptureReader {
     return one.tap;
   }
 
-  /** Makes the earliest capture the current one, or the earliest open one where no other may be opened. */
+  /** Makes the earliest capture the current one. If no more captures may be opened, takes the earliest of the open ones. */
   #takeNext(): MergedCapture | undefined {
     const waiting = this.#waiting;
     const open = waiting.at(-1)?.reader === null && !this.mayOpenAnother() ? waiting.findLastIndex(({ reader }) => reader !== null) : -1;
@@ -116,12 +122,12 @@ export class MergedReader implements CaptureReader {
     one.setTime(packet);
     const earliest = this.#waiting.at(-1);
     if (earliest === undefined || !one.isAfter(earliest)) return;
-    this.#wait(one);
+    this.#enqueue(one);
     this.#current = null;
   }
 
-  /** Puts a capture where its time belongs. */
-  #wait(one: MergedCapture): void {
+  /** Inserts a capture into `#waiting`, sorted by time. */
+  #enqueue(one: MergedCapture): void {
     const waiting = this.#waiting;
     let low = 0;
     let high = waiting.length;

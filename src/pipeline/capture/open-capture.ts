@@ -19,24 +19,24 @@ import { type ReadFormat, SNIFF_BYTES, sniff } from './sniff.ts';
 import { isPackedPrinted, isPrinted } from './terminal.ts';
 import { TerminalSource } from './terminal-source.ts';
 
-/** A small file may still grow, or be compressed. */
+/** The smallest read size, also for smaller files: a file may still grow, or be compressed. */
 const MIN_READ_BYTES = 4096;
 
-/** Which of several captures this is, and where what is found in it goes. */
+/** The index of the capture among the inputs, and the receivers of its diagnostics and secrets. */
 export interface OpenOptions {
   readonly capture: number;
   readonly diagnostics: DiagnosticSink;
   /** Bytes read at once; {@link READ_BYTES} by default. */
   readonly readBytes?: number;
-  /** Called with the source before its first bytes are awaited: a pipe may never give any, and who gives up closes it. */
+  /** Called before the first read, so that the caller can close the source to abort: a pipe may never deliver any bytes. */
   readonly onSource?: (source: ByteSource) => void;
-  /** Where secrets go that the capture holds. */
+  /** Receives the TLS secrets that the capture contains. */
   readonly secrets?: SecretsSink;
 }
 
 /**
- * Opens a capture: pcap or pcapng, plain or compressed, told by its content and never by its name. Throws a {@link CaptureError} where it can't
- * be opened or isn't one; damage further on goes to the diagnostics while reading.
+ * Opens a pcap or pcapng capture, which may be compressed or in an archive. The format is detected from the content, never from the name.
+ * Throws a {@link CaptureError} if the input can't be opened or is not a capture. Later damage is reported as diagnostics while reading.
  */
 export async function openCapture(input: CaptureInput, options: OpenOptions): Promise<CaptureReader> {
   const source = await openSource(input);
@@ -44,7 +44,7 @@ export async function openCapture(input: CaptureInput, options: OpenOptions): Pr
   return readCapture(source, inputName(input), options, (await isFile(input)) ? () => openSource(input) : null);
 }
 
-/** Like {@link openCapture}, with bytes from anywhere. Closes the source where it throws. */
+/** Like {@link openCapture}, for any byte source. Closes the source if it throws. */
 export async function readCapture(
   source: ByteSource,
   name: string,
@@ -60,7 +60,7 @@ export async function readCapture(
   }
 }
 
-/** A small file among several gets a buffer of its own size, outside of WebAssembly memory: a folder may have thousands open at once. */
+/** A small file among several gets a buffer sized to fit, outside of WebAssembly memory: thousands of files may be open at once. */
 function windowOn(source: ByteSource, { readBytes }: OpenOptions): SlidingWindow {
   const { inputBytes = Number.POSITIVE_INFINITY } = source;
   if (readBytes === undefined || inputBytes >= readBytes) return new SlidingWindow(source, readBytes ?? READ_BYTES);
@@ -68,25 +68,25 @@ function windowOn(source: ByteSource, { readBytes }: OpenOptions): SlidingWindow
   return new SlidingWindow(source, smallReadBytes, new SummedBuffer(new Uint8Array(2 * smallReadBytes)));
 }
 
-/** Gives the same bytes again, from their beginning. */
+/** Opens the same bytes again, from their start. */
 type Reopen = () => Promise<ByteSource>;
 
 const ignore = () => {};
 
-/** What goes along while a file is unpacked. */
-interface Opening extends OpenOptions {
+/** The state that is passed down through nested compression and archive formats. */
+interface OpenContext extends OpenOptions {
   readonly name: string;
-  /** The one that all its captures fill. */
+  /** The packet object that all captures of the file share. */
   readonly packet: Packet;
-  /** The formats around the bytes at hand, from the outermost on. */
+  /** The formats that enclose the current bytes, outermost first. */
   readonly outer: readonly ReadFormat[];
-  /** For the bytes at hand; null where they pass by once, as through a pipe. */
+  /** Reopens the current bytes; null if they can be read only once, as from a pipe. */
   readonly reopen: Reopen | null;
-  /** The open captures of the archives around the bytes at hand. */
+  /** The open captures of the enclosing archives. */
   readonly reading?: Set<CaptureReader>;
 }
 
-async function recognize(window: SlidingWindow, opening: Opening): Promise<CaptureReader> {
+async function recognize(window: SlidingWindow, opening: OpenContext): Promise<CaptureReader> {
   await window.require(SNIFF_BYTES);
   const format = sniff(window.buffer.view, window.start, window.end);
   if (format === 'zip') return unpack(format, window, opening);
@@ -98,7 +98,7 @@ async function recognize(window: SlidingWindow, opening: Opening): Promise<Captu
     const before = await findCapture(window);
     if (before === null && (await (await import('./tar-archive.ts')).isTar(window))) return unpack('tar', window, opening);
     if (before === null) throw await notCapture(window, opening);
-    passText(window, before, opening);
+    skipLeadingText(window, before, opening);
   }
   const read = (await isPrinted(window)) ? undoTerminal(window, opening) : window;
   return JoinedReader.open(read, opening.packet, opening).catch((error: unknown) => {
@@ -106,11 +106,11 @@ async function recognize(window: SlidingWindow, opening: Opening): Promise<Captu
   });
 }
 
-/** Says what the file is instead of a capture. A key log in an archive is read. */
-async function notCapture(window: SlidingWindow, opening: Opening): Promise<CaptureError> {
+/** Returns the error for a file that is not a capture. If the file is a key log inside an archive, its secrets are read first. */
+async function notCapture(window: SlidingWindow, opening: OpenContext): Promise<CaptureError> {
   const { name, outer, secrets } = opening;
   await window.require(DESCRIBED_BYTES);
-  // A stream that stops at once says more about itself than about what is missing.
+  // If the source failed at once, that failure explains more than the few bytes that were read.
   const { failure } = window;
   if (failure !== null) return new CaptureError(name, failure.message, { cause: failure, problem: failure.problem });
   const start = window.bytes.subarray(window.start, Math.min(window.end, window.start + DESCRIBED_BYTES));
@@ -126,22 +126,22 @@ async function notCapture(window: SlidingWindow, opening: Opening): Promise<Capt
   });
 }
 
-/** Moves the window to a capture that begins behind text. */
-function passText(window: SlidingWindow, bytes: number, { capture, diagnostics }: Opening): void {
+/** Skips and reports the text that precedes a capture. */
+function skipLeadingText(window: SlidingWindow, bytes: number, { capture, diagnostics }: OpenContext): void {
   const text = quoted(window.bytes.subarray(window.start, window.start + bytes));
   diagnostics.report({ code: 'record-suspicious', message: `the capture begins at byte ${bytes + 1}, behind ${text}`, capture, bytes });
   window.start += bytes;
 }
 
-function undoTerminal(window: SlidingWindow, { capture, diagnostics }: Opening): SlidingWindow {
+function undoTerminal(window: SlidingWindow, { capture, diagnostics }: OpenContext): SlidingWindow {
   const message =
     'a terminal put a CR before each LF, which is undone; leave out the -t of docker, kubectl or ssh, that gives it a terminal';
   diagnostics.report({ code: 'record-suspicious', message, capture });
   return new SlidingWindow(new TerminalSource(window), window.readBytes);
 }
 
-/** Reads what is inside. */
-async function unpack(format: Exclude<ReadFormat, CaptureFormat>, window: SlidingWindow, opening: Opening): Promise<CaptureReader> {
+/** Opens the content of a compressed file or an archive. */
+async function unpack(format: Exclude<ReadFormat, CaptureFormat>, window: SlidingWindow, opening: OpenContext): Promise<CaptureReader> {
   const { name, outer, capture, diagnostics } = opening;
   if (outer.length === MAX_NESTED_FORMATS)
     throw new CaptureError(name, `this is ${[format, ...outer.toReversed()].join(' inside of ')}; unpack it first`);
@@ -153,7 +153,7 @@ async function unpack(format: Exclude<ReadFormat, CaptureFormat>, window: Slidin
   return recognize(new SlidingWindow(new Source(window, warn), window.readBytes), { ...inner, reopen });
 }
 
-/** Reopens what a filter, such as a decompressor, makes of some bytes. */
+/** Wraps `reopen` so that the reopened bytes pass through a filter, such as a decompressor. */
 function through(reopen: Reopen | null, filter: (input: SlidingWindow) => ByteSource): Reopen | null {
   return reopen && (async () => filter(await reopenedWindow(reopen)));
 }
@@ -164,8 +164,13 @@ async function reopenedWindow(reopen: Reopen): Promise<SlidingWindow> {
   return window;
 }
 
-/** The captures of an archive: merged by time where it can be reopened, else in its own order. */
-async function openArchive(format: 'zip' | 'tar', window: SlidingWindow, opening: Opening, warn: SourceWarning): Promise<CaptureReader> {
+/** Reads the captures of an archive: merged by time if the archive can be reopened, else in archive order. */
+async function openArchive(
+  format: 'zip' | 'tar',
+  window: SlidingWindow,
+  opening: OpenContext,
+  warn: SourceWarning,
+): Promise<CaptureReader> {
   const { name, capture, diagnostics, packet, reopen, reading = new Set() } = opening;
   const filesIn = format === 'zip' ? (await import('./zip-archive.ts')).zippedFiles : (await import('./tar-archive.ts')).tarredFiles;
   const archiveIn = (input: SlidingWindow, warning: SourceWarning) => ({ input: input.source, files: filesIn(input, warning) });
@@ -173,7 +178,7 @@ async function openArchive(format: 'zip' | 'tar', window: SlidingWindow, opening
     // A key log may follow its capture.
     opening.secrets?.mayCome(capture);
     const { readBytes } = window;
-    // Its files are read one after the other.
+    // The files are read one after the other, so they share one buffer.
     const buffer = windowBuffer(readBytes);
     const { ArchiveReader } = await import('./archive-reader.ts');
     const open = (source: ByteSource) => recognize(new SlidingWindow(source, readBytes, buffer), opening);

@@ -1,3 +1,13 @@
+// The capture stage turns files and streams into packets. It detects the format, unpacks, recovers from damage and merges by time.
+//
+// - `open-captures.ts` opens all inputs, and `open-capture.ts` one of them. `packet.ts` defines the packets that come out.
+// - `classic-*.ts` read pcap, and `pcapng-*.ts` pcapng. Their base class in `record-reader.ts` finds the next good record after damage. All
+//   read from a `sliding-window.ts`. `joined-reader.ts` handles concatenated captures.
+// - `gzip-source.ts` and `zstd-source.ts` decompress. `zip-archive.ts` and `tar-archive.ts` list the files for `archive-reader.ts`.
+// - `merged-reader.ts` merges captures by time, and `merged-archive.ts` those in an archive.
+// - `terminal.ts` and `leading-text.ts` recover captures that were written to a terminal.
+// - `foreign-format.ts` and `foreign-text.ts` tell the user what a file is if it is not a capture.
+
 import { type CaptureInput, isFile } from '../../base/platform/open-source.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { CaptureError } from '../../errors.ts';
@@ -11,12 +21,16 @@ import type { CaptureReader } from './record-reader.ts';
 const silent: DiagnosticSink = { report() {} };
 
 /**
- * Opens captures, to be read as one: packets in the order of time, those of each capture in its own order even where its times go backwards,
- * those without a time right behind the one before them, and at the same time those of the capture named first. One capture is read as it is.
- * A capture that can't be opened is reported as `capture-unreadable`, and the others are read all the same.
+ * Opens several captures to be read as one. A single capture is read as it is. A capture that can't be opened is reported as
+ * `capture-unreadable`, and the others are still read.
  *
- * Each file of several is looked into for its first time, closed, and opened again when the others have come to that time: hundreds of
- * rotated files cost the memory and descriptors of those that overlap.
+ * Captures are merged by time:
+ * - The earliest of the captures' next packets comes first. At equal times, the capture that was named first wins.
+ * - Each capture keeps its own order, even if its timestamps go backwards. A packet without a time follows the packet before it.
+ * - Packet numbers count within a file. Stream numbers, which the TCP stage assigns, count over all files.
+ *
+ * Each file is opened once to find the time of its first packet, and closed. It is reopened only when the others have reached that time, so
+ * hundreds of rotated files need only the memory and file descriptors of those that overlap.
  */
 export async function openCaptures(
   inputs: readonly CaptureInput[],

@@ -4,14 +4,14 @@ import type { SlidingWindow } from './sliding-window.ts';
 
 const LINE_FEED = 0x0a;
 
-/** The file is no capture but a key log, and its secrets were taken. */
+/** The file is a key log, not a capture. Its secrets have been read. */
 export class KeyLogFound extends CaptureError {
   constructor(name: string) {
     super(name, 'this is a key log');
   }
 }
 
-/** Hands a key log that is in an archive to `secrets`, in whole lines. */
+/** Passes a key log from an archive to `secrets`, in whole lines. */
 export async function readKeyLog(window: SlidingWindow, secrets: SecretsSink): Promise<void> {
   while (window.start < window.end) {
     await window.require(window.readBytes);

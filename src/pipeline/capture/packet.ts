@@ -2,10 +2,7 @@ import { SummedBuffer } from '../../base/wire/summed-buffer.ts';
 import type { Diagnostic } from '../../diagnostics.ts';
 import type { ExtractNote } from './extract-note.ts';
 
-/**
- * Where a packet stands and when it was captured. Reused objects carry it along the hot path: whoever keeps it copies it
- * (see {@link copyPosition}).
- */
+/** The place of a packet in its capture, and its timestamp. The hot path reuses these objects: to keep one, use {@link copyPosition}. */
 export interface PacketPosition {
   /** Index of the capture among the captures given, from 0. */
   capture: number;
@@ -15,7 +12,7 @@ export interface PacketPosition {
   seconds: number;
   /** Nanoseconds into that second, 0 to 999,999,999. */
   nanos: number;
-  /** The interface's resolution is finer than a microsecond. */
+  /** The timestamp resolution of the interface is finer than a microsecond. */
   fine: boolean;
 }
 
@@ -26,11 +23,11 @@ export type PacketTime = Readonly<Pick<PacketPosition, 'seconds' | 'nanos'>>;
 export interface Packet extends PacketPosition {
   /** The captured bytes are `bytes[start, end)`. */
   bytes: Uint8Array;
-  /** Around `bytes`. */
+  /** Wraps `bytes`. */
   buffer: SummedBuffer;
   start: number;
   end: number;
-  /** Length on the wire; may be more than was captured, and in broken files less. */
+  /** Length on the wire. May be more than was captured, and in broken files less. */
   originalLength: number;
   /** LINKTYPE_ number of the packet's interface, without FCS bits. */
   linkType: number;
@@ -38,15 +35,15 @@ export interface Packet extends PacketPosition {
   fcsBytes: number;
   /** Offset of the packet's record or block in its file (in the decompressed bytes of a compressed one). */
   fileOffset: number;
-  /** What an extract left out of the packet or of its connection before it; null in other captures. */
+  /** In an extract, what was left out of this packet or of its connection before it; null in other captures. */
   extract: ExtractNote | null;
-  /** Another interface or file covers the same time: it may hold what this one lost, at the times of another clock. */
+  /** Another interface or file covers the same time. It may hold packets that this one lost, with timestamps from another clock. */
   hasOtherTap: boolean;
-  /** From 0. Files that cover the same time have different numbers; rotated files share one. */
+  /** Number of the capture point, from 0. Files that overlap in time have different numbers; rotated files share one. */
   tap: number;
 }
 
-/** A packet with nothing in it, for a reader to fill. */
+/** An empty packet, for a reader to fill. */
 export function emptyPacket(): Packet {
   const buffer = new SummedBuffer(new Uint8Array());
   return {
@@ -66,8 +63,8 @@ export function emptyPacket(): Packet {
 }
 
 /**
- * A position of no packet yet, to be assigned. Its time isn't NaN, since V8 would keep the seconds of all positions in memory of their own for
- * that: `npm run bench -- --only small`.
+ * A blank position, to be assigned later. Its time is 0, not NaN: with NaN, V8 would store `seconds` of every position as a separate heap
+ * number (`npm run bench -- --only small`).
  */
 export function noPosition(): PacketPosition {
   return { capture: 0, number: 0, seconds: 0, nanos: 0, fine: false };
@@ -84,7 +81,7 @@ export const Step = {
 } as const;
 export type Step = (typeof Step)[keyof typeof Step];
 
-/** Reads packets one by one. `next` is synchronous, so that the only await of the pipeline is one a read. */
+/** Reads packets one by one. `next` is synchronous, so that the pipeline awaits once per read and not once per packet. */
 export interface PacketReader {
   readonly packet: Packet;
   next(): Step;
@@ -92,12 +89,12 @@ export interface PacketReader {
   close(): Promise<void>;
 }
 
-/** An owned copy of where and when. */
+/** A copy that the caller may keep. */
 export function copyPosition(from: PacketPosition): PacketPosition {
   return { capture: from.capture, number: from.number, seconds: from.seconds, nanos: from.nanos, fine: from.fine };
 }
 
-/** Makes `to` say what `from` says, without allocation. */
+/** Copies `from` into `to`, without allocation. */
 export function assignPosition(to: PacketPosition, from: PacketPosition): void {
   to.capture = from.capture;
   to.number = from.number;
@@ -106,12 +103,11 @@ export function assignPosition(to: PacketPosition, from: PacketPosition): void {
   to.fine = from.fine;
 }
 
-/** How a diagnostic names a packet. */
+/** The fields by which a diagnostic refers to a packet. */
 export function packetNamed({ capture, number, seconds, nanos, fine }: PacketPosition): Pick<Diagnostic, 'capture' | 'packet' | 'time'> {
   return { capture, packet: number, ...(Number.isNaN(seconds) ? {} : { time: { seconds, nanos, fine } }) };
 }
 
-/** Whether both are of the same packet. */
 export function isSamePacket(a: PacketPosition, b: PacketPosition): boolean {
   return a.number === b.number && a.capture === b.capture;
 }
@@ -121,7 +117,7 @@ export function nanosBetween(earlier: PacketTime, later: PacketTime): number {
   return (later.seconds - earlier.seconds) * 1e9 + (later.nanos - earlier.nanos);
 }
 
-/** Whether a packet was captured after another: by number in one capture, else by time. */
+/** Whether `a` was captured after `b`: by packet number within one capture, else by time. */
 export function isLater(a: PacketPosition, b: PacketPosition): boolean {
   return a.capture === b.capture ? a.number > b.number : nanosBetween(b, a) > 0;
 }

@@ -1,7 +1,7 @@
-/** An interface of a pcapng section, as its Interface Description Block says (draft-ietf-opsawg-pcapng, section 4.2). */
+/** An interface of a pcapng section, from its Interface Description Block (draft-ietf-opsawg-pcapng, section 4.2). */
 export interface PcapngInterface {
   readonly linkType: number;
-  /** 0 stands for no limit. */
+  /** 0 means no limit. */
   readonly snaplen: number;
   readonly unitsPerSecond: number;
   /** Seconds to add to each time. */
@@ -14,8 +14,8 @@ const Option = { end: 0, tsresol: 9, fcslen: 13, tsoffset: 14 } as const;
 const OPTIONS_OFFSET = 16;
 
 /**
- * Parses the Interface Description Block at `[start, end)`, lengths included, of which there are at least 20 bytes. Options that don't fit
- * into the block, or have another length than they should, are passed over.
+ * Parses the Interface Description Block at `[start, end)`. The range includes both length fields and has at least 20 bytes. Options that
+ * overrun the block or have the wrong length are ignored.
  */
 export function parseInterface(view: DataView, start: number, end: number, littleEndian: boolean): PcapngInterface {
   let unitsPerSecond = 1_000_000;
@@ -42,12 +42,12 @@ export function parseInterface(view: DataView, start: number, end: number, littl
   };
 }
 
-/** Units a second of an `if_tsresol`: a power of 2 with the highest bit set, else of 10. */
+/** Converts `if_tsresol` to units per second. It is an exponent of 2 if its highest bit is set, else of 10. */
 function resolution(value: number): number {
   return (value & 0x80) === 0 ? 10 ** value : 2 ** (value & 0x7f);
 }
 
-/** `if_fcslen` counts bits by the draft, and bytes in many files. No check sequence has 8 bytes or more. */
+/** Converts `if_fcslen` to bytes. The draft counts bits, but many files count bytes. No frame check sequence has 8 bytes or more. */
 function fcsLength(value: number): number {
   return value < 8 ? value : value / 8;
 }

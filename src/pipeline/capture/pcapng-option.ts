@@ -2,7 +2,7 @@
 const END_OF_OPTIONS = 0;
 const COMMENT = 1;
 
-/** The comments among the options at `[start, end)`; what doesn't fit there is passed over. */
+/** The comments among the options at `[start, end)`. Stops at an option that overruns the range. */
 export function commentsIn(bytes: Uint8Array, view: DataView, start: number, end: number, littleEndian: boolean): string[] {
   const comments: string[] = [];
   for (let at = start; at + 4 <= end; ) {
@@ -16,12 +16,12 @@ export function commentsIn(bytes: Uint8Array, view: DataView, start: number, end
   return comments;
 }
 
-/** Options of interface statistics: packets that the interface, and that the operating system dropped. */
+/** Option codes of an Interface Statistics Block: packets dropped by the interface, and by the operating system. */
 export const STATISTICS_DROPS: readonly number[] = [5, 7];
-/** An option of a packet's block: those dropped since the interface's packet before it. */
+/** Option code of a packet block: packets dropped since the previous packet of the interface. */
 export const PACKET_DROPS: readonly number[] = [4];
 
-/** What the options with those `codes` at `[start, end)` say was dropped. */
+/** The sum of the drop counts in the options at `[start, end)` that have one of the `codes`. */
 export function droppedPackets(view: DataView, start: number, end: number, littleEndian: boolean, codes: readonly number[]): number {
   let dropped = 0;
   for (let at = start; at + 4 <= end; ) {

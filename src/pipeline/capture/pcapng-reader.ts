@@ -8,7 +8,7 @@ import { UnitSplitter } from './pcapng-time.ts';
 import { Chain, type DAMAGED, RecordReader } from './record-reader.ts';
 import type { SlidingWindow } from './sliding-window.ts';
 
-/** Block types that mean something here (draft-ietf-opsawg-pcapng, section 11.1); all others are skipped. */
+/** The block types that are handled (draft-ietf-opsawg-pcapng, section 11.1); all others are skipped. */
 const Block = {
   interface: 1,
   obsoletePacket: 2,
@@ -18,11 +18,11 @@ const Block = {
   journal: 9,
   secrets: 10,
   custom: 0x0bad,
-  /** Not to be copied into other files. */
+  /** A custom block that must not be copied into other files. */
   ownCustom: 0x40000bad,
   sectionHeader: 0x0a0d0d0a,
 } as const;
-/** Types 1 to 10 are registered: what a search takes for a block, beside custom ones. */
+/** Types 1 to 10 are registered. The search after damage accepts only these, section headers and custom blocks. */
 const LAST_REGISTERED_TYPE = 10;
 
 const BYTE_ORDER_MAGIC = 0x1a2b3c4d;
@@ -31,39 +31,42 @@ const SECTION_OPTIONS_OFFSET = 24;
 const INTERFACE_BYTES = 20;
 const STATISTICS_OPTIONS_OFFSET = 20;
 const MIN_BLOCK_BYTES = 12;
-/** A simple packet block's bytes before and after its data; then those of an enhanced or obsolete one. */
+/** Where the packet data begins in a simple packet block, and in an enhanced or obsolete one. */
 const SIMPLE_DATA_OFFSET = 12;
 const PACKET_DATA_OFFSET = 28;
 const TRAILER_BYTES = 4;
 const KNOWN_MAJOR_VERSION = 1;
-/** Blocks in a row, with their lengths at both ends, that noise won't give. */
+/** After damage, reading resumes at this many blocks in a row whose leading and trailing lengths agree. */
 const CHAIN_BLOCKS = 2;
 
 /** "TLSK": a key log (draft-ietf-opsawg-pcapng, section 4.7). */
 const TLS_KEY_LOG = 0x544c534b;
 const SECRETS_DATA_OFFSET = 16;
 
-/** Takes the secrets that captures bring. */
+/** Receives the TLS secrets that are embedded in captures or stored in their archives. */
 export interface SecretsSink {
   /** The capture with this index may hold secrets, before or after the packets that need them. */
   mayCome(capture: number): void;
   /** Bytes of a TLS key log, borrowed until the call returns. */
   keyLog(bytes: Uint8Array): void;
-  /** Takes in what it was given, so that a long key log need not be kept. Only between packets. */
+  /** Processes the bytes given so far, so that a long key log need not stay in memory. Only called between packets. */
   settle?(): Promise<void>;
 }
 
-/** Reads the blocks of a pcapng capture: sections of either byte order, each with interfaces of its own. The window stands at the first section header. */
+/**
+ * Reads the blocks of a pcapng capture. Each section has its own byte order and interfaces. The window must be positioned at the first
+ * section header.
+ */
 export class PcapngReader extends RecordReader {
   protected override readonly ownHeader = 'pcapng';
   #littleEndian = true;
-  /** The section's version is known. */
-  #known = false;
-  /** The section is an extract: comments of its packets say what was left out. */
+  /** The version of the current section is supported. */
+  #isVersionSupported = false;
+  /** The section is an extract: its packet comments say what was left out. */
   #isExtract = false;
-  /** By number; undefined where a description can't be used. */
+  /** Indexed by interface number; undefined if the description block was unusable. */
   #interfaces: (PcapngInterface | undefined)[] = [];
-  /** Packets that each interface is known to have dropped: its statistics count those again that blocks of packets told of. */
+  /** Drops already reported, by interface. Statistics blocks count the drops that packet blocks reported, so only the excess is new. */
   #dropped = new Map<number, number>();
   readonly #time = new UnitSplitter();
   readonly #secrets: SecretsSink | null;
@@ -122,7 +125,10 @@ export class PcapngReader extends RecordReader {
     return Chain.found;
   }
 
-  /** Whether the block at `offset` is little-endian: the `current` order, or for a section header its own; null where that isn't one. */
+  /**
+   * Whether the block at `offset` is little-endian. A section header states its own byte order (null if invalid); other blocks use
+   * `current`.
+   */
   #byteOrderAt(offset: number, current: boolean): boolean | null {
     const { view } = this.window.buffer;
     if (view.getUint32(offset, true) !== Block.sectionHeader) return current;
@@ -130,13 +136,13 @@ export class PcapngReader extends RecordReader {
     return view.getUint32(offset + 8, false) === BYTE_ORDER_MAGIC ? false : null;
   }
 
-  /** Takes a whole block; true if it gives a packet. */
+  /** Handles a complete block. Returns true if it yields a packet. */
   #block(type: number, offset: number, length: number): boolean {
     if (type === Block.sectionHeader) {
       this.#beginSection(offset, length);
       return false;
     }
-    if (!this.#known) return false;
+    if (!this.#isVersionSupported) return false;
     switch (type) {
       case Block.enhancedPacket:
         return this.#packet(offset, length, 4);
@@ -156,7 +162,7 @@ export class PcapngReader extends RecordReader {
       case Block.journal:
       case Block.custom:
       case Block.ownCustom:
-        // Wireshark gives them numbers among those of packets (pcapng_read in its wiretap/pcapng.c).
+        // Wireshark gives these blocks frame numbers too (pcapng_read in its wiretap/pcapng.c).
         this.packet.number++;
         return false;
       default:
@@ -168,7 +174,7 @@ export class PcapngReader extends RecordReader {
     const fileOffset = this.window.offsetOf(offset);
     this.#interfaces = [];
     this.#dropped = new Map();
-    this.#known = false;
+    this.#isVersionSupported = false;
     this.packet.extract = null;
     if (length < SECTION_HEADER_BYTES) {
       this.report('capture-corrupt', 'a section header that is too short; its section is skipped', fileOffset, length);
@@ -176,9 +182,9 @@ export class PcapngReader extends RecordReader {
     }
     const major = this.window.buffer.view.getUint16(offset + 12, this.#littleEndian);
     const minor = this.window.buffer.view.getUint16(offset + 14, this.#littleEndian);
-    this.#known = major === KNOWN_MAJOR_VERSION;
+    this.#isVersionSupported = major === KNOWN_MAJOR_VERSION;
     this.#isExtract = this.#comments(offset + SECTION_OPTIONS_OFFSET, offset + length).some((comment) => comment.startsWith(EXTRACT_MARK));
-    if (!this.#known) {
+    if (!this.#isVersionSupported) {
       this.report(
         'capture-unreadable',
         `a section of pcapng version ${major}.${minor}, of which only 1 is known; it is skipped`,
@@ -199,7 +205,7 @@ export class PcapngReader extends RecordReader {
     }
   }
 
-  /** Interface statistics count from the beginning of the capture on, and may come again. */
+  /** Interface statistics are cumulative from the start of the capture, and may appear more than once. */
   #statistics(offset: number, length: number): void {
     if (length < STATISTICS_OPTIONS_OFFSET + TRAILER_BYTES) return;
     const { view } = this.window.buffer;
@@ -221,7 +227,7 @@ export class PcapngReader extends RecordReader {
     this.#secrets?.keyLog(bytes.subarray(from, Math.min(from + size, offset + length - TRAILER_BYTES)));
   }
 
-  /** An enhanced or an obsolete packet block: they differ in how long the interface's number is. */
+  /** Reads an enhanced or an obsolete packet block. They differ in the width of the interface number. */
   #packet(offset: number, length: number, interfaceBytes: 2 | 4): boolean {
     const { view } = this.window.buffer;
     const little = this.#littleEndian;
@@ -233,18 +239,18 @@ export class PcapngReader extends RecordReader {
     const number = interfaceBytes === 4 ? view.getUint32(offset + 8, little) : view.getUint16(offset + 8, little);
     const described = this.#interfaces[number];
     if (described === undefined) return this.#unknownInterface(offset, number, capturedLength);
-    this.#give(offset, PACKET_DATA_OFFSET, capturedLength, view.getUint32(offset + 24, little), described);
+    this.#setPacket(offset, PACKET_DATA_OFFSET, capturedLength, view.getUint32(offset + 24, little), described);
     const time = this.#time;
     time.split(view.getUint32(offset + 12, little), view.getUint32(offset + 16, little), described.unitsPerSecond);
     this.setTime(time.seconds + described.offsetSeconds, time.nanos);
     const options = offset + PACKET_DATA_OFFSET + ((capturedLength + 3) & ~3);
-    if (options < offset + length - TRAILER_BYTES) this.#droppedBefore(options, offset + length - TRAILER_BYTES, number);
+    if (options < offset + length - TRAILER_BYTES) this.#reportDrops(options, offset + length - TRAILER_BYTES, number);
     if (this.#isExtract) this.#noteExtract(options, offset + length);
     return true;
   }
 
-  /** Says what the options of a packet's block tell of packets dropped before it. */
-  #droppedBefore(options: number, end: number, number: number): void {
+  /** Reports the drop count in the options of a packet block. */
+  #reportDrops(options: number, end: number, number: number): void {
     const dropped = droppedPackets(this.window.buffer.view, options, end, this.#littleEndian, PACKET_DROPS);
     if (dropped === 0) return;
     this.#dropped.set(number, (this.#dropped.get(number) ?? 0) + dropped);
@@ -257,7 +263,7 @@ export class PcapngReader extends RecordReader {
     );
   }
 
-  /** Takes the note among the options of a packet's block. */
+  /** Sets `packet.extract` from the comments of a packet block. */
   #noteExtract(options: number, end: number): void {
     this.packet.extract = null;
     for (const comment of this.#comments(options, end)) this.packet.extract ??= parseExtractComment(comment);
@@ -269,7 +275,7 @@ export class PcapngReader extends RecordReader {
     return commentsIn(bytes, buffer.view, options, end - TRAILER_BYTES, this.#littleEndian);
   }
 
-  /** A simple packet block: of the first interface, without a time, its captured length left to be worked out. */
+  /** Reads a simple packet block. It belongs to the first interface, and has neither a timestamp nor a captured length. */
   #simplePacket(offset: number, length: number): boolean {
     if (length < SIMPLE_DATA_OFFSET + TRAILER_BYTES) return this.#unusable(offset, length, 'a packet block that is too short');
     const originalLength = this.window.buffer.view.getUint32(offset + 8, this.#littleEndian);
@@ -277,20 +283,20 @@ export class PcapngReader extends RecordReader {
     const available = length - SIMPLE_DATA_OFFSET - TRAILER_BYTES;
     if (described === undefined) return this.#unknownInterface(offset, 0, Math.min(originalLength, available));
     const snaplen = described.snaplen === 0 ? available : described.snaplen;
-    this.#give(offset, SIMPLE_DATA_OFFSET, Math.min(originalLength, snaplen, available), originalLength, described);
+    this.#setPacket(offset, SIMPLE_DATA_OFFSET, Math.min(originalLength, snaplen, available), originalLength, described);
     this.packet.seconds = Number.NaN;
     this.packet.nanos = 0;
     return true;
   }
 
-  #give(offset: number, dataOffset: number, capturedLength: number, originalLength: number, described: PcapngInterface): void {
+  #setPacket(offset: number, dataOffset: number, capturedLength: number, originalLength: number, described: PcapngInterface): void {
     const packet = this.packet;
     packet.number++;
     packet.start = offset + dataOffset;
     packet.end = offset + dataOffset + capturedLength;
     packet.originalLength = originalLength;
     packet.linkType = described.linkType;
-    // An extract has one interface for all that are alike.
+    // An extract merges similar interfaces into one, so its packets may come from several taps.
     packet.hasOtherTap = this.#interfaces.length > 1 || this.#isExtract;
     packet.fcsBytes = described.fcsBytes;
     packet.fine = described.unitsPerSecond > 1_000_000;
@@ -298,7 +304,7 @@ export class PcapngReader extends RecordReader {
     if (capturedLength > originalLength) this.reportLengths(capturedLength);
   }
 
-  /** Counts and reports a packet that can't be used; its block's own lengths are good, so nothing else is lost. */
+  /** Counts and reports an unusable packet. The block's own length fields are valid, so nothing else is lost. */
   #unusable(offset: number, length: number, what: string): false {
     this.packet.number++;
     this.report('capture-corrupt', `${what} is invalid; the block is skipped`, this.window.offsetOf(offset), length);

@@ -1,9 +1,9 @@
-/** Up to here the division by 16-bit digits below is exact: a digit and a remainder are less than 2⁵³. */
+/** Up to this resolution the long division below is exact: a remainder with one more 16-bit digit stays below 2⁵³. */
 const MAX_EXACT_UNITS = 2 ** 36;
 
 /**
- * Splits a 64-bit count of units into seconds and nanoseconds, without BigInt for every resolution in use. It divides by 16-bit digits as on
- * paper. Exact to the nanosecond, finer units cut off; resolutions that aren't a whole number of nanoseconds may be off by one of them.
+ * Splits a 64-bit pcapng timestamp into seconds and nanoseconds. For all usual resolutions it avoids BigInt, by long division with 16-bit
+ * digits. Units finer than a nanosecond are truncated. If the unit is not a whole number of nanoseconds, the result may be off by one.
  */
 export class UnitSplitter {
   seconds = 0;

@@ -4,61 +4,61 @@ import { type CaptureFormat, FILE_HEADER_BYTES, fileHeaderAt } from './file-head
 import { type Packet, type PacketReader, Step } from './packet.ts';
 import type { SlidingWindow } from './sliding-window.ts';
 
-/** A reader of one or more captures that says how far it is. */
+/** A reader of one or more captures that reports its progress. */
 export interface CaptureReader extends PacketReader {
   /** Bytes of the captures read so far, decompressed. */
   readonly bytesRead: number;
-  /** Bytes taken so far from the files or streams themselves, for a progress bar. */
+  /** Bytes read so far from the files or streams themselves, before decompression. For the progress bar. */
   readonly inputBytesRead: number;
-  /** Their whole size; undefined where there is no telling. */
+  /** Total size of the files; undefined if unknown. */
   readonly inputBytes: number | undefined;
-  /** Packets may follow that are older by any time: an archive holds captures of the same time one after the other. */
+  /** Later packets may be older by any amount: an archive that is read in its own order may hold captures of the same period. */
   readonly goesBack?: boolean;
 }
 
-/** What {@link RecordReader.chainAt} found; a positive number is how many bytes from there it needs to tell. */
+/** Results of {@link RecordReader.chainAt}. A positive result is the number of bytes that it needs to decide. */
 export const Chain = { found: 0, none: -1 } as const;
 
-/** What {@link RecordReader.walk} returns where it met damage, after saying so with `corrupt` or `incomplete`. */
+/** Returned by {@link RecordReader.walk} at a damaged record, as the result of `corrupt` or `incomplete`. */
 export const DAMAGED = 3;
 
-/** Times outside of the years 1970 to 9999 are taken for nonsense. */
+/** Timestamps outside the years 1970 to 9999 are treated as invalid. */
 const MAX_SECONDS = 253_402_300_799;
 
-/** Most zeros that a record begins with: those of a time, or of a block's type. */
-const ZEROS_OF_A_RECORD = 3;
+/** A record begins with at most this many zero bytes, as part of its timestamp or block type. */
+const MAX_LEADING_ZEROS = 3;
 
 /**
- * What the readers of pcap and pcapng have in common: the window, the end of the file, and the search for the next good record after damage.
- * A format's reader brings `walk`, which takes good records, and `chainAt`, which tells a chain of good records from noise.
+ * Base class of the pcap and pcapng readers. It handles the window, the end of the file, and the search for the next good record after
+ * damage. Subclasses implement `walk`, which reads good records, and `chainAt`, which tells a run of good records from random bytes.
  */
 export abstract class RecordReader implements CaptureReader {
   readonly packet: Packet;
-  /** Where the next record should begin stands the file header of another capture, which is for another reader. */
+  /** The file header of another capture was found in place of the next record. A new reader has to take over. */
   joined = false;
-  /** The file header that is a record of its own in this format, not the beginning of another capture. */
+  /** The format whose file header is an ordinary record for this reader, and not the start of another capture. */
   protected readonly ownHeader: CaptureFormat | null = null;
   protected readonly window: SlidingWindow;
-  /** What was passed over in search of a good record; null while none is searched. */
-  #debris: Debris | null = null;
+  /** The bytes skipped so far in the search for a good record; null while there is no search. */
+  #skipped: Debris | null = null;
   readonly #diagnostics: DiagnosticSink;
-  /** The damaged record: what is wrong with it, where it begins, and the code to report if nothing good follows. */
+  /** The damaged record: what is wrong with it, its file offset, and the code to report if no good record follows. */
   #damage = '';
   #damageOffset = 0;
   #damageCode: DiagnosticCode = 'capture-corrupt';
 
-  /** `packet` is filled anew for each record, and numbered on. */
+  /** `packet` is overwritten for each record, and numbering continues from its current number. */
   constructor(window: SlidingWindow, packet: Packet, diagnostics: DiagnosticSink) {
     this.window = window;
     this.packet = packet;
     this.#diagnostics = diagnostics;
-    this.#showWindow();
+    this.#updatePacketBuffer();
   }
 
   next(): Step {
     for (;;) {
-      if (this.#debris !== null) {
-        const found = this.#search(this.#debris);
+      if (this.#skipped !== null) {
+        const found = this.#search(this.#skipped);
         if (found !== Step.packet) return found;
       }
       const step = this.walk();
@@ -66,18 +66,18 @@ export abstract class RecordReader implements CaptureReader {
     }
   }
 
-  /** As {@link PacketReader.next}, but where a record is damaged it says so and returns {@link DAMAGED}. */
+  /** Like {@link PacketReader.next}, but returns {@link DAMAGED} at a damaged record. */
   protected abstract walk(): Step | typeof DAMAGED;
 
   /**
-   * Whether plausible records begin at `bytes[offset]`: {@link Chain.found}, {@link Chain.none}, or how many bytes from `offset` on it takes to
-   * tell, where the window ends before that and the file may not.
+   * Whether plausible records begin at `bytes[offset]`: {@link Chain.found} or {@link Chain.none}. If the window ends too early to decide
+   * and the file may continue, returns how many bytes are needed from `offset` on.
    */
   protected abstract chainAt(offset: number): number;
 
   async fill(): Promise<void> {
     await this.window.fill();
-    this.#showWindow();
+    this.#updatePacketBuffer();
   }
 
   async close(): Promise<void> {
@@ -96,22 +96,27 @@ export abstract class RecordReader implements CaptureReader {
     return this.window.source.inputBytes;
   }
 
-  /** For `walk`: comes back with more bytes at the window's start; where the file ends before there are `neededBytes`, it is damaged. `what` names the thing that is cut. */
+  /**
+   * For `walk`, when the window has fewer than `neededBytes`. Asks for more bytes; at the end of the file, treats the record as damaged.
+   * `what` names the truncated part in the message.
+   */
   protected incomplete(neededBytes: number, what: string): Step | typeof DAMAGED {
     const window = this.window;
     if (!window.ended || this.atFileHeader()) return Step.starved;
     if (window.start === window.end) return this.#end();
-    // A length field that lies looks like a file cut short. If good records follow, it was a lie.
+    // A corrupt length field looks like a truncated file. If good records follow, the length was corrupt.
     const available = window.end - window.start;
     return this.#beginSearch('capture-truncated', `the capture ends inside a ${what}: ${available} of ${neededBytes} bytes are there`);
   }
 
-  /** For `walk`: the record at the window's start can't be right. */
+  /** For `walk`, when the record at the window's start is invalid. */
   protected corrupt(damage: string): Step | typeof DAMAGED {
     return this.atFileHeader() ? Step.starved : this.#beginSearch('capture-corrupt', damage);
   }
 
-  /** Whether a file header stands at the window's start, as where captures were put together by `cat`, or may stand there: `fill` tells. */
+  /**
+   * Whether another file header is at the window's start, as in captures concatenated by `cat`. Also true if `fill` is needed to decide.
+   */
   protected atFileHeader(): boolean {
     const { buffer, start, end, ended } = this.window;
     const format = fileHeaderAt(buffer.view, start, end);
@@ -120,7 +125,7 @@ export abstract class RecordReader implements CaptureReader {
     return this.joined;
   }
 
-  /** Sets the time that the packet was captured; nonsense leaves it unknown and is reported. */
+  /** Sets the packet's timestamp. An invalid one is reported and stored as unknown. */
   protected setTime(seconds: number, nanos: number): void {
     const packet = this.packet;
     if (seconds >= 0 && seconds <= MAX_SECONDS) {
@@ -140,7 +145,7 @@ export abstract class RecordReader implements CaptureReader {
     this.report('record-suspicious', message, fileOffset);
   }
 
-  /** Reports a diagnostic about the packet of the current number. */
+  /** Reports a diagnostic with the current packet number. */
   protected report(code: DiagnosticCode, message: string, fileOffset: number, bytes?: number, count?: number): void {
     const { capture, number } = this.packet;
     this.#diagnostics.report({
@@ -154,16 +159,16 @@ export abstract class RecordReader implements CaptureReader {
     });
   }
 
-  /** The window's bytes may have moved. */
-  #showWindow(): void {
+  /** Points the packet at the window's buffer, which `fill` may have replaced. */
+  #updatePacketBuffer(): void {
     this.packet.bytes = this.window.bytes;
     this.packet.buffer = this.window.buffer;
   }
 
   #beginSearch(code: DiagnosticCode, damage: string): typeof DAMAGED {
     const { window } = this;
-    this.#debris = new Debris();
-    this.#debris.pass(window.bytes[window.start] as number);
+    this.#skipped = new Debris();
+    this.#skipped.pass(window.bytes[window.start] as number);
     this.#damage = damage;
     this.#damageCode = code;
     this.#damageOffset = window.offsetOf(window.start);
@@ -171,67 +176,72 @@ export abstract class RecordReader implements CaptureReader {
     return DAMAGED;
   }
 
-  /** Passes over bytes until a chain of good records begins, or another capture: then {@link Step.packet}. */
-  #search(debris: Debris): Step {
+  /**
+   * Skips bytes until a chain of good records begins, and then returns {@link Step.packet}. Also stops at the header of another capture.
+   */
+  #search(skipped: Debris): Step {
     const { window } = this;
     while (window.start < window.end) {
-      const zeros = countZeros(window.bytes, window.start, window.end) - ZEROS_OF_A_RECORD;
+      const zeros = countZeros(window.bytes, window.start, window.end) - MAX_LEADING_ZEROS;
       if (zeros > 0) {
-        debris.passZeros(zeros);
+        skipped.passZeros(zeros);
         window.start += zeros;
       }
       const chain = this.#goodAt(window.start);
       if (chain === Chain.found) {
-        this.#debris = null;
-        this.#reportSkipped(debris);
+        this.#skipped = null;
+        this.#reportSkipped(skipped);
         return this.joined ? Step.starved : Step.packet;
       }
       if (chain !== Chain.none) return Step.starved;
-      debris.pass(window.bytes[window.start] as number);
+      skipped.pass(window.bytes[window.start] as number);
       window.start++;
     }
     if (!window.ended) return Step.starved;
-    this.#debris = null;
-    this.#reportLostRest(debris);
+    this.#skipped = null;
+    this.#reportLostRest(skipped);
     return this.#end();
   }
 
-  /** What {@link chainAt} says, or that another capture begins there. */
+  /** Like {@link chainAt}, but the file header of another capture also counts as found. */
   #goodAt(offset: number): number {
     if (!this.atFileHeader()) return this.chainAt(offset);
     return this.joined ? Chain.found : FILE_HEADER_BYTES;
   }
 
-  #reportSkipped(debris: Debris): void {
-    if (this.#reportForeign(debris)) return;
+  #reportSkipped(skipped: Debris): void {
+    if (this.#reportTextOrZeros(skipped)) return;
     this.packet.number++;
-    this.report('capture-corrupt', `${this.#damage}; skipped to the next plausible record`, this.#damageOffset, debris.length);
+    this.report('capture-corrupt', `${this.#damage}; skipped to the next plausible record`, this.#damageOffset, skipped.length);
   }
 
-  /** Nothing good follows the damaged record. What stopped the source, if anything did, is the better reason for a record that is cut. */
-  #reportLostRest(debris: Debris): void {
-    if (this.#reportForeign(debris)) return;
+  /** No good record follows the damaged one. If the record is truncated because the source failed, reports that failure as the reason. */
+  #reportLostRest(skipped: Debris): void {
+    if (this.#reportTextOrZeros(skipped)) return;
     const { failure } = this.window;
     this.packet.number++;
     if (this.#damageCode === 'capture-corrupt') {
-      this.report('capture-corrupt', `${this.#damage}; no good record follows, the rest is lost`, this.#damageOffset, debris.length);
+      this.report('capture-corrupt', `${this.#damage}; no good record follows, the rest is lost`, this.#damageOffset, skipped.length);
       return;
     }
-    this.report(failure?.code ?? 'capture-truncated', failure?.message ?? this.#damage, this.#damageOffset, debris.length);
+    this.report(failure?.code ?? 'capture-truncated', failure?.message ?? this.#damage, this.#damageOffset, skipped.length);
     this.window.failure = null;
   }
 
-  /** Reports what was never a record; a damaged one counts, so that the numbers go on as they would have if it were the only one. */
-  #reportForeign(debris: Debris): boolean {
-    if (debris.isText) {
-      this.report('record-suspicious', `text after the packet is ignored: ${debris.beginning}`, this.#damageOffset, debris.length);
+  /**
+   * Reports skipped bytes that are text or zeros, and returns whether they were. These were never a record and get no packet number. Other
+   * skipped bytes count as one damaged record.
+   */
+  #reportTextOrZeros(skipped: Debris): boolean {
+    if (skipped.isText) {
+      this.report('record-suspicious', `text after the packet is ignored: ${skipped.beginning}`, this.#damageOffset, skipped.length);
       return true;
     }
-    if (debris.isZeros) {
+    if (skipped.isZeros) {
       const message = 'only zeros follow the packet, as after a crash: what was captured then was never written';
-      this.report('capture-truncated', message, this.#damageOffset, debris.length);
+      this.report('capture-truncated', message, this.#damageOffset, skipped.length);
     }
-    return debris.isZeros;
+    return skipped.isZeros;
   }
 
   #end(): Step {

@@ -2,20 +2,21 @@ import { type ByteSource, SourceError } from '../../base/platform/byte-source.ts
 import { SummedBuffer } from '../../base/wire/summed-buffer.ts';
 
 /**
- * The part of a source that is in memory: `bytes[start, end)`. Readers move `start` past what they used, and {@link fill} moves what they left over
- * to the front: slices of `bytes` are good until the next `fill` only. (One reused buffer reads at two to four times the speed of a read
- * stream; a second one, to read ahead into, made a run longer by a fifth where the system does that on another processor: what it brings is then
- * far from the one at work. `npm run bench -- --only mix-1500 mix-64k`.)
+ * The part of a source that is in memory: `bytes[start, end)`. Readers move `start` past the bytes they have consumed, and {@link fill}
+ * moves the rest to the front, so slices of `bytes` are valid only until the next `fill`.
+ *
+ * One reused buffer reads two to four times as fast as a read stream. Reading ahead into a second buffer is a fifth slower when the system
+ * does it on another processor, since the data is then not in this processor's cache (`npm run bench -- --only mix-1500 mix-64k`).
  */
 export class SlidingWindow {
-  /** Around `bytes`. */
+  /** Wraps `bytes`. */
   buffer: SummedBuffer;
   bytes: Uint8Array;
   start = 0;
   end = 0;
   /** Nothing follows `end`. */
   ended = false;
-  /** Why the source ended before its time; null if it didn't. */
+  /** The error that ended the source early; null if there was none. */
   failure: SourceError | null = null;
   /** Bytes read at once. */
   readonly readBytes: number;
@@ -23,7 +24,7 @@ export class SlidingWindow {
   /** Offset of `bytes[0]` in the source. */
   #offset = 0;
 
-  /** `buffer` may have been that of a window which nobody uses any more: a new one takes half a millisecond. */
+  /** Pass the `buffer` of a window that is no longer used, if there is one: allocating a new buffer takes half a millisecond. */
   constructor(source: ByteSource, readBytes: number, buffer = windowBuffer(readBytes)) {
     this.source = source;
     this.readBytes = readBytes;
@@ -31,7 +32,7 @@ export class SlidingWindow {
     this.bytes = buffer.bytes;
   }
 
-  /** Bytes of the source that the window has shown so far. */
+  /** Bytes of the source up to the end of the window. */
   get bytesRead(): number {
     return this.#offset + this.end;
   }
@@ -42,8 +43,8 @@ export class SlidingWindow {
   }
 
   /**
-   * Shows more bytes, as many as one read gave. The buffer grows, by doubling, only when what is left over needs it: never because a length field
-   * says so. Never rejects for what is wrong with the source: that ends it and stands in `failure`.
+   * Appends the result of one read. The buffer doubles only when the unconsumed bytes need the room, never because of a length field. A
+   * {@link SourceError} doesn't reject: it ends the window and is stored in `failure`.
    */
   async fill(): Promise<void> {
     if (this.ended) return;
@@ -59,13 +60,13 @@ export class SlidingWindow {
     }
   }
 
-  /** Fills until `bytes` bytes are there or the source has ended; true if they are. */
+  /** Reads until the window holds `bytes` bytes or the source ends. Returns whether it holds them. */
   async require(bytes: number): Promise<boolean> {
     while (this.end - this.start < bytes && !this.ended) await this.fill();
     return this.end - this.start >= bytes;
   }
 
-  /** Moves `start` on, by more than the window holds where need be; false if the source ends before that. */
+  /** Skips `bytes` bytes, which may be more than the window holds. Returns false if the source ends first. */
   async skip(bytes: number): Promise<boolean> {
     for (let left = bytes; left > 0; ) {
       if (!(await this.require(1))) return false;
@@ -79,7 +80,7 @@ export class SlidingWindow {
     return true;
   }
 
-  /** Moves what is left over to the front, of a larger buffer if it has to be. */
+  /** Moves the unconsumed bytes to the front, into a larger buffer if necessary. */
   #makeRoom(): void {
     const { bytes, start, end } = this;
     const left = end - start;
@@ -95,7 +96,7 @@ export class SlidingWindow {
   }
 }
 
-/** For a window that reads so many bytes at once. */
+/** Allocates the buffer for a window with that read size. */
 export function windowBuffer(readBytes: number): SummedBuffer {
   return SummedBuffer.allocate(readBytes + Math.ceil(readBytes / 4));
 }

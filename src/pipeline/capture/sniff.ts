@@ -1,6 +1,6 @@
 import { type CaptureFormat, formatOfMagic } from './file-header.ts';
 
-/** What is read: a capture, or what holds one. */
+/** The supported formats: captures, and the compression and archive formats that may contain them. */
 export type ReadFormat = CaptureFormat | 'gzip' | 'zstd' | 'zip' | 'tar';
 
 /** Bytes that {@link sniff} needs. */
@@ -9,10 +9,10 @@ export const SNIFF_BYTES = 4;
 const GZIP_MAGIC = 0x1f8b;
 const ZSTD_MAGIC = 0x28b52ffd;
 const ZIP_MAGIC = 0x504b0304;
-/** The skippable frames of zstd begin with any of sixteen numbers. */
+/** A skippable zstd frame begins with one of sixteen magic numbers. */
 const SKIPPABLE_MAGIC = 0x502a4d18;
 
-/** Tells a file by its first bytes, never by its name; null where it is none of these. A tar archive has no magic at its beginning. */
+/** Detects the format from the first bytes; null if it is unknown. Tar is not detected here, since it has no magic number at its start. */
 export function sniff(view: DataView, start: number, end: number): ReadFormat | null {
   if (end - start < SNIFF_BYTES) return null;
   const magic = view.getUint32(start);

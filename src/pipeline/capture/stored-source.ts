@@ -2,7 +2,7 @@ import type { SourceWarning } from '../../base/platform/byte-source.ts';
 import { DecompressedSource } from './decompressed-source.ts';
 import type { SlidingWindow } from './sliding-window.ts';
 
-/** A file that stands in an archive as it is. */
+/** A file that is stored in an archive without compression. */
 export class StoredSource extends DecompressedSource {
   #left: number;
 
@@ -11,7 +11,7 @@ export class StoredSource extends DecompressedSource {
     this.#left = bytes;
   }
 
-  /** The input is the archive's. */
+  /** The archive owns the input, and closes it. */
   override async close(): Promise<void> {}
 
   protected override async step(): Promise<void> {

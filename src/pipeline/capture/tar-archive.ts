@@ -3,23 +3,23 @@ import type { ArchivedFile } from './archive-reader.ts';
 import type { SlidingWindow } from './sliding-window.ts';
 import { StoredSource } from './stored-source.ts';
 
-/** Headers, and what a file's content is padded to. */
+/** The size of a header. File contents are padded to a multiple of it. */
 const BLOCK_BYTES = 512;
-/** Fields of a header, from and to. */
+/** Header fields, as start and end offsets. */
 const NAME = [0, 100] as const;
 const SIZE = [124, 136] as const;
 const CHECKSUM = [148, 156] as const;
 const TYPE_AT = 156;
-/** Behind the magic: zero as POSIX wants it. GNU's own format has a blank there, and other things in place of the prefix. */
+/** The byte after the magic is zero in POSIX archives. The GNU format has a space there, and uses the prefix field for other data. */
 const VERSION_AT = 262;
 const PREFIX = [345, 500] as const;
-/** A file, also where an old archive or one of contiguous files says so, or GNU tar of one with holes. */
+/** Type flags of files with content: regular, regular in old archives, contiguous, and GNU sparse. */
 const FILE_TYPES = '0\x007S';
 const SPARSE = 'S';
-/** Longest extended header that is looked at; longer ones hold attributes, not names. */
+/** Longest extended header that is buffered; longer ones hold attributes, not names. */
 const MAX_EXTENDED_BYTES = 1 << 16;
 
-/** Whether a tar archive begins at the window's start: its first header has the right checksum. Old ones have no magic. */
+/** Whether a tar archive begins at the window's start. Tests the checksum of the first header, since old archives have no magic. */
 export async function isTar(window: SlidingWindow): Promise<boolean> {
   if (!(await window.require(BLOCK_BYTES))) return false;
   const header = window.bytes.subarray(window.start, window.start + BLOCK_BYTES);
@@ -28,7 +28,7 @@ export async function isTar(window: SlidingWindow): Promise<boolean> {
 
 /** The files of a tar archive (POSIX.1, pax, "ustar Interchange Format" and "pax Extended Header"; GNU tar's long names and large sizes). */
 export async function* tarredFiles(input: SlidingWindow, warn: SourceWarning): AsyncGenerator<ArchivedFile, void> {
-  /** What stands in front of a header that has no room for it. */
+  /** Values from an extended header, which override those of the next header. */
   let extended: { readonly name?: string; readonly size?: number } = {};
   for (let header = await readHeader(input); header !== null; header = await readHeader(input)) {
     const type = String.fromCharCode(header[TYPE_AT] as number);
@@ -51,7 +51,7 @@ export async function* tarredFiles(input: SlidingWindow, warn: SourceWarning): A
   }
 }
 
-/** The next file's header; null at the end, where one of zeros stands. */
+/** The next header; null at the all-zero block that ends the archive. */
 async function readHeader(input: SlidingWindow): Promise<Uint8Array | null> {
   if (!(await input.require(BLOCK_BYTES))) throw input.failure ?? new SourceError('capture-truncated', 'the tar archive is cut short');
   const at = input.offsetOf(input.start);
@@ -74,18 +74,18 @@ function nameOf(header: Uint8Array): string {
   return prefix === '' ? textOf(header, ...NAME) : `${prefix}/${textOf(header, ...NAME)}`;
 }
 
-/** Octal digits, or behind a first byte of 0x80 a binary number, as GNU tar and others write what has more digits. */
+/** A numeric field: octal digits, or a binary number after a first byte of 0x80, which GNU tar and others write for large values. */
 function numberOf(header: Uint8Array, [start, end]: readonly [number, number]): number {
   if (header[start] !== 0x80) return Number.parseInt(textOf(header, start, end), 8) || 0;
   return header.subarray(start + 1, end).reduce((number, byte) => number * 256 + byte, 0);
 }
 
-/** Of all bytes, those of the checksum taken for blanks. */
+/** The header checksum: the sum of all bytes, with the checksum field counted as spaces. */
 function sumOf(header: Uint8Array): number {
   return header.reduce((sum, byte, at) => sum + (at >= CHECKSUM[0] && at < CHECKSUM[1] ? 0x20 : byte), 0);
 }
 
-/** The text up to a zero. */
+/** A string that ends at the first zero byte, or at `end`. */
 function textOf(bytes: Uint8Array, start: number, end: number): string {
   const zero = bytes.subarray(start, end).indexOf(0);
   return Buffer.from(bytes.subarray(start, zero < 0 ? end : start + zero)).toString();

@@ -5,13 +5,13 @@ const LF = 0x0a;
 const CR = 0x0d;
 
 /**
- * Undoes what a terminal does to a capture that is printed to it (`docker run -t`, `kubectl exec -t`, `ssh -t`): a CR before each LF (ONLCR in
- * POSIX, General Terminal Interface). Since every LF got one, the one in front of it is never the capture's own.
+ * Repairs a capture that was written to a terminal (`docker run -t`, `kubectl exec -t`, `ssh -t`), which inserts a CR before each LF (ONLCR
+ * in POSIX, General Terminal Interface). Since every LF got one, the CR directly before an LF is never part of the capture.
  */
 export class TerminalSource implements ByteSource {
   readonly #input: SlidingWindow;
 
-  /** `input` stands at the capture's first byte; it belongs to this source from now on. */
+  /** `input` must be positioned at the capture's first byte. This source owns it from now on. */
   constructor(input: SlidingWindow) {
     this.#input = input;
   }
@@ -26,7 +26,7 @@ export class TerminalSource implements ByteSource {
 
   async read(target: Uint8Array, start: number, end: number): Promise<number> {
     const input = this.#input;
-    // Only what follows a CR tells whether that was there.
+    // Whether a CR was inserted depends on the byte after it.
     await input.require(2);
     let at = start;
     while (at < end && input.start < input.end) {

@@ -6,17 +6,17 @@ import { TerminalSource } from './terminal-source.ts';
 
 const LF = 0x0a;
 const CR = 0x0d;
-/** Of compressed bytes one LF in 256 follows a CR by chance: so many of them never do. */
+/** In compressed data, one LF in 256 follows a CR by chance. This many LFs, all after a CR, are not chance. */
 const LEAST_LFS = 4;
-/** The type of a pcapng section header, 0a 0d 0d 0a, behind a terminal. */
+/** The block type of a pcapng section header, 0a 0d 0d 0a, after a terminal has inserted its CRs. */
 const SECTION_HEADER: readonly number[] = [CR, LF, CR, CR, CR, LF];
 
-/** Whether a pcapng capture that went through a terminal begins at `offset`: its first bytes alone tell. */
+/** Whether a pcapng capture that went through a terminal begins at `offset`. Its first six bytes are enough to tell. */
 export function isPrintedSection(bytes: Uint8Array, offset: number): boolean {
   return SECTION_HEADER.every((byte, index) => bytes[offset + index] === byte);
 }
 
-/** Whether the compressed file at the window's start went through a terminal, by the bytes that are there. */
+/** Whether the compressed file at the window's start went through a terminal. Looks only at the bytes already in the window. */
 export function isPackedPrinted({ bytes, start, end }: SlidingWindow): boolean {
   let lines = 0;
   for (let at = bytes.indexOf(LF, start); at >= 0 && at < end; at = bytes.indexOf(LF, at + 1)) {
@@ -27,8 +27,8 @@ export function isPackedPrinted({ bytes, start, end }: SlidingWindow): boolean {
 }
 
 /**
- * Whether the capture at the window's start went through a terminal, by the bytes that are there: a CR stands before each LF, and without the CRs
- * more of it is good. In any other capture the first LF or two say no.
+ * Whether the capture at the window's start went through a terminal: every LF follows a CR, and more packets can be read without those CRs.
+ * Looks only at the bytes already in the window. For a normal capture the test fails at the first LF or two.
  */
 export async function isPrinted(window: SlidingWindow): Promise<boolean> {
   const bytes = window.bytes.subarray(window.start, window.end);
@@ -42,7 +42,7 @@ export async function isPrinted(window: SlidingWindow): Promise<boolean> {
   return (await goodPackets(undone, bytes.length)) > (await goodPackets(new MemorySource(bytes), bytes.length));
 }
 
-/** Packets that are read, less one for each damage: what looks like a packet behind it may be none. */
+/** Counts the readable packets, minus one for each diagnostic: what looks like a packet after damage may not be one. */
 async function goodPackets(source: ByteSource, length: number): Promise<number> {
   let count = 0;
   const sinks = { diagnostics: { report: () => void count-- } };

@@ -1,7 +1,7 @@
 import type { SourceWarning } from '../../base/platform/byte-source.ts';
 import type { SlidingWindow } from './sliding-window.ts';
 
-/** Reads what follows the last compressed frame to its end: zeros are padding, anything else is ignored with a warning. */
+/** Consumes everything after the last compressed frame. Zeros are padding; anything else is ignored with a warning. */
 export async function skipTrailer(input: SlidingWindow, format: string, warn: SourceWarning): Promise<void> {
   let bytes = 0;
   let zeros = true;

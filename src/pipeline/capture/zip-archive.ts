@@ -6,25 +6,27 @@ import { StoredSource } from './stored-source.ts';
 
 /** Signatures (PKWARE's APPNOTE.TXT, sections 4.3.7 to 4.3.16). */
 const FILE_HEADER = 0x04034b50;
-/** What may follow the last file: the directory, an extra record before it, or the end of an archive without files. */
-const BEHIND_FILES: readonly number[] = [0x02014b50, 0x08064b50, 0x06054b50];
+/**
+ * Signatures that may follow the last file: the central directory, an extra data record before it, or the end record of an empty archive.
+ */
+const END_SIGNATURES: readonly number[] = [0x02014b50, 0x08064b50, 0x06054b50];
 const HEADER_BYTES = 30;
 const ENCRYPTED = 0x01;
-/** Checksum and sizes stand behind the content too, since they weren't known before. */
+/** A data descriptor with the checksum and sizes follows the content, since they weren't known when the header was written. */
 const HAS_DESCRIPTOR = 0x08;
-/** Without its signature and with it; with sizes of 4 bytes, then of 8. */
+/** Possible lengths of a data descriptor: without and with its signature, first with 4-byte sizes, then with 8-byte sizes. */
 const DESCRIPTOR_BYTES = [12, 16, 20, 24];
 const STORED = 0;
 const DEFLATED = 8;
-/** The size stands in the extra field of Zip64. */
-const LARGE = 0xffffffff;
+/** A size with this value means that the real size is in the Zip64 extra field. */
+const SIZE_IN_ZIP64 = 0xffffffff;
 const ZIP64 = 1;
 
-/** The files of a zip archive, by the headers in front of them and not by the directory at its end: it may come through a pipe. */
+/** The files of a zip archive. Uses the local headers and not the central directory at the end, since the archive may come from a pipe. */
 export async function* zippedFiles(input: SlidingWindow, warn: SourceWarning): AsyncGenerator<ArchivedFile, void> {
   for (;;) {
     const signature = await wordAt(input, 0);
-    if (BEHIND_FILES.includes(signature)) return;
+    if (END_SIGNATURES.includes(signature)) return;
     if (signature !== FILE_HEADER) {
       const at = input.offsetOf(input.start);
       throw new SourceError('capture-corrupt', `at byte ${at} the zip archive has no valid header; what follows is lost`);
@@ -39,7 +41,7 @@ export async function* zippedFiles(input: SlidingWindow, warn: SourceWarning): A
     yield { name, source, problem };
     await source.leave(end);
     if (source.hasFailed && input.ended) return;
-    const expected = hasDescriptor ? await passDescriptor(input) : checksum;
+    const expected = hasDescriptor ? await skipDescriptor(input) : checksum;
     if (source instanceof DeflatedSource) source.verify(expected);
   }
 }
@@ -55,10 +57,16 @@ async function readHeader(input: SlidingWindow) {
   const nameAt = input.start + HEADER_BYTES;
   const name = Buffer.from(input.bytes.subarray(nameAt, nameAt + nameBytes)).toString();
   input.start = nameAt + nameBytes + extraBytes;
-  return { name, flags, method, checksum, size: size === LARGE ? zip64Size(input.buffer.view, nameAt + nameBytes, input.start) : size };
+  return {
+    name,
+    flags,
+    method,
+    checksum,
+    size: size === SIZE_IN_ZIP64 ? zip64Size(input.buffer.view, nameAt + nameBytes, input.start) : size,
+  };
 }
 
-/** The compressed size, which follows the original size (section 4.5.3), out of the extra fields `[start, end)`; null where they lack it. */
+/** The compressed size from the extra fields `[start, end)`, where it follows the original size (section 4.5.3). Null if it is missing. */
 function zip64Size(view: DataView, start: number, end: number): number | null {
   for (let at = start; at + 20 <= end; at += 4 + view.getUint16(at + 2, true)) {
     if (view.getUint16(at, true) === ZIP64) return Number(view.getBigUint64(at + 12, true));
@@ -73,11 +81,11 @@ function problemOf(isEncrypted: boolean, method: number, isSized: boolean): stri
   return `${why}; ${isUsual ? 'unzip -p' : '7z x -so'} FILE | kafka-dissect - reads it`;
 }
 
-/** Passes over a descriptor, whose length only what follows it tells, to the checksum in it; null where there is none. */
-async function passDescriptor(input: SlidingWindow): Promise<number | null> {
+/** Skips a data descriptor and returns its checksum; null if none is found. Its length is inferred from the signature that follows it. */
+async function skipDescriptor(input: SlidingWindow): Promise<number | null> {
   for (const [index, bytes] of DESCRIPTOR_BYTES.entries()) {
     const next = await wordAt(input, bytes);
-    if (next !== FILE_HEADER && !BEHIND_FILES.includes(next)) continue;
+    if (next !== FILE_HEADER && !END_SIGNATURES.includes(next)) continue;
     const checksum = await wordAt(input, index % 2 === 0 ? 0 : 4);
     input.start += bytes;
     return checksum;
@@ -94,7 +102,7 @@ async function require(input: SlidingWindow, bytes: number): Promise<void> {
   if (!(await input.require(bytes))) throw input.failure ?? new SourceError('capture-truncated', 'the zip archive is cut short');
 }
 
-/** A file as nearly all are compressed. */
+/** A file compressed with deflate, as nearly all are. */
 class DeflatedSource extends InflatingSource {
   readonly #stream = new DeflateStream(this.give);
 
@@ -102,12 +110,12 @@ class DeflatedSource extends InflatingSource {
     super('zip', input, warn);
   }
 
-  /** Says so where the file was read to its end, and has another checksum. */
+  /** Warns if the file was read to its end and its checksum differs. */
   verify(checksum: number | null): void {
     if (this.#stream.ended && checksum !== null && this.#stream.checksum !== checksum) this.warnOfChecksum(this.#stream.lengthBytes);
   }
 
-  /** The input is the archive's. */
+  /** The archive owns the input, and closes it. */
   override async close(): Promise<void> {}
 
   protected override async step(): Promise<void> {

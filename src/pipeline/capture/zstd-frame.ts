@@ -7,33 +7,32 @@ import { type DecompressingStream, Decompressor } from './decompressor.ts';
 export interface ZstdFrame {
   /** Bytes that were decompressed so far. */
   readonly lengthBytes: number;
-  /** Decompresses a block, or the header, which is borrowed until it resolves. Rejects where it is damaged. */
+  /** Decompresses a block, or the frame header. The bytes are borrowed until the promise resolves. Rejects on damaged data. */
   push(bytes: Uint8Array, last: boolean): Promise<void>;
   /**
-   * Whether the four bytes behind the last block are the checksum of what was decompressed (RFC 8878, section 3.1.1); null where there is no
-   * telling.
+   * Whether the four bytes after the last block match the checksum of the output (RFC 8878, section 3.1.1); null if that can't be verified.
    */
   matches(checksum: Uint8Array): Promise<boolean | null>;
-  /** Frees what zlib holds. */
+  /** Frees zlib's resources. */
   close(): void;
 }
 
-/** The byte of the header that says what it holds, and the bit that promises a checksum. */
+/** The offset of the frame header descriptor, and its bit that says that the frame has a checksum. */
 export const DESCRIPTOR_OFFSET = 4;
 export const CHECKSUM_FLAG = 0x04;
 
-/** Output that one call of zlib fills: a block has no more. */
+/** Size of zlib's output chunks: the largest size of a decompressed block. */
 const OUTPUT_BYTES = 1 << 17;
 
 /**
- * Opens the frame that begins with `header`. It is decompressed by Node where that can, which takes a fifth of the time
- * (`npm run bench -- --only zst`), else by fzstd.
+ * Opens the frame that begins with `header`. Uses Node's zstd if available, which takes a fifth of the time (`npm run bench -- --only
+ * zst`), else fzstd.
  */
-export async function openZstdFrame(header: Uint8Array, give: (bytes: Uint8Array) => void): Promise<ZstdFrame> {
+export async function openZstdFrame(header: Uint8Array, onOutput: (bytes: Uint8Array) => void): Promise<ZstdFrame> {
   const frame =
     createZstdDecompress === undefined
-      ? new PortableFrame(give, await createHash())
-      : new NativeFrame(give, createZstdDecompress({ chunkSize: OUTPUT_BYTES }));
+      ? new PortableFrame(onOutput, await createHash())
+      : new NativeFrame(onOutput, createZstdDecompress({ chunkSize: OUTPUT_BYTES }));
   await frame.push(header, false);
   return frame;
 }
@@ -42,10 +41,10 @@ class NativeFrame implements ZstdFrame {
   lengthBytes = 0;
   readonly #decompressor: Decompressor;
 
-  constructor(give: (bytes: Uint8Array) => void, stream: DecompressingStream) {
+  constructor(onOutput: (bytes: Uint8Array) => void, stream: DecompressingStream) {
     this.#decompressor = new Decompressor(stream, (chunk) => {
       this.lengthBytes += chunk.length;
-      give(chunk);
+      onOutput(chunk);
     });
   }
 
@@ -53,7 +52,7 @@ class NativeFrame implements ZstdFrame {
     await this.#decompressor.push(bytes);
   }
 
-  /** The decoder refuses a wrong one. */
+  /** Node's decoder fails on a wrong checksum. */
   matches(checksum: Uint8Array): Promise<boolean> {
     return this.#decompressor.push(checksum).then(
       () => true,
@@ -66,26 +65,26 @@ class NativeFrame implements ZstdFrame {
   }
 }
 
-/** fzstd, and the checksum that it doesn't verify. */
+/** Decompresses with fzstd. That doesn't verify checksums, so this class does. */
 class PortableFrame implements ZstdFrame {
   lengthBytes = 0;
   #begun = false;
   readonly #decompress: Decompress;
   readonly #hash: XXHash<bigint> | null;
 
-  constructor(give: (bytes: Uint8Array) => void, hash: XXHash<bigint> | null) {
+  constructor(onOutput: (bytes: Uint8Array) => void, hash: XXHash<bigint> | null) {
     this.#hash = hash;
     this.#decompress = new Decompress((chunk) => {
       this.lengthBytes += chunk.length;
       hash?.update(chunk);
-      give(chunk);
+      onOutput(chunk);
     });
   }
 
   async push(bytes: Uint8Array, last: boolean): Promise<void> {
-    // fzstd keeps what it is given.
+    // fzstd keeps a reference to its input.
     const owned = bytes.slice();
-    // It would wait for the checksum that the header promises.
+    // Clear the checksum flag, or fzstd would wait for the checksum.
     if (!this.#begun) owned[DESCRIPTOR_OFFSET] = (owned[DESCRIPTOR_OFFSET] as number) & ~CHECKSUM_FLAG;
     this.#begun = true;
     this.#decompress.push(owned, last);
@@ -100,7 +99,7 @@ class PortableFrame implements ZstdFrame {
   close(): void {}
 }
 
-/** XXH64, which the package has in WebAssembly alone: where Node runs without that (--jitless), no checksum is verified. */
+/** XXH64. The package needs WebAssembly, so no checksum is verified if Node runs without it (--jitless). */
 async function createHash(): Promise<XXHash<bigint> | null> {
   if (!('WebAssembly' in globalThis)) return null;
   const { default: xxhash } = await import('xxhash-wasm');

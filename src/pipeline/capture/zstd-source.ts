@@ -13,9 +13,9 @@ const RESERVED_BLOCK = 3;
 const CHECKSUM_BYTES = 4;
 
 /**
- * Decompresses Zstandard (RFC 8878): frames one after the other, skippable ones among them. Frames and blocks are taken apart here and only
- * then handed to the decoder, one block of at most 128 KiB at a time: so a bomb runs in flat memory, a window is refused before it is allocated,
- * and a cut stream gives every block before the cut.
+ * Decompresses Zstandard (RFC 8878): a sequence of frames, including skippable ones. Frame and block headers are parsed here, and the
+ * decoder gets one block of at most 128 KiB at a time. So a decompression bomb needs constant memory, an oversized window is rejected
+ * before it is allocated, and a truncated stream yields every block before the cut.
  */
 export class ZstdSource extends DecompressedSource {
   #frame: ZstdFrame | null = null;
@@ -51,7 +51,7 @@ export class ZstdSource extends DecompressedSource {
     return false;
   }
 
-  /** Checks the frame header (RFC 8878, section 3.1.1.1) and hands it on. */
+  /** Checks the frame header (RFC 8878, section 3.1.1.1) and passes it to the decoder. */
   async #openFrame(): Promise<void> {
     const { input } = this;
     if (!(await input.require(6))) throw this.cut();
@@ -112,7 +112,7 @@ function windowOf(descriptor: number): number {
   return base + (base / 8) * (descriptor & 7);
 }
 
-/** Frame_Content_Size, which stands at the end of the header. */
+/** Frame_Content_Size, the last field of the header. */
 function contentBytes(header: Uint8Array, sizeBytes: number): number {
   let value = sizeBytes === 2 ? 256 : 0;
   for (let index = 0; index < sizeBytes; index++) value += (header[header.length - sizeBytes + index] as number) * 256 ** index;
