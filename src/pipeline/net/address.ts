@@ -4,8 +4,8 @@ export function ipv4Text(word: number): string {
 }
 
 /**
- * An IPv6 address from its big-endian words as RFC 5952 wants it: lower case, no leading zeros, `::` for the longest run of two or more
- * zero groups (the first of equal ones), and an IPv4-mapped one as `::ffff:192.0.2.1`.
+ * Formats an IPv6 address from its big-endian words, following RFC 5952: lower case, no leading zeros, `::` for the longest run of two or
+ * more zero groups (the first, if several are equally long), and an IPv4-mapped address as `::ffff:192.0.2.1`.
  */
 export function ipv6Text(word0: number, word1: number, word2: number, word3: number): string {
   if (word0 === 0 && word1 === 0 && word2 === 0xffff) return `::ffff:${ipv4Text(word3)}`;
@@ -15,7 +15,7 @@ export function ipv6Text(word0: number, word1: number, word2: number, word3: num
   return length < 2 ? text(groups) : `${text(groups.slice(0, start))}::${text(groups.slice(start + length))}`;
 }
 
-/** An address as {@link ipv4Text} or {@link ipv6Text} give it, from the four words of a segment's source or destination. */
+/** Formats the four words of a segment's source or destination address, with {@link ipv4Text} or {@link ipv6Text}. */
 export function addressText(ipVersion: 4 | 6, word0: number, word1: number, word2: number, word3: number): string {
   return ipVersion === 4 ? ipv4Text(word3) : ipv6Text(word0, word1, word2, word3);
 }
@@ -36,7 +36,7 @@ function longestZeroRun(groups: readonly number[]): { start: number; length: num
   return longest;
 }
 
-/** 9092 to 9099, also as 19092 and the like: where Kafka listens by convention. */
+/** Kafka's conventional ports: 9092 to 9099, and the same plus 10,000 or 20,000. */
 export function isKafkaPort(port: number): boolean {
   return port < 30_000 && port % 10_000 >= 9092 && port % 10_000 <= 9099;
 }

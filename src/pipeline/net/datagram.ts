@@ -2,34 +2,34 @@ import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import { addressText } from './address.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
 
-/** Fragments begin at multiples of 8 bytes and all but the last are multiples of 8 long, so what was received is kept by the unit. */
+/** Fragments begin at multiples of 8 bytes, and all but the last are a multiple of 8 long. So received data is tracked in 8-byte units. */
 const unitBytes = 8;
-/** What is known of a unit: it came, and a fragment began with it or didn't. */
+/** The state of a unit: not received, received inside a fragment, or received as the first unit of a fragment. */
 const [MISSING, INSIDE, FIRST] = [0, 1, 2];
 
-/** One IP datagram while its fragments come in. It owns its bytes, which grow as fragments arrive. */
+/** An IP datagram that is being reassembled from its fragments. It owns its buffer, which grows as fragments arrive. */
 export class Datagram {
-  /** For messages. */
+  /** Identifies the datagram in diagnostics. */
   readonly name: string;
-  /** IP protocol of what it carries, as its first fragment says, or until that comes any other. */
+  /** IP protocol of the payload, from the fragment at offset 0. Until that arrives, from the first fragment seen. */
   protocol: number;
-  /** The packet it began with. */
+  /** The packet of the first fragment seen. */
   readonly position: PacketPosition;
   readonly fileOffset: number;
-  /** All that carried parts of it so far. */
+  /** The packets of all fragments so far. */
   readonly packets: PacketPosition[] = [];
-  /** Its content, as far as it was received and captured. */
+  /** The payload, as far as it was received and captured. */
   bytes = new Uint8Array();
-  /** Length on the wire, -1 while the last fragment hasn't come. */
+  /** Length on the wire; -1 until the last fragment has arrived. */
   length = -1;
   /** Bytes on the wire of the fragments so far, overlaps counted once. */
   receivedBytes = 0;
-  /** It is known to carry no TCP, or nothing that its receiver took, and holds nothing. */
+  /** The datagram carries no TCP, or its receiver dropped it. Its buffers have been freed. */
   ignored = false;
   #received = new Uint8Array();
-  /** End of the fragment that reaches farthest. */
-  #farthest = 0;
-  /** From here on, a snapshot length cut something away. */
+  /** The highest end offset of any fragment. */
+  #maxEnd = 0;
+  /** Offset of the first byte that the snapshot length cut off. */
   #cutAt = Number.POSITIVE_INFINITY;
 
   constructor(segment: PeeledSegment) {
@@ -43,26 +43,29 @@ export class Datagram {
     return this.receivedBytes === this.length;
   }
 
-  /** What it takes of memory. */
+  /** Memory in use. */
   get heldBytes(): number {
     return this.bytes.length + this.#received.length;
   }
 
-  /** End of the content that was captured without a cut. */
+  /** End of the payload that was captured without truncation. */
   get capturedEnd(): number {
     return Math.min(this.length, this.#cutAt);
   }
 
-  /** Whether a fragment that ends at `end` can belong to it: within its length and, once it is complete, equal to what it holds. */
+  /**
+   * Whether a fragment that ends at `end` can belong to this datagram: it fits the length and, if the datagram is complete, has the same
+   * bytes.
+   */
   agreesWith(segment: PeeledSegment, end: number): boolean {
     if (this.ignored) return segment.fragmentOffset !== 0;
     const length = segment.moreFragments ? this.length : end;
     if (this.length >= 0 && (end > this.length || length !== this.length)) return false;
-    if (length >= 0 && length < this.#farthest) return false;
-    return !this.complete || this.#holds(segment);
+    if (length >= 0 && length < this.#maxEnd) return false;
+    return !this.complete || this.#hasSameBytes(segment);
   }
 
-  /** Whether a fragment has bytes that another one brought, and isn't a copy of that. */
+  /** Whether a fragment overlaps an earlier one. A duplicate with the same bounds doesn't count. */
   overlaps({ fragmentOffset, payloadLength }: PeeledSegment): boolean {
     const received = this.#received;
     const first = fragmentOffset / unitBytes;
@@ -75,14 +78,14 @@ export class Datagram {
     return false;
   }
 
-  /** Copies what the fragment has and isn't here yet. The fragment agrees. */
+  /** Copies the units of the fragment that are still missing. The caller has checked `agreesWith`. */
   add(segment: PeeledSegment): void {
     const offset = segment.fragmentOffset;
     const end = offset + segment.payloadLength;
     this.packets.push(...segment.fragments, copyPosition(segment.packet));
     if (offset === 0) this.protocol = segment.fragmentProtocol;
     if (!segment.moreFragments) this.length = end;
-    this.#farthest = Math.max(this.#farthest, end);
+    this.#maxEnd = Math.max(this.#maxEnd, end);
     this.#grow(end);
     const shift = segment.start - offset;
     const capturedEnd = segment.end - shift;
@@ -96,14 +99,14 @@ export class Datagram {
     }
   }
 
-  /** Lets its bytes go; what still comes of it is dropped. */
+  /** Frees the buffers. Further fragments of this datagram are dropped. */
   ignore(): void {
     this.ignored = true;
     this.bytes = new Uint8Array();
     this.#received = new Uint8Array();
   }
 
-  #holds(segment: PeeledSegment): boolean {
+  #hasSameBytes(segment: PeeledSegment): boolean {
     const shift = segment.start - segment.fragmentOffset;
     const end = Math.min(segment.end - shift, this.capturedEnd);
     for (let at = segment.fragmentOffset; at < end; at++) {

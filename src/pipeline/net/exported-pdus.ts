@@ -17,18 +17,18 @@ const Tag = {
   tcpInfo: 34,
 } as const;
 const TCP_PORTS = 2;
-/** In the information about the TCP segment: where the next sequence number and the last acknowledged one stand. */
+/** Offsets of the next sequence number and the last acknowledgment number in the TCP info tag. */
 const NEXT_SEQ_OFFSET = 6;
 const LAST_ACK_OFFSET = 10;
 const TCP_INFO_BYTES = 14;
 
 /**
- * Makes segments of the PDUs that Wireshark exports, by which people share decrypted traffic: each has tags with addresses and ports in front. Some tell
- * their sequence numbers. The others follow one another without a gap, since they were put together already.
+ * Turns Wireshark's exported PDUs, a common way to share decrypted traffic, into TCP segments. Each PDU begins with tags for addresses and
+ * ports, and some include sequence numbers. The others are numbered consecutively, since Wireshark has already reassembled them.
  */
 export class ExportedPdus {
   /** The next sequence number of each direction, by sender and receiver. */
-  readonly #next = new Map<string, number>();
+  readonly #nextSeq = new Map<string, number>();
 
   pdu(segment: PeeledSegment): Layer {
     const { bytes } = segment;
@@ -40,25 +40,25 @@ export class ExportedPdus {
       const length = uint16(bytes, segment.start + 2);
       if (!segment.has(4 + length)) return segment.short('exported PDU', 4 + length);
       const value = segment.start + 4;
-      // Lengths count the padding, where a tag has any.
+      // A tag's length includes its padding.
       segment.peel(4 + length);
       if (tag === Tag.end) break;
       if (tag === Tag.portType) isTcp = uint32(bytes, value) === TCP_PORTS;
       else if (tag === Tag.tcpInfo && length >= TCP_INFO_BYTES) info = value;
-      else takeAddress(segment, tag, value);
+      else readAddressTag(segment, tag, value);
     }
     if (!isTcp || segment.payloadLength === 0) return Layer.ignored;
-    this.#number(segment, info);
+    this.#assignSequenceNumbers(segment, info);
     segment.flags = TcpFlag.ack | TcpFlag.psh;
     segment.ipStart = -1;
     segment.window = 0xffff;
-    // There is no header with a checksum: it counts as cut.
+    // There is no TCP header to verify. A length beyond any packet makes `checksum()` return `unknown`.
     segment.tcpStart = segment.start;
     segment.tcpLength = 2 * MAX_RECORD_BYTES;
     return Layer.segment;
   }
 
-  #number(segment: PeeledSegment, info: number): void {
+  #assignSequenceNumbers(segment: PeeledSegment, info: number): void {
     if (info >= 0) {
       segment.seq = (int32(segment.bytes, info + NEXT_SEQ_OFFSET) - segment.payloadLength) | 0;
       segment.ack = int32(segment.bytes, info + LAST_ACK_OFFSET);
@@ -67,19 +67,19 @@ export class ExportedPdus {
     const source = `${segment.source0},${segment.source1},${segment.source2},${segment.source3},${segment.sourcePort}`;
     const destination = `${segment.destination0},${segment.destination1},${segment.destination2},${segment.destination3},${segment.destinationPort}`;
     const [sent, received] = [`${source} ${destination}`, `${destination} ${source}`];
-    segment.seq = this.#next.get(sent) ?? 1;
-    segment.ack = this.#next.get(received) ?? 1;
-    // The one that sent last is the last to be forgotten.
-    this.#next.delete(sent);
-    this.#next.set(sent, (segment.seq + segment.payloadLength) | 0);
-    for (const oldest of this.#next.keys()) {
-      if (this.#next.size <= 2 * MAX_CONNECTIONS) break;
-      this.#next.delete(oldest);
+    segment.seq = this.#nextSeq.get(sent) ?? 1;
+    segment.ack = this.#nextSeq.get(received) ?? 1;
+    // Reinsert the key, so that the least recently active direction is evicted first.
+    this.#nextSeq.delete(sent);
+    this.#nextSeq.set(sent, (segment.seq + segment.payloadLength) | 0);
+    for (const oldest of this.#nextSeq.keys()) {
+      if (this.#nextSeq.size <= 2 * MAX_CONNECTIONS) break;
+      this.#nextSeq.delete(oldest);
     }
   }
 }
 
-function takeAddress(segment: PeeledSegment, tag: number, at: number): void {
+function readAddressTag(segment: PeeledSegment, tag: number, at: number): void {
   const { bytes } = segment;
   const isIpv6 = tag === Tag.ipv6Source || tag === Tag.ipv6Destination;
   if (isIpv6 || tag === Tag.ipv4Source || tag === Tag.ipv4Destination) segment.ipVersion = isIpv6 ? 6 : 4;

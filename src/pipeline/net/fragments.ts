@@ -12,14 +12,15 @@ const maxDatagramBytes = 65_535;
 const udpProtocol = 17;
 
 /**
- * Puts IPv4 and IPv6 datagrams together from their fragments, in whatever order they come. Where fragments of IPv4 overlap, the first copy counts;
- * in IPv6 receivers drop such a datagram (RFC 5722), and so is it here. Complete
- * datagrams are remembered, so that a second copy of a fragment isn't taken for the beginning of another one; all is bounded by
- * MAX_FRAGMENTED_DATAGRAMS, MAX_FRAGMENT_BYTES and MAX_FRAGMENT_SECONDS, and incomplete datagrams that fall out are reported.
+ * Reassembles IPv4 and IPv6 datagrams from fragments in any order. If IPv4 fragments overlap, the first copy wins. An IPv6 datagram with
+ * overlapping fragments is dropped, as its receiver does (RFC 5722).
+ *
+ * Complete datagrams are remembered, so that a duplicate fragment doesn't start a new datagram. Memory is bounded by
+ * MAX_FRAGMENTED_DATAGRAMS, MAX_FRAGMENT_BYTES and MAX_FRAGMENT_SECONDS. Incomplete datagrams are reported when they are evicted.
  */
 export class Fragments {
   readonly #diagnostics: DiagnosticSink;
-  /** By addresses, protocol and identification, the one begun first in front. */
+  /** Keyed by addresses, protocol and identification; oldest first. */
   readonly #datagrams = new Map<string, Datagram>();
   #heldBytes = 0;
 
@@ -28,8 +29,8 @@ export class Fragments {
   }
 
   /**
-   * Takes the fragment that is left of the packet, copying its bytes. If it completes its datagram, the datagram takes its place in `segment`, its
-   * bytes borrowed until the next call, and the answer is the layer it carries.
+   * Copies the fragment that remains in `segment`. If that completes the datagram, the datagram replaces the content of `segment` (borrowed
+   * until the next call), and the layer of its payload is returned.
    */
   add(segment: PeeledSegment): Layer {
     const offset = segment.fragmentOffset;
@@ -62,7 +63,10 @@ export class Fragments {
     for (const [key, datagram] of this.#datagrams) this.#drop(key, datagram);
   }
 
-  /** The datagram the fragment belongs to. One that contradicts the fragment had the same identification by chance: it is given up. */
+  /**
+   * Finds or creates the fragment's datagram. A stored datagram that contradicts the fragment had the same identification by chance, and is
+   * dropped.
+   */
   #datagramOf(segment: PeeledSegment, end: number): Datagram {
     const key = keyOf(segment);
     const known = this.#datagrams.get(key);
@@ -113,7 +117,7 @@ export class Fragments {
   }
 }
 
-/** The first fragment shows UDP that is no tunnel. */
+/** Whether the first fragment shows UDP to a port that is not a tunnel's. */
 function carriesNoTcp(segment: PeeledSegment): boolean {
   return (
     segment.fragmentProtocol === udpProtocol && segment.has(4) && layerOfUdpPort(uint16(segment.bytes, segment.start + 2)) === Layer.ignored

@@ -5,20 +5,20 @@ const ALIGNED_TIMESTAMPS = 0x0101080a;
 /** RFC 7323, section 2.3. */
 const MAX_WINDOW_SCALE = 14;
 
-/** What the IP and TCP headers say about the path, and reassembly doesn't need. One object is reused for all segments. */
+/** The IP and TCP header fields that network analysis needs and reassembly doesn't. One object is reused for all segments. */
 export class HeaderDetails {
   /** TTL or hop limit; 0 where the capture has no IP header. */
   ttl = 0;
-  /** 0 in IPv6, and from hosts that don't number their packets. */
+  /** The IPv4 identification. 0 in IPv6, and from hosts that don't set it. */
   ipId = 0;
   hasTimestamps = false;
   tsValue = 0;
   tsEcho = 0;
-  /** Of a SYN; 0 where absent. */
+  /** Sent in a SYN; 0 if absent. */
   mss = 0;
-  /** Of a SYN; -1 where absent. */
+  /** Sent in a SYN; -1 if absent. */
   windowScale = -1;
-  /** Of a SYN. */
+  /** Sent in a SYN. */
   permitsSack = false;
   /** Left and right edge of each SACK block: 40 bytes of options hold four. */
   readonly sacks = new Int32Array(8);
@@ -40,7 +40,7 @@ export class HeaderDetails {
       const kind = view.getUint8(at);
       const length = kind === Kind.nop ? 1 : view.getUint8(at + 1);
       if (kind === Kind.end || (kind !== Kind.nop && length < 2)) return;
-      // The snapshot length may leave the first blocks, which are the latest.
+      // If the snapshot length cut the option, its first blocks may still be there, and those are the most recent.
       if (kind === Kind.sack && length % 8 === 2) this.#readSacks(view, at + 2, Math.min(end, at + length));
       if (at + length > end) return;
       if (kind === Kind.timestamps && length === 10) this.#readTimestamps(view, at + 2);

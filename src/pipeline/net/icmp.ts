@@ -13,7 +13,7 @@ const PORTS_BYTES = 4;
 const FRAGMENTATION_NEEDED = 0x0304;
 /** Type 2, whose code is ignored (RFC 4443, section 3.2). */
 const PACKET_TOO_BIG = 2;
-/** Every link carries so much (RFC 791). Routers from before RFC 1191 report 0. */
+/** The smallest MTU of any link (RFC 791). Routers that predate RFC 1191 report 0. */
 const MIN_MTU = 68;
 
 /** Reads an ICMP "fragmentation needed" or an ICMPv6 "packet too big". Null for any other packet. Overwrites the segment's addresses. */
@@ -30,7 +30,7 @@ export function readPacketTooBig(segment: PeeledSegment): PacketTooBig | null {
   return { source, destination, mtu, packet };
 }
 
-/** 0 for a packet that reports none. */
+/** The MTU in the ICMP message; 0 for any other packet. */
 function reportedMtu(segment: PeeledSegment): number {
   const { carried, carriedNumber, bytes, start } = segment;
   if (carried !== Carried.ipProtocol || !segment.has(HEADER_BYTES)) return 0;

@@ -14,8 +14,9 @@ export function ip(segment: PeeledSegment): Layer {
 }
 
 /**
- * IPv4 (RFC 791). The total length outranks the frame's: what the frame has more is padding or a trailer, what it has less was not captured.
- * (some tools cut a packet and its original length alike), unless the header checksum tells that the length is damaged. A total length of 0 comes from segmentation offloading: the frame's length stands in.
+ * IPv4 (RFC 791). The total length takes precedence over the frame's length. Extra bytes in the frame are padding or a trailer. Missing
+ * bytes were not captured (some tools shorten the original length along with the packet), unless a wrong header checksum shows that the
+ * total length is damaged. A total length of 0 comes from segmentation offloading, and the frame's length is used instead.
  */
 export function ipv4(segment: PeeledSegment): Layer {
   if (!segment.has(20)) return segment.short('IPv4 header', 20);
@@ -56,8 +57,8 @@ export function ipv4(segment: PeeledSegment): Layer {
 }
 
 /**
- * IPv6 (RFC 8200). Lengths as in {@link ipv4}; 0 stands in jumbograms (RFC 2675), whose length a hop-by-hop option gives, and in packets of more
- * than 65,535 bytes that offloading left whole (BIG TCP).
+ * IPv6 (RFC 8200). The payload length takes precedence over the frame's length. It is 0 in jumbograms (RFC 2675), whose length is in a
+ * hop-by-hop option, and in offloaded packets of more than 65,535 bytes (BIG TCP).
  */
 export function ipv6(segment: PeeledSegment): Layer {
   if (!segment.has(40)) return segment.short('IPv6 header', 40);
@@ -107,12 +108,12 @@ export function routing(segment: PeeledSegment): Layer {
   return options(segment, 'IPv6 routing header');
 }
 
-/** An authentication header (RFC 4302), of IPv4 and IPv6; what it protects is in the clear. */
+/** An authentication header (RFC 4302), in IPv4 or IPv6. Its payload is not encrypted. */
 export function authentication(segment: PeeledSegment): Layer {
   return extension(segment, 'Authentication header', 4, 2);
 }
 
-/** An IPv6 fragment header (RFC 8200, section 4.5); one that holds the whole datagram (RFC 6946) is like any other extension. */
+/** An IPv6 fragment header (RFC 8200, section 4.5). An atomic fragment (RFC 6946) is skipped like any other extension header. */
 export function ipv6Fragment(segment: PeeledSegment): Layer {
   if (!segment.has(8)) return segment.short('IPv6 fragment header', 8);
   const start = segment.start;
@@ -124,7 +125,7 @@ export function ipv6Fragment(segment: PeeledSegment): Layer {
   return (place & 0xfff9) === 0 ? layer : fragmentOf(segment, protocol, layer, place & 0xfff8, (place & 1) !== 0);
 }
 
-/** The header checksum is right, or 0 as offloading leaves it. */
+/** Whether the header checksum is correct, or 0 because of checksum offloading. */
 function headerIsIntact(bytes: Uint8Array, start: number, end: number): boolean {
   return uint16(bytes, start + 10) === 0 || internetSum(bytes, start, end) === 0xffff;
 }
@@ -141,17 +142,17 @@ function options(segment: PeeledSegment, name: string): Layer {
   return extension(segment, name, 8, 1);
 }
 
-/** Peels an extension header whose second byte counts units beyond the first `more` ones. */
-function extension(segment: PeeledSegment, name: string, unitBytes: number, more: number): Layer {
-  if (!segment.has(2)) return segment.short(name, unitBytes * more);
+/** Removes an extension header. Its second byte is its length in units of `unitBytes`, not counting the first `uncountedUnits`. */
+function extension(segment: PeeledSegment, name: string, unitBytes: number, uncountedUnits: number): Layer {
+  if (!segment.has(2)) return segment.short(name, unitBytes * uncountedUnits);
   const protocol = segment.bytes[segment.start] as number;
-  const headerBytes = ((segment.bytes[segment.start + 1] as number) + more) * unitBytes;
+  const headerBytes = ((segment.bytes[segment.start + 1] as number) + uncountedUnits) * unitBytes;
   if (!segment.has(headerBytes)) return segment.short(name, headerBytes);
   segment.peel(headerBytes);
   return segment.ipVersion === 6 ? segment.layerOfNextHeader(protocol) : segment.layerOfIpProtocol(protocol);
 }
 
-/** The length that a jumbo payload option in the options header at `start` gives, 0 where there is none. */
+/** The length in the jumbo payload option of the options header at `start`; 0 if there is no such option. */
 function jumboPayloadLength(bytes: Uint8Array, start: number, end: number): number {
   const optionsEnd = Math.min(end, start + ((bytes[start + 1] as number) + 1) * 8);
   let offset = start + 2;

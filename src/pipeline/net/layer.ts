@@ -1,15 +1,15 @@
 /**
- * What stands next in a packet. Each parser takes its own header off the front of the packet and answers which of these follows,
- * so that headers nest in any order without the parsers knowing one another.
+ * The kind of header that comes next in a packet. Each parser removes its own header from the front of the packet and returns the next
+ * layer, so headers can nest in any order and the parsers don't depend on each other.
  */
 export const Layer = {
   /** Nothing that could carry TCP: UDP, ICMP, ARP… */
   ignored: 0,
-  /** A header is cut or contradicts itself; the packet's `problem` says how. */
+  /** A header is truncated or inconsistent. `PeeledSegment.problem` has the details. */
   malformed: 1,
-  /** The headers are done with and the segment is complete. */
+  /** All headers are parsed, and the TCP segment is ready. */
   segment: 2,
-  /** A fragment of a datagram, to be put together with its others. */
+  /** An IP fragment, which needs reassembly. */
   fragment: 3,
   ethernet: 4,
   vlan: 5,
@@ -130,7 +130,7 @@ export function layerOfIpProtocol(protocol: number): Layer {
   }
 }
 
-/** The layer that an IPv6 next header names: an extension header, or what an IPv4 protocol of that number is. */
+/** The layer that an IPv6 next header names: an extension header, or the same as the IPv4 protocol number. */
 export function layerOfNextHeader(nextHeader: number): Layer {
   switch (nextHeader) {
     case 0:
@@ -146,6 +146,6 @@ export function layerOfNextHeader(nextHeader: number): Layer {
   }
 }
 
-/** How a header names what it carries. */
+/** The kind of number that identifies the payload of a packet without TCP. */
 export const Carried = { unknown: 0, etherType: 1, ipProtocol: 2, udpPort: 3 } as const;
 export type Carried = (typeof Carried)[keyof typeof Carried];

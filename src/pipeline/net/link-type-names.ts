@@ -1,4 +1,4 @@
-/** Link types that captures of other things than IP over wires have, and some whose packets can hold IP. https://www.tcpdump.org/linktypes.html */
+/** Names of unsupported link types, for diagnostics. Some of them can carry IP. https://www.tcpdump.org/linktypes.html */
 const NAMES: Readonly<Record<number, string>> = {
   3: 'AX.25',
   6: 'Token Ring',
@@ -33,7 +33,7 @@ const NAMES: Readonly<Record<number, string>> = {
   271: 'vsock of virtual machines',
 };
 
-/** `105 (Wi-Fi)`; the number alone where it has no name here. */
+/** `105 (Wi-Fi)`, or only the number if its name is unknown. */
 export function linkTypeText(linkType: number): string {
   const name = linkType >= 147 && linkType <= 162 ? 'for private use' : NAMES[linkType];
   return name === undefined ? `${linkType}` : `${linkType} (${name})`;

@@ -63,7 +63,7 @@ export function ethernet(segment: PeeledSegment): Layer {
   return type === 0x0800 ? Layer.ipv4 : etherTypeOrLength(segment, type);
 }
 
-/** The rest of an 802.1Q or 802.1ad tag: tag control information, then what {@link ethernet} ends with. */
+/** The rest of an 802.1Q or 802.1ad tag: tag control information, then an EtherType or a length, as in {@link ethernet}. */
 export function vlan(segment: PeeledSegment): Layer {
   if (!segment.has(4)) return segment.short('VLAN tag', 4);
   const type = uint16(segment.bytes, segment.start + 2);
@@ -94,7 +94,7 @@ export function llc(segment: PeeledSegment): Layer {
   return organization === 0x000000 || organization === 0x0000f8 ? segment.layerOfEtherType(type) : Layer.ignored;
 }
 
-/** LINKTYPE_LINUX_SLL: 16 bytes that end with an EtherType, or with a small number of Linux' own. */
+/** LINKTYPE_LINUX_SLL: 16 bytes that end with an EtherType, or with a small Linux-specific protocol number. */
 export function linuxCooked1(segment: PeeledSegment): Layer {
   if (!segment.has(16)) return segment.short('Linux cooked header', 16);
   const type = uint16(segment.bytes, segment.start + 14);
@@ -114,7 +114,9 @@ function layerOfCookedProtocol(segment: PeeledSegment, type: number): Layer {
   return type === 0x0004 ? Layer.llc : segment.layerOfEtherType(type);
 }
 
-/** LINKTYPE_NULL: an address family in the byte order of the capturing machine; families are small, so the larger reading is the wrong one. */
+/**
+ * LINKTYPE_NULL: an address family in the byte order of the capturing machine. Families are small numbers, which reveals the byte order.
+ */
 export function bsdNull(segment: PeeledSegment): Layer {
   if (!segment.has(4)) return segment.short('BSD loopback header', 4);
   const bytes = segment.bytes;
@@ -124,7 +126,7 @@ export function bsdNull(segment: PeeledSegment): Layer {
   return layerOfFamily(high === 0 ? low : low === 0 ? ((high & 0xff) << 8) | (high >> 8) : 0);
 }
 
-/** LINKTYPE_LOOP: the same in network order. */
+/** LINKTYPE_LOOP: an address family in network byte order. */
 export function bsdLoop(segment: PeeledSegment): Layer {
   if (!segment.has(4)) return segment.short('BSD loopback header', 4);
   const family = int32(segment.bytes, segment.start);
@@ -146,7 +148,7 @@ function layerOfFamily(family: number): Layer {
   }
 }
 
-/** PPPoE (RFC 2516), session stage; the discovery stage carries nothing. */
+/** PPPoE (RFC 2516), session stage. The discovery stage carries no IP. */
 export function pppoe(segment: PeeledSegment): Layer {
   if (!segment.has(6)) return segment.short('PPPoE header', 6);
   if (uint16(segment.bytes, segment.start) !== 0x1100) return Layer.ignored;
@@ -205,9 +207,10 @@ export function ciscoHdlc(segment: PeeledSegment): Layer {
 }
 
 /**
- * One MPLS label (RFC 3032). What follows the bottom of the stack isn't named: as Wireshark does, the first nibble tells IPv4, IPv6, a
- * pseudowire's control word before an Ethernet frame (0, RFC 4448) and its channel for management (1, RFC 4385); all else is an Ethernet
- * frame without control word, as is one whose address begins with 0 like a control word: its EtherType tells.
+ * One MPLS label (RFC 3032). The payload type after the bottom of the stack is not stated, so it is guessed from the first nibble, as in
+ * Wireshark: 4 is IPv4, 6 is IPv6, 0 is a pseudowire control word before an Ethernet frame (RFC 4448), and 1 is a pseudowire management
+ * channel (RFC 4385). Anything else is an Ethernet frame without a control word. A MAC address can begin with 0 too; that case is
+ * recognized by the position of the EtherType.
  */
 export function mpls(segment: PeeledSegment): Layer {
   if (!segment.has(4)) return segment.short('MPLS label', 4);
@@ -230,7 +233,7 @@ export function mpls(segment: PeeledSegment): Layer {
   }
 }
 
-/** An Ethernet frame begins here, not behind four more bytes. */
+/** Whether an Ethernet frame begins here, and not after a 4-byte control word. */
 function beginsWithAddresses({ bytes, start }: PeeledSegment): boolean {
   return layerOfEtherType(uint16(bytes, start + 16)) === Layer.ignored && layerOfEtherType(uint16(bytes, start + 12)) !== Layer.ignored;
 }

@@ -3,12 +3,12 @@ import type { Packet } from '../capture/packet.ts';
 import { Carried } from './layer.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
 
-/** Kinds that are named; the rest is counted. */
+/** The diagnostic names this many kinds of traffic, the most frequent ones. */
 const NAMED_KINDS = 3;
-/** Kinds that are told apart: a scan of ports has one for each. */
+/** At most this many kinds are counted separately: a port scan would create one per port. */
 const MAX_KINDS = 1_000;
 
-/** What captures of Kafka hold when its connections are within something that can't be read, and what stands around in most. */
+/** Protocols that may hide Kafka connections (tunnels, encryption), and background traffic that most captures have. */
 const NAMES: Readonly<Record<string, string>> = {
   'EtherType 0x0806': 'ARP',
   'EtherType 0x8863': 'PPPoE discovery',
@@ -37,7 +37,7 @@ interface Kind {
   packets: number;
 }
 
-/** Says what the packets are in captures without one TCP segment; where there is one, other traffic is nobody's business. */
+/** Reports what the packets are if the captures have no TCP segment at all. If they have one, other traffic is not reported. */
 export class OtherTraffic {
   readonly #diagnostics: DiagnosticSink;
   readonly #kinds = new Map<string, Kind>();
@@ -48,7 +48,7 @@ export class OtherTraffic {
     this.#diagnostics = diagnostics;
   }
 
-  /** Counts a packet that no header of `segment` led to TCP. */
+  /** Counts a packet that carries no TCP. */
   count(segment: PeeledSegment): void {
     const { capture, number } = segment.packet;
     if (this.#packets++ === 0) this.#first = { capture, packet: number };
@@ -78,7 +78,10 @@ function nameOf({ carried, carriedNumber, bytes, start, end }: PeeledSegment): s
   return name === undefined ? kind : `${name} (${kind})`;
 }
 
-/** WireGuard has no port of its own: a type from 1 to 4, three zeros, and the length that the type has (wireguard.com/papers/wireguard.pdf, section 5.4). */
+/**
+ * WireGuard has no fixed port. Its messages have a type from 1 to 4, three zero bytes, and a length that depends on the type
+ * (wireguard.com/papers/wireguard.pdf, section 5.4).
+ */
 function isWireGuard(bytes: Uint8Array, start: number, end: number): boolean {
   const type = bytes[start] as number;
   if (end - start < 4 || bytes[start + 1] !== 0 || bytes[start + 2] !== 0 || bytes[start + 3] !== 0) return false;

@@ -1,3 +1,11 @@
+// The net stage turns packets into TCP segments, whatever link layer, tags, tunnels and IP fragments surround them.
+//
+// - `packet-decoder.ts` runs one parser per header (`layer.ts`) on a reused `peeled-segment.ts`. `segment.ts` defines the result.
+// - The parsers are in `link.ts`, `pseudo-headers.ts`, `tags.ts`, `tunnels.ts`, `ip.ts`, `tcp-header.ts` and `exported-pdus.ts`.
+// - `fragments.ts` and `datagram.ts` reassemble IP fragments.
+// - `header-details.ts` (TTL, TCP options) and `icmp.ts` read what network analysis needs.
+// - `other-traffic.ts` and `unsupported-link-types.ts` report packets that yield no segment.
+
 import { uint16 } from '../../base/wire/bytes.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { MAX_HEADERS } from '../../limits.ts';
@@ -23,17 +31,16 @@ const DNS_PORT = 53;
 const UDP_HEADER_BYTES = 8;
 
 export interface DnsSink {
-  /** A datagram from port 53, and the address that it went to. `message` and `at` are borrowed. */
+  /** Receives the payload of a UDP datagram from port 53, and its destination address. `message` and `at` are borrowed. */
   dnsResponse?(message: Uint8Array, host: string, at: PacketPosition): void;
 }
 
 /**
- * The net stage: finds the TCP segment in each packet, below whatever tags, tunnels and fragments, and hands it to the sink, one reused object whose bytes
- * are borrowed. Packets without TCP are passed over in silence; malformed ones, link types nobody knows and datagrams that stay incomplete
- * are reported.
+ * Finds the TCP segment in each packet and passes it to the sink, as one reused object whose bytes are borrowed. Packets without TCP are
+ * skipped silently. Malformed packets, unsupported link types and datagrams that stay incomplete are reported.
  */
 export class PacketDecoder {
-  /** Set before the first packet by whoever judges the network. */
+  /** Receives ICMP "packet too big" messages. Network analysis sets it before the first packet. */
   icmp: IcmpSink | null = null;
   readonly #sink: SegmentSink;
   readonly #diagnostics: DiagnosticSink;
@@ -42,7 +49,7 @@ export class PacketDecoder {
   readonly #fragments: Fragments;
   readonly #unsupported: UnsupportedLinkTypes;
   readonly #exported = new ExportedPdus();
-  /** Null once there is TCP. */
+  /** Null once a TCP segment has been seen. */
   #others: OtherTraffic | null;
 
   constructor(sink: SegmentSink, diagnostics: DiagnosticSink, dns: DnsSink | null = null) {
@@ -55,7 +62,7 @@ export class PacketDecoder {
   }
 
   /**
-   * Takes the next packet; the sink is called before this returns, at most once. Answers whether the packet is a fragment whose datagram
+   * Decodes the next packet, and calls the sink at most once before it returns. Returns whether the packet is a fragment whose datagram
    * isn't complete.
    */
   packet(packet: Packet): boolean {
@@ -66,17 +73,17 @@ export class PacketDecoder {
     }
     const segment = this.#segment;
     segment.load(packet);
-    // The usual stack goes straight ahead, which the compiler can inline: 60 ns a packet instead of 72 (Node 20).
+    // A fast path for the usual headers, which the compiler can inline: 60 ns per packet instead of 72 (Node 20).
     if (layer === Layer.ethernet) layer = link.ethernet(segment);
     if (layer === Layer.ipv4) layer = ipv4(segment);
     if (layer === Layer.tcp) layer = tcp(segment);
     let headers = 0;
-    let isKept = false;
+    let isPendingFragment = false;
     while (layer > Layer.segment) {
       if (headers === MAX_HEADERS) layer = segment.malformed(`more than ${MAX_HEADERS} headers inside one another`);
       else if (layer === Layer.fragment) {
         layer = this.#fragments.add(segment);
-        isKept = layer === Layer.ignored;
+        isPendingFragment = layer === Layer.ignored;
       } else if (layer === Layer.exportedPdu) layer = this.#exported.pdu(segment);
       else layer = parse(layer, segment);
       headers++;
@@ -86,10 +93,10 @@ export class PacketDecoder {
       this.#sink.segment(segment);
     } else if (layer === Layer.malformed) this.#reportMalformed(packet);
     else this.#withoutTcp(segment);
-    return isKept;
+    return isPendingFragment;
   }
 
-  /** Reports what is left over once the last packet has been given. */
+  /** Call after the last packet. Reports incomplete datagrams and the counts of skipped packets. */
   end(): void {
     this.#fragments.end();
     this.#unsupported.end();
@@ -123,7 +130,7 @@ export class PacketDecoder {
   }
 }
 
-/** Takes the header of `layer` off the front of the segment. */
+/** Removes the header of `layer` from the front of the segment, and returns the next layer. */
 function parse(layer: Layer, segment: PeeledSegment): Layer {
   switch (layer) {
     case Layer.ethernet:

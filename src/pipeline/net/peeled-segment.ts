@@ -14,11 +14,12 @@ const tcpProtocol = 6;
 const tcpChecksumOffset = 16;
 
 /**
- * The net stage's one reused segment, which begins as a whole packet. Each parser peels its header off the front: what is left, `bytes[start, end)`
- * as captured and `payloadLength` on the wire, is what that header carried; once the TCP header is gone it is the segment's payload. Inner
- * headers overwrite what outer ones said, so that the addresses are those of the innermost IP header.
+ * The one segment object that the net stage reuses. It starts as a whole packet, and each parser removes ("peels") its header from the
+ * front. The remainder is that header's payload: `bytes[start, end)` as captured, and `payloadLength` bytes on the wire. After the TCP
+ * header it is the segment's payload. Inner headers overwrite the fields of outer ones, so the addresses are those of the innermost IP
+ * header.
  *
- * A header is read only after `has` said that it is there, on the wire and in the capture.
+ * A parser must check with `has` that its header was captured before reading it.
  */
 export class PeeledSegment implements Segment {
   packet: Packet = noPacket;
@@ -38,7 +39,7 @@ export class PeeledSegment implements Segment {
   flags = 0;
   window = 0;
   bytes = noPacket.bytes;
-  /** Around `bytes`. */
+  /** Wraps `bytes`. */
   buffer = noPacket.buffer;
   start = 0;
   end = 0;
@@ -50,26 +51,28 @@ export class PeeledSegment implements Segment {
   /** Where the TCP header begins in `bytes`, and how long header and payload were on the wire. */
   tcpStart = 0;
   tcpLength = 0;
-  /** A source route may put another destination into the pseudo-header than stands in the IP header. */
+  /** With a source route, the checksum's pseudo-header may have a different destination than the IP header. */
   mayBeRerouted = false;
-  /** The IPv6 header leaves its payload's length to the jumbo payload option (RFC 2675) or, by offloading, to the frame. */
+  /** The IPv6 payload length is 0: the length is in a jumbo payload option (RFC 2675) or, with offloading, is that of the frame. */
   lengthIsOpen = false;
 
-  /** Of an IP fragment: its datagram's identification and protocol, its place in it, and whether it isn't the last. */
+  /** For an IP fragment: the datagram's identification and protocol, the fragment's byte offset, and the "more fragments" flag. */
   fragmentId = 0;
   fragmentProtocol = 0;
   fragmentOffset = 0;
   moreFragments = false;
 
-  /** What a packet carries that can't hold TCP, and its number among those of its kind. */
+  /** For a packet without TCP: its EtherType, IP protocol or UDP port. */
   carried: Carried = Carried.unknown;
   carriedNumber = 0;
 
-  /** Why the packet is malformed, once a parser answered {@link Layer.malformed}. */
+  /** Why the packet is malformed, after a parser has returned {@link Layer.malformed}. */
   problem = '';
   #payloadSum = -1;
 
-  /** Begins a packet. An original length that can't be right (below the captured length, or beyond any packet) gives way to the captured one. */
+  /**
+   * Starts on a new packet. If the original length is implausible (below the captured length, or too large), the captured length is used.
+   */
   load(packet: Packet): void {
     const captured = packet.end - packet.start;
     const original = packet.originalLength;
@@ -86,29 +89,29 @@ export class PeeledSegment implements Segment {
     if (packet.fcsBytes > 0) this.shortenTo(Math.max(0, this.payloadLength - packet.fcsBytes));
   }
 
-  /** The next `count` bytes are captured, and so were on the wire. */
+  /** Whether the next `count` bytes were captured. */
   has(count: number): boolean {
     return this.end - this.start >= count;
   }
 
-  /** Takes `count` bytes off the front, which are there. */
+  /** Removes `count` bytes from the front. The caller has checked that they are there. */
   peel(count: number): void {
     this.start += count;
     this.payloadLength -= count;
   }
 
-  /** What is left has `wireBytes` on the wire, as a header says that is to be believed over the capture's lengths. */
+  /** Sets the wire length of the remainder, from a header field that takes precedence over the lengths in the capture. */
   resize(wireBytes: number): void {
     this.payloadLength = wireBytes;
     if (this.end - this.start > wireBytes) this.end = this.start + wireBytes;
   }
 
-  /** What is left has at most `wireBytes` on the wire: cuts off padding and trailers. */
+  /** Limits the remainder to `wireBytes` on the wire, which removes padding and trailers. */
   shortenTo(wireBytes: number): void {
     if (wireBytes < this.payloadLength) this.resize(wireBytes);
   }
 
-  /** Replaces what is left by a datagram put together from its fragments. */
+  /** Replaces the remainder with a reassembled datagram. */
   replace(bytes: Uint8Array, end: number, wireBytes: number, fragments: readonly PacketPosition[]): void {
     this.fragments = fragments;
     this.bytes = bytes;
@@ -118,7 +121,7 @@ export class PeeledSegment implements Segment {
     this.payloadLength = wireBytes;
   }
 
-  /** Answers that nothing here can hold TCP, and what it is instead. */
+  /** Records what the packet carries instead of TCP, and returns {@link Layer.ignored}. */
   ignored(carried: Carried, number: number): Layer {
     this.carried = carried;
     this.carriedNumber = number;
@@ -142,7 +145,7 @@ export class PeeledSegment implements Segment {
     return Layer.malformed;
   }
 
-  /** The answer of a parser whose header isn't there whole. */
+  /** The result for a parser whose header is incomplete. */
   short(header: string, neededBytes: number): Layer {
     const captured = this.end - this.start;
     if (this.payloadLength > captured) return this.malformed(`${header} needs ${neededBytes} bytes, ${captured} were captured`);
@@ -150,8 +153,8 @@ export class PeeledSegment implements Segment {
   }
 
   /**
-   * See {@link Segment.checksum}. Offloading leaves the folded sum of the pseudo-header in the field, with the segment's length or (for segmentation
-   * by the network card) without it, or 0.
+   * See {@link Segment.checksum}. With checksum offloading, the field holds 0 or only the folded sum of the pseudo-header. That sum
+   * includes the segment's length, except with segmentation offloading.
    */
   checksum(): Checksum {
     if (this.end - this.tcpStart < this.tcpLength) return Checksum.unknown;
@@ -172,7 +175,7 @@ export class PeeledSegment implements Segment {
 
   readDetails(details: HeaderDetails): void {
     const { ipStart } = this;
-    // A datagram that was put together from fragments has lost its IP header.
+    // A reassembled datagram has no IP header.
     const hasHeader = ipStart >= 0 && this.bytes === this.packet.bytes;
     const { view } = this.buffer;
     details.ttl = hasHeader ? view.getUint8(ipStart + (this.ipVersion === 4 ? 8 : 7)) : 0;

@@ -2,9 +2,12 @@ import { Layer } from './layer.ts';
 import { layerOfLinkType } from './link.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
 
-/** What capturing systems put before a packet that never was on a wire. Forms: https://www.tcpdump.org/linktypes.html */
+/**
+ * Pseudo-headers: the capturing system adds them before a packet, and they were never on the wire. Formats:
+ * https://www.tcpdump.org/linktypes.html
+ */
 
-/** PKTAP of macOS, little-endian: its length, a record type, and the link type of the packet behind it. */
+/** PKTAP of macOS, little-endian: the header's length, a record type, and the link type of the packet that follows. */
 export function pktap(segment: PeeledSegment): Layer {
   if (!segment.has(12)) return segment.short('PKTAP header', 12);
   const { view } = segment.buffer;
@@ -24,7 +27,7 @@ export function nflog(segment: PeeledSegment): Layer {
   let headerBytes = 4;
   while (segment.has(headerBytes + 4)) {
     const at = segment.start + headerBytes;
-    // Types are small: the larger reading is the wrong one.
+    // Attribute types are small numbers, which reveals the byte order.
     const little = view.getUint16(at + 2, true) <= view.getUint16(at + 2);
     const length = view.getUint16(at, little);
     if (length < 4) return segment.malformed(`NFLOG attribute of ${length} bytes`);
@@ -44,7 +47,7 @@ export function pflog(segment: PeeledSegment): Layer {
   return beforeIp(segment, 'PFLOG header', ((segment.bytes[segment.start] as number) + 3) & ~3);
 }
 
-/** LINKTYPE_ENC of OpenBSD: what IPsec carried, decrypted, behind 12 bytes. */
+/** LINKTYPE_ENC of OpenBSD: a 12-byte header, then the decrypted payload of IPsec. */
 export function encapsulated(segment: PeeledSegment): Layer {
   return beforeIp(segment, 'IPsec pseudo-header', 12);
 }

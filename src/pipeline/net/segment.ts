@@ -4,13 +4,13 @@ import type { HeaderDetails } from './header-details.ts';
 /** TCP flags as RFC 9293 section 3.1 numbers them. */
 export const TcpFlag = { fin: 0x01, syn: 0x02, rst: 0x04, psh: 0x08, ack: 0x10 } as const;
 
-/** What the TCP checksum of a segment says. */
+/** The result of verifying a segment's TCP checksum. */
 export const Checksum = {
-  /** Cut by the snapshot length, a fragment's, or otherwise not to be computed. */
+  /** The checksum can't be verified, for example because the snapshot length cut the segment. */
   unknown: 0,
   right: 1,
   wrong: 2,
-  /** The field holds the pseudo-header's sum alone: left to the network card, or rewritten by receive offloading. Says nothing. */
+  /** The field holds 0 or only the pseudo-header's sum, because of send or receive offloading. This says nothing about the data. */
   offloaded: 3,
 } as const;
 export type Checksum = (typeof Checksum)[keyof typeof Checksum];
@@ -47,17 +47,17 @@ export interface Segment {
   end: number;
   /** Payload bytes on the wire; `end - start` is less where the snapshot length cut the packet. */
   payloadLength: number;
-  /** Packets before this one that carried parts of it, where it came in fragments. */
+  /** If the segment was reassembled from IP fragments, the packets that carried them. */
   readonly fragments: readonly PacketPosition[];
   /** Verifies the TCP checksum; costs a pass over the segment, so ask only for segments whose bytes are used. */
   checksum(): Checksum;
-  /** Internet sum (RFC 1071) of the captured payload: two that differ have different bytes. The same pass as that of {@link checksum}. */
+  /** Internet checksum (RFC 1071) of the captured payload: different sums mean different bytes. Shares its pass with {@link checksum}. */
   payloadSum(): number;
-  /** Fills in what else its headers say. */
+  /** Fills `details` with the other fields of the IP and TCP headers. */
   readDetails(details: HeaderDetails): void;
 }
 
-/** Takes the segments of the net stage, in the order of the capture. */
+/** Receives the segments from the net stage, in capture order. */
 export interface SegmentSink {
   segment(segment: Segment): void;
 }
@@ -68,7 +68,7 @@ export interface PacketTooBig {
   readonly source: string;
   readonly destination: string;
   readonly mtu: number;
-  /** Borrowed. */
+  /** Borrowed until the sink's call returns. */
   readonly packet: PacketPosition;
 }
 
@@ -76,7 +76,7 @@ export interface IcmpSink {
   packetTooBig(report: PacketTooBig): void;
 }
 
-/** Largest window of TCP (RFC 7323, section 2.3): numbers further ahead belong to another connection, or to none. */
+/** The largest TCP window (RFC 7323, section 2.3). A sequence number further ahead can't belong to the same connection. */
 export const MAX_WINDOW_BYTES = 1 << 30;
-/** The most that a client sends before the first answer, since windows aren't scaled yet (RFC 7323, section 2.2). */
+/** The most that a client can send before the first reply, since the window of a SYN is not scaled (RFC 7323, section 2.2). */
 export const UNSCALED_WINDOW_BYTES = 0xffff;

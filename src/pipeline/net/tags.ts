@@ -2,9 +2,9 @@ import { uint16 } from '../../base/wire/bytes.ts';
 import { Layer } from './layer.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
 
-/** What switches put between an Ethernet header and what that carries. Each tag but the first ends with the EtherType of what follows. */
+/** Tags that switches insert after the Ethernet header. All but the 802.1ah tag end with the EtherType of their payload. */
 
-/** The service tag of provider backbone bridging (IEEE 802.1ah): the customer's whole frame follows. */
+/** The service tag of provider backbone bridging (IEEE 802.1ah). The customer's whole Ethernet frame follows. */
 export function backboneTag(segment: PeeledSegment): Layer {
   if (!segment.has(4)) return segment.short('802.1ah tag', 4);
   segment.peel(4);
@@ -26,7 +26,7 @@ export function redundancyTag(segment: PeeledSegment): Layer {
   return tag(segment, 'HSR tag', 4);
 }
 
-/** Cisco metadata, with the security group of TrustSec: a version, and the length of its options in words of 4 bytes. */
+/** Cisco metadata, which carries the TrustSec security group: a version, then the length of its options in 4-byte words. */
 export function ciscoMetadata(segment: PeeledSegment): Layer {
   if (!segment.has(2)) return segment.short('Cisco metadata', 2);
   return tag(segment, 'Cisco metadata', 2 + ((segment.bytes[segment.start + 1] as number) << 2));

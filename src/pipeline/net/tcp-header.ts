@@ -2,8 +2,8 @@ import { Layer } from './layer.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
 
 /**
- * The TCP header (RFC 9293, section 3.1). Options are passed over; where the snapshot length cut them, the segment has no captured payload. A
- * data offset that points into the fixed header or past the segment's end makes it malformed.
+ * The TCP header (RFC 9293, section 3.1). Options are skipped; if the snapshot length cut them, the segment has no captured payload. A data
+ * offset that points into the fixed header or past the segment's end makes the packet malformed.
  */
 export function tcp(segment: PeeledSegment): Layer {
   if (!segment.has(20)) return segment.short('TCP header', 20);

@@ -2,7 +2,9 @@ import { uint16, uint32 } from '../../base/wire/bytes.ts';
 import { Carried, Layer, layerOfEtherType } from './layer.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
 
-/** The tunnel that a UDP destination port stands for (IANA; 8472 is what Linux used for VXLAN before it had a number); others carry no TCP. */
+/**
+ * The tunnel protocol of a UDP destination port (IANA; Linux used 8472 for VXLAN before it was assigned a port). Other ports are ignored.
+ */
 export function layerOfUdpPort(destinationPort: number): Layer {
   switch (destinationPort) {
     case 4789:
@@ -26,7 +28,7 @@ export function layerOfUdpPort(destinationPort: number): Layer {
   }
 }
 
-/** UDP (RFC 768), looked at for tunnels only. */
+/** UDP (RFC 768), parsed only to find tunnels. */
 export function udp(segment: PeeledSegment): Layer {
   if (!segment.has(8)) return Layer.ignored;
   const port = uint16(segment.bytes, segment.start + 2);
@@ -38,14 +40,14 @@ export function udp(segment: PeeledSegment): Layer {
   return layer;
 }
 
-/** VXLAN on a port of its own: its flags and reserved bytes, and a frame behind them that can be told. */
+/** Detects VXLAN on a non-standard port: by its flags and reserved bytes, and a known EtherType in the frame that follows. */
 function isVxlan(segment: PeeledSegment, at: number): boolean {
   const { bytes } = segment;
   if (segment.end < at + 22 || uint32(bytes, at) !== 0x08000000 || bytes[at + 7] !== 0) return false;
   return layerOfEtherType(uint16(bytes, at + 20)) !== Layer.ignored;
 }
 
-/** VXLAN (RFC 7348): an Ethernet frame. Without the flag of a valid network identifier it is something else on the same port. */
+/** VXLAN (RFC 7348) carries an Ethernet frame. Without the "valid network identifier" flag, the packet is another protocol on that port. */
 export function vxlan(segment: PeeledSegment): Layer {
   if (!segment.has(8)) return segment.short('VXLAN header', 8);
   const flags = segment.bytes[segment.start] as number;
@@ -54,7 +56,7 @@ export function vxlan(segment: PeeledSegment): Layer {
   return Layer.ethernet;
 }
 
-/** Geneve (RFC 8926), version 0; control packets carry nothing. */
+/** Geneve (RFC 8926), version 0. Control packets are ignored. */
 export function geneve(segment: PeeledSegment): Layer {
   if (!segment.has(8)) return segment.short('Geneve header', 8);
   const first = segment.bytes[segment.start] as number;
@@ -69,7 +71,7 @@ export function geneve(segment: PeeledSegment): Layer {
 
 const userData = 0xff;
 
-/** GTP-U version 1 (3GPP TS 29.281): the IP packets of user data; signalling is passed over. */
+/** GTP-U version 1 (3GPP TS 29.281). User data carries IP packets; signalling is ignored. */
 export function gtp(segment: PeeledSegment): Layer {
   if (!segment.has(8)) return segment.short('GTP-U header', 8);
   const bytes = segment.bytes;
@@ -129,7 +131,7 @@ export function erspan2(segment: PeeledSegment): Layer {
   return Layer.ethernet;
 }
 
-/** ERSPAN type III: the same after 12 bytes, and 8 more where the last bit says so. */
+/** ERSPAN type III: a mirrored Ethernet frame after 12 bytes, or after 20 if the last bit of the header is set. */
 export function erspan3(segment: PeeledSegment): Layer {
   if (!segment.has(12)) return segment.short('ERSPAN header', 12);
   const headerBytes = 12 + (((segment.bytes[segment.start + 11] as number) & 1) << 3);
@@ -138,7 +140,7 @@ export function erspan3(segment: PeeledSegment): Layer {
   return Layer.ethernet;
 }
 
-/** VXLAN-GPE (draft-ietf-nvo3-vxlan-gpe): VXLAN that says what it carries. */
+/** VXLAN-GPE (draft-ietf-nvo3-vxlan-gpe): VXLAN with a "next protocol" field. */
 export function vxlanGpe(segment: PeeledSegment): Layer {
   if (!segment.has(8)) return segment.short('VXLAN-GPE header', 8);
   const protocol = segment.bytes[segment.start + 3] as number;
@@ -146,7 +148,7 @@ export function vxlanGpe(segment: PeeledSegment): Layer {
   return layerOfTunneled(protocol);
 }
 
-/** Network Service Header (RFC 8300): its length in words of 4 bytes, and what it stands before. */
+/** Network Service Header (RFC 8300). It states its length in 4-byte words, and the next protocol. */
 export function serviceHeader(segment: PeeledSegment): Layer {
   if (!segment.has(8)) return segment.short('Network Service Header', 8);
   const headerBytes = ((segment.bytes[segment.start + 1] as number) & 0x3f) << 2;
@@ -157,7 +159,7 @@ export function serviceHeader(segment: PeeledSegment): Layer {
   return layerOfTunneled(protocol);
 }
 
-/** "Next protocol" of VXLAN-GPE and the Network Service Header, which number the first ones alike. */
+/** "Next protocol" of VXLAN-GPE and of the Network Service Header, which agree on these values. */
 function layerOfTunneled(protocol: number): Layer {
   switch (protocol) {
     case 1:
@@ -179,7 +181,7 @@ const tzspPadding = 0;
 const tzspEnd = 1;
 const tzspEthernet = 1;
 
-/** TZSP, by which MikroTik's routers send what they sniff: version, type, what is carried, and tags up to the last one. */
+/** TZSP, in which MikroTik routers send sniffed packets: version, type, encapsulated protocol, then a list of tags with an end tag. */
 export function tzsp(segment: PeeledSegment): Layer {
   if (!segment.has(5)) return segment.short('TZSP header', 5);
   const { bytes, start, end } = segment;

@@ -2,7 +2,7 @@ import type { DiagnosticSink } from '../../diagnostics.ts';
 import { type Packet, packetNamed } from '../capture/packet.ts';
 import { linkTypeText } from './link-type-names.ts';
 
-/** Packets of one link type in one capture, after the first. */
+/** Counts the packets of one link type in one capture, except the first. */
 interface Skipped {
   readonly capture: number;
   readonly linkType: number;
@@ -10,7 +10,7 @@ interface Skipped {
   bytes: number;
 }
 
-/** Names each link type that isn't supported at its first packet, and counts the packets after it. */
+/** Reports each unsupported link type at its first packet, and counts its further packets. */
 export class UnsupportedLinkTypes {
   readonly #diagnostics: DiagnosticSink;
   readonly #skipped = new Map<string, Skipped>();
@@ -38,7 +38,7 @@ export class UnsupportedLinkTypes {
     });
   }
 
-  /** Reports how many packets came after those that were named. */
+  /** Reports how many packets followed the first of each link type. */
   end(): void {
     for (const { capture, linkType, packets, bytes } of this.#skipped.values()) {
       if (packets === 0) continue;

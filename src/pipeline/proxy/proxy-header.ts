@@ -1,33 +1,33 @@
 import { int32, uint16 } from '../../base/wire/bytes.ts';
 import { ipv4Text, ipv6Text } from '../net/address.ts';
 
-/** A header of the PROXY protocol (haproxy's proxy-protocol.txt), as a load balancer puts it before its client's bytes. */
+/** A PROXY protocol header (haproxy's proxy-protocol.txt), which a load balancer sends before its client's bytes. */
 export interface ProxyHeader {
   readonly length: number;
-  /** Whom the connection is made for: `203.0.113.24:51544`. Null where it doesn't say, as with a health check of the balancer's own. */
+  /** The original client: `203.0.113.24:51544`. Null if the header has no address, as in the load balancer's own health checks. */
   readonly source: string | null;
 }
 
 const VERSION_1_START = Buffer.from('PROXY ');
 const VERSION_2_START = Buffer.from('\r\n\r\n\0\r\nQUIT\n');
-/** With its line end (section 2.1). */
+/** Including the CRLF (section 2.1). */
 const MAX_VERSION_1_BYTES = 107;
 const VERSION_2_HEAD_BYTES = 16;
 /** Version 2 with the command LOCAL or PROXY (section 2.2). */
 const [LOCAL, PROXY] = [0x20, 0x21];
-/** Address families, in the upper half of their byte. */
+/** Address families, in the high nibble of their byte. */
 const [INET, INET6] = [1, 2];
 const VERSION_1_LINE =
   /^PROXY (?:UNKNOWN(?: .*)?|TCP4 ([\d.]{7,15}) [\d.]{7,15} (\d{1,5}) \d{1,5}|TCP6 ([\da-f:.]{2,39}) [\da-f:.]{2,39} (\d{1,5}) \d{1,5})$/i;
 
-/** The header that bytes begin with: `incomplete` where they may be the beginning of one, null where they are none. */
+/** Parses the header at `start`. Returns `incomplete` if the bytes may be the beginning of a header, and null if they are not a header. */
 export function readProxyHeader(bytes: Uint8Array, start: number, end: number): ProxyHeader | 'incomplete' | null {
   if (beginsLike(bytes, start, end, VERSION_1_START)) return readVersion1(bytes, start, end);
   if (beginsLike(bytes, start, end, VERSION_2_START)) return readVersion2(bytes, start, end);
   return null;
 }
 
-/** Whether the bytes begin with `text`, as far as they go. */
+/** Whether the bytes begin with `text`, or are a prefix of it. */
 function beginsLike(bytes: Uint8Array, start: number, end: number, text: Uint8Array): boolean {
   const length = Math.min(end - start, text.length);
   for (let i = 0; i < length; i++) if (bytes[start + i] !== text[i]) return false;
@@ -54,7 +54,7 @@ function readVersion2(bytes: Uint8Array, start: number, end: number): ProxyHeade
   return { length, source: command === PROXY ? sourceOf(bytes, start, length) : null };
 }
 
-/** Source address, destination address, source port, destination port; what follows them doesn't matter here. */
+/** The address block has source address, destination address, source port and destination port. Anything after them is ignored. */
 function sourceOf(bytes: Uint8Array, start: number, length: number): string | null {
   const family = (bytes[start + 13] as number) >> 4;
   const at = start + VERSION_2_HEAD_BYTES;

@@ -1,3 +1,7 @@
+// The proxy stage removes the PROXY protocol header that a load balancer may send at the start of a TCP stream, and records the original
+// client's address. `proxy-header.ts` parses versions 1 and 2. Once the first bytes of a connection have been checked, this stage replaces
+// itself with the next one, so it costs nothing afterwards.
+
 import { MAX_PROXY_HEADER_BYTES } from '../../limits.ts';
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import type {
@@ -12,7 +16,7 @@ import type {
 } from '../tcp/stream-sink.ts';
 import { type ProxyHeader, readProxyHeader } from './proxy-header.ts';
 
-/** Takes PROXY protocol headers off the beginnings of connections. A connection goes on without this stage as soon as its first bytes were looked at. */
+/** Strips the PROXY header from the start of each connection, and passes the rest to `inner`. */
 export class ProxyStage implements StreamSinkFactory {
   readonly #inner: StreamSinkFactory;
 
@@ -21,24 +25,24 @@ export class ProxyStage implements StreamSinkFactory {
   }
 
   open(connection: TcpConnection): StreamSink {
-    return connection.replaceSink === undefined ? this.#inner.open(connection) : new FirstBytes(connection, this.#inner);
+    return connection.replaceSink === undefined ? this.#inner.open(connection) : new HeaderDetector(connection, this.#inner);
   }
 }
 
-/** The beginning of a header that came in several segments. */
-interface Beginning {
+/** The buffered part of a header that spans several segments. */
+interface PartialHeader {
   readonly direction: Direction;
   readonly bytes: Uint8Array;
   readonly position: PacketPosition;
 }
 
-/** A connection until its first bytes were looked at. */
-class FirstBytes implements StreamSink {
+/** The sink of a connection until its first bytes have shown whether there is a header. */
+class HeaderDetector implements StreamSink {
   readonly ignoring = false;
   readonly #tcp: TcpConnection;
   readonly #inner: StreamSinkFactory;
-  #beginning: Beginning | null = null;
-  /** Who takes what comes, once that is settled. */
+  #partial: PartialHeader | null = null;
+  /** The next stage's sink; null until the header is found or ruled out. */
   #next: StreamSink | null = null;
 
   constructor(tcp: TcpConnection, inner: StreamSinkFactory) {
@@ -51,68 +55,68 @@ class FirstBytes implements StreamSink {
   }
 
   data(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    const beginning = this.#beginning;
+    const partial = this.#partial;
     if (this.#next !== null) this.#next.data(direction, bytes, start, end, position);
-    else if (beginning !== null && beginning.direction === direction) {
-      const all = Buffer.concat([beginning.bytes, bytes.subarray(start, end)]);
-      this.#beginning = null;
-      this.#look(direction, all, 0, all.length, position);
-    } else if (beginning !== null || direction === 1 - (this.#tcp.opener ?? direction)) {
-      this.#passOn().data(direction, bytes, start, end, position);
-    } else this.#look(direction, bytes, start, end, position);
+    else if (partial !== null && partial.direction === direction) {
+      const all = Buffer.concat([partial.bytes, bytes.subarray(start, end)]);
+      this.#partial = null;
+      this.#detectHeader(direction, all, 0, all.length, position);
+    } else if (partial !== null || direction === 1 - (this.#tcp.opener ?? direction)) {
+      this.#withoutHeader().data(direction, bytes, start, end, position);
+    } else this.#detectHeader(direction, bytes, start, end, position);
   }
 
-  #look(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
+  #detectHeader(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     const header = readProxyHeader(bytes, start, end);
     if (header === 'incomplete' && end - start < MAX_PROXY_HEADER_BYTES) {
-      this.#beginning = { direction, bytes: bytes.slice(start, end), position: copyPosition(position) };
-    } else if (header === 'incomplete' || header === null) this.#passOn().data(direction, bytes, start, end, position);
+      this.#partial = { direction, bytes: bytes.slice(start, end), position: copyPosition(position) };
+    } else if (header === 'incomplete' || header === null) this.#withoutHeader().data(direction, bytes, start, end, position);
     else {
-      const sink = this.#passTo(behindHeader(this.#tcp, direction, header));
+      const sink = this.#openNextStage(connectionAfterHeader(this.#tcp, direction, header));
       if (start + header.length < end) sink.data(direction, bytes, start + header.length, end, position);
     }
   }
 
-  #passTo(connection: TcpConnection): StreamSink {
+  #openNextStage(connection: TcpConnection): StreamSink {
     const sink = this.#inner.open(connection);
     this.#next = sink;
     this.#tcp.replaceSink?.(sink);
     return sink;
   }
 
-  /** There is no header: whoever comes next takes all there was. */
-  #passOn(): StreamSink {
+  /** There is no header: opens the next stage, and gives it any buffered bytes. */
+  #withoutHeader(): StreamSink {
     if (this.#next !== null) return this.#next;
-    const sink = this.#passTo(this.#tcp);
-    if (this.#beginning === null) return sink;
-    const { direction, bytes, position } = this.#beginning;
+    const sink = this.#openNextStage(this.#tcp);
+    if (this.#partial === null) return sink;
+    const { direction, bytes, position } = this.#partial;
     sink.data(direction, bytes, 0, bytes.length, position);
     return sink;
   }
 
   gap(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void {
-    this.#passOn().gap(direction, length, cause, position);
+    this.#withoutHeader().gap(direction, length, cause, position);
   }
 
   suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
-    this.#passOn().suspect(direction, suspicion, length, position);
+    this.#withoutHeader().suspect(direction, suspicion, length, position);
   }
 
-  hasOpen(isAsked: PositionTest): boolean {
-    return this.#next?.hasOpen(isAsked) ?? (this.#beginning !== null && isAsked(this.#beginning.position));
+  hasOpen(isOfInterest: PositionTest): boolean {
+    return this.#next?.hasOpen(isOfInterest) ?? (this.#partial !== null && isOfInterest(this.#partial.position));
   }
 
   end(direction: Direction, unacknowledged?: PacketPosition): void {
-    this.#passOn().end(direction, unacknowledged);
+    this.#withoutHeader().end(direction, unacknowledged);
   }
 
   close(cause: CloseCause): void {
-    this.#passOn().close(cause);
+    this.#withoutHeader().close(cause);
   }
 }
 
-/** The connection as those see it who take what stands behind the header. Whoever sent that is the client, and began with it. */
-function behindHeader(tcp: TcpConnection, client: Direction, { length, source }: ProxyHeader): TcpConnection {
+/** The connection as later stages see it. The sender of the header is the client, and its stream is known from its first byte. */
+function connectionAfterHeader(tcp: TcpConnection, client: Direction, { length, source }: ProxyHeader): TcpConnection {
   return {
     stream: tcp.stream,
     opener: client,

@@ -7,16 +7,16 @@ import { HEAD_BYTES, type RecordKeys, triesOf } from './record-keys.ts';
 const TAG_BYTES = 16;
 const NONCE_BYTES = 12;
 const BLOCK_BYTES = 16;
-/** The part of a nonce that records of AES-GCM in TLS 1.2 carry (RFC 5288, section 3). */
+/** The part of the nonce that is sent in each AES-GCM record of TLS 1.2 (RFC 5288, section 3). */
 const EXPLICIT_BYTES = 8;
 const TYPE_BYTES = 1;
 const TWO_32 = 2 ** 32;
-/** Numbers whose tags are made at once. */
-const BATCH = 4096;
+/** Sequence numbers that are tested with one call of the cipher. */
+const BATCH_NUMBERS = 4096;
 
 type AeadCipher = 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305';
 
-/** Keys of AES-GCM and ChaCha20-Poly1305, in TLS 1.2 (RFC 5288, RFC 7905). */
+/** Keys for AES-GCM and ChaCha20-Poly1305 in TLS 1.2 (RFC 5288, RFC 7905). */
 export class AeadKeys implements RecordKeys {
   number = 0;
   readonly overhead: number;
@@ -27,7 +27,7 @@ export class AeadKeys implements RecordKeys {
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
   readonly #aad = Buffer.alloc(8 + HEAD_BYTES);
   readonly #explicitBytes: number;
-  /** The explicit nonce of the last record, of which only the lower half is looked at. */
+  /** The low 32 bits of the last record's explicit nonce; -1 before the first record. */
   #lastExplicit = -1;
 
   constructor({ cipher }: CipherSuite, key: Uint8Array, iv: Uint8Array) {
@@ -59,12 +59,14 @@ export class AeadKeys implements RecordKeys {
     return content;
   }
 
-  /** Everybody counts the explicit nonces up with the records, some from a random one on: that tells how many are missing. */
+  /**
+   * Implementations increment the explicit nonce with each record, some from a random start. So it suggests how many records are missing.
+   */
   seek(record: Uint8Array, count: number): boolean {
     const from = this.number;
     if (this.#lastExplicit >= 0 && record.length >= this.overhead) {
-      const passed = (uint32(record, HEAD_BYTES + 4) - this.#lastExplicit - 1) >>> 0;
-      if (passed < count && this.#fits(record, from + passed)) return true;
+      const missingRecords = (uint32(record, HEAD_BYTES + 4) - this.#lastExplicit - 1) >>> 0;
+      if (missingRecords < count && this.#fits(record, from + missingRecords)) return true;
     }
     for (let tried = 0; tried < triesOf(record, count); tried++) if (this.#fits(record, from + tried)) return true;
     this.number = from;
@@ -128,13 +130,13 @@ export class TrafficKeys implements RecordKeys {
   }
 
   /**
-   * A tag of GCM is a sum over what is authenticated, which in TLS 1.3 doesn't hold the number, masked with one block encrypted under the nonce,
-   * which does (NIST SP 800-38D, section 7.1). So the sum is taken once, and each number costs a block of AES.
+   * A GCM tag is a hash of the authenticated data, XORed with a mask: one AES block computed from the nonce (NIST SP 800-38D, section 7.1).
+   * In TLS 1.3 only the mask depends on the sequence number. So the hash is computed once, and each candidate number costs one AES block.
    */
   #seekByTag(record: Uint8Array, count: number): boolean {
     const from = this.number;
     const mask = this.#maskOf(record, from);
-    const blocks = Buffer.alloc(BLOCK_BYTES * Math.min(count, BATCH));
+    const blocks = Buffer.alloc(BLOCK_BYTES * Math.min(count, BATCH_NUMBERS));
     const low = this.#iv.readUInt32BE(8);
     const high = this.#iv.readUInt32BE(4);
     for (let at = 0; at < blocks.length; at += BLOCK_BYTES) {
@@ -142,8 +144,8 @@ export class TrafficKeys implements RecordKeys {
       blocks[at + BLOCK_BYTES - 1] = 1;
     }
     const wanted = mask.readUInt32BE(0);
-    for (let first = from; first < from + count; first += BATCH) {
-      const size = Math.min(BATCH, from + count - first);
+    for (let first = from; first < from + count; first += BATCH_NUMBERS) {
+      const size = Math.min(BATCH_NUMBERS, from + count - first);
       for (let i = 0; i < size; i++) {
         const number = first + i;
         blocks.writeUInt32BE((high ^ Math.floor(number / TWO_32)) >>> 0, i * BLOCK_BYTES + 4);
@@ -163,7 +165,10 @@ export class TrafficKeys implements RecordKeys {
     return false;
   }
 
-  /** The block that masks the record's tag: encrypting again what any nonce makes of the record tells the sum in the tag. */
+  /**
+   * Recovers the mask in the record's tag. Decrypting and re-encrypting the record with any nonce gives a tag with the same hash and a
+   * known mask. XORing both tags and the known mask leaves the record's own mask.
+   */
   #maskOf(record: Uint8Array, number: number): Buffer {
     makeNonce(this.#nonce, this.#iv, number);
     const cipher = this.suite.cipher as 'aes-128-gcm';
@@ -184,17 +189,17 @@ export class TrafficKeys implements RecordKeys {
   }
 }
 
-/** The record's number, xored to the end of the IV. */
+/** The nonce is the IV, with the record's sequence number XORed into its last bytes. */
 function makeNonce(nonce: Buffer, iv: Uint8Array, number: number): void {
   nonce.set(iv);
   nonce.writeUInt32BE((nonce.readUInt32BE(4) ^ Math.floor(number / TWO_32)) >>> 0, 4);
   nonce.writeUInt32BE((nonce.readUInt32BE(8) ^ (number % TWO_32)) >>> 0, 8);
 }
 
-/** The content of `record` from `from` to its tag; null where that is wrong. */
+/** Decrypts `record` from offset `from` up to its tag. Null if the tag doesn't match. */
 function decrypt(cipher: AeadCipher, key: KeyObject, nonce: Uint8Array, aad: Uint8Array, record: Uint8Array, from: number): Buffer | null {
   const end = record.length - TAG_BYTES;
-  // Node's types know the options of each kind of cipher, not of either.
+  // Node's types have an overload for each kind of cipher, but none for their union.
   const decipher = createDecipheriv(cipher as 'aes-128-gcm', key, nonce, { authTagLength: TAG_BYTES });
   decipher.setAAD(aad);
   decipher.setAuthTag(record.subarray(end));

@@ -1,4 +1,4 @@
-/** What an alert says, in words that follow "the client" (RFC 8446, section 6; RFC 5246, section 7.2). */
+/** The name of each alert, and a phrase that completes "the client …" or "the server …" (RFC 8446, section 6; RFC 5246, section 7.2). */
 const alerts = new Map<number, { name: string; words: string }>([
   [10, { name: 'unexpected_message', words: 'stopped at an unexpected message' }],
   [20, { name: 'bad_record_mac', words: 'stopped at a record that was altered, or encrypted with other keys' }],
@@ -27,13 +27,15 @@ const alerts = new Map<number, { name: string; words: string }>([
   [120, { name: 'no_application_protocol', words: 'found no application protocol that both sides support' }],
 ]);
 
-/** close_notify, user_canceled and no_renegotiation end or go on with what is well. */
+/** close_notify, user_canceled and no_renegotiation don't indicate a failure. */
 const HARMLESS: readonly number[] = [0, 90, 100];
 
 /** TLS 1.2 has no certificate_required: servers send handshake_failure (RFC 5246, section 7.4.6) or, as Java does, bad_certificate. */
 const FOR_NO_CERTIFICATE: readonly number[] = [40, 42];
 
-/** The name of an alert, and what it means; null for harmless ones. `lacksCertificate`: it answers a client's empty list of certificates. */
+/**
+ * The name and meaning of an alert; null for harmless ones. Set `lacksCertificate` if the alert answers a client's empty certificate list.
+ */
 export function alertMeaning(code: number, lacksCertificate = false): { name: string; words: string } | null {
   if (HARMLESS.includes(code)) return null;
   const alert = alerts.get(code) ?? { name: `alert_${code}`, words: `stopped with alert ${code}` };

@@ -1,16 +1,16 @@
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 
-/** The packets that carried a record, in order: which of its bytes came with which. */
+/** The packets that carried a TLS record, in order, and which bytes of the record each one carried. */
 export interface Carriers {
   readonly count: number;
-  /** Where in its direction the record begins. */
+  /** Offset of the record in its direction of the TCP stream. */
   readonly streamOffset: number;
-  /** Offset in the record behind the last byte that packet `index` brought. */
+  /** Offset in the record after the last byte that packet `index` carried. */
   end(index: number): number;
   position(index: number): PacketPosition;
 }
 
-/** All of a record came with one packet, as of most records. Borrowed, like the packet's position. */
+/** A record that arrived in one packet, as most do. Borrowed, like the packet's position. */
 export class OneCarrier implements Carriers {
   readonly count = 1;
   readonly at: PacketPosition;
@@ -30,7 +30,7 @@ export class OneCarrier implements Carriers {
   }
 }
 
-/** A list that owns what it holds. */
+/** A list of packets that owns copies of their positions. */
 export class CarrierList implements Carriers {
   readonly #ends: number[] = [];
   readonly #positions: PacketPosition[] = [];
@@ -41,9 +41,9 @@ export class CarrierList implements Carriers {
     this.streamOffset = streamOffset;
   }
 
-  static copyOf(carriers: Carriers): CarrierList {
-    const list = new CarrierList(carriers.streamOffset);
-    for (let i = 0; i < carriers.count; i++) list.add(carriers.end(i), carriers.position(i));
+  static copyOf(packets: Carriers): CarrierList {
+    const list = new CarrierList(packets.streamOffset);
+    for (let i = 0; i < packets.count; i++) list.add(packets.end(i), packets.position(i));
     return list;
   }
 
@@ -59,7 +59,7 @@ export class CarrierList implements Carriers {
     return this.#positions[index] as PacketPosition;
   }
 
-  /** `end`: offset in the record behind what the packet brings. */
+  /** `end` is the offset in the record after the packet's last byte. */
   add(end: number, position: PacketPosition): void {
     this.#ends.push(end);
     this.#positions.push(copyPosition(position));

@@ -5,12 +5,15 @@ import { HEAD_BYTES, type RecordKeys, triesOf } from './record-keys.ts';
 const macBytes = { sha1: 20, sha256: 32, sha384: 48 } as const;
 const TWO_32 = 2 ** 32;
 
-/** Bytes of the key that authenticates records. */
+/** Length of the MAC key; 0 for AEAD suites. */
 export function macKeyBytes({ mac }: CipherSuite): number {
   return mac === null ? 0 : macBytes[mac];
 }
 
-/** Keys of a block cipher with an HMAC in TLS 1.2 (RFC 5246, section 6.2.3.2), which is of the content or, as RFC 7366 has it, of what was encrypted. */
+/**
+ * Keys for a CBC cipher with an HMAC in TLS 1.2 (RFC 5246, section 6.2.3.2). The HMAC covers the plaintext or, with encrypt-then-MAC (RFC
+ * 7366), the ciphertext.
+ */
 export class CbcKeys implements RecordKeys {
   number = 0;
   readonly overhead: number;
@@ -37,7 +40,7 @@ export class CbcKeys implements RecordKeys {
 
   open(record: Uint8Array): Buffer | null {
     const content = this.#content(record);
-    if (content === null || !this.#isNext(record, content)) return null;
+    if (content === null || !this.#macMatches(record, content)) return null;
     this.number++;
     return content;
   }
@@ -46,12 +49,12 @@ export class CbcKeys implements RecordKeys {
     const from = this.number;
     const content = this.#content(record);
     if (content === null) return false;
-    for (this.number = from; this.number < from + triesOf(record, count); this.number++) if (this.#isNext(record, content)) return true;
+    for (this.number = from; this.number < from + triesOf(record, count); this.number++) if (this.#macMatches(record, content)) return true;
     this.number = from;
     return false;
   }
 
-  /** Decrypted, without padding and MAC; null where the lengths can't be right. */
+  /** The plaintext, without padding and MAC; null if the lengths are impossible. */
   #content(record: Uint8Array): Buffer | null {
     const end = record.length - (this.#encryptThenMac ? this.#macBytes : 0);
     const length = end - this.contentOffset;
@@ -64,24 +67,24 @@ export class CbcKeys implements RecordKeys {
     return rest < 0 ? null : padded.subarray(0, rest);
   }
 
-  /** The MAC is right with the next number. */
-  #isNext(record: Uint8Array, content: Buffer): boolean {
-    const authentic = this.#encryptThenMac ? record.subarray(HEAD_BYTES, record.length - this.#macBytes) : content;
+  /** Whether the MAC matches with the current sequence number. */
+  #macMatches(record: Uint8Array, content: Buffer): boolean {
+    const authenticated = this.#encryptThenMac ? record.subarray(HEAD_BYTES, record.length - this.#macBytes) : content;
     const head = this.#head;
     head.writeUInt32BE(Math.floor(this.number / TWO_32), 0);
     head.writeUInt32BE(this.number % TWO_32, 4);
     head.set(record.subarray(0, 3), 8);
-    head.writeUInt16BE(authentic.length, 11);
+    head.writeUInt16BE(authenticated.length, 11);
     const mac = createHmac(this.#suite.mac ?? 'sha1', this.#macKey)
       .update(head)
-      .update(authentic)
+      .update(authenticated)
       .digest();
-    const sent = this.#encryptThenMac ? record.subarray(record.length - this.#macBytes) : this.#macBehind(content);
+    const sent = this.#encryptThenMac ? record.subarray(record.length - this.#macBytes) : this.#macAfter(content);
     return mac.equals(sent);
   }
 
-  /** What was decrypted goes on behind the content. */
-  #macBehind(content: Buffer): Uint8Array {
+  /** The MAC follows the content in the same decrypted buffer. */
+  #macAfter(content: Buffer): Uint8Array {
     return new Uint8Array(content.buffer, content.byteOffset + content.length, this.#macBytes);
   }
 }

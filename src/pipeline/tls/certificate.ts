@@ -2,16 +2,19 @@ import { X509Certificate } from '../../base/platform/ciphers.ts';
 import { uint16 } from '../../base/wire/bytes.ts';
 import type { CertificateFacts } from './tls-facts.ts';
 
-/** Attributes that have names in the texts of RFC 2253, section 2.3; Java writes others as numbers and bytes. */
+/** The attributes that RFC 2253, section 2.3, writes by name. Java writes all others as an OID and bytes. */
 const NAMED_ATTRIBUTES = /^(?:CN|L|ST|O|OU|C|STREET|DC|UID)=/;
 
-/** The subject of a certificate as brokers make a principal of it: the last part first (RFC 2253, section 2.1). Undefined where that isn't known. */
+/**
+ * The certificate's subject as a broker uses it for the principal: last part first (RFC 2253, section 2.1). Undefined if it has an
+ * attribute that Java would write differently.
+ */
 export function distinguishedName({ subject }: CertificateFacts): string | undefined {
   const parts = subject.split(', ').reverse();
   return parts.every((part) => NAMED_ATTRIBUTES.test(part)) ? parts.join(',') : undefined;
 }
 
-/** The first certificate of a Certificate message, the sender's own; null where there is none that can be read. */
+/** The sender's own certificate, which is the first in a Certificate message. Null if there is none, or it can't be parsed. */
 export function readCertificate(body: Buffer, isTls13: boolean): CertificateFacts | null {
   // TLS 1.3 puts a context before the list (RFC 8446, section 4.4.2; RFC 5246, section 7.4.2).
   const list = isTls13 ? 1 + (body[0] ?? 0) : 0;

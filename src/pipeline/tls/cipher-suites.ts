@@ -1,12 +1,12 @@
 /** How a suite protects records. */
 export interface CipherSuite {
   readonly name: string;
-  /** As OpenSSL calls it. */
+  /** OpenSSL's name of the cipher. */
   readonly cipher: 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305' | 'aes-128-cbc' | 'aes-256-cbc' | 'des-ede3-cbc';
   readonly keyBytes: 16 | 24 | 32;
-  /** Of HKDF in TLS 1.3, of the PRF in TLS 1.2. */
+  /** The hash of HKDF in TLS 1.3, and of the PRF in TLS 1.2. */
   readonly hash: 'sha256' | 'sha384';
-  /** Of the records' HMAC, where the cipher doesn't authenticate by itself. */
+  /** The hash of the records' HMAC; null for AEAD ciphers. */
   readonly mac: 'sha1' | 'sha256' | 'sha384' | null;
 }
 
@@ -19,7 +19,7 @@ const ciphers = {
   '3DES_EDE_CBC': ['des-ede3-cbc', 24],
 } as const;
 
-/** The suites of TLS 1.2 and 1.3 that can be read, by their numbers (IANA, "TLS Cipher Suites"). */
+/** The supported suites of TLS 1.2 and 1.3, by their codes (IANA, "TLS Cipher Suites"). */
 const names = new Map<number, string>([
   [0x1301, 'TLS_AES_128_GCM_SHA256'],
   [0x1302, 'TLS_AES_256_GCM_SHA384'],
@@ -75,21 +75,21 @@ const names = new Map<number, string>([
   [0xccaa, 'TLS_DHE_RSA_WITH_CHACHA20_POLY1305_SHA256'],
 ]);
 
-/** A suite that can be read; null for any other. */
+/** The suite with that code; null if it is not supported. */
 export function cipherSuite(code: number): CipherSuite | null {
   const name = names.get(code);
   if (name === undefined) return null;
   const [, used = '', sum = ''] = /^TLS_(?:.+_WITH_)?(.+)_(SHA\d*)$/.exec(name) ?? [];
   const [cipher, keyBytes] = ciphers[used as keyof typeof ciphers];
-  // SHA-1 authenticates records only: the PRF of TLS 1.2 has SHA-256 wherever the suite names no better (RFC 5246, section 5).
+  // SHA-1 is only used for the records' MAC: the PRF of TLS 1.2 uses SHA-256 unless the suite names a stronger hash (RFC 5246, section 5).
   const mac = cipher.endsWith('cbc') ? ((sum === 'SHA' ? 'sha1' : sum.toLowerCase()) as 'sha1' | 'sha256' | 'sha384') : null;
   return { name, cipher, keyBytes, hash: sum === 'SHA384' ? 'sha384' : 'sha256', mac };
 }
 
-/** The name of a suite, or its number as text where it has none here. */
+/** The name of a suite, or its code in hexadecimal if it is not supported. */
 export function cipherSuiteName(code: number): string {
   return names.get(code) ?? `0x${code.toString(16).padStart(4, '0')}`;
 }
 
-/** The suites of TLS 1.3, of which each length of secret has one or two. */
+/** The suites of TLS 1.3. The length of a secret narrows them down to one or two. */
 export const suitesOfTls13: readonly CipherSuite[] = [0x1301, 0x1302, 0x1303].flatMap((code) => cipherSuite(code) ?? []);

@@ -1,26 +1,26 @@
-/** Records of one direction whose places are remembered: 4 MiB of full ones. */
-const MAX_PLACES = 256;
+/** At least this many of the latest records are remembered per direction: 4 MiB if they are full. */
+const MAX_RECORDS = 256;
 
-/** Where in the encrypted stream of a direction its latest content stands. */
+/** Maps recent plaintext offsets of one direction to offsets in the encrypted TCP stream. */
 export class ContentPlaces {
-  /** Bytes of content so far, missing ones included. */
+  /** Plaintext bytes so far, including missing ones. */
   contentOffset = 0;
-  /** Offsets in the content and in the encrypted stream, in turn. */
-  #places: number[] = [];
+  /** One pair of numbers per record: its plaintext offset, then its offset in the encrypted stream. */
+  #offsets: number[] = [];
 
-  /** The next `length` bytes of content stand at that offset of the encrypted stream. */
+  /** Records that the next `length` bytes of plaintext begin at that offset of the encrypted stream. */
   add(length: number, streamOffset: number): void {
-    this.#places.push(this.contentOffset, streamOffset);
-    if (this.#places.length > 4 * MAX_PLACES) this.#places = this.#places.slice(-2 * MAX_PLACES);
+    this.#offsets.push(this.contentOffset, streamOffset);
+    if (this.#offsets.length > 4 * MAX_RECORDS) this.#offsets = this.#offsets.slice(-2 * MAX_RECORDS);
     this.contentOffset += length;
   }
 
-  /** The offset in the encrypted stream of a byte of content; null where that was too long ago. */
+  /** The offset in the encrypted stream of a plaintext byte; null if its record is no longer remembered. */
   streamOffset(offset: number): number | null {
-    const places = this.#places;
-    for (let i = places.length - 2; i >= 0; i -= 2) {
-      const from = places[i] as number;
-      if (from <= offset) return (places[i + 1] as number) + offset - from;
+    const offsets = this.#offsets;
+    for (let i = offsets.length - 2; i >= 0; i -= 2) {
+      const from = offsets[i] as number;
+      if (from <= offset) return (offsets[i + 1] as number) + offset - from;
     }
     return null;
   }

@@ -2,14 +2,16 @@ import { MAX_TLS_MESSAGE_BYTES } from '../../limits.ts';
 
 const HEAD_BYTES = 4;
 
-/** Cuts the content of handshake records into messages, which may begin and end in any of them (RFC 8446, section 5.1). */
+/**
+ * Splits the content of handshake records into messages. A message may span records, and a record may hold several (RFC 8446, section 5.1).
+ */
 export class HandshakeMessages {
   #rest: Buffer = Buffer.alloc(0);
-  /** Bytes of a message that is too long to keep, still to come. */
+  /** The remaining bytes of a message that is too long to buffer. */
   #bytesToSkip = 0;
 
-  /** Calls `take` with the type and body of each message that ends in `content`. The body may be kept. */
-  read(content: Uint8Array, take: (type: number, body: Buffer) => void): void {
+  /** Calls `onMessage` with the type and body of each message that ends in `content`. The callback may keep the body. */
+  read(content: Uint8Array, onMessage: (type: number, body: Buffer) => void): void {
     const skipped = Math.min(this.#bytesToSkip, content.length);
     this.#bytesToSkip -= skipped;
     let bytes = Buffer.concat([this.#rest, content.subarray(skipped)]);
@@ -24,13 +26,13 @@ export class HandshakeMessages {
         const body = bytes.subarray(HEAD_BYTES, length);
         const type = bytes[0] as number;
         bytes = bytes.subarray(length);
-        take(type, body);
+        onMessage(type, body);
       }
     }
     this.#rest = bytes;
   }
 
-  /** Content is missing: what comes next begins a message. */
+  /** Call after a gap. The next content is assumed to begin a new message. */
   forget(): void {
     this.#rest = Buffer.alloc(0);
     this.#bytesToSkip = 0;

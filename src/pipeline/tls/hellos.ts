@@ -1,6 +1,6 @@
 import { uint16 } from '../../base/wire/bytes.ts';
 
-/** What a ClientHello says (RFC 8446, section 4.1.2). */
+/** The fields of a ClientHello that are used (RFC 8446, section 4.1.2). */
 export interface ClientHello {
   /** In hex. */
   readonly random: string;
@@ -8,7 +8,7 @@ export interface ClientHello {
   readonly serverName: string | null;
 }
 
-/** What a ServerHello settles (RFC 8446, section 4.1.3; RFC 5246, section 7.4.1.3). */
+/** The parameters that a ServerHello selects (RFC 8446, section 4.1.3; RFC 5246, section 7.4.1.3). */
 export interface ServerHello {
   readonly random: Buffer;
   /** In hex. */
@@ -24,22 +24,22 @@ const RANDOM_OFFSET = 2;
 const SESSION_ID_OFFSET = 34;
 const Extension = { serverName: 0, encryptThenMac: 22, supportedVersions: 43 } as const;
 
-/** Null where the message is cut or none. */
+/** Null if the message is truncated or malformed. */
 export function readClientHello(body: Buffer): ClientHello | null {
   const suites = SESSION_ID_OFFSET + 1 + (body[SESSION_ID_OFFSET] ?? 0);
   const compressions = suites + 2 + uint16(body, suites);
   if (body.length <= compressions) return null;
   let serverName: string | null = null;
   for (const { type, content } of extensions(body, compressions + 1 + (body[compressions] as number))) {
-    // A list of names (RFC 6066, section 3), of which there is one: its type, its length and itself.
+    // A list of names (RFC 6066, section 3) with one entry: type, length and name.
     if (type === Extension.serverName && content.length > 5) serverName = content.toString('utf8', 5, 5 + uint16(content, 3));
   }
   return { random: body.toString('hex', RANDOM_OFFSET, SESSION_ID_OFFSET), serverName };
 }
 
 /**
- * Null where the message is cut or none. A HelloRetryRequest has the same form, and tells version and suite already (RFC 8446, section 4.1.4): the
- * ServerHello that follows it takes its place.
+ * Null if the message is truncated or malformed. A HelloRetryRequest has the same format and already gives version and suite (RFC 8446,
+ * section 4.1.4); the ServerHello that follows replaces it.
  */
 export function readServerHello(body: Buffer): ServerHello | null {
   const suite = SESSION_ID_OFFSET + 1 + (body[SESSION_ID_OFFSET] ?? 0);
@@ -54,7 +54,7 @@ export function readServerHello(body: Buffer): ServerHello | null {
   return { random, sessionId: body.toString('hex', SESSION_ID_OFFSET + 1, suite), suite: uint16(body, suite), version, encryptThenMac };
 }
 
-/** The extensions of a hello whose list begins at `offset`, as far as they are whole. */
+/** The extensions of a hello whose list begins at `offset`, up to the first truncated one. */
 function* extensions(body: Buffer, offset: number): Generator<{ type: number; content: Buffer }> {
   for (let at = offset + 2; at + 4 <= body.length; ) {
     const from = at + 4;

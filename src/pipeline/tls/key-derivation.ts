@@ -1,6 +1,9 @@
 import { createHmac } from '../../base/platform/ciphers.ts';
 
-/** HKDF-Expand-Label with an empty context (RFC 8446, section 7.1), of at most one hash's length: all that keys and secrets need. */
+/**
+ * HKDF-Expand-Label with an empty context (RFC 8446, section 7.1). `length` is at most the hash length, which is enough for all keys and
+ * secrets.
+ */
 export function expandLabel(hash: string, secret: Uint8Array, label: string, length: number): Buffer {
   const name = `tls13 ${label}`;
   const info = Buffer.from([length >> 8, length & 255, name.length, ...Buffer.from(name, 'latin1'), 0, 1]);

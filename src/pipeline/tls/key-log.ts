@@ -2,10 +2,10 @@ import type { SecretLabel, SecretStore } from './secret-store.ts';
 
 /** RFC 9850, section 2: label, client random and secret. */
 const SECRET_LINE = /^([A-Za-z0-9_]+) +([0-9A-Fa-f]{64}) +([0-9A-Fa-f]+)$/;
-/** What extract-tls-secrets writes of TLS 1.2. */
+/** The line that extract-tls-secrets writes for TLS 1.2. */
 const SESSION_LINE = /^RSA Session-ID:([0-9A-Fa-f]*) Master-Key:([0-9A-Fa-f]+)$/i;
 const MASTER_BYTES = 48;
-/** Those of a hash of SHA-256 and SHA-384, in bytes: all that suites of TLS 1.3 have. */
+/** Valid lengths of a TLS 1.3 secret in bytes: those of SHA-256 and SHA-384, the only hashes of its suites. */
 const TRAFFIC_BYTES: readonly number[] = [32, 48];
 const LENGTHS: Record<SecretLabel, readonly number[]> = {
   CLIENT_RANDOM: [MASTER_BYTES],
@@ -14,22 +14,22 @@ const LENGTHS: Record<SecretLabel, readonly number[]> = {
   CLIENT_TRAFFIC_SECRET_0: TRAFFIC_BYTES,
   SERVER_TRAFFIC_SECRET_0: TRAFFIC_BYTES,
 };
-/** Other labels of RFC 9850: right, and not needed. */
+/** Other labels of RFC 9850, which are valid but not needed. */
 const UNUSED_LABELS = /^(CLIENT_EARLY_TRAFFIC_SECRET|EARLY_EXPORTER_SECRET|EXPORTER_SECRET|ECH_SECRET|ECH_CONFIG)$/;
-/** Longer than any line of a key log; what is longer isn't one. */
+/** Longer than any valid line. The buffered part of a line is cut to this length. */
 const MAX_LINE_CHARACTERS = 4096;
 
-/** Reads a key log as its bytes come, and puts its secrets into a store. */
+/** Parses a key log incrementally, and adds its secrets to a store. */
 export class KeyLog {
   readonly #secrets: SecretStore;
-  /** The line whose end hasn't come. */
+  /** The last line, while it is incomplete. */
   #rest = '';
   #line = 0;
-  /** Secrets so far. */
+  /** Secrets read so far. */
   count = 0;
-  /** Numbers of lines with a secret that is cut short or of a wrong length. */
+  /** Line numbers of secrets that are truncated or have the wrong length. */
   readonly cutLines: number[] = [];
-  /** Lines that are no line of a key log, the first one's number. */
+  /** The count of lines that are not in key log format, and the line number of the first. */
   foreignLines = 0;
   firstForeignLine = 0;
 
@@ -38,21 +38,21 @@ export class KeyLog {
   }
 
   read(bytes: Uint8Array): void {
-    // A key log is ASCII: in UTF-16, as PowerShell redirects, zeros stand between.
+    // A key log is ASCII. PowerShell redirects output as UTF-16, which only adds zero bytes.
     const text = this.#rest + Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1').replaceAll('\0', '');
     // A CR at the end may be half of a CRLF.
     const lines = text.split(/\r\n|\n|\r(?!$)/);
     this.#rest = (lines.pop() ?? '').slice(0, MAX_LINE_CHARACTERS);
-    for (const line of lines) this.#take(line);
+    for (const line of lines) this.#parseLine(line);
   }
 
-  /** Nothing more comes for now: the last line may lack its end. */
+  /** Call when no more bytes are available, to parse a last line that has no line end. */
   end(): void {
-    if (this.#rest !== '') this.#take(this.#rest);
+    if (this.#rest !== '') this.#parseLine(this.#rest);
     this.#rest = '';
   }
 
-  #take(text: string): void {
+  #parseLine(text: string): void {
     this.#line++;
     const line = (this.#line === 1 ? text.replace(/^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, '') : text).trim();
     if (line === '' || line.startsWith('#')) return;
@@ -66,11 +66,11 @@ export class KeyLog {
     }
     const [, word = '', random = '', secret = ''] = SECRET_LINE.exec(line) ?? [];
     const label = word.toUpperCase();
-    if (isSecretLabel(label)) this.#secret(label, random, secret);
-    else if (!UNUSED_LABELS.test(label)) this.#foreign(line);
+    if (isSecretLabel(label)) this.#addSecret(label, random, secret);
+    else if (!UNUSED_LABELS.test(label)) this.#onInvalidLine(line);
   }
 
-  #secret(label: SecretLabel, random: string, secret: string): void {
+  #addSecret(label: SecretLabel, random: string, secret: string): void {
     if (secret.length % 2 !== 0 || !LENGTHS[label].includes(secret.length / 2)) {
       this.cutLines.push(this.#line);
       return;
@@ -79,7 +79,7 @@ export class KeyLog {
     this.#secrets.add(label, random.toLowerCase(), fromHex(secret));
   }
 
-  #foreign(line: string): void {
+  #onInvalidLine(line: string): void {
     const [word = ''] = line.split(/[ :]/, 1);
     if (isSecretLabel(word.toUpperCase())) {
       this.cutLines.push(this.#line);
@@ -94,7 +94,7 @@ function isSecretLabel(word: string): word is SecretLabel {
   return Object.hasOwn(LENGTHS, word);
 }
 
-/** A copy of its own: what shares memory would keep all of it. */
+/** Copies the bytes: a small Buffer shares Node's pool, and would keep all of it alive. */
 function fromHex(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(text, 'hex'));
 }

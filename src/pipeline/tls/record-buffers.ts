@@ -2,16 +2,21 @@ import { MAX_TLS_RECORDS_BYTES } from '../../limits.ts';
 import { HEAD_BYTES, MAX_BODY_BYTES } from './record-keys.ts';
 
 const FIRST_BYTES = 2048;
-/** Buffers for whole records that wait to be used again, over all connections. */
+/** Most full-size buffers that are pooled for reuse, over all connections. */
 const MAX_SPARE = 16;
 
-/** Memory for records that come in parts. It grows as their bytes arrive, whatever their length claims, and is used again. */
+/**
+ * Buffers for records that span packets. A buffer grows with the bytes that arrive, not with the record's declared length, and is reused.
+ */
 export class RecordBuffers {
   readonly #spare: Buffer[] = [];
   /** Bytes of the buffers in use. */
   #used = 0;
 
-  /** A buffer with room for `needed` bytes, and with the first `held` ones of `old`; null where all connections together use too much. */
+  /**
+   * Returns a buffer for `needed` bytes that begins with the first `held` bytes of `old`. Null if all connections together would exceed the
+   * limit.
+   */
   grown(old: Buffer | null, held: number, needed: number): Buffer | null {
     if (old !== null && old.length >= needed) return old;
     if (this.#used + needed > MAX_TLS_RECORDS_BYTES) return null;
@@ -24,7 +29,7 @@ export class RecordBuffers {
     return buffer;
   }
 
-  /** Nobody needs it any more. */
+  /** Returns a buffer that is no longer in use. */
   giveBack(buffer: Buffer): void {
     this.#used -= buffer.length;
     if (buffer.length === HEAD_BYTES + MAX_BODY_BYTES && this.#spare.length < MAX_SPARE) this.#spare.push(buffer);

@@ -4,29 +4,29 @@ import { ContentPlaces } from './content-places.ts';
 import type { RecordKeys } from './record-keys.ts';
 import type { Epoch } from './session.ts';
 
-/** Bytes of the smallest record that is encrypted: a head, a tag and a byte. */
+/** The smallest encrypted record: a header, a tag and one byte. */
 const MIN_RECORD_BYTES = 22;
-/** Records that are tried beyond those that the missing bytes have room for: a lost ChangeCipherSpec hides a few. */
+/** Extra sequence numbers to try beyond the records that fit into the skipped bytes: a lost ChangeCipherSpec hides a few records. */
 const SPARE_RECORDS = 8;
 
-/** What one side encrypts: its keys as far as they are known, and what wasn't read since the last record that was. */
+/** The decryption state of one direction: its keys, if known, and the bytes that were skipped since its last decrypted record. */
 export class SealedSide {
   epoch: Epoch = 'handshake';
   keys: RecordKeys | null = null;
-  /** Records come encrypted: after ChangeCipherSpec in TLS 1.2. */
+  /** All records are encrypted from here on, whatever their type: set by ChangeCipherSpec in TLS 1.2. */
   isSealed = false;
-  /** Records in a row that no key opened. */
+  /** Consecutive records that no key could decrypt. */
   failures = 0;
-  /** Something was read. */
+  /** At least one record was decrypted. */
   hasOpened = false;
-  /** Bytes of records since the last one that was read. */
+  /** Bytes of the encrypted stream that were lost or undecryptable since the last decrypted record. */
   unread = 0;
   unreadCause: GapCause = 'gap';
-  /** Where it was seen first that they can't be read. */
+  /** The packet at which the skipped bytes began. */
   readonly unreadAt = noPosition();
-  /** Bytes of content that are missing before what was read last, and that nobody was told of yet. */
+  /** Plaintext bytes lost before the last decrypted record, and not yet reported to the next stage as a gap. */
   missing = 0;
-  /** Where its content was in the encrypted stream. */
+  /** Maps plaintext offsets to the encrypted stream. */
   readonly places = new ContentPlaces();
 
   skip(length: number, cause: GapCause, position: PacketPosition): void {
@@ -37,12 +37,15 @@ export class SealedSide {
     this.unread += length;
   }
 
-  /** How many numbers the next record may have: as many as records fit into what wasn't read. */
+  /** How many sequence numbers the next record may have: as many as records fit into the skipped bytes. */
   get possibleNumbers(): number {
     return this.unread === 0 ? 1 : SPARE_RECORDS + Math.ceil(this.unread / MIN_RECORD_BYTES);
   }
 
-  /** A record was read with these keys, which had to pass over so many numbers. What is missing is told but for the padding. */
+  /**
+   * Call when `keys` fit a record after skipping `skipped` sequence numbers. Computes the length of the lost plaintext, exact but for
+   * padding.
+   */
   opened(keys: RecordKeys, skipped: number): void {
     if (skipped > 0 && this.unread > 0 && this.epoch === 'application') this.missing = Math.max(1, this.unread - skipped * keys.overhead);
     this.keys = keys;

@@ -1,6 +1,6 @@
 import { MAX_TLS_SECRETS } from '../../limits.ts';
 
-/** What a secret is for: the labels of RFC 9850, section 2, that open records. */
+/** The key log labels (RFC 9850, section 2) of the secrets that are needed to decrypt records. */
 export type SecretLabel =
   | 'CLIENT_RANDOM'
   | 'CLIENT_HANDSHAKE_TRAFFIC_SECRET'
@@ -11,20 +11,20 @@ export type SecretLabel =
 /** The secrets of one connection; `CLIENT_RANDOM` is the master secret of TLS 1.2. */
 export type ConnectionSecrets = Partial<Record<SecretLabel, Uint8Array>>;
 
-/** Secrets of all connections, from key logs and captures. None of them ever leaves `tls/`. */
+/** The secrets of all connections, from key logs and captures. They never leave `tls/`. */
 export class SecretStore {
   /** By client random, in hex; the oldest first. */
   readonly #connections = new Map<string, ConnectionSecrets>();
   /** Master secrets of TLS 1.2 by session id, as Java agents write them. */
   readonly #sessions = new Map<string, Uint8Array>();
-  /** Told of each new secret: the client random or session id that it is for. */
+  /** Called for each new secret, with its client random or session id. */
   onSecret: (id: string) => void = () => {};
 
   get size(): number {
     return this.#connections.size + this.#sessions.size;
   }
 
-  /** `random`: the client random, in hex of lower case. */
+  /** `random` is the client random in lower-case hex. */
   add(label: SecretLabel, random: string, secret: Uint8Array): void {
     let secrets = this.#connections.get(random);
     if (secrets === undefined) {
@@ -51,7 +51,7 @@ export class SecretStore {
     return this.#sessions.get(sessionId) ?? null;
   }
 
-  /** The newest first: a capture is rather of now than of long ago. */
+  /** Newest first, since a capture is more likely to match the recent entries of a key log. */
   newestFirst(): [random: string, secrets: ConnectionSecrets][] {
     return [...this.#connections].reverse();
   }

@@ -7,7 +7,7 @@ import type { RecordKeys } from './record-keys.ts';
 import type { ConnectionSecrets, SecretLabel, SecretStore } from './secret-store.ts';
 
 export type Sender = 'client' | 'server';
-/** TLS 1.3 encrypts the end of the handshake with other keys than what follows; TLS 1.2 has one set of keys for both. */
+/** TLS 1.3 has different keys for the end of the handshake and for application data. TLS 1.2 has one set of keys for both. */
 export type Epoch = 'handshake' | 'application';
 
 export const TLS_1_2 = 0x0303;
@@ -18,7 +18,7 @@ const labels: Record<Sender, Record<Epoch, SecretLabel>> = {
   server: { handshake: 'SERVER_HANDSHAKE_TRAFFIC_SECRET', application: 'SERVER_TRAFFIC_SECRET_0' },
 };
 
-/** What the handshake of a connection settled, as far as it was seen, and the keys that follow from it and the secrets at hand. */
+/** The parameters of a connection's handshake, as far as it was captured. Derives the keys from them and from the known secrets. */
 export class Session {
   client: ClientHello | null = null;
   server: ServerHello | null = null;
@@ -39,39 +39,39 @@ export class Session {
     this.suite = cipherSuite(server.suite);
   }
 
-  /** Some secret of this connection is there. */
+  /** At least one secret of this connection is known. */
   get hasSecrets(): boolean {
-    return this.#own !== null || this.#master !== null;
+    return this.#ownSecrets !== null || this.#masterSecret !== null;
   }
 
-  get #own(): ConnectionSecrets | null {
+  get #ownSecrets(): ConnectionSecrets | null {
     return this.client === null ? null : this.#secrets.of(this.client.random);
   }
 
-  get #master(): Uint8Array | null {
+  get #masterSecret(): Uint8Array | null {
     const sessionId = this.server?.sessionId ?? '';
-    return this.#own?.CLIENT_RANDOM ?? (sessionId === '' ? null : this.#secrets.ofSession(sessionId));
+    return this.#ownSecrets?.CLIENT_RANDOM ?? (sessionId === '' ? null : this.#secrets.ofSession(sessionId));
   }
 
-  /** The keys of a side from their first record on; null where the secret isn't there, or the handshake not whole. */
+  /** New keys for one side, at sequence number 0. Null if the secret or a needed part of the handshake is missing. */
   keys(sender: Sender, epoch: Epoch): RecordKeys | null {
     const { suite, server, client } = this;
     if (suite === null) return null;
     if (this.version === TLS_1_3) {
-      const secret = this.#own?.[labels[sender][epoch]];
+      const secret = this.#ownSecrets?.[labels[sender][epoch]];
       return secret === undefined ? null : new TrafficKeys(suite, secret);
     }
-    const master = this.#master;
+    const master = this.#masterSecret;
     if (epoch === 'handshake' || server === null || client === null || master === null) return null;
     return keysOfTls12(suite, master, server, client.random, sender);
   }
 
   /**
-   * Keys of TLS 1.3 that may be a side's, where no ServerHello tells the suite: of this connection, or of all where no ClientHello tells whose
-   * secrets they are.
+   * Candidate TLS 1.3 keys for when no ServerHello gives the suite. Uses the secrets of this connection, or of all connections if the
+   * ClientHello is missing too.
    */
   *possibleKeys(): Generator<{ keys: TrafficKeys; random: string; sender: Sender; epoch: Epoch }> {
-    const own = this.#own;
+    const own = this.#ownSecrets;
     const known: Iterable<[string, ConnectionSecrets]> =
       this.client === null ? this.#secrets.newestFirst() : own === null ? [] : [[this.client.random, own]];
     const epochs: readonly Epoch[] = this.client === null ? ['application'] : ['handshake', 'application'];
@@ -89,14 +89,14 @@ export class Session {
     }
   }
 
-  /** Possible keys were found to fit. */
+  /** Records the client random and suite of the candidate from {@link possibleKeys} that decrypted a record. */
   found(random: string, suite: CipherSuite): void {
     this.client ??= { random, serverName: null };
     this.suite = suite;
   }
 }
 
-/** The key block holds the MAC keys, the keys and the IVs, each of the client first (RFC 5246, section 6.3). */
+/** The key block holds the MAC keys, the keys and the IVs, in each pair the client's first (RFC 5246, section 6.3). */
 function keysOfTls12(
   suite: CipherSuite,
   master: Uint8Array,
@@ -106,7 +106,7 @@ function keysOfTls12(
 ): RecordKeys {
   const macBytes = macKeyBytes(suite);
   const { keyBytes } = suite;
-  // RFC 5288, section 3; RFC 7905, section 2. With CBC each record brings its IV.
+  // RFC 5288, section 3; RFC 7905, section 2. With CBC each record carries its own IV.
   const ivBytes = macBytes > 0 ? 0 : suite.cipher === 'chacha20-poly1305' ? 12 : 4;
   const block = keyBlock(suite.hash, master, random, Buffer.from(clientRandom, 'hex'), 2 * (macBytes + keyBytes + ivBytes));
   const index = sender === 'client' ? 0 : 1;

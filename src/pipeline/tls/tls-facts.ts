@@ -6,21 +6,21 @@ export type TlsReason =
   | 'no-key-log'
   /** None of the secrets given is this connection's. */
   | 'no-secret'
-  /** The secrets given open what one side sent. */
+  /** The secrets given decrypt only one direction. */
   | 'one-side-only'
-  /** Its handshake isn't in the capture, or not all of it, and no secret was found to fit. */
+  /** The handshake is missing or incomplete in the capture, and none of the secrets fits. */
   | 'no-handshake'
   | 'version-unsupported'
   | 'cipher-unsupported'
-  /** The client speaks plain text, and the listener TLS. */
+  /** The client sends plain text to a TLS listener. */
   | 'plain-text-client'
   /** The server never answered in TLS. */
   | 'not-answered'
-  /** It ended before anything was sent. */
+  /** The connection ended before any application data was sent. */
   | 'handshake-failed'
-  /** The secret is there, but the records don't fit it. */
+  /** The secret is known, but doesn't decrypt the records. */
   | 'damaged'
-  /** Decrypted: it holds something else than Kafka. */
+  /** It was decrypted, but doesn't carry Kafka. */
   | 'not-kafka';
 
 /** A certificate that a server showed. Its texts come from the wire: escape them before printing. */
@@ -31,7 +31,7 @@ export interface CertificateFacts {
   readonly notAfter: string;
 }
 
-/** A side that says why it goes. */
+/** A TLS alert that reports a failure. */
 export interface TlsAlert {
   readonly from: 'client' | 'server';
   readonly code: number;
@@ -39,37 +39,37 @@ export interface TlsAlert {
   readonly name: string;
   /** What the side did: `refused the certificate: unknown CA`. */
   readonly words: string;
-  /** Owned. */
+  /** A copy, which may be kept. */
   readonly at: PacketPosition;
 }
 
-/** What was seen of a TLS connection, told once, when it ends or is given up. */
+/** The summary of a TLS connection. Reported once, when the connection ends or decryption is abandoned. */
 export interface TlsFacts {
   readonly stream: number;
   readonly client: string;
   readonly server: string;
-  /** The first packet. Owned. */
+  /** The first packet. A copy, which may be kept. */
   readonly first: PacketPosition;
   /** From the wire: escape it before printing. */
   readonly serverName: string | null;
-  /** `TLSv1.3`; null where no ServerHello tells it. */
+  /** `TLSv1.3`; null if unknown. */
   readonly version: string | null;
   /** `TLS_AES_256_GCM_SHA384` */
   readonly cipher: string | null;
   readonly certificate: CertificateFacts | null;
-  /** Something of what was sent could be read. */
+  /** At least part of the traffic was decrypted. */
   readonly decrypted: boolean;
-  /** Null where all could be. */
+  /** Null if both directions could be decrypted. */
   readonly reason: TlsReason | null;
   readonly alert: TlsAlert | null;
 }
 
-/** Which connection it is. */
+/** Identifies a connection. */
 export type TlsIdentity = Pick<TlsFacts, 'stream' | 'client' | 'server'>;
 
-/** Takes what was seen of TLS connections. */
+/** Receives the summaries of TLS connections. */
 export interface TlsSink {
   tls(facts: TlsFacts): void;
-  /** A secret came for a connection that had stopped waiting for it at `MAX_TLS_WAITING_BYTES`. */
+  /** A secret arrived for a connection that had stopped waiting for it because of `MAX_TLS_WAITING_BYTES`. */
   secretCameLate(connection: TlsIdentity): void;
 }

@@ -1,3 +1,21 @@
+// The TLS stage decrypts connections. The Kafka stage inspects the first bytes of every connection anyway, and hands those that are TLS to
+// this stage through `dissection/encrypted-traffic.ts`. For the plaintext, this stage opens a new stream of the Kafka stage. So unencrypted
+// connections never pass through here, and this folder is loaded only when a TLS connection or a key log appears.
+//
+// - `record-splitter.ts` splits a direction into records, and `tls-stream.ts` follows the handshake.
+// - `key-log.ts` parses secrets into `secret-store.ts`. `session.ts` derives the keys from them and from the handshake.
+// - `aead-keys.ts` and `cbc-keys.ts` decrypt records.
+// - Secrets and handshakes never leave this folder. Other code gets only the plaintext and the summary in `tls-facts.ts`.
+//
+// Packet loss: record sequence numbers aren't sent, but are an input to each authentication tag. After a loss, as many numbers are tried as
+// records fit into the missing bytes, and the tag identifies the right one. The length of the lost plaintext is then known, except for
+// padding, and the Kafka stage continues as after any gap. In TLS 1.3 with AES-GCM a number costs only one AES block (`TrafficKeys`), so a
+// connection that began before the capture is decrypted by trying all known secrets.
+//
+// Late secrets: if a connection lacks its secrets, the files that may hold some are read ahead, at most once
+// (`dissection/secrets-ahead.ts`). With a pipe or a growing key log, records are buffered until the secrets arrive, up to
+// `MAX_TLS_WAITING_BYTES`.
+
 import { MAX_TLS_NUMBERS, MAX_TLS_NUMBERS_IN_ALL, MAX_TLS_WAITING_BYTES } from '../../limits.ts';
 import type { StreamSink, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
 import { RecordBuffers } from './record-buffers.ts';
@@ -6,12 +24,14 @@ import { Session } from './session.ts';
 import type { TlsFacts, TlsIdentity, TlsSink } from './tls-facts.ts';
 import { type TlsContext, TlsStream } from './tls-stream.ts';
 
-/** Names of connections that stopped waiting, kept to report secrets that come too late; beyond it the oldest are forgotten. */
-const MAX_EXPIRED_NAMES = 8_192;
+/**
+ * Secret ids remembered for connections that stopped waiting, to report secrets that arrive too late. Beyond this the oldest are evicted.
+ */
+const MAX_EXPIRED_IDS = 8_192;
 
-/** Encrypted byte streams in, decrypted ones out: one {@link TlsStream} a connection. */
+/** Turns encrypted byte streams into decrypted ones, with one {@link TlsStream} per connection. */
 export class TlsStage implements StreamSinkFactory, TlsContext {
-  /** More secrets may come through a pipe or a growing key log: streams that lack theirs wait. */
+  /** More secrets may arrive from a pipe or a growing key log, so streams that lack theirs wait. */
   mayBringSecrets = false;
   canReadAhead = false;
   readonly buffers = new RecordBuffers();
@@ -19,27 +39,27 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
   readonly #inner: StreamSinkFactory;
   readonly #sink: TlsSink;
   readonly #requestSettle: () => void;
-  /** Streams that wait for secrets, and what they keep meanwhile, the one that waits for longest first. */
+  /** The streams that wait for secrets, with the bytes that each has buffered. The longest wait comes first. */
   readonly #waiting = new Map<TlsStream, number>();
   #waitingBytes = 0;
   #numbersLeft = MAX_TLS_NUMBERS_IN_ALL;
-  /** Whose secrets came, and who wasn't told yet. */
+  /** The ids of new secrets that {@link resumeArrived} has not handled yet. */
   readonly #arrived = new Set<string>();
-  /** Connections that stopped waiting at the limit, by each of their names. */
+  /** Connections that stopped waiting because of the memory limit, by each of their secret ids. */
   readonly #expired = new Map<string, { readonly identity: TlsIdentity; readonly names: readonly string[] }>();
 
-  /** `requestSettle` is called, in the middle of a packet, when secrets are to be read ahead or {@link limitWaiting} is due. */
+  /** `requestSettle` is called while a packet is processed, if files should be read ahead for secrets or {@link limitWaiting} is due. */
   constructor(secrets: SecretStore, inner: StreamSinkFactory, sink: TlsSink, requestSettle: () => void = () => {}) {
     this.#secrets = secrets;
     this.#inner = inner;
     this.#sink = sink;
     this.#requestSettle = requestSettle;
-    secrets.onSecret = (name) => this.#onSecret(name);
+    secrets.onSecret = (id) => this.#onSecret(id);
   }
 
-  #onSecret(name: string): void {
-    if (this.#waiting.size > 0) this.#arrived.add(name);
-    const expired = this.#expired.get(name);
+  #onSecret(id: string): void {
+    if (this.#waiting.size > 0) this.#arrived.add(id);
+    const expired = this.#expired.get(id);
     if (expired === undefined) return;
     for (const each of expired.names) this.#expired.delete(each);
     this.#sink.secretCameLate(expired.identity);
@@ -72,13 +92,13 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
   }
 
   keeps(stream: TlsStream, bytes: number): void {
-    const kept = this.#waiting.get(stream) ?? 0;
+    const buffered = this.#waiting.get(stream) ?? 0;
     if (bytes === 0) {
       this.#waiting.delete(stream);
-      this.#waitingBytes -= kept;
+      this.#waitingBytes -= buffered;
       return;
     }
-    this.#waiting.set(stream, kept + bytes);
+    this.#waiting.set(stream, buffered + bytes);
     this.#waitingBytes += bytes;
     if (this.canReadAhead || this.#waitingBytes > MAX_TLS_WAITING_BYTES) this.#requestSettle();
   }
@@ -88,27 +108,27 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
     return this.#waiting.size > 0;
   }
 
-  /** No more secrets come: those that still wait go on without. */
+  /** No more secrets will arrive: the waiting streams continue without them. */
   end(): void {
     this.mayBringSecrets = false;
     this.endReadAhead();
   }
 
-  /** All secrets of the files are known. Streams go on, unless a pipe may still bring theirs. */
+  /** All secrets in the files have been read. Resumes the streams; they wait again if a pipe may still bring their secrets. */
   endReadAhead(): void {
     this.canReadAhead = false;
     for (const stream of [...this.#waiting.keys()]) stream.resume();
   }
 
-  /** Resumes the streams whose secrets came. Between two packets. */
+  /** Resumes the streams whose secrets have arrived. Call only between packets. */
   resumeArrived(): void {
     if (this.#arrived.size === 0) return;
-    const ready = [...this.#waiting.keys()].filter((stream) => stream.names.some((name) => this.#arrived.has(name)));
+    const ready = [...this.#waiting.keys()].filter((stream) => stream.names.some((id) => this.#arrived.has(id)));
     this.#arrived.clear();
     for (const stream of ready) stream.resume();
   }
 
-  /** While streams keep too much, ends the wait of the one that has waited longest. Between two packets. */
+  /** Ends the longest waits until the buffered bytes are within the limit. Call only between packets. */
   limitWaiting(): void {
     for (const stream of this.#waiting.keys()) {
       if (this.#waitingBytes <= MAX_TLS_WAITING_BYTES) return;
@@ -118,9 +138,9 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
   }
 
   #rememberExpired({ identity, names }: TlsStream): void {
-    for (const name of names) this.#expired.set(name, { identity, names });
+    for (const id of names) this.#expired.set(id, { identity, names });
     for (const oldest of this.#expired.keys()) {
-      if (this.#expired.size <= MAX_EXPIRED_NAMES) return;
+      if (this.#expired.size <= MAX_EXPIRED_IDS) return;
       this.#expired.delete(oldest);
     }
   }

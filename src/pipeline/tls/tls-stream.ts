@@ -23,7 +23,7 @@ import { SealedSide } from './sealed-side.ts';
 import { type Epoch, type Sender, type Session, TLS_1_2, TLS_1_3 } from './session.ts';
 import type { CertificateFacts, TlsAlert, TlsFacts, TlsIdentity, TlsReason } from './tls-facts.ts';
 
-/** Types of handshake messages that matter here (RFC 8446, section 4). */
+/** The handshake message types that are handled (RFC 8446, section 4). */
 const Message = { clientHello: 1, serverHello: 2, certificate: 11, finished: 20, keyUpdate: 24 } as const;
 const versionNames = new Map([
   [0x0300, 'SSLv3'],
@@ -33,35 +33,37 @@ const versionNames = new Map([
   [TLS_1_3, 'TLSv1.3'],
 ]);
 const ALERT_LEVEL_WARNING = 1;
-/** Records in a row that a side's keys may fail to open; then no further one is tried. */
+/** After more consecutive decryption failures than this, a direction's records are no longer tried. */
 const MAX_FAILURES = 8;
-/** The same where the handshake is missing, and each record is tried with all secrets there are. */
+/** The lower limit for a connection without a ClientHello, where each record is tried with all known secrets. */
 const MAX_GUESSED_RECORDS = 3;
 
-/** What the streams of a run have in common. */
+/** The state and services that all TLS streams of a run share. */
 export interface TlsContext {
   readonly buffers: RecordBuffers;
   session(): Session;
-  /** Takes what was decrypted. */
+  /** Opens the sink for a connection's plaintext. */
   open(connection: TcpConnection): StreamSink;
   report(facts: TlsFacts): void;
-  /** There are secrets, be they of whatever connection. */
+  /** At least one secret is known, for any connection. */
   readonly hasSecrets: boolean;
-  /** Numbers of records that may be tried with each of `secrets` secrets; 0 where too many were tried in this run. */
+  /** Takes from the run's budget the count of sequence numbers to try with one candidate secret. 0 if the budget is used up. */
   numbersToTry(): number;
-  /** Files may hold further secrets, which are read before the next packet if a stream waits. */
+  /** Files may hold more secrets. If a stream waits, they are read before the next packet. */
   readonly canReadAhead: boolean;
-  /** Whether a stream may wait for its secrets, and keep so many bytes meanwhile. */
+  /**
+   * Whether a stream may buffer its records until its secrets arrive. It reports each addition to `trackWaiting`, and 0 when it resumes.
+   */
   mayWait(stream: TlsStream): boolean;
   keeps(stream: TlsStream, bytes: number): void;
 }
 
-/** Memory of a waiting record beside its bytes, and of a gap between such records. */
-const KEPT_RECORD_BYTES = 512;
-/** Memory of a waiting stream itself, with its TCP connection: both stay after the connection has ended. */
-const KEPT_STREAM_BYTES = 4096;
+/** Estimated memory of a buffered record apart from its bytes, and of a buffered gap. */
+const WAITING_RECORD_BYTES = 512;
+/** Estimated memory of a waiting stream and its TCP connection. Both stay in memory after the connection has ended. */
+const WAITING_STREAM_BYTES = 4096;
 
-/** One TLS connection: follows its handshake, and passes on what its sides sent, decrypted, as a connection of its own. */
+/** One TLS connection. Follows the handshake, and passes the plaintext to the next stage as a separate connection. */
 export class TlsStream implements StreamSink {
   ignoring = false;
   readonly #tcp: TcpConnection;
@@ -72,8 +74,8 @@ export class TlsStream implements StreamSink {
   readonly #sides = [new SealedSide(), new SealedSide()] as const;
   #client: Direction | null;
   #inner: StreamSink | null = null;
-  /** What came while the secrets are waited for, to be done once they are there; null where nothing is. */
-  #waiting: (() => void)[] | null = null;
+  /** Events that are deferred until the secrets arrive; null while the stream is not waiting. */
+  #deferred: (() => void)[] | null = null;
   #first: PacketPosition | null = null;
   #certificate: CertificateFacts | null = null;
   #clientCertificate: CertificateFacts | null = null;
@@ -82,7 +84,7 @@ export class TlsStream implements StreamSink {
   #alert: TlsAlert | null = null;
   #isReported = false;
   #hasGap = false;
-  /** Secrets may still be waited for. */
+  /** False once a wait was ended by the memory limit. */
   #mayWaitForKeys = true;
 
   constructor(tcp: TcpConnection, context: TlsContext) {
@@ -96,8 +98,8 @@ export class TlsStream implements StreamSink {
   #splitter(direction: Direction): RecordSplitter {
     return new RecordSplitter(
       {
-        record: (record, carriers) => this.#record(direction, record, carriers),
-        missing: (length, cause, position) => this.#missing(direction, length, cause, position),
+        record: (record, packets) => this.#onRecord(direction, record, packets),
+        missing: (length, cause, position) => this.#onMissing(direction, length, cause, position),
       },
       this.#context.buffers,
       !this.#tcp.beginsWhole(direction),
@@ -105,7 +107,7 @@ export class TlsStream implements StreamSink {
     );
   }
 
-  /** By which its secrets are known: in the client random's hex, or the session id's. Null while it said nothing. */
+  /** The ids under which this connection's secrets may be stored: client random and session id, in hex. Empty before the first hello. */
   get names(): readonly string[] {
     const { client, server } = this.#session;
     return [client?.random ?? '', server?.sessionId ?? ''].filter((name) => name !== '');
@@ -135,21 +137,21 @@ export class TlsStream implements StreamSink {
     this.#inner?.suspect(direction, suspicion, length, position);
   }
 
-  hasOpen(isAsked: PositionTest): boolean {
+  hasOpen(isOfInterest: PositionTest): boolean {
     if (this.ignoring) return false;
-    return this.#splitters.some((splitter) => splitter.hasOpen(isAsked)) || this.#inner?.hasOpen(isAsked) === true;
+    return this.#splitters.some((splitter) => splitter.hasOpen(isOfInterest)) || this.#inner?.hasOpen(isOfInterest) === true;
   }
 
   end(direction: Direction): void {
-    this.#orLater(() => {
+    this.#runOrDefer(() => {
       this.#reportMissing(direction);
       this.#inner?.end(direction);
     });
   }
 
-  /** Secrets may come behind the end as well. */
+  /** Deferred like any other event, since secrets may arrive after the connection has ended. */
   close(cause: CloseCause): void {
-    this.#orLater(() => this.#close(cause));
+    this.#runOrDefer(() => this.#close(cause));
   }
 
   #close(cause: CloseCause): void {
@@ -158,112 +160,112 @@ export class TlsStream implements StreamSink {
     this.#report(this.#reason());
   }
 
-  /** Secrets came, or none will come any more: goes on with what had to wait. */
+  /** Replays the deferred events. Called when the secrets have arrived, or no more will. */
   resume(): void {
-    const waiting = this.#waiting;
-    if (waiting === null) return;
-    this.#waiting = null;
+    const deferred = this.#deferred;
+    if (deferred === null) return;
+    this.#deferred = null;
     this.#context.keeps(this, 0);
-    for (const go of waiting) go();
+    for (const action of deferred) action();
   }
 
-  /** The secrets didn't come in time. */
+  /** The secrets didn't arrive in time: continues without them, and never waits again. */
   stopWaiting(): void {
     this.#mayWaitForKeys = false;
     this.resume();
   }
 
-  /** Does something now, or in its turn once the secrets are there. */
-  #orLater(go: () => void): void {
-    if (this.#waiting === null) go();
-    else this.#waiting.push(go);
+  /** Runs `action` now, or queues it if the stream is waiting for secrets. */
+  #runOrDefer(action: () => void): void {
+    if (this.#deferred === null) action();
+    else this.#deferred.push(action);
   }
 
-  #missing(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void {
-    if (this.#waiting !== null) {
+  #onMissing(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void {
+    if (this.#deferred !== null) {
       const at = copyPosition(position);
-      this.#waiting.push(() => this.#missing(direction, length, cause, at));
-      this.#context.keeps(this, KEPT_RECORD_BYTES);
+      this.#deferred.push(() => this.#onMissing(direction, length, cause, at));
+      this.#context.keeps(this, WAITING_RECORD_BYTES);
       return;
     }
     this.#messages[direction].forget();
     this.#sides[direction].skip(length, cause, position);
   }
 
-  #record(direction: Direction, record: Uint8Array, carriers: Carriers): void {
+  #onRecord(direction: Direction, record: Uint8Array, packets: Carriers): void {
     if (this.ignoring) return;
-    if (this.#waiting !== null) {
-      this.#keep(this.#waiting, direction, record, carriers);
+    if (this.#deferred !== null) {
+      this.#deferRecord(this.#deferred, direction, record, packets);
       return;
     }
     const side = this.#sides[direction];
     const type = record[0] as number;
     if (type === ContentType.changeCipherSpec) {
-      // In TLS 1.3 it means nothing (RFC 8446, appendix D.4).
+      // TLS 1.3 sends ChangeCipherSpec only for middlebox compatibility (RFC 8446, appendix D.4).
       if (this.#session.version === TLS_1_3) return;
       side.isSealed = true;
       side.epoch = 'application';
       side.keys = null;
-    } else if (side.isSealed || type === ContentType.applicationData) this.#sealed(direction, record, carriers);
-    else this.#content(direction, type, record.subarray(HEAD_BYTES), HEAD_BYTES, carriers);
+    } else if (side.isSealed || type === ContentType.applicationData) this.#onEncryptedRecord(direction, record, packets);
+    else this.#onContent(direction, type, record.subarray(HEAD_BYTES), HEAD_BYTES, packets);
   }
 
-  #keep(waiting: (() => void)[], direction: Direction, record: Uint8Array, carriers: Carriers): void {
+  #deferRecord(deferred: (() => void)[], direction: Direction, record: Uint8Array, packets: Carriers): void {
     const copy = new Uint8Array(record);
-    const carried = CarrierList.copyOf(carriers);
-    waiting.push(() => this.#record(direction, copy, carried));
-    this.#context.keeps(this, KEPT_RECORD_BYTES + copy.length);
+    const packetsCopy = CarrierList.copyOf(packets);
+    deferred.push(() => this.#onRecord(direction, copy, packetsCopy));
+    this.#context.keeps(this, WAITING_RECORD_BYTES + copy.length);
   }
 
-  #sealed(direction: Direction, record: Uint8Array, carriers: Carriers): void {
+  #onEncryptedRecord(direction: Direction, record: Uint8Array, packets: Carriers): void {
     const side = this.#sides[direction];
-    const content = side.failures > MAX_FAILURES ? null : this.#open(direction, record);
+    const content = side.failures > MAX_FAILURES ? null : this.#decrypt(direction, record);
     if (content !== null) {
-      this.#opened(direction, record[0] as number, content, carriers);
+      this.#onDecryptedRecord(direction, record[0] as number, content, packets);
       return;
     }
     if (this.#lacksSecret(direction) && this.#context.mayWait(this)) {
-      this.#waiting = [];
-      this.#context.keeps(this, KEPT_STREAM_BYTES);
-      this.#keep(this.#waiting, direction, record, carriers);
+      this.#deferred = [];
+      this.#context.keeps(this, WAITING_STREAM_BYTES);
+      this.#deferRecord(this.#deferred, direction, record, packets);
       return;
     }
     side.failures++;
-    side.skip(record.length, 'not-decrypted', carriers.position(0));
+    side.skip(record.length, 'not-decrypted', packets.position(0));
     if (this.#isUndecryptable) this.#stopDecrypting();
   }
 
-  /** The secret for a side's next record isn't there, but may come. */
+  /** Whether the secret for the direction's next record is missing, and waiting could help. */
   #lacksSecret(direction: Direction): boolean {
     const { epoch, keys } = this.#sides[direction];
     const session = this.#session;
     if (!this.#mayWaitForKeys || keys !== null) return false;
-    // Without a ServerHello the secret can only be guessed, so nothing would tell when a pipe has brought it.
+    // Without a ServerHello the secret can only be found by trial, so its arrival from a pipe would go unnoticed. Wait only for files.
     if (session.suite === null) return session.server === null && this.#context.canReadAhead;
     const sender = this.#sender(direction);
     return session.keys(sender, epoch) === null && session.keys(sender, 'application') === null;
   }
 
-  #opened(direction: Direction, type: number, content: Buffer, carriers: Carriers): void {
+  #onDecryptedRecord(direction: Direction, type: number, content: Buffer, packets: Carriers): void {
     const { contentOffset } = this.#sides[direction].keys as RecordKeys;
     if (this.#session.version !== TLS_1_3) {
-      this.#content(direction, type, content, contentOffset, carriers);
+      this.#onContent(direction, type, content, contentOffset, packets);
       return;
     }
-    // The type stands behind the content, and zeros behind that (RFC 8446, section 5.4).
+    // The real content type follows the content, and is followed by zero padding (RFC 8446, section 5.4).
     let last = content.length - 1;
     while (last > 0 && content[last] === 0) last--;
-    this.#content(direction, content[last] ?? 0, content.subarray(0, Math.max(0, last)), contentOffset, carriers);
+    this.#onContent(direction, content[last] ?? 0, content.subarray(0, Math.max(0, last)), contentOffset, packets);
   }
 
-  /** What is in an encrypted record; null where no key opens it. */
-  #open(direction: Direction, record: Uint8Array): Buffer | null {
+  /** Decrypts a record; null if no key fits. */
+  #decrypt(direction: Direction, record: Uint8Array): Buffer | null {
     const side = this.#sides[direction];
     if (side.keys !== null && side.unread === 0) {
       const content = side.keys.open(record);
       if (content !== null) return content;
     }
-    if (this.#session.suite === null && this.#session.server === null) return this.#guess(direction, record);
+    if (this.#session.suite === null && this.#session.server === null) return this.#tryAllSecrets(direction, record);
     const sender = this.#sender(direction);
     const numbers = this.#session.server === null && !side.hasOpened ? this.#context.numbersToTry() : side.possibleNumbers;
     for (const epoch of ['handshake', 'application'] as const) {
@@ -278,7 +280,7 @@ export class TlsStream implements StreamSink {
     return null;
   }
 
-  /** Keys that may open a side's next record, where those that it had don't, or records are missing. */
+  /** The keys to try when the current ones fail or records are missing: the current keys, those after a KeyUpdate, or the epoch's first. */
   *#possibleKeys(side: SealedSide, sender: Sender, epoch: Epoch): Generator<RecordKeys> {
     const { keys } = side;
     if (side.epoch === epoch && keys !== null) {
@@ -290,8 +292,8 @@ export class TlsStream implements StreamSink {
     }
   }
 
-  /** Without a ServerHello: tries all secrets that may be this side's. */
-  #guess(direction: Direction, record: Uint8Array): Buffer | null {
+  /** For a connection without a ServerHello: tries all secrets that may belong to this direction. */
+  #tryAllSecrets(direction: Direction, record: Uint8Array): Buffer | null {
     const side = this.#sides[direction];
     const wanted = this.#client === null ? null : this.#sender(direction);
     for (const { keys, random, sender, epoch } of this.#session.possibleKeys()) {
@@ -312,42 +314,45 @@ export class TlsStream implements StreamSink {
     return direction === this.#client ? 'client' : 'server';
   }
 
-  /** `offset`: where in the record the content began. */
-  #content(direction: Direction, type: number, content: Uint8Array, offset: number, carriers: Carriers): void {
-    if (type === ContentType.applicationData) this.#deliver(direction, content, offset, carriers);
-    else if (type === ContentType.alert) this.#alerted(direction, content, carriers.position(0));
+  /** `offset` is where the content began in the record. */
+  #onContent(direction: Direction, type: number, content: Uint8Array, offset: number, packets: Carriers): void {
+    if (type === ContentType.applicationData) this.#deliver(direction, content, offset, packets);
+    else if (type === ContentType.alert) this.#onAlert(direction, content, packets.position(0));
     else if (type === ContentType.handshake) {
-      this.#messages[direction].read(content, (message, body) => this.#message(direction, message, body));
+      this.#messages[direction].read(content, (message, body) => this.#onHandshakeMessage(direction, message, body));
     }
   }
 
-  /** Passes on what was decrypted, each part with the packet that carried it. */
-  #deliver(direction: Direction, content: Uint8Array, offset: number, carriers: Carriers): void {
+  /** Passes plaintext to the next stage, each part with the packet that carried its ciphertext. */
+  #deliver(direction: Direction, content: Uint8Array, offset: number, packets: Carriers): void {
     const side = this.#sides[direction];
-    this.#inner ??= this.#context.open(this.#decrypted());
+    this.#inner ??= this.#context.open(this.#plaintextConnection());
     const inner = this.#inner;
     if (side.missing > 0) inner.gap(direction, side.missing, side.unreadCause, side.unreadAt);
     side.places.contentOffset += side.missing;
     side.missing = 0;
-    side.places.add(content.length, carriers.streamOffset + offset);
+    side.places.add(content.length, packets.streamOffset + offset);
     let at = 0;
-    for (let i = 0; at < content.length && i < carriers.count; i++) {
-      const until = Math.min(content.length, carriers.end(i) - offset);
+    for (let i = 0; at < content.length && i < packets.count; i++) {
+      const until = Math.min(content.length, packets.end(i) - offset);
       if (until <= at) continue;
-      inner.data(direction, content, at, until, carriers.position(i));
+      inner.data(direction, content, at, until, packets.position(i));
       at = until;
     }
     if (inner.ignoring) this.ignoring = true;
   }
 
-  /** A connection that resumes another shows no certificates, and the client stays who it was. */
+  /**
+   * The name in the client's certificate, or null if it sent none. Undefined if unknown: a resumed session has no certificates in its
+   * handshake, but keeps the client's earlier identity.
+   */
   get #certificateName(): string | null | undefined {
     if (this.#clientCertificate !== null) return distinguishedName(this.#clientCertificate);
     return this.#certificate === null ? undefined : null;
   }
 
-  /** The connection as those see it who take what was decrypted. */
-  #decrypted(): TcpConnection {
+  /** The connection as the next stage sees it. */
+  #plaintextConnection(): TcpConnection {
     const tcp = this.#tcp;
     const { suite, version } = this.#session;
     const isWhole = this.#session.client !== null;
@@ -373,7 +378,7 @@ export class TlsStream implements StreamSink {
     };
   }
 
-  /** Tells of what wasn't read at a side's end. */
+  /** At the end of a direction, reports its last undecrypted bytes as a gap. */
   #reportMissing(direction: Direction): void {
     const side = this.#sides[direction];
     this.#splitters[direction].end(side.unreadAt);
@@ -381,7 +386,7 @@ export class TlsStream implements StreamSink {
     side.unread = 0;
   }
 
-  #message(direction: Direction, type: number, body: Buffer): void {
+  #onHandshakeMessage(direction: Direction, type: number, body: Buffer): void {
     const session = this.#session;
     const side = this.#sides[direction];
     if (type === Message.clientHello) {
@@ -401,27 +406,27 @@ export class TlsStream implements StreamSink {
     } else if (type === Message.keyUpdate && side.keys instanceof TrafficKeys) side.keys = side.keys.updated();
   }
 
-  #alerted(direction: Direction, [level, code = 0]: Uint8Array, position: PacketPosition): void {
+  #onAlert(direction: Direction, [level, code = 0]: Uint8Array, position: PacketPosition): void {
     // A connection goes on after a warning (RFC 5246, section 7.2.2). TLS 1.3 ignores the level (RFC 8446, section 6).
     if (level === ALERT_LEVEL_WARNING && this.#session.version !== TLS_1_3) return;
     const meaning = alertMeaning(code, this.#lacksCertificate && direction !== this.#client);
     if (meaning !== null) this.#alert ??= { from: this.#sender(direction), code, ...meaning, at: copyPosition(position) };
   }
 
-  /** Nothing of it was read, and nothing will be. */
+  /** No record has been decrypted, and there is no point in trying further ones. */
   get #isUndecryptable(): boolean {
     const [first, second] = this.#sides;
     if (first.hasOpened || second.hasOpened) return false;
     const { client, server, suite, hasSecrets } = this.#session;
-    // Before TLS 1.3 a side's alerts are in clear until its own ChangeCipherSpec (RFC 5246, section 7.1).
+    // Before TLS 1.3, a side's alerts are unencrypted until its own ChangeCipherSpec (RFC 5246, section 7.1), so keep reading.
     if (server !== null && first.isSealed !== second.isSealed && first.failures + second.failures <= MAX_FAILURES) return false;
-    // OpenSSL refuses a certificate in clear in TLS 1.3 too, before its first encrypted record.
+    // In TLS 1.3 too, OpenSSL rejects a certificate with an unencrypted alert, before its first encrypted record.
     const isClientInClear = this.#client !== null && this.#sides[this.#client].failures === 0;
     if (server !== null && isClientInClear && this.#alert === null && first.failures + second.failures <= MAX_FAILURES) return false;
     if (server !== null && suite === null) return true;
     if (client !== null && !hasSecrets) return true;
-    const most = client === null ? MAX_GUESSED_RECORDS : MAX_FAILURES;
-    return !this.#context.hasSecrets || Math.max(first.failures, second.failures) > most;
+    const maxFailures = client === null ? MAX_GUESSED_RECORDS : MAX_FAILURES;
+    return !this.#context.hasSecrets || Math.max(first.failures, second.failures) > maxFailures;
   }
 
   #stopDecrypting(): void {
