@@ -1,26 +1,32 @@
-/** At least one. */
+// `base/` holds helpers that don't depend on the pipeline or the analysis. This file has those for arrays and maps.
+//
+// - `wire/` reads numbers and strings from bytes, and computes checksums and hashes.
+// - `text/` formats quantities, config values and command lines.
+// - `platform/` wraps what only Node provides. The build of the report page substitutes the files of the same name in `platform/browser/`.
+
+/** An array with at least one item. */
 export type NonEmpty<Item> = [Item, ...Item[]];
 
-/** Items by their key, as `Map.groupBy` gives them from Node 21 on. */
+/** Groups items by key, like `Map.groupBy` in Node 21 and later. */
 export function indexed<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, NonEmpty<Item>> {
   const groups = new Map<Key, NonEmpty<Item>>();
   for (const item of items) {
     const key = keyOf(item);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [item]);
-    // On `push` V8 makes room for 16 more, which most groups never use.
+    // `push` makes V8 reserve room for 16 more items, which most groups never use.
     else if (group.length < 4) groups.set(key, group.concat([item]) as NonEmpty<Item>);
     else group.push(item);
   }
   return groups;
 }
 
-/** Items that agree in what `identity` says, in the order of their first. */
+/** Groups the items whose `identity` is equal as JSON. Groups are in the order of their first items. */
 export function grouped<Item>(items: Iterable<Item>, identity: (item: Item) => unknown): NonEmpty<Item>[] {
   return [...indexed(items, (item) => JSON.stringify(identity(item))).values()];
 }
 
-/** The same within each value of a plain key. For many items: the identities of only one key are kept at a time. */
+/** Like {@link grouped}, but splits by a simple key first. For many items: only the identities of one key are in memory at a time. */
 export function* groupedWithin<Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => unknown,
@@ -29,7 +35,7 @@ export function* groupedWithin<Item>(
   for (const same of indexed(items, keyOf).values()) yield* grouped(same, identity);
 }
 
-/** The last item that passes a test which all before it pass too: a binary search. */
+/** Binary search for the last item that passes `test`. All items that pass must come before all that don't. */
 export function lastWhere<Item>(items: readonly Item[], test: (item: Item) => boolean): Item | undefined {
   let [low, high] = [0, items.length];
   while (low < high) {
@@ -40,7 +46,7 @@ export function lastWhere<Item>(items: readonly Item[], test: (item: Item) => bo
   return items[low - 1];
 }
 
-/** Each value once. */
+/** The distinct values that `pick` returns, in order of first appearance. */
 export function unique<Row, Value>(rows: readonly Row[], pick: (row: Row) => Value): Value[] {
   return [...new Set(rows.map(pick))];
 }

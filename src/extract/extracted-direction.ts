@@ -1,22 +1,25 @@
 import { MAX_HELD_BYTES } from '../limits.ts';
 
-/** Bytes `[start, end)` of one direction of a connection, counted from its first one in the capture; and how many of earlier ranges come before. */
+/**
+ * Stream offsets `[start, end)` of one direction, counted from its first byte in the capture. `before` is the total length of earlier
+ * ranges.
+ */
 interface Range {
   readonly start: number;
   end: number;
   before: number;
 }
 
-/** What is extracted of one direction of a connection. */
+/** The byte ranges that are extracted from one direction of a connection. */
 export class ExtractedDirection {
-  /** Sequence number of its first byte in the capture; null while not known. */
+  /** Sequence number of the direction's first byte in the capture; null while unknown. */
   first: number | null = null;
   #ranges: Range[] = [];
   #isSorted = true;
-  /** The farthest offset met: sequence numbers come again after 4 GiB. */
-  #farthest = 0;
+  /** The highest offset seen. Sequence numbers wrap after 4 GiB, so they are converted relative to it. */
+  #maxOffset = 0;
 
-  /** Adds a frame that begins at that offset, with that sequence number. */
+  /** Adds a frame, given its stream offset, its length and the sequence number of its first byte. */
   add(start: number, length: number, seq: number): void {
     this.first = (seq - start) | 0;
     const last = this.#ranges.at(-1);
@@ -25,21 +28,21 @@ export class ExtractedDirection {
     this.#isSorted = false;
   }
 
-  /** Whether a sequence number can be one of this direction's, by the same measure as in reassembly. */
+  /** Whether a sequence number is plausible for this direction, by the same limit as in TCP reassembly. */
   isNear(seq: number): boolean {
     if (this.first === null) return false;
-    const ahead = (seq - this.first - this.#farthest) | 0;
-    return ahead <= MAX_HELD_BYTES && this.#farthest + ahead >= -MAX_HELD_BYTES;
+    const ahead = (seq - this.first - this.#maxOffset) | 0;
+    return ahead <= MAX_HELD_BYTES && this.#maxOffset + ahead >= -MAX_HELD_BYTES;
   }
 
   /** Offset of the byte with that sequence number. */
   offsetOf(seq: number): number {
-    const offset = this.#farthest + ((seq - (this.first ?? seq) - this.#farthest) | 0);
-    if (offset > this.#farthest) this.#farthest = offset;
+    const offset = this.#maxOffset + ((seq - (this.first ?? seq) - this.#maxOffset) | 0);
+    if (offset > this.#maxOffset) this.#maxOffset = offset;
     return offset;
   }
 
-  /** The extracted ranges that begin before `end` and end behind `start`, cut to that. */
+  /** The extracted ranges that overlap `[start, end)`, clipped to it. */
   within(start: number, end: number): { start: number; end: number }[] {
     const found: { start: number; end: number }[] = [];
     for (let index = this.#indexBefore(end); index >= 0; index--) {
@@ -56,7 +59,7 @@ export class ExtractedDirection {
     return Math.max(0, offset) - (range === undefined ? 0 : range.before + Math.min(offset, range.end) - range.start);
   }
 
-  /** Index of the last range that begins before an offset; -1 where none does. */
+  /** Index of the last range that begins before an offset; -1 if there is none. */
   #indexBefore(offset: number): number {
     if (!this.#isSorted) this.#sort();
     let low = 0;
@@ -69,7 +72,10 @@ export class ExtractedDirection {
     return low - 1;
   }
 
-  /** Frames are added as their exchanges ended, and a response that ends early may seem to reach into the next. */
+  /**
+   * Sorts and merges the ranges. Frames are added in the order in which their exchanges ended, and a truncated response may overlap the
+   * next.
+   */
   #sort(): void {
     const sorted: Range[] = [];
     let before = 0;

@@ -7,51 +7,51 @@ import { type Segment, TcpFlag } from '../pipeline/net/segment.ts';
 import { ExtractedDirection } from './extracted-direction.ts';
 
 const SIZE_BYTES = 4;
-const ENDS = TcpFlag.fin | TcpFlag.rst;
+const FIN_OR_RST = TcpFlag.fin | TcpFlag.rst;
 
 interface ExtractedConnection {
   readonly client: string;
-  /** One, or both of a server whose connections the host redirects. */
+  /** The server's endpoint, or both of its endpoints if the host redirects the connection. */
   readonly servers: readonly string[];
   readonly stream: number;
-  /** TLS can only be decrypted from its beginning: all packets are taken. */
-  readonly isWhole: boolean;
+  /** All packets of the connection are extracted. Set for TLS, which needs its handshake to be decrypted. */
+  readonly takesAllPackets: boolean;
   readonly requests: ExtractedDirection;
   readonly responses: ExtractedDirection;
-  /** The client's acknowledgment that ends the handshake was met. */
+  /** The client's ACK that completes the TCP handshake, or a later packet, has been extracted. */
   isOpen: boolean;
-  /** No other handshake between its endpoints was met since its own. */
+  /** No other TCP handshake between the same endpoints has been seen since this connection's own. */
   isCurrent: boolean;
-  /** Its chosen frames lie between these packets. */
+  /** The selected frames lie between these packets. */
   first: PacketPosition;
   last: PacketPosition;
-  /** Where the request begins that was chosen last, and whether that packet was taken. */
+  /** The first packet of the last selected request, and whether that packet has been extracted. */
   lastRequest: PacketPosition;
   isWritten: boolean;
-  /** The packet that ended it; null if the first reading met none. */
+  /** The packet that ended the connection; null if the first pass saw none. */
   end: PacketPosition | null;
 }
 
-/** What is taken of a segment: all of it where there is no note. */
+/** A segment to extract. `note` says which parts; null means all of it. */
 export interface Taken {
   readonly note: ExtractNote | null;
 }
 
-/** Tells the packets that carry chosen exchanges, with the handshakes and the ends of their connections, from all others. */
+/** Selects the packets that carry the chosen exchanges, and those that open and close their connections. */
 export class ExtractedPackets {
-  /** False if the first reading may have stopped before the ends of connections. */
+  /** False if the first pass may have stopped before the connections ended. */
   readonly #knowsAllEnds: boolean;
   readonly #connections = new Map<KafkaConnection, ExtractedConnection>();
-  /** By source and destination port: all that is looked at of most segments. Connections one after the other may have the same. */
+  /** Keyed by source and destination port, which is enough to reject most segments. Several connections may use the same ports. */
   readonly #byPorts = new Map<number, ExtractedConnection[]>();
 
   constructor(knowsAllEnds: boolean) {
     this.#knowsAllEnds = knowsAllEnds;
   }
 
-  /** Some of them can only be read with the secrets of their TLS connections. */
+  /** Some of the exchanges are encrypted, so reading the extract needs their TLS secrets. */
   get needKeyLog(): boolean {
-    return [...this.#connections.values()].some(({ isWhole }) => isWhole);
+    return [...this.#connections.values()].some(({ takesAllPackets }) => takesAllPackets);
   }
 
   /** Chooses an exchange. */
@@ -74,7 +74,7 @@ export class ExtractedPackets {
     if (extracted !== undefined) extracted.end = at;
   }
 
-  /** What to take of a segment; null where it is left out. Segments come in the order of the capture. */
+  /** Decides what to extract of a segment; null if nothing. Call it in capture order. */
   take(segment: Segment): Taken | null {
     const candidates = this.#byPorts.get(portsKey(segment.sourcePort, segment.destinationPort));
     if (candidates === undefined) return null;
@@ -85,18 +85,18 @@ export class ExtractedPackets {
     );
     const connection = ownerOf(segment, source, ours);
     if (connection === undefined || this.#isIgnoredReset(connection, segment)) return null;
-    const taken = connection.isWhole ? { note: null } : takeOf(connection, segment, connection.client === source);
+    const taken = connection.takesAllPackets ? { note: null } : selectParts(connection, segment, connection.client === source);
     if (taken !== null) for (const each of ours) each.isWritten ||= isSamePacket(segment.packet, each.lastRequest);
     return taken;
   }
 
-  /** Without the packets around it, a reset that its receiver ignored would look like the end. */
-  #isIgnoredReset({ isWhole, end, last }: ExtractedConnection, { flags, packet }: Segment): boolean {
-    if (isWhole || (flags & TcpFlag.rst) === 0) return false;
+  /** Whether this is a RST that its receiver ignored. Without the packets around it, it would look like the end of the connection. */
+  #isIgnoredReset({ takesAllPackets, end, last }: ExtractedConnection, { flags, packet }: Segment): boolean {
+    if (takesAllPackets || (flags & TcpFlag.rst) === 0) return false;
     return end === null ? this.#knowsAllEnds || isLater(last, packet) : isLater(end, packet);
   }
 
-  /** Each connection was met again up to its last chosen request: not so where a file was overwritten meanwhile, as by `tcpdump -W`. */
+  /** Whether the second pass found every connection's last selected request. It may not if a file was overwritten, as by `tcpdump -W`. */
   get isComplete(): boolean {
     return [...this.#connections.values()].every(({ isWritten }) => isWritten);
   }
@@ -106,7 +106,7 @@ export class ExtractedPackets {
     if (known !== undefined) return known;
     const { stream, client, tls, opened = at } = connection;
     const made: ExtractedConnection = {
-      ...{ client, servers, stream, isWhole: tls !== undefined, isOpen: false, isCurrent: true, isWritten: false, end: null },
+      ...{ client, servers, stream, takesAllPackets: tls !== undefined, isOpen: false, isCurrent: true, isWritten: false, end: null },
       ...{ requests: new ExtractedDirection(), responses: new ExtractedDirection(), first: opened, last: at, lastRequest: at },
     };
     this.#connections.set(connection, made);
@@ -123,8 +123,8 @@ export class ExtractedPackets {
 }
 
 /**
- * Which of the connections between the same endpoints a segment belongs to, by handshake, sequence numbers and place in the capture. Where TLS was
- * decrypted the numbers aren't known, and all connections between the endpoints are taken.
+ * Decides which of several connections between the same endpoints a segment belongs to, by handshake, sequence numbers and position in the
+ * capture. For decrypted TLS the sequence numbers aren't known, so all connections between those endpoints are extracted.
  */
 function ownerOf(segment: Segment, source: string, connections: readonly ExtractedConnection[]): ExtractedConnection | undefined {
   const { flags, seq, ack, payloadLength, packet } = segment;
@@ -133,7 +133,7 @@ function ownerOf(segment: Segment, source: string, connections: readonly Extract
   let best = -1;
   for (const connection of connections) {
     const { client, requests, responses, first, last } = connection;
-    if (connection.isWhole) return connection;
+    if (connection.takesAllPackets) return connection;
     const [own, other] = client === source ? [requests, responses] : [responses, requests];
     if (isOpening) connection.isCurrent = own.first === ((seq + 1) | 0);
     const hasBegun = !isLater(first, packet);
@@ -152,7 +152,7 @@ function addFrame(direction: ExtractedDirection, { streamOffset, size, seq }: Fr
   if (seq !== null) direction.add(streamOffset, SIZE_BYTES + size, seq);
 }
 
-function takeOf(connection: ExtractedConnection, segment: Segment, isFromClient: boolean): Taken | null {
+function selectParts(connection: ExtractedConnection, segment: Segment, isFromClient: boolean): Taken | null {
   const { requests, responses } = connection;
   const [own, other] = isFromClient ? [requests, responses] : [responses, requests];
   const { flags, payloadLength } = segment;
@@ -161,14 +161,14 @@ function takeOf(connection: ExtractedConnection, segment: Segment, isFromClient:
   if ((flags & TcpFlag.ack) !== 0) other.first ??= segment.ack;
   if (isSyn) return { note: null };
   const offset = own.offsetOf(segment.seq);
-  // For every segment, so that the offset stays right beyond 2 GiB where the capture lacks the other direction.
+  // Called for every segment, so that the offset stays correct beyond 2 GiB even if the capture lacks the other direction.
   const acknowledged = (flags & TcpFlag.ack) === 0 ? 0 : other.offsetOf(segment.ack);
   const parts = own
     .within(offset, offset + payloadLength)
     .map(({ start, end }) => ({ start: start - offset, end: end - offset, leftOut: own.leftOutBefore(start) }));
   if (parts.length === 0) {
     const opens = isFromClient && !connection.isOpen && offset === 0 && payloadLength === 0;
-    if (!opens && (flags & ENDS) === 0) return null;
+    if (!opens && (flags & FIN_OR_RST) === 0) return null;
     parts.push({ start: payloadLength, end: payloadLength, leftOut: own.leftOutBefore(offset + payloadLength) });
   }
   connection.isOpen = true;

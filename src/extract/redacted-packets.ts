@@ -10,7 +10,7 @@ import { TcpFlag } from '../pipeline/net/segment.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { PcapngWriter, WrittenPacket } from './pcapng-writer.ts';
 
-/** Packets that begin with their IP header, without one of a link: there are no hardware addresses. */
+/** Packets begin with the IP header, so they contain no hardware addresses. */
 const LINKTYPE_RAW = 101;
 const TCP = 6;
 const IP_BYTES = 40;
@@ -18,33 +18,34 @@ const TCP_BYTES = 20;
 const HOP_LIMIT = 64;
 const WINDOW = 0xffff;
 const SIZE_BYTES = 4;
-/** Payload of one packet. */
-const MAX_PAYLOAD = 16_384;
+/** Largest payload of one packet, in bytes. */
+const MAX_PAYLOAD_BYTES = 16_384;
 
-/** One side of a connection: its address, its port and the sequence number that it sends next. */
-interface End {
+/** One side of a connection: its address, its port and its next sequence number. */
+interface Endpoint {
   readonly address: Uint8Array;
   readonly port: number;
   next: number;
 }
 
 interface WrittenConnection {
-  readonly client: End;
-  readonly server: End;
-  /** Stream offset, in the capture, behind the last request that was written. */
+  readonly client: Endpoint;
+  readonly server: Endpoint;
+  /** Stream offset, in the original capture, of the end of the last written request. */
   requestsEnd: number;
 }
 
-/** The broker may have responded: the capture lacks the bytes. */
+/** Reasons for a missing response where the broker may have responded, but the capture lacks the bytes. */
 const RESPONSE_LOST: readonly (Reason | null)[] = ['gap', 'snaplen', 'not-decrypted', 'no-server-packets', 'evicted'];
-/** The rest of a frame is no loss of the capture. */
+/** Reasons for an incomplete frame where the rest is not capture loss, so no gap is written. */
 const NEVER_SENT: readonly (Reason | null)[] = ['connection-closed', 'connection-reset', 'capture-ended'];
-/** Stands for a response of unknown size: a size prefix and a correlation id. */
+/** The gap that is written for a lost response of unknown size: a size prefix and a correlation id. */
 const LOST_BYTES = 8;
 
 /**
- * Makes packets anew around exchanges, with pseudonyms. Connections open and close where the capture shows that they did; nothing else is taken over
- * of its packets but their times. A host has the IPv6 address that ends in its pseudonym's digits: host-3f9a2b1c04de is fd00::3f9a:2b1c:4de.
+ * Synthesizes packets for redacted exchanges. Connections open and close as in the capture, and packets keep their times; nothing else is
+ * copied from the original packets. A host gets an IPv6 address that ends in its pseudonym's digits: host-3f9a2b1c04de is
+ * fd00::3f9a:2b1c:4de.
  */
 export class RedactedPackets {
   readonly #writer: PcapngWriter;
@@ -66,11 +67,12 @@ export class RedactedPackets {
     const { client, server, requestsEnd } = written;
     written.requestsEnd = captured.streamOffset + SIZE_BYTES + captured.size;
     const comments = [`Exchange ${exchangeId(exchange)}`, ...(captured.streamOffset > requestsEnd ? [OMISSION_COMMENT] : [])];
-    const asked = request === null ? withHead(exchange.request, requestHead(exchange)) : decodedBytes(exchange.request, request);
-    this.#frame(client, server, exchange.request, asked, comments);
+    const requestBytes = request === null ? withHead(exchange.request, requestHead(exchange)) : decodedBytes(exchange.request, request);
+    this.#frame(client, server, exchange.request, requestBytes, comments);
     if (exchange.response !== null) {
-      const answer = response === null ? withHead(exchange.response, responseHead(exchange)) : decodedBytes(exchange.response, response);
-      this.#frame(server, client, exchange.response, answer, []);
+      const responseBytes =
+        response === null ? withHead(exchange.response, responseHead(exchange)) : decodedBytes(exchange.response, response);
+      this.#frame(server, client, exchange.response, responseBytes, []);
     } else if (RESPONSE_LOST.includes(exchange.reason)) {
       this.#packet(server, client, TcpFlag.ack, captured.first);
       server.next = (server.next + LOST_BYTES) | 0;
@@ -88,34 +90,40 @@ export class RedactedPackets {
 
   #open({ connection, request }: Exchange): WrittenConnection {
     const { proxiedFor, fromStart, tls, certificateName, headerBytes = 0, opened = request.first } = connection;
-    // Connections one after the other between the same ports are told apart by where their numbers begin: any odd factor gives each its own.
+    // Successive connections on the same ports need different initial sequence numbers. Multiplying by any odd number keeps them distinct.
     const begin = Math.imul(++this.#connectionCount, 0x9e3779b1);
-    const [client, server] = [endOf(connection.client, begin), endOf(connection.server, begin)];
+    const [client, server] = [endpointOf(connection.client, begin), endpointOf(connection.server, begin)];
     if (fromStart) {
       this.#packet(client, server, TcpFlag.syn, opened);
       this.#packet(server, client, TcpFlag.syn | TcpFlag.ack, opened);
-      this.#packet(client, server, TcpFlag.ack, opened, proxiedFor === undefined ? NOTHING : proxyHeader(endOf(proxiedFor, begin), server));
+      this.#packet(
+        client,
+        server,
+        TcpFlag.ack,
+        opened,
+        proxiedFor === undefined ? NOTHING : proxyHeader(endpointOf(proxiedFor, begin), server),
+      );
     }
-    // A client certificate is a login, and is left out.
+    // A client certificate authenticates the client, and is left out. -1 marks the first request as following omitted data.
     return { client, server, requestsEnd: tls !== undefined && certificateName !== null ? -1 : headerBytes };
   }
 
   /** Writes `bytes` of a frame. */
-  #frame(from: End, to: End, { first, last, size, damage }: Frame, bytes: Uint8Array, comments: readonly string[]): void {
+  #frame(from: Endpoint, to: Endpoint, { first, last, size, damage }: Frame, bytes: Uint8Array, comments: readonly string[]): void {
     const begin = from.next;
-    // So that the first and the last byte keep their times.
+    // If the frame spanned packets, its last byte gets a packet of its own, so that the first and the last byte keep their times.
     const split = last !== null && last.number !== first.number ? bytes.length - 1 : bytes.length;
-    for (let at = 0; at < split; at += MAX_PAYLOAD) {
-      this.#packet(from, to, TcpFlag.ack, first, bytes.subarray(at, Math.min(split, at + MAX_PAYLOAD)), at === 0 ? comments : []);
+    for (let at = 0; at < split; at += MAX_PAYLOAD_BYTES) {
+      this.#packet(from, to, TcpFlag.ack, first, bytes.subarray(at, Math.min(split, at + MAX_PAYLOAD_BYTES)), at === 0 ? comments : []);
     }
     if (last !== null && split < bytes.length) this.#packet(from, to, TcpFlag.ack, last, bytes.subarray(split));
-    // What was missing of the frame is missing here, too.
+    // Bytes that the capture lost become a gap in the sequence numbers here, too.
     if (!NEVER_SENT.includes(damage)) from.next = (begin + SIZE_BYTES + size) | 0;
   }
 
   #packet(
-    from: End,
-    to: End,
+    from: Endpoint,
+    to: Endpoint,
     flags: number,
     position: PacketPosition,
     payload: Uint8Array = NOTHING,
@@ -153,7 +161,7 @@ export class RedactedPackets {
 
 const NOTHING = new Uint8Array();
 
-function endOf(endpoint: string, next: number): End {
+function endpointOf(endpoint: string, next: number): Endpoint {
   const address = Buffer.alloc(16);
   address[0] = 0xfd;
   const digits = /[\da-f]{12}$/.exec(hostOf(endpoint))?.[0] ?? '';
@@ -161,27 +169,27 @@ function endOf(endpoint: string, next: number): End {
   return { address, port: Number(portOf(endpoint)), next };
 }
 
-/** What a load balancer sends first, to say for whom (haproxy's proxy-protocol.txt, section 2.1). */
-function proxyHeader(source: End, destination: End): Uint8Array {
+/** The PROXY header in which a load balancer names the original client (haproxy's proxy-protocol.txt, section 2.1). */
+function proxyHeader(source: Endpoint, destination: Endpoint): Uint8Array {
   return Buffer.from(`PROXY TCP6 ${addressOf(source)} ${addressOf(destination)} ${source.port} ${destination.port}\r\n`);
 }
 
-function addressOf({ address }: End): string {
+function addressOf({ address }: Endpoint): string {
   const view = new DataView(address.buffer, address.byteOffset);
   return ipv6Text(view.getInt32(0), view.getInt32(4), view.getInt32(8), view.getInt32(12));
 }
 
-/** What stands behind the place where decoding stopped is zeros, which would be read as values. */
+/** Cuts a frame where decoding stopped. Redaction has zeroed the rest, and those zeros would be read as values. */
 function decodedBytes({ bytes }: Frame, { error }: Decoded): Uint8Array {
   return error === null ? bytes : bytes.subarray(0, error.offset);
 }
 
-/** A frame that wasn't decoded is zeros: what it takes to be told from others takes the place of the first ones. */
+/** Redaction zeroes a frame that wasn't decoded. This overwrites its first bytes with a header, so that it can still be identified. */
 function withHead({ bytes }: Frame, head: Uint8Array): Uint8Array {
   return Buffer.concat([head, bytes.subarray(head.length)]).subarray(0, bytes.length);
 }
 
-/** Size, API, version and correlation id, and no client id. */
+/** Size, API key, version and correlation id, and a null client id. */
 function requestHead({ apiKey, apiVersion, correlationId, request }: Exchange): Uint8Array {
   const head = Buffer.alloc(14);
   head.writeInt32BE(request.size, 0);

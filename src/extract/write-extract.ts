@@ -1,3 +1,10 @@
+// Writes an extract: a pcapng file with only the packets of selected exchanges. A first pass over the captures selects the exchanges, and
+// this file makes the second pass that copies their packets.
+//
+// - `extracted-packets.ts` decides which packets to copy, using the byte ranges in `extracted-direction.ts`.
+// - `redacted-packets.ts` synthesizes packets with pseudonyms instead of copying them.
+// - `pcapng-writer.ts` writes the file. The comments that mark omitted bytes are defined in `pipeline/capture/extract-note.ts`.
+
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { MAX_FRAGMENT_BYTES } from '../limits.ts';
 import { extractComment } from '../pipeline/capture/extract-note.ts';
@@ -8,17 +15,17 @@ import type { Segment } from '../pipeline/net/segment.ts';
 import type { ExtractedPackets } from './extracted-packets.ts';
 import type { PcapngWriter } from './pcapng-writer.ts';
 
-/** Carries on quietly: the first reading said what there was to say. */
+/** The first pass has already reported all diagnostics. */
 const silent: DiagnosticSink = { report() {} };
 
-/** Reads files once more and writes the packets chosen, as they were captured, in the order of time. Returns how many there are. */
+/** Reads the captures again, and writes the selected packets unchanged and in time order. Returns how many it wrote. */
 export async function writeExtract(
   captures: readonly string[],
   chosen: ExtractedPackets,
   writer: PcapngWriter,
   signal?: AbortSignal,
 ): Promise<number> {
-  const fragments = new KeptFragments();
+  const fragments = new FragmentBuffer();
   let count = 0;
   const write = (packet: Packet, comment: string | null) => {
     writer.packet(packet, comment === null ? [] : [comment]);
@@ -44,22 +51,22 @@ export async function writeExtract(
   }
 }
 
-/** Copies of the packets whose datagrams aren't complete: whether they are wanted shows when the last fragment comes. */
-class KeptFragments {
-  #kept: Packet[] = [];
+/** Copies of packets with IP fragments. Whether they are needed is only known when their datagram is complete. */
+class FragmentBuffer {
+  #packets: Packet[] = [];
   #bytes = 0;
 
   keep(packet: Packet): void {
     const bytes = packet.bytes.slice(packet.start, packet.end);
-    this.#kept.push({ ...packet, bytes, start: 0, end: bytes.length });
+    this.#packets.push({ ...packet, bytes, start: 0, end: bytes.length });
     this.#bytes += bytes.length;
-    // The datagrams begun first are given up at the same limit.
-    while (this.#bytes > MAX_FRAGMENT_BYTES) this.#bytes -= this.#kept.shift()?.end ?? 0;
+    // Evict the oldest, at the same limit as IP reassembly.
+    while (this.#bytes > MAX_FRAGMENT_BYTES) this.#bytes -= this.#packets.shift()?.end ?? 0;
   }
 
-  /** Those at these positions, but for the last packet itself, which is at hand. */
+  /** The stored packets at these positions, except `last`, which the caller writes itself. */
   take(positions: readonly PacketPosition[], last: PacketPosition): Packet[] {
     if (positions.length === 0) return [];
-    return this.#kept.filter((packet) => !isSamePacket(packet, last) && positions.some((position) => isSamePacket(position, packet)));
+    return this.#packets.filter((packet) => !isSamePacket(packet, last) && positions.some((position) => isSamePacket(position, packet)));
   }
 }

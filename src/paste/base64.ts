@@ -1,15 +1,17 @@
 import { countLines, errorAt, type Paste } from './paste.ts';
 
-/** A frame begins with a zero byte, which is `A` and one of `A` to `P`; in hex it is `0`. */
+/** A frame begins with a zero byte, so its base64 begins with `A` and a letter near `A`. In hex it would begin with `0`. */
 const WHOLE_TEXT = /^"?A[A-F][\w+/\n-]{10,}={0,2}"?$/;
-/** A word in other text. Encoders wrap at 64 or 76 characters, so after such a line it goes on in a line that has nothing else. */
+/** Base64 inside other text. Encoders wrap at 64 or 76 characters, so a long word may continue on a line that has nothing else. */
 const WORD = /(?<![\w+/-])A[A-F][\w+/-]{10,}(?:(?<=[\w+/-]{60})[\n\u2028] *[\w+/-]+(?==*$))*={0,2}/gm;
-/** Kafka prints its reserved UUIDs, such as that of no topic, in base64. */
+/** Kafka prints UUIDs in base64, and its reserved ones, such as the zero topic id, would look like the start of a frame. */
 const RESERVED_UUID = /^A{21}.$/;
-/** Sizes, versions and lengths leave at least so many zero bytes at the start of a frame; words and random ids have one. */
+/**
+ * Sizes, versions and lengths put at least `MIN_ZEROS` zero bytes into the first `HEAD_BYTES` of a frame. Words and random ids have one.
+ */
 const [HEAD_BYTES, MIN_ZEROS] = [12, 3];
 
-/** Base64 alone, or in a sentence or a log, as Go and Jackson write bytes in JSON. Null where the text has none. */
+/** Reads base64, alone or inside a sentence or log line, as Go and Jackson write bytes in JSON. Null if the text has none. */
 export function readBase64(text: string): Paste | null {
   if (WHOLE_TEXT.test(text.trim())) return { form: 'base64', pieces: [Buffer.from(text, 'base64')], lines: countLines(text) };
   const words = [...text.matchAll(WORD)].filter(([word]) => !RESERVED_UUID.test(word) && /[^\dA-F]/.test(word) && beginsLikeFrame(word));

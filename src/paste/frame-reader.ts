@@ -11,10 +11,10 @@ import { beginsLikeToken, findToken, MAX_SIGNATURE_BYTES } from '../protocol/sch
 import type { MessageSide, Schemas } from '../protocol/schema/schemas.ts';
 import { hasTrueSize, isWhole, type PastedFrame, SIZE_BYTES } from './pasted-frame.ts';
 
-/** What the user knows of the frames. */
+/** What the user has specified about the frames. */
 export interface Told {
   readonly side?: MessageSide | undefined;
-  /** Of responses without a request. */
+  /** For responses whose request is not in the input. */
   readonly apiKey?: number | undefined;
   readonly apiVersion?: number | undefined;
   readonly showSecrets?: boolean | undefined;
@@ -22,16 +22,16 @@ export interface Told {
 
 /** Bytes that are neither a request nor a response to an earlier one. They are never shown: a raw SASL token is such a frame. */
 export interface UnknownBytes {
-  /** In all pieces together. */
+  /** Offset in the concatenation of all pieces. */
   readonly offset: number;
   readonly length: number;
-  /** They look like a SASL token, or stand where one is expected. */
+  /** The bytes look like a SASL token, or come where a token is expected. */
   readonly mayBeToken: boolean;
-  /** The APIs as whose response they decode. Tries every schema. */
+  /** The APIs for which the bytes decode as a response. Slow, since it tries every schema. */
   fittingApis(): string[];
 }
 
-/** Where a frame would end, with or without a size prefix. */
+/** One way to delimit a frame: with a size prefix or without. */
 type Extent = Pick<PastedFrame, 'bytes' | 'size'>;
 type Head = Omit<PastedFrame, keyof Extent | 'decoded'>;
 
@@ -43,21 +43,23 @@ const MAX_TOKEN_BYTES = 512 << 10;
 const MAX_HEADER_TAGS = 8;
 
 /**
- * Cuts pasted bytes into frames. Nothing tells a frame's side, or whether it has a size prefix, so each possibility is decoded and
- * the best is taken.
+ * Splits pasted bytes into frames. The bytes don't say whether a frame is a request or a response, or whether it has a size prefix, so each
+ * possibility is decoded and the best one is taken.
  */
 export class FrameReader {
   readonly #schemas: Schemas;
-  readonly #told: Told;
+  readonly #hints: Told;
   readonly #envelopes: ForwardedDecoder;
-  /** By correlation id, oldest first; without their tapes, which take many times the memory of their bytes. */
+  /**
+   * Unanswered requests by correlation id, oldest first. Stored without their decoded form, which takes many times the memory of the bytes.
+   */
   readonly #pending = new Map<number | null, PastedFrame[]>();
-  /** From SaslHandshake v0, or from a token, until the next request. */
+  /** Raw SASL tokens may follow: true from a SaslHandshake v0 or a token until the next request. */
   #expectsTokens = false;
 
-  constructor(schemas: Schemas, told: Told) {
+  constructor(schemas: Schemas, hints: Told) {
     this.#schemas = schemas;
-    this.#told = told;
+    this.#hints = hints;
     this.#envelopes = new ForwardedDecoder(schemas);
   }
 
@@ -75,9 +77,9 @@ export class FrameReader {
         const bare = { bytes: all.subarray(offset, end), size: null };
         const size = end - offset < SIZE_BYTES ? 0 : int32(all, offset);
         const claimed = size > 0 ? offset + SIZE_BYTES + size : end;
-        // A frame goes on in further pieces only if it ends with one: else it was cut off, and the next piece is another frame.
+        // A frame spans pieces only if it ends exactly where a piece ends. Otherwise it was cut off, and the next piece is another frame.
         const sized = { bytes: all.subarray(offset, ends.has(claimed) ? claimed : Math.min(claimed, end)), size };
-        // The correlation id of a response without a size prefix reads as a small size.
+        // In a response without a size prefix, the correlation id looks like a small size.
         const isSized = hasTrueSize(sized) && (ends.has(claimed) || isSizeAt(all, claimed));
         const found = this.#next(sized, bare, isSized ? sized : bare);
         yield 'side' in found ? this.#paired(found) : { ...found, offset };
@@ -86,7 +88,7 @@ export class FrameReader {
     }
   }
 
-  /** What begins at one offset. `likely` is the extent of bytes that turn out to be no frame. */
+  /** Reads the frame or the unknown bytes at one offset. `likely` is the extent to use if the bytes are not a frame. */
   #next(sized: Extent, bare: Extent, likely: Extent): PastedFrame | Omit<UnknownBytes, 'offset'> {
     const framed = this.#frameIn(sized, bare);
     const frame = framed !== undefined && isWhole(framed) ? framed : (this.#bodyIn(sized, bare) ?? framed);
@@ -108,47 +110,52 @@ export class FrameReader {
     return frame ?? { length: likely.bytes.length, mayBeToken: false, fittingApis };
   }
 
-  /** It is whole, ends where the next frame begins, and is not a SaslAuthenticate response read as that of another API. */
+  /**
+   * Whether the frame decodes completely, ends where the next one begins, and can't be a SaslAuthenticate response misread as another
+   * API's.
+   */
   #isCertain(frame: PastedFrame, likely: Extent): boolean {
     if (!isWhole(frame) || (frame.size !== null && likely.size === null)) return false;
-    const isApiTold = frame.side === 'response' && !this.#pending.has(frame.correlationId);
-    return !isApiTold || ![frame, likely].some((extent) => this.#fits(SASL_AUTHENTICATE, extent));
+    const isApiFromHints = frame.side === 'response' && !this.#pending.has(frame.correlationId);
+    return !isApiFromHints || ![frame, likely].some((extent) => this.#fits(SASL_AUTHENTICATE, extent));
   }
 
-  /** `frame` is the best reading of the same bytes as a Kafka message. Options can force such a reading on any bytes. */
+  /**
+   * Whether the bytes may be a SASL token. `frame` is their best interpretation as a Kafka message, which options can force on any bytes.
+   */
   #mayBeToken(frame: PastedFrame | undefined, bytes: Uint8Array): boolean {
     if (frame?.side === 'request' && isWhole(frame)) return false;
     const mayHaveSize = int32(bytes, 0) >>> 0 <= MAX_TOKEN_BYTES;
     if (beginsLikeToken(bytes) || (mayHaveSize && beginsLikeToken(bytes.subarray(SIZE_BYTES)))) return true;
     if (frame === undefined) return this.#expectsTokens;
     if (isWhole(frame)) return false;
-    if (frame.side === 'request') return this.#expectsTokens && !isNamed(frame);
-    // Nothing identifies the later part of a Kerberos ticket, but it seldom begins as a response does.
+    if (frame.side === 'request') return this.#expectsTokens && !hasPrintableClientId(frame);
+    // The later part of a Kerberos ticket has no signature, but it seldom begins like a response.
     return !this.#pending.has(frame.correlationId) && (this.#expectsTokens || !beginsLikeResponse(messageOf(frame)));
   }
 
   #frameIn(sized: Extent, bare: Extent): PastedFrame | undefined {
     const withSize = this.#candidates(sized);
-    // A size that ends within the piece may be a correlation id, so it is no evidence.
+    // A size that ends before the piece does may really be a correlation id, so it doesn't count as evidence.
     const isExact = hasTrueSize(sized) && sized.bytes.length >= bare.bytes.length;
     return withSize.find(isWhole) ?? best([...withSize, ...this.#candidates(bare)], isExact);
   }
 
   /** A response body without its header, as KafkaJS logs it. Only the user can name its API and version, and it must decode to its last byte. */
   #bodyIn(sized: Extent, { bytes }: Extent): PastedFrame | undefined {
-    const { apiKey, apiVersion } = this.#told;
+    const { apiKey, apiVersion } = this.#hints;
     if (apiKey === undefined || apiVersion === undefined) return undefined;
     const plan = this.#schemas.responseBodyPlan(apiKey, apiVersion);
     const decoded = plan && decodeFrame(plan, bytes, 0, bytes.length);
     const body = { side: 'response', apiKey, apiVersion, correlationId: null, clientId: null, bytes, size: null, decoded } as const;
-    // The size prefix of a response that was cut off can pass for a throttle time.
+    // The size prefix of a truncated response can be mistaken for a throttle time.
     const hasThrottleFirst = plan?.body.fields[0]?.jsonName === 'throttleTimeMs';
     const isCutResponse = hasThrottleFirst && this.#response(sized)?.decoded?.error?.code === 'truncated';
     return isWhole(body) && !isCutResponse ? body : undefined;
   }
 
   #candidates(extent: Extent): PastedFrame[] {
-    const { side } = this.#told;
+    const { side } = this.#hints;
     const frames = [side === 'request' ? undefined : this.#response(extent), side === 'response' ? undefined : this.#request(extent)];
     return frames.filter((frame) => frame !== undefined);
   }
@@ -157,15 +164,15 @@ export class FrameReader {
     const head = requestHead(messageOf(extent));
     if (head === null) return undefined;
     const frame = this.#decode(head, extent);
-    // A small size or correlation id reads as Produce and a version, so for that API a known version says nothing.
+    // A small size or correlation id looks like the API key of Produce (0) and a version, so for Produce a known version proves nothing.
     const isKnown = frame.decoded !== null && head.apiKey !== PRODUCE;
-    return isWhole(frame) || isKnown || isNamed(head) || this.#told.side === 'request' ? frame : undefined;
+    return isWhole(frame) || isKnown || hasPrintableClientId(head) || this.#hints.side === 'request' ? frame : undefined;
   }
 
   #response(extent: Extent): PastedFrame | undefined {
-    // Ids repeat where requests are of several connections, and the oldest may have got no response.
+    // Correlation ids repeat if the requests come from several connections, and the oldest request may have got no response.
     const requests = this.#pending.get(int32(messageOf(extent), 0)) ?? [];
-    return best([...new Set([requests[0], requests.at(-1)])].flatMap((request) => this.#responseTo(request ?? this.#told, extent) ?? []));
+    return best([...new Set([requests[0], requests.at(-1)])].flatMap((request) => this.#responseTo(request ?? this.#hints, extent) ?? []));
   }
 
   #responseTo(request: Told & Partial<Pick<Head, 'clientId'>>, extent: Extent): PastedFrame | undefined {
@@ -175,14 +182,14 @@ export class FrameReader {
     const head = { side: 'response', apiKey, correlationId: int32(message, 0), clientId } as const;
     const inVersion = (version: number) => this.#decode({ ...head, apiVersion: version }, extent);
     // KIP-511: a broker that doesn't know the version of an ApiVersions request responds in version 0.
-    const isRefusal = apiKey === API_VERSIONS && int16(message, CORRELATION_ID_BYTES) === UNSUPPORTED_VERSION;
-    if (version !== undefined) return best((isRefusal ? [version, 0] : [version]).map(inVersion));
+    const isUnsupportedVersion = apiKey === API_VERSIONS && int16(message, CORRELATION_ID_BYTES) === UNSUPPORTED_VERSION;
+    if (version !== undefined) return best((isUnsupportedVersion ? [version, 0] : [version]).map(inVersion));
     const frames = Array.from({ length: (apiFacts(apiKey)?.lastVersion ?? 0) + 1 }, (_, each) => inVersion(each));
     const fittingVersions = frames.filter(isWhole).map((frame) => frame.apiVersion);
     return { ...(best(frames.reverse()) as PastedFrame), fittingVersions };
   }
 
-  /** Without a size prefix a frame ends with its body, if another one begins there. */
+  /** Decodes a frame. One without a size prefix is cut at the end of its body, if another frame begins there. */
   #decode(head: Head, { bytes, size }: Extent): PastedFrame {
     const { apiKey, apiVersion, side } = head;
     const plan = size === null ? this.#schemas.embeddedPlan(apiKey, apiVersion, side) : this.#schemas.plan(apiKey, apiVersion, side);
@@ -197,17 +204,20 @@ export class FrameReader {
     if (bytes.length <= CORRELATION_ID_BYTES) return false;
     if (before.apiKey === SASL_HANDSHAKE && [bytes, bytes.subarray(SIZE_BYTES)].some(beginsLikeToken)) return true;
     const [id, next] = [int32(bytes, 0), requestHead(bytes)];
-    // A client counts its correlation ids up. The rest of a body in a wrong version seldom reads so.
+    // A client increments its correlation ids. The leftover bytes of a body decoded in the wrong version seldom look like the next id.
     const step = (next?.correlationId ?? Number.NaN) - (before.correlationId ?? Number.NaN);
     const isKnown = next !== null && this.#schemas.plan(next.apiKey, next.apiVersion, 'request') !== null;
-    const isNext = isKnown && (next.apiKey === PRODUCE ? isNamed(next) && step >= 0 : isNamed(next) || step === 1);
+    const isNext =
+      isKnown && (next.apiKey === PRODUCE ? hasPrintableClientId(next) && step >= 0 : hasPrintableClientId(next) || step === 1);
     if (isNext && (before.side === 'request' || this.#pending.has(before.correlationId))) return true;
     if (id !== before.correlationId) return this.#pending.has(id);
-    // Zeros read as a Produce request and the start of its response.
-    return before.side === 'request' && (before.apiKey !== PRODUCE || isNamed(before));
+    // A run of zeros looks like a Produce request followed by the start of its response.
+    return before.side === 'request' && (before.apiKey !== PRODUCE || hasPrintableClientId(before));
   }
 
-  /** Remembers a request, and gives a response what depends on its request. */
+  /**
+   * Stores a request, or pairs a response with its request. Decodes the content of an Envelope, and masks secrets that a response echoes.
+   */
   #paired(frame: PastedFrame): PastedFrame {
     const { side, correlationId, apiKey, decoded } = frame;
     const requests = this.#pending.get(correlationId) ?? [];
@@ -217,7 +227,7 @@ export class FrameReader {
     if (requests.length > 0) this.#pending.set(correlationId, requests);
     else this.#pending.delete(correlationId);
     const forwarded = request && apiKey === ENVELOPE ? this.#envelopes.decode(request, response) : null;
-    if (request && response && !this.#told.showSecrets) maskEchoedSecrets(forwarded?.request ?? request, forwarded?.response ?? response);
+    if (request && response && !this.#hints.showSecrets) maskEchoedSecrets(forwarded?.request ?? request, forwarded?.response ?? response);
     return { ...frame, forwarded };
   }
 
@@ -231,23 +241,25 @@ export class FrameReader {
   }
 }
 
-/** A whole frame; else a request with a client id; else one whose size is right; else the first that decodes furthest. */
+/** Prefers a complete frame, then a request with a client id, then a frame whose size prefix fits, then the first that decodes furthest. */
 function best(frames: readonly PastedFrame[], isSizeExact = false): PastedFrame | undefined {
   const evidence = (frame: PastedFrame) =>
-    4 * Number(isWhole(frame)) + 2 * Number(frame.side === 'request' && isNamed(frame)) + Number(isSizeExact && frame.size !== null);
+    4 * Number(isWhole(frame)) +
+    2 * Number(frame.side === 'request' && hasPrintableClientId(frame)) +
+    Number(isSizeExact && frame.size !== null);
   const reach = ({ decoded }: PastedFrame) => (decoded === null ? 0 : (decoded.error?.offset ?? decoded.length - decoded.trailingBytes));
   return frames.toSorted((one, other) => evidence(other) - evidence(one) || reach(other) - reach(one))[0];
 }
 
 /**
- * Where a SASL token begins that printers would show as a part of the frame; else -1. The token may follow a frame that was cut off, or be
- * in a message that is read as another API's. `piece` begins with the frame, and may go on after it.
+ * The offset of a SASL token that would be printed as part of the frame; -1 if there is none. The token may follow a truncated frame, or be
+ * inside a message that was misread as another API's. `piece` begins with the frame, and may continue after it.
  */
 function exposedTokenOffset({ apiKey, bytes, decoded }: PastedFrame, piece: Uint8Array): number {
   const offset = findToken(piece.subarray(0, bytes.length + MAX_SIGNATURE_BYTES));
   if (apiKey !== SASL_AUTHENTICATE) return offset < bytes.length ? offset : -1;
   if (decoded === null) return -1;
-  // Printers hide the field of the token, and all that wasn't decoded.
+  // The output hides the token's field, and everything that wasn't decoded.
   const [field] = secretEntries(decoded, true) ?? [];
   return offset < (field === undefined ? (decoded.error?.offset ?? bytes.length) : auxAt(decoded, field)) ? offset : -1;
 }
@@ -266,7 +278,7 @@ function messageOf({ bytes, size }: Extent): Uint8Array {
   return size === null ? bytes : bytes.subarray(SIZE_BYTES);
 }
 
-/** Null where the message is too short for a request header, or its API is unknown. */
+/** Null if the message is too short for a request header, or its API is unknown. */
 function requestHead(message: Uint8Array): Head | null {
   if (message.length < REQUEST_HEAD_BYTES) return null;
   const [apiKey, apiVersion] = [int16(message, 0), int16(message, 2)];
@@ -277,8 +289,8 @@ function requestHead(message: Uint8Array): Head | null {
   return { side: 'request', apiKey, apiVersion, correlationId: int32(message, 4), clientId };
 }
 
-/** It has a client id of printable ASCII, which other bytes seldom are. */
-function isNamed(head: Head | null): boolean {
+/** Whether the header has a client id of printable ASCII, which is unlikely by chance. */
+function hasPrintableClientId(head: Head | null): boolean {
   const id = head?.clientId ?? [];
   return id.length > 1 && id.every((byte) => byte >= 0x20 && byte < 0x7f);
 }

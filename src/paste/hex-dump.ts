@@ -17,20 +17,20 @@ interface Row {
   readonly line: number;
   readonly indent: number;
   readonly offset: string;
-  /** Null where the row has something that is neither hex nor the ASCII column. */
+  /** Null if the row has something that is neither hex nor the ASCII column. */
   readonly bytes: Buffer | null;
-  /** Its first number can't be data, as that of `00000014 0020 0004` is. */
-  readonly isSure: boolean;
-  /** Its ASCII column agrees with its bytes. */
-  readonly isChecked: boolean;
-  /** After a `*`, which stands for repetitions of the row before it. */
+  /** The row's first number is certainly an offset. In `00000014 0020 0004` it could be data. */
+  readonly hasCertainOffset: boolean;
+  /** The row's ASCII column matches its bytes. */
+  readonly matchesAscii: boolean;
+  /** The row follows a `*`, which stands for repetitions of the previous row. */
   readonly endsRepeat: boolean;
 }
 
-/** Null where the text is no dump. Offsets are checked, so that a lost line is noticed. */
+/** Null if the text is not a hex dump. Offsets are checked, so that a lost line is noticed. */
 export function readHexDump(text: string): Paste | null {
   const rows = rowsOf(text);
-  if (!rows.some((row, index) => row.isSure || isFollowedBy(row, rows[index + 1]))) return null;
+  if (!rows.some((row, index) => row.hasCertainOffset || isFollowedBy(row, rows[index + 1]))) return null;
   const isOctal = rows[0]?.offset.length === OD_DIGITS && rows.every(({ offset }) => /^[0-7]+$/.test(offset) && offset !== '0000010');
   const offsetOf = (row: Row) => Number.parseInt(row.offset, isOctal ? 8 : 16);
   const pieces: Buffer[][] = [];
@@ -73,23 +73,24 @@ function rowsOf(text: string): Row[] {
   return rows;
 }
 
-/** The row that a line is, or that it ends with after a prefix of any kind. */
+/** Parses a line as a row of a dump, possibly after a prefix of any kind. */
 function rowIn(text: string, line: number, endsRepeat: boolean, previous: Row | undefined): Row | null {
   const whole = rowOf(text, line, endsRepeat);
-  if (whole?.isChecked) return whole;
+  if (whole?.matchesAscii) return whole;
   const tail = text.slice(-MAX_ROW_CHARACTERS);
   const later = [...tail.matchAll(OFFSET_WORD)].flatMap(({ index }) => rowOf(tail.slice(index), line, endsRepeat) ?? []);
-  if (whole?.bytes) return later.find(({ isChecked, bytes }) => isChecked && !whole.isSure && bytes?.length === ROW_BYTES) ?? whole;
+  if (whole?.bytes)
+    return later.find(({ matchesAscii, bytes }) => matchesAscii && !whole.hasCertainOffset && bytes?.length === ROW_BYTES) ?? whole;
   return later.find((row) => isRowAfterPrefix(row, previous)) ?? whole;
 }
 
-/** Log lines are full of numbers, so a row without an ASCII column needs a round offset and many bytes, or must go on from the last row. */
-function isRowAfterPrefix({ offset, bytes, isChecked, isSure, endsRepeat }: Row, previous: Row | undefined): boolean {
+/** Log lines are full of numbers, so a row after a prefix must continue the previous row, or have a round offset and other evidence. */
+function isRowAfterPrefix({ offset, bytes, matchesAscii, hasCertainOffset, endsRepeat }: Row, previous: Row | undefined): boolean {
   if (offset.length === previous?.offset.length && previous.bytes !== null) {
     const gaps = [8, 16].map((radix) => Number.parseInt(offset, radix) - Number.parseInt(previous.offset, radix));
     if (endsRepeat || gaps.includes(previous.bytes.length)) return true;
   }
-  return /^0.*0$/.test(offset) && (isChecked || isSure || (bytes?.length ?? 0) >= ROW_BYTES / 2);
+  return /^0.*0$/.test(offset) && (matchesAscii || hasCertainOffset || (bytes?.length ?? 0) >= ROW_BYTES / 2);
 }
 
 function isFollowedBy({ offset, bytes }: Row, next: Row | undefined): boolean {
@@ -114,12 +115,15 @@ function rowOf(text: string, line: number, endsRepeat: boolean): Row | null {
     offset,
     bytes,
     endsRepeat,
-    isChecked: checked !== null,
-    isSure: checked !== null || isFirst || (mark !== '' && groups.length > 0),
+    matchesAscii: checked !== null,
+    hasCertainOffset: checked !== null || isFirst || (mark !== '' && groups.length > 0),
   };
 }
 
-/** The bytes of a row that ends with their ASCII; else null. The ASCII may look like hex, and HTML collapses the spaces before it. */
+/**
+ * The bytes of a row that ends with a matching ASCII column; else null. That column may look like hex, and HTML collapses the spaces before
+ * it.
+ */
 function beforeAscii(groups: readonly string[], row: string): Buffer | null {
   const letters = (text: string) => text.replaceAll(/\W/g, '');
   for (let count = groups.length; count > 0; count--) {

@@ -2,20 +2,20 @@ import { INNER_BREAK } from './paste.ts';
 
 // Removes what loggers add to a message. Line numbering is preserved, for error messages.
 
-/** A line of Docker's json-file driver, which has one line of the container's output. */
+/** A line of Docker's json-file log driver, which wraps one line of the container's output. */
 const DOCKER_LINE = /^\{"log":(".*"),"stream":"std(?:out|err)".*\}$/;
 /** The first quote of a line begins the key of a JSON member, or a value in logfmt. */
 const BEFORE_FIRST_MEMBER = /^[^"'\\]*?(?=(?<=^|[{,]) *"[\w@$. -]+" ?:|\w=")/;
 /** The text column of a dump may show JSON. */
 const HEX_GROUPS = /(?:\b[\da-f]{2,8}[:|]? +){3}/i;
-/** A string, which the log may have cut off, and the colon after it if it is a key. */
+/** A string, which the log may have truncated, and the colon after it if it is a key. */
 const STRING = /"([^"\\]*(?:\\.[^"\\]*)*)"?( ?: *)?/g;
 
 /** Put before each member's value. Numbers after a label are read as bytes only if they are many, which keeps out process ids and sizes. */
 const LABEL = `${INNER_BREAK}member: `;
 
 const TIME = String.raw`\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d)?`;
-/** Parts of a prefix that can be nothing else. */
+/** The parts of a log prefix that can't be mistaken for data. */
 const MARKER = [
   // ISO 8601, log4j, Go's log; syslog and journalctl, with host and process; klog.
   String.raw`\[?\d{4}[-/]\d\d[-/]\d\d[T ]${TIME}\]?(?: [\w.-]+ [\w.@-]+\[\d+\]:)?`,
@@ -26,7 +26,7 @@ const MARKER = [
   String.raw`(?=\S*[g-z])[\w.-]+ +\|`,
   String.raw`\[pod/\S+\]`,
 ].join('|');
-/** Parts that follow those: a level, a thread, the stream of a CRI log, a logger's name. */
+/** Parts that may follow a marker: a level, a thread, the stream of a CRI log, a logger's name. */
 const DETAIL = String.raw`\[?(?:TRACE|DEBUG|INFO|WARN(?:ING)?|ERROR)\]?:?|\[[a-z][\w#./: -]*\]|std(?:out|err) [FP]|[a-z][\w$]*(?:\.[\w$]+)+:?(?: +[-:])?|\w+ -|-`;
 const PREFIX = new RegExp(`^ *(?:${MARKER})(?: +(?:${MARKER}|${DETAIL})(?= |$)){0,12}(?= |$)`, 'gm');
 /** The log4j pattern that Kafka ships ends with the logger's name. */
@@ -65,7 +65,7 @@ function labelledMembers(line: string): string {
   });
 }
 
-/** Null where it has escapes that JSON doesn't have. */
+/** Null if the literal has escapes that are invalid in JSON. */
 function unescaped(literal: string): string | null {
   try {
     return (JSON.parse(literal) as string).replaceAll(/\r\n?|\n/g, INNER_BREAK);

@@ -3,11 +3,11 @@ import { countLines, errorAt, type Paste } from './paste.ts';
 /** A part of the text that should hold only numbers. */
 type Span = [start: number, end: number];
 
-/** Comments, Java's casts, and the mark by which a log or Node says that it cut the rest off. */
+/** Comments, Java's casts, and the marks by which a log or Node shows that it truncated the output. */
 const NO_DATA = /(?:\/\/|#).*|\/\*[^*]*\*\/|\(byte\)|(?<=<)Buffer|(?:\.{3}|…)(?: \d+ more \w+)?(?=\s*(?:[\]}>]|$))/g;
 /** The innermost brackets; the closing one may be cut off. */
 const LIST = /(?<=[[{(<])[^[\]{}()<>\u2028]+(?=[\]})>]|$)/g;
-/** A dash between digits is .NET's separator, any other a sign. */
+/** A dash between digits is .NET's separator. Any other dash is a minus sign. */
 const TOKEN = /(?:(?<!\w)-)?[^\s,;:"'`+-]+/g;
 /** `2026-11-29 18:15:00 DEBUG request: `, `payload=`, `sent `. */
 const LABEL = /^.*(?:: |=)|^[a-z ]*[g-wyz][a-z]{0,20}[ :]/i;
@@ -16,10 +16,10 @@ const HEX_WORD = /(?<![\w-])(?:0x)?00[\da-f]{14,}(?![\w-])/gi;
 const TIMESTAMP = /\d{4}-\d\d-\d\d|\d:\d\d:\d\d[.,]\d/;
 /** Fewer numbers in brackets or after a label are a count or a list of partitions: the smallest frame is longer. */
 const MIN_BYTES = 6;
-/** Of a span's characters. Above it the others are mistakes in data; below it, the span is prose. */
+/** The share of a span's characters that must be digits. Above it, other characters are errors in the data; below it, the span is prose. */
 const MIN_DIGIT_SHARE = 0.75;
 
-/** Arrays, as Java, Go, C, Rust, Erlang and Node print or declare them. Null where the text has none. */
+/** Reads arrays, as Java, Go, C, Rust, Erlang and Node print or declare them. Null if the text has none. */
 export function readLists(given: string): Paste | null {
   const text = blanked(given);
   const lists = [...text.matchAll(LIST)].filter(([list]) => isData(list) && isLongEnough(list));
@@ -29,7 +29,7 @@ export function readLists(given: string): Paste | null {
   );
 }
 
-/** Lines of hex digits or numbers; a blank line, prose or a label begins a new piece. Null where the text has none. */
+/** Reads lines of hex digits or numbers. A blank line, prose or a label begins a new piece. Null if the text has none. */
 export function readBareNumbers(given: string): Paste | null {
   const text = blanked(given);
   const spans: Span[] = [];
@@ -48,7 +48,7 @@ export function readBareNumbers(given: string): Paste | null {
   return pasteOf(text, spans);
 }
 
-/** Positions stay as they are. */
+/** Replaces everything that `NO_DATA` matches with spaces, so that positions don't change. */
 function blanked(text: string): string {
   return text.replaceAll(NO_DATA, (found) => found.replaceAll(/./g, ' '));
 }
@@ -77,12 +77,12 @@ function pasteOf(text: string, spans: readonly Span[]): Paste | null {
   return { form: [...new Set(read.map(({ form }) => form))].join(' and '), pieces: read.map(({ bytes }) => bytes), lines };
 }
 
-/** Hex shows itself by a letter or a leading zero. Beside `0x`, as in source code, other numbers are decimal. */
+/** A letter or a leading zero marks the numbers as hex. If some have `0x`, as in source code, the others are decimal. */
 function bytesOf(text: string, [start, end]: Span): { readonly form: string; readonly bytes: Uint8Array } {
   const span = text.slice(start, end);
   const isPadded = /\b0[\da-f]/i.test(span);
   const isHex = isPadded || /\b\d*[a-f]/i.test(span);
-  // A stream may be wrapped in the middle of a byte.
+  // A continuous run of hex digits may be wrapped in the middle of a byte.
   const isStream = isPadded && /^[\da-f]+$/i.test(span.trim().replaceAll(/[\n\u2028] */g, ''));
   const digits = Buffer.allocUnsafe(2 * span.length);
   let count = 0;

@@ -4,28 +4,28 @@ import type { MessageSide } from '../protocol/schema/schemas.ts';
 
 export const SIZE_BYTES = 4;
 
-/** A frame without a capture. */
+/** A Kafka frame that was given directly, not in a capture. */
 export interface PastedFrame {
   readonly side: MessageSide;
   readonly apiKey: number;
   readonly apiVersion: number;
   /** Null for a response body without its header. */
   readonly correlationId: number | null;
-  /** Of a response, that of its request. */
+  /** For a response, the client id of its request. */
   readonly clientId: Uint8Array | null;
-  /** As they were given: offsets count from the first. */
+  /** The bytes as given, including any size prefix. Offsets count from the first of them. */
   readonly bytes: Uint8Array;
-  /** What its size prefix says; null where it has none. */
+  /** The value of the size prefix; null if there is none. */
   readonly size: number | null;
-  /** Null where the version has no schema. */
+  /** Null if the version has no schema. */
   readonly decoded: Decoded | null;
-  /** Of a response whose version nobody told: the versions in which it decodes to its last byte. */
+  /** For a response of unknown version: the versions in which it decodes to its last byte. */
   readonly fittingVersions?: readonly number[];
-  /** What an Envelope holds. Valid until the next frame. */
+  /** The content of an Envelope. Valid until the next frame is read. */
   readonly forwarded?: Forwarded | null;
 }
 
-/** It decodes to its last byte, and no byte is missing. */
+/** Whether the frame decodes to its last byte, and no byte is missing. */
 export function isWhole(frame: PastedFrame): boolean {
   return frame.decoded?.error === null && frame.decoded.trailingBytes === 0 && (frame.size === null || hasTrueSize(frame));
 }

@@ -1,3 +1,9 @@
+// Reads the input of `kafka-dissect decode`: Kafka frames that were pasted as text or saved as raw bytes, without a capture.
+//
+// - This file cleans the text (`logs.ts` removes what loggers add) and tries each notation: `hex-dump.ts`, `string-literals.ts`,
+//   `base64.ts` and `numbers.ts`. `tcp-payload.ts` strips the headers of dumped packets. The result is defined in `paste.ts`.
+// - `frame-reader.ts` then splits the bytes into requests and responses (`pasted-frame.ts`) and decodes them.
+
 import { int32 } from '../base/wire/bytes.ts';
 import { textOf } from '../pipeline/capture/foreign-text.ts';
 import { sniff } from '../pipeline/capture/sniff.ts';
@@ -12,7 +18,7 @@ import { tcpPayload } from './tcp-payload.ts';
 
 const NO_BYTES = "no bytes found: give hex digits, a hex dump, a list of numbers, a string like b'\\x00', base64, or raw bytes";
 
-/** The bytes of a file or text in any form that `decode` takes. Throws a {@link PasteError}. */
+/** Parses a file or text in any format that `decode` accepts. Throws a {@link PasteError}. */
 export function readPaste(content: Uint8Array): Omit<Paste, 'lines'> & { readonly ignoredLines: number } {
   // Sizes, API keys and lengths have zero bytes, so raw bytes are never text.
   const given = textOf(content);
@@ -36,7 +42,7 @@ export function readPaste(content: Uint8Array): Omit<Paste, 'lines'> & { readonl
 
 /** After the last segment of a frame, Wireshark dumps all its segments again as "Reassembled TCP". */
 function replaceSegments(reassembled: Uint8Array, pieces: Uint8Array[]): void {
-  // On another port than 9092 it may have reassembled them for another protocol.
+  // On a port other than 9092, Wireshark may have reassembled them as another protocol.
   if (!hasTrueSize({ bytes: reassembled, size: int32(reassembled, 0) })) return;
   for (let rest = reassembled; endsWith(rest, pieces.at(-1)); ) rest = rest.subarray(0, -(pieces.pop() as Uint8Array).length);
   pieces.push(reassembled);
@@ -51,7 +57,7 @@ function readText(text: string): Paste | null {
   return readHexDump(text) ?? readStringLiterals(text) ?? readBase64(text) ?? readLists(text) ?? readBareNumbers(text);
 }
 
-/** Undoes what terminals, word processors, mail and Markdown do to a text. Lines keep their numbers. */
+/** Undoes the changes that terminals, word processors, mail and Markdown make to a text. Line numbers are preserved. */
 function plain(text: string): string {
   return text
     .replaceAll(/\r\n?/g, '\n')

@@ -6,7 +6,7 @@ const OPENING = /(?<!\w)b?(['"])/g;
 const ESCAPE = /\\(?:x([\da-fA-F]{2})|u00([0-7][\da-fA-F])|([0-3][0-7]{2}|[0-7]{1,2})|(.?))|[^\0-\x7f]+/g;
 const NAMED: Readonly<Record<string, string>> = { a: '\x07', b: '\b', e: '\x1b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 
-/** Strings with escapes, as Python, Go, Rust, Ruby and strace print bytes. Null where the text has none. */
+/** Reads strings with escapes, as Python, Go, Rust, Ruby and strace print bytes. Null if the text has none. */
 export function readStringLiterals(text: string): Paste | null {
   if (!ZERO.test(text)) return null;
   const pieces: Buffer[][] = [];
@@ -23,7 +23,7 @@ export function readStringLiterals(text: string): Paste | null {
   return pieces.length === 0 ? null : { form: 'a string with escapes', pieces: pieces.map((parts) => Buffer.concat(parts)), lines };
 }
 
-/** Where the contents of each literal begin and end. A shell may have taken the quotes away, and a log may have cut the end off. */
+/** The start and end of each literal's content. A shell may have removed the quotes, and a log may have truncated the end. */
 function* literalsIn(text: string): Generator<[start: number, end: number]> {
   if (/^\s*b?\\/.test(text)) return yield [text.indexOf('\\'), text.trimEnd().length];
   const opening = new RegExp(OPENING);
@@ -36,10 +36,10 @@ function* literalsIn(text: string): Generator<[start: number, end: number]> {
 }
 
 function unescaped(text: string, start: number, end: number): Buffer {
-  // A line feed in the bytes is escaped, so these come from wrapping.
+  // A line feed in the data would be escaped, so literal ones come from line wrapping.
   const literal = text.slice(start, end).replaceAll('\n', '');
   if (literal.startsWith('\\\\')) throw errorAt(text, start, 'the backslashes are doubled, as in JSON: unescape the string once');
-  // Rust has `\0` beside `\x01`, and no octal escapes: its `\012` is three bytes.
+  // Rust prints `\0` as well as `\x01`, and has no octal escapes: its `\012` is three bytes.
   const isRust = /\\0\D/.test(literal) && literal.includes('\\x');
   const bytes = literal.replaceAll(ESCAPE, (whole, hex?: string, unicode?: string, octal?: string, letter?: string, at = 0) => {
     const digits = hex ?? unicode ?? octal;

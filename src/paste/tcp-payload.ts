@@ -1,6 +1,9 @@
 import { uint16 } from '../base/wire/bytes.ts';
 
-/** A dump doesn't name its link type: none, BSD loopback, Ethernet, Linux cooked, Ethernet with a VLAN tag, Linux cooked v2. */
+/**
+ * A dump doesn't name its link type, so these header lengths are tried: none, BSD loopback, Ethernet, Linux cooked, Ethernet with a VLAN
+ * tag, Linux cooked v2.
+ */
 const LINK_HEADER_BYTES = [0, 4, 14, 16, 18, 20];
 const [MIN_IPV4_BYTES, IPV6_BYTES, MIN_TCP_BYTES] = [20, 40, 20];
 const TCP = 6;

@@ -1,23 +1,23 @@
 import type { CaptureProblem, DiagnosticCode } from '../../diagnostics.ts';
 
-/** Where a capture's bytes come from, in order: a file, a pipe, a decompressor over another source. */
+/** A sequential source of capture bytes: a file, a pipe, or a decompressor on top of another source. */
 export interface ByteSource {
   /**
-   * Writes at least one byte to `target[start, end)` as soon as there is one, never waiting for more, and resolves to how many it wrote; 0 at
-   * the end. Rejects with a {@link SourceError} where the bytes end before their time. One call at a time.
+   * Writes the available bytes to `target[start, end)`, and resolves to their count; 0 at the end. Waits for the first byte, but never for
+   * more. Rejects with a {@link SourceError} if the source ends prematurely. Only one call may be pending.
    */
   read(target: Uint8Array, start: number, end: number): Promise<number>;
-  /** Moves on by at most so many bytes without reading them, and returns by how many. Absent where that can't be done. */
+  /** Skips up to `bytes` bytes without reading them, and returns how many it skipped. Absent if the source can't seek. */
   seek?(bytes: number): number;
-  /** Frees what is held. A read that waits resolves to 0 or rejects. */
+  /** Frees the source's resources. A pending read resolves to 0 or rejects. */
   close(): Promise<void>;
-  /** Bytes taken so far from the file or stream itself, compressed where it is. */
+  /** Bytes read so far from the underlying file or stream, before decompression. */
   readonly inputBytesRead: number;
-  /** Size of the file itself when it was opened; undefined where there is no telling. */
+  /** Size of the underlying file when it was opened; undefined if unknown. */
   readonly inputBytes: number | undefined;
 }
 
-/** Reading stopped before the end of a source; all bytes that it delivered before are good. */
+/** Reading stopped before the end of a source. All bytes that it delivered until then are valid. */
 export class SourceError extends Error {
   readonly code: DiagnosticCode;
   readonly problem: CaptureProblem;
@@ -30,5 +30,5 @@ export class SourceError extends Error {
   }
 }
 
-/** Takes what a source finds but can live with. */
+/** Receives problems that don't stop a source from being read. */
 export type SourceWarning = (code: DiagnosticCode, message: string, bytes: number) => void;

@@ -1,5 +1,5 @@
-/** What reading TLS takes of Node. Apart from the rest, since few captures hold secrets to read it with. */
+/** The Node crypto functions for TLS decryption. A separate module, since few captures come with secrets. */
 export { createCipheriv, createDecipheriv, createHmac, createSecretKey, type KeyObject, X509Certificate } from 'node:crypto';
 
-/** A page names encrypted connections, and reads none. */
+/** False in the browser build: the page reports encrypted connections but doesn't decrypt them. */
 export const canDecrypt: boolean = true;

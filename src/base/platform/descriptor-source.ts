@@ -7,15 +7,15 @@ const readDescriptor = promisify(read);
 const closeDescriptor = promisify(close);
 
 const STANDARD_INPUT = 0;
-/** Bytes read from a file after which signals, timers and the collection of garbage get their turn. */
-const TURN_BYTES = 1 << 20;
+/** After this many bytes from a file, yield to the event loop so that signals, timers and garbage collection can run. */
+const YIELD_AFTER_BYTES = 1 << 20;
 
 /**
- * Reads a regular file or a device by its descriptor, from where that stands. Not for pipes: a read that waits would hold up the end of the
- * process. A file that grows meanwhile is read to its new end; one that shrinks ends early.
+ * Reads a regular file or a device from the current position of its descriptor. Not for pipes: a pending read would keep the process from
+ * exiting. A file that grows meanwhile is read to its new end; one that shrinks ends early.
  *
- * Files are read without going through other threads, and back, for each piece: the system itself reads ahead (`npm run bench -- --only mix-1500
- * mix-64k`).
+ * Files are read synchronously, which saves a round trip through the thread pool for each read. The operating system reads ahead anyway
+ * (`npm run bench -- --only mix-1500 mix-64k`).
  */
 export class DescriptorSource implements ByteSource {
   inputBytesRead = 0;
@@ -23,7 +23,7 @@ export class DescriptorSource implements ByteSource {
   readonly #descriptor: number;
   #closed = false;
   #hasSought = false;
-  #sinceTurn = 0;
+  #bytesSinceYield = 0;
   #reading: Promise<unknown> = Promise.resolve();
 
   constructor(descriptor: number, sizeBytes: number | undefined) {
@@ -42,7 +42,7 @@ export class DescriptorSource implements ByteSource {
     }
   }
 
-  /** Not on standard input, which may have begun anywhere in its file. */
+  /** Doesn't seek on standard input, whose starting position in its file is unknown. */
   seek(bytes: number): number {
     if (this.inputBytes === undefined || this.#descriptor === STANDARD_INPUT) return 0;
     const moved = Math.max(0, Math.min(bytes, this.inputBytes - this.inputBytesRead));
@@ -53,9 +53,9 @@ export class DescriptorSource implements ByteSource {
 
   async #readFile(target: Uint8Array, start: number, end: number): Promise<number> {
     const bytesRead = readSync(this.#descriptor, target, start, end - start, this.#hasSought ? this.inputBytesRead : null);
-    this.#sinceTurn += bytesRead;
-    if (this.#sinceTurn >= TURN_BYTES) {
-      this.#sinceTurn = 0;
+    this.#bytesSinceYield += bytesRead;
+    if (this.#bytesSinceYield >= YIELD_AFTER_BYTES) {
+      this.#bytesSinceYield = 0;
       await setImmediate();
     }
     return bytesRead;
@@ -70,10 +70,10 @@ export class DescriptorSource implements ByteSource {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    // Standard input stays open: its number would go to the next file opened. So would that of a descriptor on which a read still waits.
+    // Standard input stays open, or the next opened file would get its number. For the same reason, a pending read must finish first.
     if (this.#descriptor === STANDARD_INPUT) return;
     const closing = this.#reading.then(() => closeDescriptor(this.#descriptor));
-    // A device may never give what was asked of it.
+    // A read from a device may never finish, so only wait for files.
     if (this.inputBytes !== undefined) await closing;
   }
 }

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 
-/** In base64. Only the terminal's output uses it, so it has no twin for browsers. */
+/** The hash in base64. Only terminal output uses it, so there is no browser version. */
 export function sha256(bytes: Uint8Array): string {
   return hash('sha256', bytes, 'base64');
 }

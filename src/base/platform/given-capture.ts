@@ -1,10 +1,13 @@
 import { Readable } from 'node:stream';
 import type { CaptureInput } from './open-source.ts';
 
-/** A capture as a program has it: what {@link CaptureInput} takes, or bytes, or any stream of them (of Node's, a fetched body, a generator). */
+/**
+ * A capture as a library caller passes it: a {@link CaptureInput}, bytes, or any stream of bytes (a Node stream, a fetch body, a
+ * generator).
+ */
 export type GivenCapture = CaptureInput | Uint8Array | AsyncIterable<Uint8Array>;
 
-/** One capture or several, each with the name to call it by. Throws a `TypeError` for what is no capture, a `RangeError` for none at all. */
+/** Converts one capture or several to named inputs. Throws a `TypeError` for an unsupported value, and a `RangeError` for an empty list. */
 export function captureInputs(given: GivenCapture | readonly GivenCapture[]): CaptureInput[] {
   const captures = Array.isArray(given) ? (given as readonly GivenCapture[]) : [given as GivenCapture];
   if (captures.length === 0) throw new RangeError('no captures given');

@@ -1,4 +1,4 @@
-/** What the rest takes of Node's own modules, so that one folder says what another platform must have. */
+/** The Node built-ins that other code uses, re-exported so that this folder lists all that another platform must provide. */
 export { isUtf8 } from 'node:buffer';
 export { createHmac, randomBytes } from 'node:crypto';
 export { isIP } from 'node:net';

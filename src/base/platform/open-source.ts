@@ -9,7 +9,7 @@ import { DescriptorSource } from './descriptor-source.ts';
 import { isPipe } from './is-pipe.ts';
 import { StreamSource } from './stream-source.ts';
 
-/** A capture to read: a path, `-` for standard input, or a stream of capture bytes with the name to call it by. */
+/** A capture to read: a path, `-` for standard input, or a stream of capture bytes with a name for messages. */
 export type CaptureInput = string | { readonly name: string; readonly stream: Readable };
 
 const STANDARD_INPUT = 0;
@@ -18,22 +18,22 @@ const closeDescriptor = promisify(close);
 const statDescriptor = promisify(fstat);
 const statFile = promisify(stat);
 
-/** The name to call a capture by. */
+/** The capture's name in messages. */
 export function inputName(input: CaptureInput): string {
   return typeof input === 'string' ? input : input.name;
 }
 
-/** Closes a stream, also one that was never opened as a source. */
+/** Closes a stream input, even if it was never opened as a source. */
 export function release(input: CaptureInput): void {
   if (typeof input !== 'string') input.stream.destroy();
 }
 
-/** Opens a capture's bytes, whatever they hold. Throws a {@link CaptureError} where there are none to be had. */
+/** Opens an input as bytes, without looking at its format. Throws a {@link CaptureError} if it can't be opened. */
 export async function openSource(input: CaptureInput): Promise<ByteSource> {
   if (typeof input !== 'string') return new StreamSource(input.stream);
   let descriptor = STANDARD_INPUT;
   try {
-    // Not blocking: a FIFO without a writer would hold a thread, and with it the end of the process.
+    // Non-blocking: opening a FIFO that has no writer would block a thread, and keep the process from exiting.
     if (input !== '-') descriptor = await openFile(input, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
     return await sourceOf(input, descriptor, await statDescriptor(descriptor));
   } catch (error) {
@@ -65,8 +65,8 @@ function openProblem(error: unknown): { readonly cause: unknown; readonly proble
   return { cause: error, problem: ['ENOENT', 'ENOTDIR'].includes(code) ? 'missing' : 'unreadable' };
 }
 
-/** What somebody may name in place of a file, and what gets what is there. */
-const ELSEWHERE: readonly (readonly [address: RegExp, fetched: string])[] = [
+/** Remote addresses that a user may give instead of a path, and a command that fetches each. */
+const REMOTE_ADDRESSES: readonly (readonly [address: RegExp, fetched: string])[] = [
   [/^https?:\/\//i, 'curl -fsSL URL'],
   [/^s3:\/\//i, 'aws s3 cp URL -'],
   [/^gs:\/\//i, 'gcloud storage cat URL'],
@@ -98,8 +98,8 @@ function whyMissing(path: string): string {
   if (target !== null) return `this is a symbolic link to ${target}, which does not exist`;
   // Node decodes file names as UTF-8, and replaces invalid bytes with U+FFFD.
   if (path.includes('\ufffd')) return "it can't be opened because its name is not valid UTF-8; rename it";
-  const elsewhere = ELSEWHERE.find(([address]) => address.test(path));
-  return elsewhere === undefined ? 'no such file' : `no such file here; ${elsewhere[1]} gets it, into a file or a pipe`;
+  const remote = REMOTE_ADDRESSES.find(([address]) => address.test(path));
+  return remote === undefined ? 'no such file' : `no such file here; ${remote[1]} gets it, into a file or a pipe`;
 }
 
 /** Null unless the path is a symbolic link. */
@@ -111,7 +111,7 @@ function linkTarget(path: string): string | null {
   }
 }
 
-/** A file by its name can be opened a second time, a pipe can't. */
+/** Whether the input is a regular file given by path, which can be opened a second time. A pipe can't. */
 export async function isFile(input: CaptureInput): Promise<boolean> {
   if (typeof input !== 'string' || input === '-') return false;
   return (await statFile(input).catch(() => null))?.isFile() ?? false;

@@ -1,6 +1,6 @@
 import type { GlobalHeader } from 'pcap-parser';
 
-/** What pcap-parser, which wants a stream of Node's, makes of a file header; null where it refuses it. */
+/** Parses a pcap file header with pcap-parser, which needs a Node stream. Null if the package rejects the header. */
 export async function parseWithPackage(header: Buffer): Promise<GlobalHeader | null> {
   const [{ parse }, { Readable }] = await Promise.all([import('pcap-parser'), import('node:stream')]);
   return new Promise((resolve) => {

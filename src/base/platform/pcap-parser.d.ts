@@ -1,4 +1,4 @@
-/** What this project uses of pcap-parser 0.2.1, which brings no types. */
+/** Types for the parts of pcap-parser 0.2.1 that this project uses. The package has none. */
 declare module 'pcap-parser' {
   import type { EventEmitter } from 'node:events';
   import type { Readable } from 'node:stream';

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { type ByteSource, SourceError } from './byte-source.ts';
 
-/** Reads a stream of bytes: a pipe, a socket, or whatever a program hands over. Closing destroys the stream. */
+/** Reads a Node stream: a pipe, a socket, or a stream from a library caller. Closing the source destroys the stream. */
 export class StreamSource implements ByteSource {
   inputBytesRead = 0;
   readonly inputBytes = undefined;

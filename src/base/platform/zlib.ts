@@ -1,6 +1,6 @@
 import zlib from 'node:zlib';
 
-/** Inflating, zstd, and the checksum of what was inflated. Apart from the rest, since few captures are compressed. */
+/** Decompression and CRC-32 from Node's zlib. A separate module, since few captures are compressed. */
 export const { constants: zlibConstants, crc32, createInflateRaw, gunzipSync } = zlib;
 
 interface ZstdApi {

@@ -5,7 +5,7 @@ const FORMS = [
   /^0{7} [\da-f]{4} /m,
 ];
 
-/** Whether a text spells out bytes with a leading zero, as those of a frame: in hex, as a list of numbers, or with escapes. */
+/** Whether a text looks like printed bytes that begin with a zero, as a Kafka frame does: in hex, as a list of numbers, or with escapes. */
 export function spellsBytes(text: string): boolean {
   return FORMS.some((form) => form.test(text));
 }

@@ -1,35 +1,35 @@
 import { together } from './no-break.ts';
 import { durationText, sizeText } from './quantities.ts';
 
-/** Java's `Long.MAX_VALUE`, by which Kafka's defaults say that there is no limit. */
-const LONGEST = '9223372036854775807';
+/** Java's `Long.MAX_VALUE`, which Kafka's defaults use for "no limit". */
+const LONG_MAX_VALUE = '9223372036854775807';
 const UNIT_MILLIS = new Map(Object.entries({ '.ms': 1, '.minutes': 60_000, '.hours': 3_600_000 }));
 
-/** A config's number in the unit that its key names: `7 d`, `1 MiB`, `unlimited`. Null for any other value. */
+/** Formats a numeric config value in the unit that its key implies: `7 d`, `1 MiB`, `unlimited`. Null for any other value. */
 export function configQuantity(key: string, value: string, style?: 'words'): string | null {
   // `LogConfig.DEFAULT_LOCAL_RETENTION_MS`
   if (value === '-2' && key.includes('local.retention.')) return `the same as ${key.replace('local.', '')}`;
-  if (value === LONGEST || (/^-\d+$/.test(value) && /\bretention\.(ms|bytes)$/.test(key))) return 'unlimited';
+  if (value === LONG_MAX_VALUE || (/^-\d+$/.test(value) && /\bretention\.(ms|bytes)$/.test(key))) return 'unlimited';
   if (!/^\d{1,18}$/.test(value)) return null;
   const unit = UNIT_MILLIS.get(key.slice(key.lastIndexOf('.')));
   if (unit !== undefined) return durationText(unit * Number(value), style);
   return /\bbytes$|\bbuffer\.size$/.test(key) ? sizeText(Number(value)) : null;
 }
 
-/** The quantity to show beside a config's value; empty where the value says it itself. */
+/** The quantity to show next to a config's value; empty if it would only repeat the value. */
 export function meaningOf(key: string, value: string | null): string {
   const quantity = value === null ? null : configQuantity(key, value);
   return quantity === null || quantity.startsWith(`${value} `) ? '' : quantity;
 }
 
-/** Longer ones may be broken behind their `=`. */
-const TOGETHER = 40;
+/** A longer text may be wrapped after its `=`. */
+const MAX_UNBROKEN_LENGTH = 40;
 
 /** `retention.ms = 3600000 (1 h)` */
 export function configText(key: string, value: string | null): string {
   const meaning = meaningOf(key, value);
   const text = `${together(`${key} =`)} ${value === '' ? '""' : (value ?? 'null')}${meaning === '' ? '' : ` ${together(`(${meaning})`)}`}`;
-  return text.length > TOGETHER ? text : together(text);
+  return text.length > MAX_UNBROKEN_LENGTH ? text : together(text);
 }
 
 const sources: Readonly<Record<string, string>> = {
@@ -43,7 +43,7 @@ const sources: Readonly<Record<string, string>> = {
   DYNAMIC_GROUP_CONFIG: 'set on the group',
 };
 
-/** Where a value comes from: `set on the topic`. Null, as in version 0, is unknown. */
+/** Describes a config source: `set on the topic`. Null means unknown, as in DescribeConfigs version 0. */
 export function sourceText(sourceName: string | null): string {
   return sourceName === null ? 'source unknown' : (sources[sourceName] ?? sourceName);
 }

@@ -1,23 +1,23 @@
-/** The options that filter, by their names in the library. */
+/** The filter options, by their names in the library. */
 export const FILTER_NAMES = [
   ...['clientId', 'client', 'server', 'resource', 'topic', 'group', 'key', 'nonDefault'],
   ...['error', 'status', 'apiVersion', 'slowerThan', 'stream', 'since', 'until', 'localTime'],
 ];
 
-/** Their values are names or addresses, which `--redact` hides. */
-const NAMING = ['--client-id', '--client', '--server', '--resource', '--topic', '--group'];
-const NODE = /^broker:\d*$/;
+/** Options whose values are names or addresses, which `--redact` hides. */
+const IDENTIFYING_OPTIONS = ['--client-id', '--client', '--server', '--resource', '--topic', '--group'];
+const BROKER_RESOURCE = /^broker:\d*$/;
 
 /** An option with its value, if it has one. */
 export type OptionWords = readonly [option: string, value?: string];
 
-/** The words that choose a view, and the options that filter it. */
+/** A command line: the words that choose a view, and its filter options. */
 export interface Command {
   readonly words: readonly string[];
   readonly options: readonly OptionWords[];
 }
 
-/** The library's filter as options of a command. */
+/** Converts the library's filter object to command-line options. */
 export function filterWords(filter: object): OptionWords[] {
   const given = new Map<string, unknown>(Object.entries(filter));
   return FILTER_NAMES.filter((name) => given.get(name) !== undefined && given.get(name) !== false).map((name): OptionWords => {
@@ -28,11 +28,11 @@ export function filterWords(filter: object): OptionWords[] {
   });
 }
 
-/** A command with more options. One that it has already stays as it is; a resource is one option, however it is spelt. */
+/** Appends the options that the command doesn't have yet. `--topic`, `--group` and `--resource` count as the same option. */
 export function withOptions(words: readonly string[], options: readonly OptionWords[]): string[] {
   return [
     ...words,
-    ...spelt(
+    ...toArguments(
       withoutOptions(
         options,
         words.map((word) => [word]),
@@ -48,30 +48,30 @@ export function withoutOptions(options: readonly OptionWords[], present: readonl
   return options.filter((option) => !kinds.has(kindOf(option)));
 }
 
-/** As arguments. A value that begins with a dash would be taken for an option. */
-function spelt(options: readonly OptionWords[]): string[] {
+/** Converts options to arguments. A value that begins with a dash is joined with `=`, or it would be parsed as an option. */
+function toArguments(options: readonly OptionWords[]): string[] {
   return options.flatMap(([option, value]) =>
     value === undefined ? [option] : value[0] === '-' ? [`${option}=${value}`] : [option, value],
   );
 }
 
-/** `--topic TOPIC` for `--topic orders`. */
+/** Replaces names and addresses with placeholders: `--topic orders` becomes `--topic TOPIC`. */
 export function withPlaceholders(options: readonly OptionWords[]): OptionWords[] {
-  return options.map((words) => (isNaming(...words) ? [words[0], words[0].slice(2).toUpperCase()] : words));
+  return options.map((words) => (isIdentifying(...words) ? [words[0], words[0].slice(2).toUpperCase()] : words));
 }
 
 /** The arguments of a command. */
 export function argumentsOf({ words, options }: Command): string[] {
-  return [...words, ...spelt(options)];
+  return [...words, ...toArguments(options)];
 }
 
-/** A command for redacted output. Pseudonyms would match nothing, so the options that name somebody are left out. */
+/** The command to suggest in redacted output. Pseudonyms would match nothing, so options with names or addresses are left out. */
 export function redactedCommand({ words, options }: Command): Command {
-  return { words, options: [...options.filter((option) => !isNaming(...option)), ['--redact']] };
+  return { words, options: [...options.filter((option) => !isIdentifying(...option)), ['--redact']] };
 }
 
-function isNaming(option: string, value = ''): boolean {
-  return NAMING.includes(option) && !NODE.test(value);
+function isIdentifying(option: string, value = ''): boolean {
+  return IDENTIFYING_OPTIONS.includes(option) && !BROKER_RESOURCE.test(value);
 }
 
 const COMMAND = Symbol('command');

@@ -1,15 +1,18 @@
-/** What somebody may have meant by a misspelt word: the candidate that fewest changed letters lead to, if they are few; null if none is near. */
+/**
+ * The likely intended spelling of a word: the candidate with the smallest edit distance. Null if none is within a third of the word's
+ * length (at least 1).
+ */
 export function nearest(word: string, candidates: Iterable<string>): string | null {
   let [best, least]: [string | null, number] = [null, Math.max(1, Math.floor(word.length / 3)) + 1];
   for (const candidate of candidates) {
-    const changes = changedLetters(word, candidate);
+    const changes = editDistance(word, candidate);
     if (changes < least) [best, least] = [candidate, changes];
   }
   return best;
 }
 
-/** Letters to add, leave out, replace or swap with their neighbour (optimal string alignment). */
-function changedLetters(from: string, to: string): number {
+/** The number of insertions, deletions, substitutions and swaps of adjacent letters (optimal string alignment distance). */
+function editDistance(from: string, to: string): number {
   const rows = [Array.from({ length: to.length + 1 }, (_, index) => index)];
   for (let i = 1; i <= from.length; i++) {
     const [above, row] = [rows[i - 1] as number[], [i]];

@@ -1,12 +1,12 @@
-/** Stands for a blank at which no line is broken, as in `1 MiB`; printed as the blank that it looks like. */
+/** Marks a space at which a line must not be wrapped, as in `1 MiB`. It is printed as an ordinary space. */
 const NO_BREAK = '\u00a0';
 
-/** Keeps a short text in one line, wherever the text that it becomes part of is wrapped. */
+/** Keeps a short text on one line when the surrounding text is wrapped. */
 export function together(text: string): string {
   return text.replaceAll(' ', NO_BREAK);
 }
 
-/** The text as it is printed where nothing is wrapped. */
+/** Restores ordinary spaces, for printing. */
 export function unwrapped(text: string): string {
   return text.replaceAll(NO_BREAK, ' ');
 }

@@ -1,4 +1,4 @@
-// Numbers for people. The exact ones are in NDJSON.
+// Formats numbers for people to read, often rounded. NDJSON has the exact values.
 
 const TIME_UNITS = [
   { symbol: 'd', word: 'day', millis: 86_400_000 },
@@ -12,7 +12,7 @@ const tenths = (value: number) => Number(value.toFixed(1));
 
 /** `7,221` */
 export function countText(count: number): string {
-  // Lines print one for each Produce, and toLocaleString is slow, above all its first call.
+  // The line format prints a count for each Produce, and toLocaleString is slow, especially on its first call.
   if (!Number.isSafeInteger(count) || count < 0) return count.toLocaleString('en');
   return count < 1000 ? `${count}` : `${countText(Math.floor(count / 1000))},${String(count % 1000).padStart(3, '0')}`;
 }
@@ -46,7 +46,7 @@ export function bytesText(bytes: number): string {
   return bytes < 999_950_000 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
 }
 
-/** A limit or a buffer, which people set in powers of two: `1000 bytes`, `50 MiB`. */
+/** A limit or a buffer size, which is usually set in powers of two: `1000 bytes`, `50 MiB`. */
 export function sizeText(bytes: number): string {
   if (bytes < 1024) return counted(bytes, 'byte');
   const unit = Math.min(Math.floor(Math.log2(bytes) / 10), BINARY_UNITS.length - 1);
@@ -68,7 +68,7 @@ export function exactMillisText(millis: number, decimals = 3): string {
 
 /** `200 ms`, `68 s`, `1 h`, `27.8 h`. Only a config's value in a sentence is spelled out: `7 days`, `1 hour`. */
 export function durationText(millis: number, style: 'symbols' | 'words' = 'symbols'): string {
-  // Below two of a unit, a tenth of it is too coarse.
+  // Use a unit above seconds only for exactly 1 or from 2 on: in between, one decimal is too coarse.
   const unit = TIME_UNITS.find((each) => millis === each.millis || millis >= (each.symbol === 's' ? 1 : 2) * each.millis);
   if (unit === undefined) return `${Math.abs(millis) < 10 ? Number(millis.toPrecision(2)) : Math.round(millis)} ms`;
   const exact = millis / unit.millis;

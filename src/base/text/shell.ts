@@ -1,11 +1,11 @@
 import { together } from './no-break.ts';
 
-// Suggested commands travel in tickets and reports, so we can't know the shell that gets them. No word may start a command in sh, fish,
-// PowerShell or cmd.exe, and these have no escape character in common.
+// Suggested commands get copied into tickets and reports, so we can't know which shell will run them. No word may be able to start a
+// command in sh, fish, PowerShell or cmd.exe, and these shells have no escape character in common.
 
 /** zsh expands a leading `=`, and PowerShell a leading `@`. */
 const NEEDS_NO_QUOTES = /^[\w./+-][\w@+=:,./-]*$/;
-/** PowerShell also takes typographic quotes for quotes (about_Quoting_Rules). bash expands `!`, and cmd.exe `%`. */
+/** PowerShell also treats typographic quotes as quotes (about_Quoting_Rules). bash expands `!`, and cmd.exe `%`. */
 const ACTIVE_IN_DOUBLE_QUOTES = /["“”„$`!%\p{Cc}]|\\(\\|$)/u;
 /** cmd.exe has no single quotes, so its operators stay active. In fish, `\\` and `\'` are escapes. */
 const ACTIVE_IN_SINGLE_QUOTES = /['‘’‚‛"&|<>%\p{Cc}]|\\(\\|$)/u;
@@ -13,9 +13,10 @@ const ACTIVE_IN_SINGLE_QUOTES = /['‘’‚‛"&|<>%\p{Cc}]|\\(\\|$)/u;
 const USER_REGEX = /^([\w-]+[:=])*\/[^'‘’‚‛\p{Cc}]*\/[imsu]*$/u;
 
 /**
- * A command line for any of those shells. A word that none of their quotes can hold, such as an odd file name, becomes a placeholder.
+ * A command line that is safe in all of these shells. A word that can't be quoted safely, such as an odd file name, becomes a placeholder.
  *
- * An option and its value are never wrapped apart: only sh and fish continue a line after a backslash, and the others would run the value.
+ * An option and its value are never wrapped onto separate lines: only sh and fish continue a line after a backslash, and the other shells
+ * would run the value as a command.
  */
 export function commandText(words: readonly string[]): string {
   let text = '';

@@ -1,6 +1,6 @@
 /**
- * Big-endian numbers (network order) out of bytes. The caller has checked that the bytes are there: a hot path checks once for
- * a whole header. Beyond the array's end the missing bytes read as 0.
+ * Reads big-endian (network order) numbers from bytes. There are no bounds checks: a hot path checks once for a whole header. Bytes beyond
+ * the end of the array read as 0.
  */
 
 /** A DataView of the same bytes. Fast to use but slow to make: not for single fields. */
@@ -37,11 +37,11 @@ export function uint32(bytes: Uint8Array, offset: number): number {
 export function int64(bytes: Uint8Array, offset: number): number {
   const high = int32(bytes, offset);
   const low = int32(bytes, offset + 4);
-  // V8 stores an int32 in place, and allocates for the result of floating-point arithmetic.
+  // V8 stores an int32 without allocation, but allocates for the result of floating-point arithmetic.
   return high === low >> 31 ? low : high * 2 ** 32 + (low >>> 0);
 }
 
-/** Fewer bytes are copied faster by a loop than by `set` of a subarray. */
+/** Up to this many bytes, a loop copies faster than `set` with a subarray. */
 const LOOP_BYTES = 64;
 
 /** Copies `source[start, end)` to `target[at]` and on. */

@@ -1,9 +1,9 @@
 /**
- * The ones' complement sum of RFC 1071 over the 16-bit big-endian words of `bytes[start, end)`, folded to 16 bits; an odd last
- * byte counts as if a zero followed. Sums of parts that begin at even distances add up: see {@link foldInternetSum}.
+ * The ones' complement sum of RFC 1071 over the 16-bit big-endian words of `bytes[start, end)`, folded to 16 bits. An odd last byte is
+ * padded with a zero. Sums of parts that begin at even offsets can be added: see {@link foldInternetSum}.
  *
- * High and low bytes are summed in columns of their own, four words a turn: 1.6 GB/s on Node 20, a third faster than word by word.
- * Exact up to 16 MiB.
+ * High and low bytes are summed separately, four words per iteration: 1.6 GB/s on Node 20, a third faster than word by word. Exact up to 16
+ * MiB.
  */
 export function internetSum(bytes: Uint8Array, start: number, end: number): number {
   let high = 0;
@@ -25,7 +25,7 @@ export function internetSum(bytes: Uint8Array, start: number, end: number): numb
 export function foldInternetSum(sum: number): number {
   let folded = sum;
   while (folded > 0xffff) {
-    // The remainder operator is a slow call for numbers beyond int32: half of the time of a short sum.
+    // Avoids `%`, which is a slow call for numbers beyond int32 and would take half the time of a short sum.
     const carries = Math.floor(folded / 0x10000);
     folded += carries - carries * 0x10000;
   }

@@ -39,7 +39,10 @@ class TextCache {
 const texts = new TextCache('utf8');
 const uuids = new TextCache('base64url');
 
-/** The UTF-8 text in `bytes[start, end)`. What isn't UTF-8 becomes U+FFFD, one for each maximal part of a character (the Unicode Standard, section 3.9). */
+/**
+ * The UTF-8 text in `bytes[start, end)`. Each maximal subpart of an invalid sequence becomes one U+FFFD (the Unicode Standard, section
+ * 3.9).
+ */
 export function utf8Text(bytes: Uint8Array, start = 0, end = bytes.length): string {
   return texts.get(bytes, start, end - start);
 }

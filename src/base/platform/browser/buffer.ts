@@ -1,13 +1,13 @@
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-/** Up to this length a loop reads ASCII faster than TextDecoder begins. */
+/** Up to this length, a loop decodes ASCII faster than a call of TextDecoder. */
 const SHORT_BYTES = 32;
 /** Most arguments that String.fromCharCode is given at once. */
 const CHUNK = 8192;
 
 type Encoding = 'utf8' | 'utf-8' | 'latin1' | 'hex' | 'base64' | 'base64url';
 
-/** As much of Node's Buffer as the code that runs in both places uses. */
+/** The subset of Node's Buffer that the code shared by Node and the browser uses. */
 class BrowserBuffer extends Uint8Array {
   static fromText(text: string, encoding: Encoding = 'utf8'): BrowserBuffer {
     if (encoding === 'utf8') return BrowserBuffer.view(encoder.encode(text));
@@ -152,7 +152,7 @@ function utf8Text(bytes: Uint8Array): string {
 
 function binaryText(bytes: Uint8Array): string {
   let text = '';
-  // To spread a typed array takes eight times as long.
+  // Spreading a typed array into arguments takes eight times as long.
   for (let at = 0; at < bytes.length; at += CHUNK) text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + CHUNK));
   return text;
 }

@@ -1,4 +1,4 @@
-// A page names encrypted connections, and reads none: `kafka-dissect report --keylog` writes one with them decrypted.
+// The page reports encrypted connections but doesn't decrypt them. `kafka-dissect report --keylog` writes a page with them decrypted.
 
 export const canDecrypt: boolean = false;
 

@@ -13,19 +13,19 @@ export function inputName({ name }: CaptureInput): string {
   return name;
 }
 
-/** Nothing is held of a blob. */
+/** A blob needs no cleanup. */
 export function release(): void {}
 
 export async function openSource({ blob }: CaptureInput): Promise<ByteSource> {
   return new BlobSource(blob);
 }
 
-/** A blob can be opened as often as one likes. */
+/** A blob can be reopened, like a file. */
 export async function isFile(): Promise<boolean> {
   return true;
 }
 
-/** Reads a blob as a stream: the browser fetches the next bytes while those before are at work. */
+/** Reads a blob as a stream, so that the browser fetches the next bytes while the previous ones are processed. */
 class BlobSource implements ByteSource {
   inputBytesRead = 0;
   readonly inputBytes: number;
@@ -56,12 +56,15 @@ class BlobSource implements ByteSource {
 }
 
 interface Chunks {
-  /** Bytes that hold until the next call; none at the end. */
+  /** The next bytes, valid until the next call; empty at the end. */
   next(): Promise<Uint8Array<ArrayBuffer>>;
   cancel(): Promise<void>;
 }
 
-/** Into a buffer of ours a third faster, where the browser can (File API, `Blob.stream()`): `npm run bench -- --only page`. */
+/**
+ * Reads into our own buffer if the browser supports that (File API, `Blob.stream()`), which is a third faster: `npm run bench -- --only
+ * page`.
+ */
 function chunksOf(stream: ReadableStream<Uint8Array<ArrayBuffer>>): Chunks {
   try {
     const reader = stream.getReader({ mode: 'byob' });

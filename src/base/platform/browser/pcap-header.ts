@@ -2,7 +2,7 @@ import type { GlobalHeader } from 'pcap-parser';
 
 const LITTLE_ENDIAN_LAST_BYTE = 0xa1;
 
-/** What pcap-parser makes of a file header; it needs streams of Node's. */
+/** Returns the same result as pcap-parser, which can't run in a browser because it needs Node's streams. */
 export async function parseWithPackage(header: Uint8Array): Promise<GlobalHeader | null> {
   const view = new DataView(header.buffer, header.byteOffset, header.length);
   const isLittle = header[3] === LITTLE_ENDIAN_LAST_BYTE;

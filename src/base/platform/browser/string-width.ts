@@ -1,4 +1,4 @@
-/** Only terminals have columns. */
+/** Display width only matters in a terminal. */
 export function stringWidth(text: string): number {
   return text.length;
 }

@@ -25,7 +25,9 @@ const UNPACKED_BYTES = 64 << 10;
 
 type Listener = (value: never) => void;
 
-/** zlib's inflating of raw deflate by pako, a port of zlib. It tells how much of its input it used, since a gzip member ends where the deflate does. */
+/**
+ * Node's `InflateRaw`, implemented with pako, a port of zlib. It reports how much input it consumed, which shows where a gzip member ends.
+ */
 export class InflateRaw {
   bytesWritten = 0;
   readonly #listeners = new Map<string, Listener>();
@@ -105,6 +107,6 @@ export function createInflateRaw(options: { readonly chunkSize: number }): Infla
   return new InflateRaw(options);
 }
 
-/** Browsers have none: fzstd does it. */
+/** Browsers have no zstd, so callers fall back to fzstd. */
 export const createZstdDecompress = undefined;
 export const zstdDecompressSync = undefined;
