@@ -1,9 +1,15 @@
 import { Checksum, type Segment } from '../net/segment.ts';
 
-/** Segments of a direction whose checksums are verified even if nobody reads their bytes. */
+/** The first segments of a direction have their checksums verified even if the next stage doesn't want their bytes. */
 const SAMPLES = 8;
 
-/** Learns whether the checksums of one direction mean anything: on loopback and with checksum offloading, all of them are wrong. */
+/**
+ * Learns whether the TCP checksums of one direction can be trusted. On loopback, and where the network card computes them (checksum
+ * offloading), a capture shows only wrong checksums. A wrong checksum therefore counts as damage only if at least half of the direction's
+ * checksums were right.
+ *
+ * A damaged segment waits for an intact copy, and is used with a diagnostic if none arrives (`delivery.ts`).
+ */
 export class ChecksumTrust {
   #seen = 0;
   #right = 0;
@@ -22,7 +28,7 @@ export class ChecksumTrust {
     return checksum === Checksum.wrong && this.#areMostlyRight;
   }
 
-  /** The same without counting it. */
+  /** Returns whether the segment is damaged, without counting it as a sample. */
   isDamaged(segment: Segment): boolean {
     return this.#areMostlyRight && segment.checksum() === Checksum.wrong;
   }

@@ -1,6 +1,6 @@
 import type { PacketPosition, PacketTime } from '../capture/packet.ts';
 
-/** A wait is a stall from here on: four retransmission timeouts in a row on Linux. */
+/** A wait of this length or more is a stall. It equals four retransmission timeouts in a row on Linux. */
 export const STALL_MILLIS = 3000;
 
 /** Smaller segments fit through any tunnel: IPv6 guarantees an MTU of 1280 (RFC 8200, section 5). */
@@ -8,62 +8,68 @@ export const FULL_SIZE_BYTES = 1200;
 
 export type Side = 'client' | 'server';
 
-/** What was seen of a connection, whatever it speaks. */
+/** What the TCP analysis observed of one connection, whatever its application protocol. */
 export interface ConnectionFacts {
   readonly stream: number;
   readonly client: string;
   readonly server: string;
   readonly first: PacketPosition;
   readonly last: PacketPosition;
-  /** SYNs of the client; 0 where the capture lacks the beginning, and the sides are a guess. */
+  /** The number of SYNs that the client sent. 0 if the capture lacks the handshake; which side is the client is then a guess. */
   readonly attempts: number;
-  /** Null where the server said nothing. */
+  /** The server's reaction to the connection attempt; null if the capture shows none. */
   readonly answer: 'accepted' | 'refused' | null;
   readonly clientBytes: number;
   readonly serverBytes: number;
-  /** The first bytes of each side; none where the capture lacks the connection's beginning. */
+  /** The first bytes that each side sent; empty if the capture lacks the connection's beginning. */
   readonly clientBegins: Uint8Array;
   readonly serverBegins: Uint8Array;
-  /** How often the server sent data after the client had. */
+  /** How often the server sent data after data from the client: an estimate of the number of responses. */
   readonly responses: number;
-  /** Who sent the first FIN or RST, captured or not; `network` for a reset with another TTL than that of its alleged sender. */
+  /** Who sent the first FIN or RST, captured or not. `network` means a reset whose TTL differs from that of its alleged sender. */
   readonly endedBy: Side | 'network' | null;
   /** The first captured FIN or RST. */
   readonly ended: PacketPosition | null;
-  /** It was an RST, as a socket sends that is closed with unread data (RFC 2525, section 2.17). */
+  /** The connection ended with an RST. A socket also sends one when it is closed with unread data (RFC 2525, section 2.17). */
   readonly isReset: boolean;
-  /** If its last segments with data are as small as a TLS alert, who sent the first of these. */
+  /** If the connection's last data segments are as small as a TLS alert: the side that sent the first of them. */
   readonly firstToAlert: Side | null;
-  /** Bytes of its gaps that the network dropped, not the capture: the receiver lacked them too, or never acknowledged them during a cut. */
+  /**
+   * Bytes of the connection's gaps that the network dropped, as opposed to the capture: the receiver lacked them too, or never acknowledged
+   * them during an outage.
+   */
   readonly droppedBytes: number;
-  /** It has a segment without data. An export of the packets that Wireshark displays as Kafka has none. */
+  /** The connection has a segment without payload. An export of only the packets that Wireshark displays as Kafka has no such segment. */
   readonly hasBareSegment: boolean;
 }
 
-/** A time in which one side's data did not get on. */
+/** A period in which one side's data made no progress. */
 export interface Stall {
   /**
-   * Whose turn it was. `unacknowledged` and `foreign-reset`: the network's. `zero-window`: the receiver's, which did not read.
-   * `unanswered`: the server's, which had acknowledged the data and sent none to anybody.
+   * What the data waited for.
+   *
+   * - `unacknowledged` and `foreign-reset` (a reset sent by a middlebox): the network.
+   * - `zero-window`: the receiving application, which did not read.
+   * - `unanswered`: the server, which had acknowledged the data and then sent no data to any client.
    */
   readonly kind: 'unacknowledged' | 'foreign-reset' | 'zero-window' | 'unanswered';
   readonly stream: number;
   readonly client: string;
   readonly server: string;
-  /** Whose data waited; of a reset, who got it. */
+  /** The side whose data waited. For a reset, the side that received the reset. */
   readonly sender: Side;
   readonly first: PacketPosition;
-  /** The last packet that shows it. A stall that didn't recover may have lasted longer. */
+  /** The last packet that shows the stall. A stall that didn't recover may have lasted longer. */
   readonly last: PacketPosition;
-  /** Up to `last`. Of a reset: how long data had been under way; 0 if none was. */
+  /** The duration that packets prove, up to `last`. For a reset: how long data had been unacknowledged, or 0 if none was. */
   readonly millis: number;
-  /** How long it can have gone on without showing: until the next retransmission or window probe was due, or the capture ended. */
+  /** The longest that the stall can have lasted: until the next retransmission or window probe was due, or the capture ended. */
   readonly presumedMillis: number;
   readonly outcome: 'recovered' | 'closed' | 'open';
   readonly retransmissions: number;
-  /** How long the capture had shown no packet of the connection before. */
+  /** How long the connection had been idle in the capture before the stall. */
   readonly idleMillis: number;
-  /** Null unless it is `unacknowledged`. */
+  /** Null unless `kind` is `unacknowledged`. */
   readonly evidence: StallEvidence | null;
   readonly ttls: readonly [ofReset: number, usual: number] | null;
 }
@@ -72,17 +78,17 @@ export interface Stall {
 export interface StallEvidence {
   /** The smallest segment that was lost. */
   readonly lostBytes: number;
-  /** The largest segment that arrived behind the lost one, by SACK or duplicate ACKs; 0 if none did. */
+  /** The largest segment after the lost one that did arrive, according to SACK or duplicate ACKs; 0 if none did. */
   readonly sackedBytes: number;
-  /** The retransmission that ended the stall; 0 if none did. */
+  /** The size of the retransmission that ended the stall; 0 if none did. */
   readonly repairBytes: number;
-  /** Null where the data was dropped before it reached the tap, which then can't count them. */
+  /** Null if the data was dropped before it reached the capture point, so that the retransmissions can't be counted. */
   readonly failedRetransmissions: number | null;
   /** What the path delivered in that direction during the fault, compared with the lost segment. */
   readonly delivered: 'nothing' | 'smaller-segments' | 'equal-segments';
   /** The receiver's host sent a packet during the fault, on any connection. */
   readonly isReceiverHeard: boolean;
-  /** It was the client's first data, and nothing shows that the server completed the handshake. */
+  /** The stalled data was the client's first, and nothing shows that the server completed the handshake. */
   readonly isFirstData: boolean;
   readonly repeatedSynAcks: number;
   /** The MTU that a router reported for that direction of the path, after the stall had begun. */
@@ -91,31 +97,34 @@ export interface StallEvidence {
 
 export type StallCore = Pick<Stall, 'kind' | 'first' | 'last' | 'millis' | 'outcome'> & Partial<Stall>;
 
-/** A series of short delays of one kind on a path. */
+/** A series of short delays of one kind on a path, which is all connections between a client host and a server. */
 export interface Episode {
-  /** Its events are repairs of lost segments, waits for a delayed ACK, or round trips in which a window or buffer held the sender. */
+  /**
+   * What each event is. `loss`: a lost segment was retransmitted. `nagle`: the sender waited for a delayed ACK. `window`: a window or
+   * buffer limited the sender for a round trip.
+   */
   readonly kind: 'loss' | 'nagle' | 'window';
   /** Null for loss, which counts both directions. */
   readonly sender: Side | null;
   readonly first: PacketPosition;
   readonly last: PacketPosition;
   readonly events: number;
-  /** `loss`: segments sent meanwhile. `nagle`: delayed ACKs meanwhile. */
+  /** How often an event could have happened during the episode. `loss`: the segments sent. `nagle`: the delayed ACKs. */
   readonly chances: number;
   /** `loss`: segments lost. `window`: bytes sent. */
   readonly amount: number;
   /** `loss`: events in which the receiver reported the hole. `window`: events that filled a receive window of known scale. */
   readonly confirmed: number;
   /**
-   * Evidence against it. `loss`: segments that seemed lost, and arrived after their retransmission. `nagle`: events on connections that
-   * mostly send small segments without waiting. `window`: events that left much of a receive window of known scale unused.
+   * Evidence against this kind. `loss`: segments that seemed lost, but arrived after their retransmission. `nagle`: events on connections
+   * that mostly send small segments without waiting. `window`: events that left much of a receive window of known scale unused.
    */
   readonly contradicted: number;
-  /** `loss`: flights that lost segments. One burst of loss may take many round trips to repair. */
+  /** `loss`: the number of flights (windows of data) that lost segments. One burst of loss may take many round trips to repair. */
   readonly bursts: number;
-  /** Its first events, as evidence. */
+  /** The episode's first events, as evidence. */
   readonly examples: readonly EpisodeEvent[];
-  /** How long data was held, in all and at most. */
+  /** The total delay of all events, and the longest single delay. */
   readonly millis: number;
   readonly longestMillis: number;
 }
@@ -129,35 +138,35 @@ export interface EpisodeEvent {
   readonly last: PacketPosition;
 }
 
-/** Takes the bytes of one direction of a path as they pass. `at` is borrowed. */
+/** Counts the bytes of one direction of a path over time. `at` is valid only during the call. */
 export interface ByteMeter {
   add(at: PacketTime, bytes: number): void;
 }
 
 export interface DirectionFacts {
-  /** The headers of its packets were captured. */
+  /** The capture has the IP and TCP headers of this direction's packets. */
   readonly isSeen: boolean;
-  /** Of payload, each once. */
+  /** Payload bytes, without retransmissions. */
   readonly bytes: number;
-  /** With data, as on the wire, retransmissions included. */
+  /** Segments with payload, retransmissions included. An offloaded segment counts as the several that it was on the wire. */
   readonly segments: number;
   /** Retransmitted segments that the receiver needed, and those that it didn't. */
   readonly lost: number;
   readonly spurious: number;
   /** How often the receiver's window closed. */
   readonly zeroWindows: number;
-  /** The least time from a segment to its ACK: from the tap to the receiver and back. */
+  /** The shortest time from a segment to its ACK: the round trip from the capture point to the receiver. */
   readonly ackMillis: number | null;
-  /** That ACK carried no data, so the time includes no work of the application. */
+  /** That fastest ACK carried no data, so `ackMillis` includes no processing time of the application. */
   readonly isAckBare: boolean;
-  /** The least that routers reported by ICMP. */
+  /** The smallest MTU that routers reported by ICMP. */
   readonly mtu: number | null;
   readonly meter: ByteMeter | null;
 }
 
 /** The connections between a client host and a server. */
 export interface PathFacts {
-  /** The endpoints of the first of them. */
+  /** The endpoints of the path's first connection. */
   readonly client: string;
   readonly server: string;
   /** A SYN showed which side is the server. */
@@ -172,34 +181,37 @@ export interface PathFacts {
   readonly episodes: readonly Episode[];
 }
 
-/** The part of the time from a request to its response that was not spent at the server, as far as it is known by now; else 0. */
+/** The network's part of the time from a request to its response, as far as it is known so far; 0 if unknown. */
 export interface Travel {
-  /** Of several taps, the one that has a segment first times it: this is what that adds to the time at the tap nearer the server. */
+  /**
+   * With several capture points, a segment gets its time from the one that recorded it first. This is how much longer that makes the
+   * measured time than it is at the capture point nearest the server.
+   */
   readonly betweenTapsMillis: number;
-  /** From that tap to the server and back. */
+  /** The round trip between the server and the capture point nearest to it. */
   readonly toServerMillis: number;
 }
 
-/** How far the clocks of two captures, by index, are apart. */
+/** The offset between the clocks of two captures. `behind` and `ahead` are the indexes of the captures. */
 export interface ClockOffset {
   readonly behind: number;
   readonly ahead: number;
   readonly millis: number;
-  /** Half the round trip between the two. */
+  /** The uncertainty: half the round trip between the two capture points. */
   readonly errorMillis: number;
 }
 
-/** The connections of a run, which can be queried at any moment. */
+/** The results of the TCP analysis, which can be queried at any moment of a run. */
 export interface WatchedConnections {
-  /** In the order in which they began. Positions are valid until the next packet is read. */
+  /** In the order in which the connections began. The packet positions are valid until the next packet is read. */
   facts(): ConnectionFacts[];
   paths(): PathFacts[];
   stalls(): Stall[];
-  /** Of a connection's path. It keeps up to date. */
+  /** The transit time of a connection's path. The returned object is updated as further packets are read. */
   travel(client: string, server: string): Travel | null;
   clockOffsets(): ClockOffset[];
-  /** Set before the first packet by who wants bytes over time. */
+  /** A caller that wants bytes over time sets this before the first packet. */
   openMeter: (() => ByteMeter) | null;
-  /** How many are missing from the facts because of `MAX_WATCHED_CONNECTIONS`. */
+  /** How many connections are missing from `facts()` because of `MAX_WATCHED_CONNECTIONS`. */
   readonly dropped: number;
 }

@@ -8,7 +8,7 @@ export function sinkOpener(sinks: StreamSinkFactory): SinkOpener {
   return (entry) => sinks.open(new ConnectionView(entry));
 }
 
-/** What a sink can ask about its connection. The answers follow the connection as further packets come. */
+/** The read-only view that a sink gets of its connection. Its properties are live: they change as further packets arrive. */
 class ConnectionView implements TcpConnection {
   readonly stream: number;
   readonly lifetime: LifetimeFacts;

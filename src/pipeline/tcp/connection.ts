@@ -10,7 +10,7 @@ import { type CloseCause, type Direction, opposite, type Suspicion } from './str
 
 const CONTROL_FLAGS = TcpFlag.syn | TcpFlag.fin | TcpFlag.rst;
 
-/** Applies the segments of one connection, in the order of the capture, to its two half streams: each is delivered at once or queued. */
+/** Applies the segments of one connection, in capture order, to its two half streams: each is delivered at once or queued. */
 export class Connection {
   readonly lifetime: Lifetime;
   readonly delivery: Delivery;
@@ -18,7 +18,7 @@ export class Connection {
   lastDataSeconds = 0;
   #packets = 0;
   #bytesAfterEnd = 0;
-  /** The last packet that wasn't in order. Losses that show only at the end are reported there. */
+  /** The last packet that took the slow path. Gaps that are found only when the connection ends are reported at this packet. */
   readonly #lastPosition = noPosition();
 
   constructor(owner: DeliveryOwner, lifetime: Lifetime) {
@@ -34,14 +34,14 @@ export class Connection {
     return this.delivery.closed;
   }
 
-  /** Both directions ended, or it was reset: a later SYN opens a new connection whatever its number. */
+  /** Both directions ended, or the connection was reset. A later SYN opens a new connection, whatever its sequence number. */
   get isOver(): boolean {
     return this.closed || (this.half(0).ended && this.half(1).ended);
   }
 
   /**
-   * Takes a segment that belongs to this connection (see `identity.ts`). It may open the sink and call any of its methods, for both
-   * directions. Returns whether the caller must update its accounting of held bytes and closed connections.
+   * Processes a segment that belongs to this connection (see `identity.ts`). This may open the sink and call any of its methods, for both
+   * directions. Returns whether the caller must update its counts of buffered bytes and closed connections.
    */
   segment(segment: Segment, direction: Direction): boolean {
     const { delivery } = this;
@@ -72,14 +72,14 @@ export class Connection {
     if (!this.closed) this.delivery.flush(cause, position);
   }
 
-  /** How many new bytes have come after the connection was closed, since the last call. */
+  /** Returns how many new bytes arrived after the connection was closed, and resets the count. */
   takeBytesAfterEnd(): number {
     const bytes = this.#bytesAfterEnd;
     this.#bytesAfterEnd = 0;
     return bytes;
   }
 
-  /** Counts bytes that crossed a reset, or that were already reported as missing. */
+  /** Counts bytes that arrive after the close: those that were in flight at a reset, and those already reported as missing. */
   #countAfterEnd(segment: Segment, half: HalfStream): void {
     if (!this.delivery.wasDissected || !half.hasNextSeq || segment.end === segment.start) return;
     const end = seqAdd(segment.seq, segment.payloadLength);
@@ -89,7 +89,7 @@ export class Connection {
     half.advanceTo(end);
   }
 
-  /** Of a connection whose bytes nobody reads, only the end matters. */
+  /** If the sink ignores the connection, nothing is reassembled. Only the end of the connection is tracked. */
   #followIgnored(segment: Segment, direction: Direction, half: HalfStream, other: HalfStream): void {
     const { delivery, lifetime } = this;
     const { flags, seq } = segment;
@@ -106,7 +106,7 @@ export class Connection {
     if (this.isOver) delivery.close('closed');
   }
 
-  /** The path of nearly every segment. It has the same effect as {@link #queue}, without a copy: `npm run bench -- --only chatty`. */
+  /** The fast path, which nearly every segment takes. Equivalent to {@link #queue}, without a copy (`npm run bench -- --only chatty`). */
   #deliverNow(segment: Segment, direction: Direction, half: HalfStream, other: HalfStream): void {
     const { delivery } = this;
     const { seq, payloadLength, bytes, start, end, packet } = segment;
@@ -121,7 +121,7 @@ export class Connection {
     if (payloadLength > 0) delivery.deliver(direction, bytes, start, end, packet);
   }
 
-  /** A segment that is out of order, cut short, or has SYN, FIN or RST. */
+  /** The slow path, for a segment that is out of order, truncated by the snapshot length, or has SYN, FIN or RST. */
   #queue(segment: Segment, direction: Direction, half: HalfStream, other: HalfStream): void {
     const { flags, payloadLength, packet } = segment;
     assignPosition(this.#lastPosition, packet);
@@ -144,7 +144,7 @@ export class Connection {
     if (payloadLength > 0 || (flags & TcpFlag.fin) !== 0) this.#place(segment, seq, 'data', direction);
   }
 
-  /** Only an accepted reset closes the sink, after all that was sent before it. An unconfirmed one waits for {@link flush}. */
+  /** Only an accepted reset closes the sink, after all data sent before it was delivered. An unconfirmed reset waits for {@link flush}. */
   #reset(segment: Segment, direction: Direction, half: HalfStream, other: HalfStream): void {
     const { seq, ack, flags, payloadLength } = segment;
     const isRefusal = !half.isKnown;
@@ -164,7 +164,7 @@ export class Connection {
 
   /** `first` is the sequence number after the SYN. */
   #synchronise(segment: Segment, first: number, direction: Direction, half: HalfStream, other: HalfStream): void {
-    // A SYN-ACK also tells where the other direction begins, should its SYN be missing.
+    // A SYN-ACK also gives the first sequence number of the other direction, in case its SYN is missing.
     const isSynAck = (segment.flags & TcpFlag.ack) !== 0;
     if (isSynAck && (!other.seen || seqGe(other.lowestSeen, segment.ack))) this.#beginAt(opposite(direction), segment.ack);
     if (half.synSeen) return;
@@ -174,7 +174,7 @@ export class Connection {
     this.#beginAt(direction, first);
   }
 
-  /** The handshake says where a direction begins. It may be recorded after data, of which the first bytes are then missing. */
+  /** Sets a direction's start from the handshake. If the handshake was recorded after data, the bytes before that data are missing. */
   #beginAt(direction: Direction, first: number): void {
     const half = this.half(direction);
     if (!half.hasNextSeq) half.startAt(first, true);
@@ -184,7 +184,7 @@ export class Connection {
     }
   }
 
-  /** A late packet shows that a direction begins at `first`: the bytes up to `until` are missing, or will come too late. */
+  /** A late packet shows that a direction begins at `first`: the bytes up to `until` are missing, or will arrive too late. */
   #beginEarlier(direction: Direction, first: number, until: number, position: PacketPosition): void {
     const half = this.half(direction);
     half.base = first;
@@ -200,7 +200,7 @@ export class Connection {
     if (this.lifetime.opener !== null && other.isBeforeBeginning(ack)) this.#beginEarlier(opposite(direction), ack, other.base, packet);
   }
 
-  /** Holds a segment with data, FIN or RST, unless all of it has been delivered. */
+  /** Buffers a segment with data, FIN or RST, unless all of it has been delivered. */
   #place(segment: Segment, seq: number, kind: HeldKind, direction: Direction): void {
     const half = this.half(direction);
     const end = seqAdd(seq, segment.payloadLength);
@@ -214,7 +214,9 @@ export class Connection {
     if (isNeeded) this.#hold(new HeldSegment(segment, seq, kind, this.#packets), direction);
   }
 
-  /** Reports bytes before the next one that come too late, are damaged, or differ from those that were delivered. */
+  /**
+   * Checks the part of a segment before `half.next`. Reports bytes that arrive too late, are damaged, or differ from the delivered ones.
+   */
   #checkOldBytes(segment: Segment, seq: number, isDamaged: boolean, direction: Direction): void {
     const half = this.half(direction);
     const { payloadLength: length, packet } = segment;
@@ -235,7 +237,7 @@ export class Connection {
     if (sum >= 0 && sum !== segment.payloadSum()) this.#report(direction, 'conflict', length, packet);
   }
 
-  /** How many of the bytes `[seq, until)` precede the first one that was delivered. What lies between the two is missing. */
+  /** Returns how many of the bytes `[seq, until)` precede the first delivered byte. Reports any bytes between the two as missing. */
   #bytesBeforeBeginning(seq: number, until: number, direction: Direction, position: PacketPosition): number {
     const half = this.half(direction);
     const { base } = half;
@@ -255,23 +257,26 @@ export class Connection {
   }
 }
 
-/** It has ACK but no SYN, FIN or RST, and the snapshot length did not cut it. */
+/** The segment has ACK but no SYN, FIN or RST, and the snapshot length did not truncate it. */
 function isPlainAndWhole({ flags, start, end, payloadLength }: Segment): boolean {
   return (flags & (CONTROL_FLAGS | TcpFlag.ack)) === TcpFlag.ack && end - start === payloadLength;
 }
 
-/** A bare acknowledgment of delivered bytes changes too little for its checksum to matter. */
+/** A pure ACK of bytes that were already delivered changes so little that its checksum need not be verified. */
 function isHarmlessAck({ flags, payloadLength, ack }: Segment, half: HalfStream, other: HalfStream): boolean {
   return payloadLength === 0 && (flags & CONTROL_FLAGS) === 0 && !half.checksums.isLearning && other.hasDelivered(ack);
 }
 
-/** A capture is in the order of time if an acknowledgment follows the data that it covers, or data follows the acknowledgment of all before it. */
+/**
+ * Whether this segment shows that the capture is in chronological order: an acknowledgment follows the data that it covers, or data follows
+ * the acknowledgment of all earlier data.
+ */
 function showsTimeOrder({ ack, payloadLength }: Segment, seq: number, half: HalfStream, other: HalfStream): boolean {
   const lowestHeld = other.held[0];
   if (lowestHeld !== undefined && seqGt(ack, lowestHeld.seq)) return true;
   if (payloadLength === 0) return false;
   if (half.ackSeen && seqLe(half.acked, seq)) return true;
-  // With one direction only, both numbers must grow.
+  // If the capture has only one direction, both the sequence and the acknowledgment number must grow.
   const { lastData } = half;
   half.lastData = { seq, ack };
   return !other.seen && lastData !== null && seqGt(seq, lastData.seq) && seqGt(ack, lastData.ack);

@@ -1,7 +1,7 @@
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { copyPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
 
-/** Counts the packets of connections that stand in the capture a second time: those of another tap whose clock is behind. */
+/** Counts packets that repeat a connection after it has ended. They come from a second capture point whose clock is behind. */
 export class Copies {
   #packets = 0;
   #first: PacketPosition | null = null;
@@ -11,7 +11,7 @@ export class Copies {
     this.#packets++;
   }
 
-  /** Says how many there were. */
+  /** Reports the count, if there were any. */
   report(diagnostics: DiagnosticSink): void {
     if (this.#first === null) return;
     diagnostics.report({

@@ -7,7 +7,7 @@ import type { Lifetime } from './lifetime.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt, seqMin } from './seq.ts';
 import { type CloseCause, type Direction, type GapCause, opposite, type PositionTest, type StreamSink } from './stream-sink.ts';
 
-/** This many lower acknowledgments after the highest one make that one unlikely: reordering alone gives fewer. */
+/** After this many lower acknowledgments, the highest one is no longer trusted. Reordering alone produces fewer. */
 const LOWER_ACKS_TO_DOUBT = 16;
 
 export interface DeliveryOwner {
@@ -18,17 +18,35 @@ export interface DeliveryOwner {
 }
 
 /**
- * Delivers the held segments of a connection to its sink: each direction in order of sequence, and a segment only after the bytes that it
- * acknowledges, so that a response never precedes its request. Missing bytes are declared a gap after a wait (`WAIT_…` in limits.ts), when a
- * buffer is full, or at the end.
+ * Delivers the buffered ("held") segments of a connection to its sink, and decides when missing bytes become a gap.
+ *
+ * Within a direction, sequence numbers give the order. Between the two directions, acknowledgments do: a segment is delivered only after
+ * all the data that it acknowledges. So a response never precedes its request, in whatever order the capture recorded them.
+ *
+ * A hole in the sequence numbers is reported as a gap when
+ *
+ * - its bytes were acknowledged, no retransmission arrived, and a timeout has expired (`WAIT_…` in limits.ts, in packets of the connection
+ *   and in capture time). The acknowledgment alone isn't enough, because captures often record it before the data. With a second interface
+ *   or file, whose clock may differ, only the long timeout applies;
+ * - a buffer is full; or
+ * - the connection or the capture ends.
+ *
+ * Bytes that weren't acknowledged will be retransmitted, so their hole has no timeout.
+ *
+ * A response that acknowledges bytes not yet seen waits a minute for them (`WAIT_NANOS_UNSEEN`), because each direction may have its own
+ * capture point and clock. Once a later packet shows that those bytes were sent, the normal timeout applies: otherwise each lost request
+ * would hold up a live view.
+ *
+ * A segment with a wrong checksum (see `checksum-trust.ts`) waits for an intact copy, and is used with a diagnostic if none arrives. Of two
+ * intact copies that differ, the first is used and the conflict is reported.
  */
 export class Delivery {
   closed = false;
-  /** Once closed: its sink read it to the end. */
+  /** Set at the close: the connection had a sink that did not ignore it. */
   wasDissected = false;
-  /** The capture is known to be in the order of time, so a direction without SYN may begin where it was first seen. */
+  /** The capture is known to be in chronological order, so a direction without SYN may begin at its first captured segment. */
   isInTimeOrder = false;
-  /** There is a second tap, or bytes have come too late before: holes get the long wait. */
+  /** There is a second capture point, or bytes have arrived too late before. Holes then get only the long timeout. */
   expectsLateCopies = false;
   /** Null until the first byte or gap is delivered, and once closed. */
   sink: StreamSink | null = null;
@@ -43,12 +61,11 @@ export class Delivery {
     this.#lifetime = lifetime;
   }
 
-  /** Its sink does not read it, so its bytes are not reassembled. */
+  /** The sink has no interest in this connection, so its bytes are not reassembled. */
   get isIgnored(): boolean {
     return this.sink === null ? this.#wasIgnored : this.sink.ignoring;
   }
 
-  /** One direction of the connection. */
   half(direction: Direction): HalfStream {
     return direction === 0 ? this.#first : this.#second;
   }
@@ -60,13 +77,13 @@ export class Delivery {
   #open(): StreamSink {
     const sink = this.#owner.createSink();
     this.sink = sink;
-    // A direction without data may have ended before.
+    // A direction without data may have ended before the sink was opened.
     if (this.#first.ended) sink.end(0);
     if (this.#second.ended) sink.end(1);
     return sink;
   }
 
-  /** Segments are held that wait for missing bytes. */
+  /** Some segments are buffered because they wait for missing bytes. */
   get isWaiting(): boolean {
     return this.heldBytes > 0;
   }
@@ -75,19 +92,19 @@ export class Delivery {
     return this.#first.heldBytes + this.#second.heldBytes;
   }
 
-  /** Whether either direction holds more than that. */
+  /** Whether the buffer of either direction exceeds one of these limits. */
   holdsMoreThan(bytes: number, segments: number): boolean {
     const [first, second] = [this.#first, this.#second];
     return Math.max(first.heldBytes, second.heldBytes) > bytes || Math.max(first.held.length, second.held.length) > segments;
   }
 
-  /** See {@link StreamSink.hasOpen}: what is held counts too, since a request may begin in it. */
-  hasOpen(isAsked: PositionTest): boolean {
-    const isHeld = [this.#first, this.#second].some(({ held }) => held.some(({ position }) => isAsked(position)));
-    return isHeld || this.sink?.hasOpen(isAsked) === true;
+  /** See {@link StreamSink.hasOpen}. Buffered segments count too, since a request may begin in one. */
+  hasOpen(matches: PositionTest): boolean {
+    const isHeld = [this.#first, this.#second].some(({ held }) => held.some(({ position }) => matches(position)));
+    return isHeld || this.sink?.hasOpen(matches) === true;
   }
 
-  /** Delivers what can be delivered, and declares a gap for what was awaited long enough. `arrival` counts the connection's packets so far. */
+  /** Delivers what is ready, and declares gaps for holes that have timed out. `arrival` is the connection's packet count so far. */
   deliverReady(now: PacketPosition, arrival: number): void {
     if (!this.isWaiting) return;
     this.#deliverHeld();
@@ -107,12 +124,12 @@ export class Delivery {
     this.#deliverHeld();
   }
 
-  /** Delivers all that is held, with gaps for what is missing. */
+  /** Delivers all buffered segments, with gaps for the missing bytes. */
   drain(): void {
     while (this.isWaiting) this.makeRoom();
   }
 
-  /** Delivers all that is held and closes. Missing bytes at the end of the stream are reported at `position`. */
+  /** Delivers all buffered segments and closes the sink. Missing bytes at the end of the stream are reported at `position`. */
   flush(cause: CloseCause, position: PacketPosition): void {
     this.#deliverHeld();
     this.drain();
@@ -146,7 +163,7 @@ export class Delivery {
     while (!this.closed && (this.#deliverNextHeld(0) || this.#deliverNextHeld(1)));
   }
 
-  /** Delivers the next held segment of a direction. Returns false if there is none, or it must wait. */
+  /** Delivers the next buffered segment of a direction. Returns false if there is none, or it must still wait. */
   #deliverNextHeld(direction: Direction): boolean {
     const half = this.half(direction);
     if (half.held.length === 0 || (!half.hasNextSeq && !this.#start(half))) return false;
@@ -166,7 +183,7 @@ export class Delivery {
     }
   }
 
-  /** Begins a direction without SYN, where evidence says that nothing comes before. */
+  /** Starts a direction that has no SYN, if its first sequence number can be determined by now. Returns whether it did. */
   #start(half: HalfStream): boolean {
     const first = firstIntact(half);
     if (first === null) return false;
@@ -177,7 +194,7 @@ export class Delivery {
     return true;
   }
 
-  /** Where the handshake is in the capture, a direction begins at the latest where the other side acknowledged first. */
+  /** If the capture has the handshake, a direction begins no later than at the other side's lowest acknowledgment number. */
   #beginsAcknowledged(half: HalfStream): boolean {
     return this.#lifetime.opener !== null && half.ackSeen;
   }
@@ -186,11 +203,11 @@ export class Delivery {
     half.startAt(this.#beginOf(half, first), false);
   }
 
-  /** Where a direction begins: at `first`, or where the handshake or an earlier packet shows that there was more. */
+  /** Where a direction begins: at `first`, or earlier if an acknowledgment or another segment shows that there were bytes before. */
   #beginOf(half: HalfStream, first: number): number {
     let begin = first;
     if (this.#beginsAcknowledged(half) && seqLt(half.lowestAck, begin)) begin = half.lowestAck;
-    // One byte before is a keep-alive's.
+    // A sequence number just one byte earlier is a keep-alive, not data.
     return half.seen && seqDiff(half.lowestSeen, begin) < -1 ? half.lowestSeen : begin;
   }
 
@@ -202,7 +219,7 @@ export class Delivery {
     return seqLe(ack, next);
   }
 
-  /** Delivers the bytes of a held segment from `next` up to `until`. */
+  /** Delivers the bytes of a buffered segment from `half.next` up to `until`. */
   #deliverSegment(segment: HeldSegment, direction: Direction, until: number): void {
     const half = this.half(direction);
     const from = seqDiff(half.next, segment.seq);
@@ -250,7 +267,7 @@ export class Delivery {
     if (this.#first.ended && this.#second.ended) this.close('closed');
   }
 
-  /** The direction whose wait should end first: one that doesn't wait for the other, else the one that has waited longer. */
+  /** The direction whose wait should end first: the one that doesn't wait for the other direction, else the one that has waited longer. */
   #blockedDirection(): Direction {
     const [a, b] = [this.#first.held[0], this.#second.held[0]];
     if (a === undefined) return 1;
@@ -284,14 +301,14 @@ export class Delivery {
     return !this.expectsLateCopies && packets >= WAIT_PACKETS && nanos >= WAIT_NANOS;
   }
 
-  /** It acknowledges bytes that the other direction hasn't come to yet, as far as the capture shows. */
+  /** Whether the segment acknowledges bytes beyond all that the capture has shown of the other direction so far. */
   #acknowledgesUnseen({ ack }: HeldSegment, direction: Direction): boolean {
     const other = this.half(opposite(direction));
-    if (ack === null || other.isBeyondWindow(ack) || (other.ackSeen && seqGt(ack, this.#believedAck(other)))) return false;
+    if (ack === null || other.isBeyondWindow(ack) || (other.ackSeen && seqGt(ack, this.#trustedAck(other)))) return false;
     return !other.seen || seqGt(ack, other.highestSeen);
   }
 
-  /** What wasn't acknowledged will be sent again; not after a reset, nor where acknowledgments aren't in the capture. */
+  /** Unacknowledged bytes will be retransmitted. That can't be expected after a reset, or if the capture lacks the other direction. */
   #mayRetransmit(direction: Direction): boolean {
     return this.half(opposite(direction)).seen && this.half(direction).held.at(-1)?.rst !== true;
   }
@@ -299,7 +316,7 @@ export class Delivery {
   /** Declares a gap for the bytes that a direction waits for. `isForced`: even for those that may still be retransmitted. */
   #stopWaiting(direction: Direction, isForced: boolean): void {
     if (this.#stopWaitingForOwnBytes(direction, isForced)) return;
-    // All it needs of its own direction is there: it waits for the other.
+    // The direction lacks none of its own bytes, so it is waiting for acknowledged bytes of the other direction.
     const segment = this.half(direction).peekNext();
     if (segment === null) return;
     const otherDirection = opposite(direction);
@@ -309,7 +326,7 @@ export class Delivery {
     this.#deliverSegment(segment, direction, segment.end);
   }
 
-  /** Goes on without what a direction itself lacks: its beginning, the bytes of a hole, or an intact copy. False if it lacks nothing. */
+  /** Continues without what the direction itself lacks: its start, the bytes of a hole, or an intact copy. False if it lacks nothing. */
   #stopWaitingForOwnBytes(direction: Direction, isForced: boolean): boolean {
     const half = this.half(direction);
     if (!half.hasNextSeq) {
@@ -338,7 +355,8 @@ export class Delivery {
   }
 
   /**
-   * Ends a gap at what the other direction's next segment acknowledges: later bytes were sent after that segment, and may hold its answer.
+   * Ends a gap at the acknowledgment number of the other direction's next segment. Later bytes were sent after that segment, and may
+   * contain the response to it.
    */
   #clampToPeerAck(direction: Direction, until: number): number {
     const half = this.half(direction);
@@ -348,8 +366,8 @@ export class Delivery {
   }
 
   /**
-   * How far a hole goes: to an intact segment behind it, or to what was acknowledged; a damaged segment proves nothing, it may have any
-   * sequence number. What wasn't acknowledged may still come, unless `isForced`.
+   * Where a hole ends: at the next intact segment, or at the highest acknowledgment. A damaged segment proves nothing, because its sequence
+   * number may be wrong. Unacknowledged bytes may still arrive, so they are included only if `isForced`.
    */
   #missingUntil(half: HalfStream, isForced: boolean): number {
     const ahead = half.firstIntactAhead;
@@ -367,16 +385,16 @@ export class Delivery {
     this.#deliverSegment(segment, direction, until);
   }
 
-  /** Bytes that the other side acknowledged, and so received, were not captured; unless its later packets say otherwise. */
+  /** Declares a gap for bytes that the other side acknowledged but the capture lacks, unless later ACKs cast doubt on `ack`. */
   #declareAckedMissing(direction: Direction, ack: number, position: PacketPosition): void {
     const half = this.half(direction);
     if (!half.hasNextSeq) this.#startAt(half, ack);
-    const believed = this.#believedAck(half);
-    this.#declareMissing(direction, seqMin(ack, believed), position);
+    const trusted = this.#trustedAck(half);
+    this.#declareMissing(direction, seqMin(ack, trusted), position);
   }
 
-  /** The highest acknowledgment; not where it stands alone, those after it being lower and the file's order that of time. */
-  #believedAck(half: HalfStream): number {
+  /** The highest acknowledgment, or the second highest if many lower ones followed it in a capture in chronological order. */
+  #trustedAck(half: HalfStream): number {
     return this.isInTimeOrder && half.lowerAcks >= LOWER_ACKS_TO_DOUBT ? half.ackedBefore : half.acked;
   }
 
@@ -388,7 +406,7 @@ export class Delivery {
       const half = this.half(direction);
       if (!half.hasNextSeq && half.ackSeen) this.#startAt(half, half.acked);
       if (!half.hasNextSeq || half.ended) continue;
-      if (half.ackSeen) this.#declareMissing(direction, this.#believedAck(half), position);
+      if (half.ackSeen) this.#declareMissing(direction, this.#trustedAck(half), position);
       if (reset?.direction === direction) this.#declareMissing(direction, reset.seq, position);
     }
   }

@@ -4,13 +4,13 @@ import type { FlowEntry } from './flow-entry.ts';
 const MAX_DELETED = 1024;
 
 /**
- * Ended connections that are remembered, in the order of their ends. (A Set would do, but asking for its first element walks over all that
- * were deleted before: a tenth of `npm run bench -- --only many`.)
+ * A queue of the ended connections that are still remembered, in the order in which they ended. A Set is too slow for this: getting its
+ * first element walks over all deleted ones, which takes a tenth of `npm run bench -- --only many`.
  */
 export class EndedConnections {
   #queue: FlowEntry[] = [];
   #from = 0;
-  /** How many there are. */
+  /** The number of connections, without deleted ones. */
   size = 0;
 
   add(entry: FlowEntry): void {
@@ -29,7 +29,7 @@ export class EndedConnections {
     this.#from = 0;
   }
 
-  /** The one that ended first; null where there is none. */
+  /** The connection that ended first; null if the queue is empty. */
   get oldest(): FlowEntry | null {
     while (this.#queue[this.#from]?.isRemembered === false) this.#from++;
     return this.#queue[this.#from] ?? null;

@@ -5,7 +5,7 @@ import { type FlowKey, FlowTable } from './flow-table.ts';
 import type { Lifetime } from './lifetime.ts';
 import type { Suspension } from './stream-sink.ts';
 
-/** What it takes to resume a connection: a small part of its state. */
+/** The small part of an evicted connection's state that is needed to resume it. */
 export interface EvictedConnection {
   readonly key: FlowKey;
   chained: EvictedConnection | null;
@@ -16,11 +16,11 @@ export interface EvictedConnection {
   readonly first: readonly [number, number];
   readonly base: readonly [number, number];
   readonly next: readonly [number, number];
-  /** Null where nothing was sent yet. */
+  /** Opens the sink that continues the connection; null if it had no sink yet. */
   readonly sinks: Suspension | null;
 }
 
-/** Delivers what a connection holds, and returns what it takes to {@link resume} it; null if that can't be done. */
+/** Delivers a connection's buffered segments, and returns the state needed to {@link resume} it; null if it can't be resumed. */
 export function suspend({ key, stream, connection, otherHalf, rival }: FlowEntry): EvictedConnection | null {
   const { delivery, lifetime, lastDataSeconds } = connection;
   delivery.drain();
@@ -33,7 +33,7 @@ export function suspend({ key, stream, connection, otherHalf, rival }: FlowEntry
   return { key, chained: null, stream, lifetime, lastDataSeconds, sinks, ...numbers };
 }
 
-/** Continues an evicted connection. `openSink` is used if it had sent nothing before. */
+/** Continues an evicted connection. `openSink` is used if the connection had no sink before the eviction. */
 export function resume(evicted: EvictedConnection, openSink: SinkOpener): FlowEntry {
   const entry = new FlowEntry(evicted.stream, evicted.key, evicted.sinks === null ? openSink : sinkOpener(evicted.sinks), evicted.lifetime);
   const { connection } = entry;
@@ -50,7 +50,7 @@ export function resume(evicted: EvictedConnection, openSink: SinkOpener): FlowEn
   return entry;
 }
 
-/** Evicted connections that may go on. */
+/** Evicted connections, which are resumed if another of their segments arrives. */
 export class EvictedConnections {
   readonly #table = new FlowTable<EvictedConnection>();
   readonly #limit: number;
@@ -63,14 +63,14 @@ export class EvictedConnections {
     this.#table.add(connection);
   }
 
-  /** Takes out the one between a segment's endpoints; null where there is none. */
+  /** Removes and returns the connection between a segment's endpoints; null if there is none. */
   take(segment: Segment): EvictedConnection | null {
     const found = this.#table.find(segment);
     if (found !== null) this.#table.remove(found);
     return found;
   }
 
-  /** Where there are too many, takes out the quarter that was silent for longest. */
+  /** If the limit is exceeded, removes and returns the quarter of the connections that has been idle longest. */
   takeExcess(): EvictedConnection[] {
     if (this.#table.size <= this.#limit) return [];
     const all = this.#table.all().sort((a, b) => a.lastDataSeconds - b.lastDataSeconds || a.stream - b.stream);

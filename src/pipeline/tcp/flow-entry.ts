@@ -8,9 +8,9 @@ import type { Direction, StreamSink } from './stream-sink.ts';
 
 export type SinkOpener = (entry: FlowEntry) => StreamSink;
 
-/** A connection in the reassembler's flow table, with its addresses, its relations to other entries, and what the limits count of it. */
+/** A connection in the reassembler's flow table, with its addresses, its links to related entries, and counters for the limits. */
 export class FlowEntry implements DeliveryOwner {
-  /** As Wireshark counts `tcp.stream`. */
+  /** The connection's number, equal to Wireshark's `tcp.stream`. */
   readonly stream: number;
   readonly key: FlowKey;
   readonly connection: Connection;
@@ -23,22 +23,22 @@ export class FlowEntry implements DeliveryOwner {
   partOf: FlowEntry | null = null;
   /** The reverse of {@link partOf}. */
   otherHalf: FlowEntry | null = null;
-  /** The connection whose first segment this one's repeats between other endpoints. */
+  /** An earlier connection between other endpoints that began with the same segment: probably this connection before NAT. */
   openedBefore: FlowEntry | null = null;
   /** Another connection between the same endpoints at the same time, with other sequence numbers: see `rivals.ts`. */
   rival: FlowEntry | null = null;
-  /** The packet with which its rival began, until this connection shows that it goes on. */
+  /** The packet that opened the rival. Reset to null when this connection sends new data, which shows that it is still alive. */
   displaced: { readonly at: PacketPosition; readonly isBySyn: boolean } | null = null;
-  /** It was found to carry the same bytes as its rival. */
+  /** This connection was found to carry the same bytes as its rival. */
   repeatsRival = false;
-  /** The stream number that its handshake got when it was recorded again after the end. */
+  /** The stream number that Wireshark gives the duplicate, if the handshake was recorded again after the connection's end. */
   repeatedAs: number | null = null;
 
-  /** It has ended, and is one of the `EndedConnections`. */
+  /** The connection has ended, and is in `EndedConnections`. */
   isRemembered = false;
-  /** Ordinal of its last segment among those of all connections, for eviction. */
+  /** The reassembler's segment count at this connection's last segment. The least recently used connections are evicted first. */
   lastUsed = 0;
-  /** Its part of the reassembler's total of held bytes. */
+  /** This connection's share of the reassembler's total of buffered bytes. */
   countedBytes = 0;
   readonly #openSink: SinkOpener;
 

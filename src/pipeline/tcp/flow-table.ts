@@ -2,9 +2,9 @@ import { hostPort, isKafkaPort } from '../net/address.ts';
 import type { Segment } from '../net/segment.ts';
 import type { Direction } from './stream-sink.ts';
 
-/** The two endpoints of a connection, as the words of a {@link Segment}; the first one is `source`. */
+/** The two endpoints of a connection, with addresses as 32-bit words as in {@link Segment}. The first endpoint is `source`. */
 export class FlowKey {
-  // All that IPv4 has comes first, to be close together in memory: `npm run bench -- --only small`.
+  // The fields that IPv4 uses come first, to be close together in memory (`npm run bench -- --only small`).
   readonly ipVersion: 4 | 6;
   readonly sourcePort: number;
   readonly destinationPort: number;
@@ -31,7 +31,7 @@ export class FlowKey {
     this.destination2 = segment.destination2;
   }
 
-  /** 0 if the first endpoint sent the segment, 1 if the second, -1 if it belongs to others. */
+  /** 0 if the first endpoint sent the segment, 1 if the second did, -1 if the segment is between other endpoints. */
   directionOf(segment: Segment): Direction | -1 {
     if (segment.ipVersion !== this.ipVersion) return -1;
     if (
@@ -53,7 +53,7 @@ export class FlowKey {
     return -1;
   }
 
-  /** Of IPv6, as far as the last words don't tell. */
+  /** Compares the first three words of the IPv6 addresses. The caller has compared the last word. */
   #isFromSource(segment: Segment): boolean {
     return (
       segment.source0 === this.source0 &&
@@ -76,7 +76,7 @@ export class FlowKey {
     );
   }
 
-  /** Whether a segment goes between one of these endpoints and a third: to the first, or from the second. */
+  /** Whether a segment has exactly one endpoint of direction 1: it goes to the first endpoint, or comes from the second. */
   sharesEndpoint(segment: Segment): boolean {
     if (segment.ipVersion !== this.ipVersion) return false;
     const { destination0, destination1, destination2, destination3, source0, source1, source2, source3 } = segment;
@@ -91,7 +91,7 @@ export class FlowKey {
     return isToFirst !== isFromSecond;
   }
 
-  /** A guess by the ports, for want of a handshake: the server has one of Kafka's, or else the lower one. */
+  /** A guess for connections without a handshake: the server has a well-known port or one of Kafka's, or else the lower port. */
   get likelyClient(): Direction {
     const rank = (port: number) => (port < 1024 || isKafkaPort(port) ? port : port + 0x10000);
     return rank(this.sourcePort) >= rank(this.destinationPort) ? 0 : 1;
@@ -107,19 +107,22 @@ export class FlowKey {
 
 const FIRST_BUCKETS = 1024;
 
-/** What is kept of a connection in a {@link FlowTable}. */
+/** An entry of a {@link FlowTable}. */
 interface Chained<Flow> {
   readonly key: FlowKey;
-  /** The next in its bucket. */
+  /** The next entry in the same bucket. */
   chained: Flow | null;
 }
 
-/** Finds what is kept of a segment's connection by its endpoints, whichever of them sent it. Chained buckets of int32 hashes: `npm run bench`, many. */
+/**
+ * A hash table that finds a segment's connection by its endpoints, in either direction. It uses chained buckets and int32 hashes for speed
+ * (`npm run bench -- --only many`).
+ */
 export class FlowTable<Flow extends Chained<Flow>> {
   #buckets: (Flow | null)[] = new Array(FIRST_BUCKETS).fill(null);
   #size = 0;
   #last: Flow | null = null;
-  /** Direction of the segment that was last found. */
+  /** The direction of the segment in the entry that the last successful {@link find} returned. */
   direction: Direction = 0;
 
   get size(): number {
@@ -150,7 +153,7 @@ export class FlowTable<Flow extends Chained<Flow>> {
     this.#last = flow;
   }
 
-  /** Returns whether it was in the table. */
+  /** Returns whether the entry was in the table. */
   remove(flow: Flow): boolean {
     if (this.#last === flow) this.#last = null;
     const bucket = this.#bucketOf(flow.key);
@@ -186,7 +189,7 @@ export class FlowTable<Flow extends Chained<Flow>> {
     for (const flow of flows) this.#insert(flow);
   }
 
-  /** The same for both directions: made of sums over the endpoints. */
+  /** The hash adds source and destination, so it is the same for both directions. */
   #bucketOf(key: FlowKey | Segment): number {
     let addresses = (key.source3 + key.destination3) | 0;
     if (key.ipVersion === 6)

@@ -7,48 +7,48 @@ import { RecentGaps } from './recent-gaps.ts';
 import { RecentSums } from './recent-sums.ts';
 import { seqAdd, seqDiff, seqGt, seqLe, seqLt, seqMax } from './seq.ts';
 
-/** What a held segment costs beside its bytes, measured on Node 20, so that many small ones count as what they are. */
+/** The memory that a buffered segment takes beside its payload, measured on Node 20. It keeps many small segments within the limits. */
 const HELD_OVERHEAD_BYTES = 384;
-/** Held segments on either side of a new one that are searched for an overlap. */
+/** How many buffered segments on either side of a new one are checked for an overlap. */
 const NEIGHBOURS_COMPARED = 4;
 /**
- * A difference of sequence numbers changes its sign at 2 GiB. So a remembered number that falls more than a window behind is moved up to this
- * distance, which is a little less than a window so that it happens only every 64 MiB.
+ * The 32-bit difference of two sequence numbers changes its sign at 2 GiB. So a stored number that falls more than a maximum window behind
+ * is moved forward to this distance. The distance is a little less than a window, so that this happens only every 64 MiB.
  */
 const HISTORY_BYTES = MAX_WINDOW_BYTES - (1 << 26);
 
-/** One direction of a connection: how far it was sent, acknowledged and delivered, and the segments that wait for earlier bytes. */
+/** One direction of a connection: how far it was sent, acknowledged and delivered, and the segments buffered ("held") out of order. */
 export class HalfStream {
   // What was delivered.
-  /** `next` is known: from a SYN, or from evidence of where the capture joined the stream. */
+  /** `next` is known, from a SYN or from evidence of where the capture joined the stream. */
   hasNextSeq = false;
   /** Sequence number of the next byte to deliver. Changed by {@link advanceTo}. */
   next = 0;
-  /** Its FIN was delivered. */
+  /** The FIN of this direction was delivered. */
   ended = false;
   /** Sequence number of stream offset 0. */
   first = 0;
-  /** The lowest number known to be part of the stream. In a long stream it trails `next`: see {@link isNearBeginning}. */
+  /** The lowest sequence number known to be part of the stream. In a long stream it trails `next`: see {@link isNearBeginning}. */
   base = 0;
-  /** `base` is where the stream begins, not only where the capture joined it. */
+  /** `base` is the real start of the stream, not only the point where the capture joined it. */
   beginsWhole = false;
-  /** Null until there is one. */
+  /** These two are allocated on first use. */
   recentSums: RecentSums | null = null;
   gaps: RecentGaps | null = null;
 
   // What was sent.
   /** The capture has packets of this direction, valid or not. */
   hasPackets = false;
-  /** It has a valid one, and all of those lie in `[lowestSeen, highestSeen]`. */
+  /** The capture has a valid packet of this direction. The sequence numbers of all valid ones lie in `[lowestSeen, highestSeen]`. */
   seen = false;
   lowestSeen = 0;
   highestSeen = 0;
-  /** The same as `highestSeen`, or one less if only segments without data are that far: they follow a FIN. */
+  /** Equal to `highestSeen`, or one less if only segments without data reach that far, as the ACKs after a FIN do. */
   dataEnd = 0;
-  /** It has a SYN, and `synNext` is the number after that. */
+  /** A SYN was seen, and `synNext` is the sequence number after it. */
   synSeen = false;
   synNext = 0;
-  /** The numbers of the last segment with data, until the capture is known to be in the order of time. */
+  /** The numbers of the last data segment. Maintained only until the capture is known to be in chronological order. */
   lastData: { readonly seq: number; readonly ack: number } | null = null;
   readonly checksums = new ChecksumTrust();
 
@@ -60,16 +60,16 @@ export class HalfStream {
   lowestAck = 0;
   lowerAcks = 0;
 
-  // What waits.
+  // What is buffered.
   /** Sorted by sequence number, then by arrival. */
   readonly held: HeldSegment[] = [];
-  /** Memory that they take. */
+  /** The memory that the buffered segments take, overhead included. */
   heldBytes = 0;
-  /** The packet that acknowledged the hole before them, and its ordinal in the connection; null until one does. */
+  /** The packet that acknowledged the hole before the buffered segments, and its ordinal in the connection; null until one does. */
   holeAcked: PacketPosition | null = null;
   holeAckedArrival = 0;
 
-  /** Whether a segment that begins at `seq` can be delivered without looking at held ones. */
+  /** Whether a segment that begins at `seq` can be delivered at once: it is next in order, and nothing is buffered. */
   isNext(seq: number): boolean {
     return seq === this.next && this.hasNextSeq && !this.ended && this.heldBytes === 0;
   }
@@ -79,18 +79,18 @@ export class HalfStream {
     return this.hasNextSeq && seqLe(seq, this.next);
   }
 
-  /** A segment or an acknowledgment has shown its sequence numbers. */
+  /** A segment or an acknowledgment has shown which sequence numbers this direction uses. */
   get isKnown(): boolean {
     return this.seen || this.ackSeen;
   }
 
-  /** The sender's SND.NXT, as far as the capture shows it. Only if {@link isKnown}. */
+  /** The sender's SND.NXT, as far as the capture shows it. Valid only if {@link isKnown}. */
   get sendNext(): number {
     if (!this.ackSeen) return this.highestSeen;
     return this.seen ? seqMax(this.highestSeen, this.acked) : this.acked;
   }
 
-  /** Notes that a packet of this direction with that sequence number, and data up to `end`, was seen. */
+  /** Records a segment of this direction with the sequence numbers `[seq, end)`. */
   sawSeq(seq: number, end: number): void {
     if (!this.seen || seqLt(seq, this.lowestSeen)) this.lowestSeen = seq;
     if (!this.seen || seqGt(end, this.highestSeen)) this.#moveHighestSeen(seq, end);
@@ -104,8 +104,8 @@ export class HalfStream {
   }
 
   /**
-   * Whether a number can be none of this direction's: it lies well before its beginning, further ahead than `maxMissed` bytes, or behind its end if it
-   * `isOver`.
+   * Whether a sequence number can't belong to this direction: it lies well before the start, more than `maxMissed` bytes ahead, or after
+   * the end if the connection `isOver`.
    */
   isOutside(seq: number, maxMissed: number, isOver: boolean): boolean {
     if (!this.hasNextSeq && !this.ackSeen) return this.seen && this.distanceTo(seq) > maxMissed;
@@ -114,13 +114,13 @@ export class HalfStream {
     return seqDiff(seq, this.next) > (isOver ? 0 : maxMissed);
   }
 
-  /** How far a number is from where this direction stands; -1 where that isn't known. */
+  /** The distance in bytes from `seq` to this direction's current sequence number; -1 if that isn't known. */
   distanceTo(seq: number): number {
     if (!this.seen && !this.ackSeen) return -1;
     return Math.abs(seqDiff(seq, this.seen ? this.highestSeen : this.acked));
   }
 
-  /** Takes an acknowledgment of this direction; one of bytes that can't have been sent is ignored. */
+  /** Records an acknowledgment of this direction's data. An acknowledgment of bytes that can't have been sent is ignored. */
   sawAck(ack: number, packet: PacketPosition, arrival: number): void {
     if (this.isBeyondWindow(ack)) return;
     if (!this.ackSeen) {
@@ -144,7 +144,7 @@ export class HalfStream {
     }
   }
 
-  /** {@link sawSeq} for an ignored connection. There `next` stands still, and a later connection without a SYN is not told apart. */
+  /** {@link sawSeq} for an ignored connection. `next` doesn't advance there, so port reuse without a SYN is not detected. */
   followSeq(seq: number, end: number): void {
     if (!this.seen) this.lowestSeen = seq;
     if (!this.seen || !isShortlyBefore(end, this.highestSeen)) this.#moveHighestSeen(seq, end);
@@ -159,7 +159,7 @@ export class HalfStream {
     this.ackSeen = true;
   }
 
-  /** A sequence number that no window reaches. */
+  /** Whether `seq` is further ahead than the largest possible TCP window. */
   isBeyondWindow(seq: number): boolean {
     return this.hasNextSeq && seqDiff(seq, this.next) > MAX_WINDOW_BYTES;
   }
@@ -177,13 +177,13 @@ export class HalfStream {
     this.beginsWhole = beginsWhole;
   }
 
-  /** All before `seq` was delivered or reported as missing. */
+  /** Records that all bytes before `seq` were delivered or reported as missing. */
   advanceTo(seq: number): void {
     this.next = seq;
     if ((seq - this.base) >>> 0 > MAX_WINDOW_BYTES) this.#forgetBefore(seqAdd(seq, -HISTORY_BYTES));
   }
 
-  /** `base` is still the first byte that was seen. */
+  /** The stream is short enough that `base` has not been moved forward, and is still the first byte seen. */
   get isNearBeginning(): boolean {
     return (this.next - this.base) >>> 0 < HISTORY_BYTES;
   }
@@ -191,7 +191,7 @@ export class HalfStream {
   #forgetBefore(oldest: number): void {
     this.base = oldest;
     this.lowestSeen = seqMax(this.lowestSeen, oldest);
-    // These stand still while the capture lacks one direction.
+    // These don't advance by themselves while the capture lacks one direction.
     this.highestSeen = seqMax(this.highestSeen, oldest);
     this.acked = seqMax(this.acked, oldest);
     this.ackedBefore = seqMax(this.ackedBefore, oldest);
@@ -216,7 +216,7 @@ export class HalfStream {
     this.gaps.add(from, until);
   }
 
-  /** Keeps a segment, unless an intact one that is held covers it. Returns whether it differs from an intact one. */
+  /** Buffers a segment, unless an intact buffered segment covers it. Returns whether its bytes conflict with an intact segment's. */
   hold(segment: HeldSegment): boolean {
     const at = this.#placeFor(segment.seq);
     let conflicts = false;
@@ -231,7 +231,7 @@ export class HalfStream {
     return conflicts;
   }
 
-  /** Behind the held segments that begin there or before. */
+  /** The index at which to insert a segment: after the buffered segments that begin at or before `seq`. */
   #placeFor(seq: number): number {
     let low = 0;
     let high = this.held.length;
@@ -243,7 +243,10 @@ export class HalfStream {
     return low;
   }
 
-  /** The copy to deliver next: an intact one, else a damaged one if allowed; with the next byte rather than without, the first to come. */
+  /**
+   * The buffered segment to deliver next. Prefers an intact one (a damaged one only if `damagedToo`), then one whose captured bytes include
+   * the next byte, then the one that arrived first.
+   */
   peekNext(damagedToo = false): HeldSegment | null {
     let best: HeldSegment | null = null;
     for (const segment of this.held) {
@@ -260,13 +263,13 @@ export class HalfStream {
     return holds === best.holds(this.next) ? segment.arrival < best.arrival : holds;
   }
 
-  /** Nothing of it is left to deliver. */
+  /** Whether nothing of the segment is left to deliver. */
   isConsumed(segment: HeldSegment): boolean {
     const left = seqDiff(segment.end, this.next);
     return left < 0 || (left === 0 && !segment.rst && (!segment.fin || this.ended));
   }
 
-  /** Takes out a segment of which nothing is left to deliver; null where there is none. */
+  /** Removes and returns a buffered segment of which nothing is left to deliver; null if there is none. */
   dropConsumed(): HeldSegment | null {
     for (let i = 0; i < this.held.length; i++) {
       const segment = this.held[i] as HeldSegment;
@@ -297,7 +300,7 @@ export class HalfStream {
     this.holeAcked = null;
   }
 
-  /** The first intact segment held behind `next`; null where there is none. */
+  /** The first intact buffered segment that begins after `next`; null if there is none. */
   get firstIntactAhead(): HeldSegment | null {
     for (const segment of this.held) if (!segment.damaged && seqGt(segment.seq, this.next)) return segment;
     return null;

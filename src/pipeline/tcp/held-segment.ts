@@ -2,25 +2,28 @@ import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
 import { seqAdd, seqDiff, seqLe } from './seq.ts';
 
-/** `data` may have a FIN. `damaged` has a wrong checksum, so its flags and acknowledgment mean nothing. `reset` was accepted. */
+/** A `data` segment may have a FIN. A `damaged` one has a wrong checksum, so its flags and ACK are ignored. A `reset` was accepted. */
 export type HeldKind = 'data' | 'damaged' | 'reset';
 
-/** A segment that can't be delivered yet: the only bytes that this stage copies. FIN and RST are held like a byte of their own. */
+/**
+ * A buffered segment that can't be delivered yet. Its payload is the only data that this stage copies. A FIN or RST is buffered like a byte
+ * of data, so that it is delivered in order.
+ */
 export class HeldSegment {
   readonly seq: number;
-  /** Sequence number behind its last byte on the wire; more than was captured where the snapshot length cut it. */
+  /** The sequence number after the last byte on the wire. Beyond the captured bytes if the snapshot length truncated the segment. */
   readonly end: number;
-  /** Acknowledgment number it carries: what it answers lies before that. Null where it acknowledges nothing. */
+  /** The acknowledgment number: the data that this segment responds to lies before it. Null without the ACK flag, or if damaged. */
   readonly ack: number | null;
   readonly bytes: Uint8Array;
   readonly fin: boolean;
   readonly rst: boolean;
-  /** Its checksum is wrong where the direction's others are right: used only where no other copy comes. */
+  /** The checksum is wrong, although this direction's checksums are mostly right. The segment is used only if no other copy arrives. */
   readonly damaged: boolean;
-  /** Bytes of it were delivered although it is damaged. */
+  /** Bytes of the segment were delivered although it is damaged. */
   isUsed = false;
   readonly position: PacketPosition;
-  /** Packets of its connection before it. */
+  /** The ordinal of its packet among those of the connection. */
   readonly arrival: number;
 
   constructor(segment: Segment, seq: number, kind: HeldKind, arrival: number) {
@@ -36,24 +39,24 @@ export class HeldSegment {
     this.arrival = arrival;
   }
 
-  /** Its end marks the end of the stream. */
+  /** The segment ends the stream. */
   get isLast(): boolean {
     return this.fin || this.rst;
   }
 
-  /** It has the byte with that sequence number. */
+  /** Whether the captured bytes include the one with this sequence number. */
   holds(seq: number): boolean {
     const at = seqDiff(seq, this.seq);
     return at >= 0 && at < this.bytes.length;
   }
 
-  /** All that the other one could bring is in this one. */
+  /** Whether `other` adds nothing to this segment: no byte, FIN or RST. */
   covers(other: HeldSegment): boolean {
     const from = seqDiff(other.seq, this.seq);
     return from >= 0 && from + other.bytes.length <= this.bytes.length && seqLe(other.end, this.end) && !other.isLast;
   }
 
-  /** The two have different bytes where they overlap. */
+  /** Whether the two segments have different bytes where they overlap. */
   differs(other: HeldSegment): boolean {
     const shift = seqDiff(other.seq, this.seq);
     const until = Math.min(this.bytes.length, shift + other.bytes.length);

@@ -6,15 +6,25 @@ import type { HalfStream } from './half-stream.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLt } from './seq.ts';
 import { type Direction, opposite } from './stream-sink.ts';
 
-// Whether a segment belongs to a connection between its endpoints, or to an earlier or later one. Nothing here changes a connection.
+// Decides whether a segment belongs to the known connection between its endpoints, or to an earlier or later one (port reuse). Nothing here
+// changes a connection. The handshake decides if the capture has it. If it is missing or repeated, these rules apply:
+//
+// - The same sequence numbers within four minutes of an ended connection's last data are duplicates, from a capture point whose clock is
+//   behind. They are counted and ignored. Different data still means a new connection, since some programs use fixed sequence numbers.
+// - Data whose sequence and acknowledgment numbers are both out of range belongs to a new connection, which keeps the stream number, as in
+//   Wireshark. After four seconds without data, one number out of range is enough. Sooner, it is a stray segment: a connection that
+//   restarted at each of those would lose its pending requests.
+// - New numbers don't end the old connection at once. Both are followed until the packets decide (`rivals.ts`).
+// - An evicted connection that continues is resumed with its stream number, stream offsets and `KafkaConnection`
+//   (`evicted-connections.ts`).
 
 const STATE_FLAGS = TcpFlag.syn | TcpFlag.fin | TcpFlag.rst | TcpFlag.ack;
 /**
- * The same numbers are copies for this long after a connection's last data, because no new connection between the same endpoints may use
- * them (twice the maximum segment lifetime, RFC 9293, section 3.6.1).
+ * For this long after a connection's last data, the same sequence numbers are duplicates: TCP forbids them to a new connection between the
+ * same endpoints for twice the maximum segment lifetime (RFC 9293, section 3.6.1).
  */
-const COPY_SECONDS = 240;
-/** After this much silence, one number outside the window is enough to tell another connection. */
+const DUPLICATE_SECONDS = 240;
+/** After this long without data, one number outside the window is enough to show a new connection. */
 const SILENCE_SECONDS = 4;
 
 /** What these rules read of a `Connection`. */
@@ -31,15 +41,15 @@ export function acceptsSyn(connection: ConnectionState, segment: Segment, direct
   const first = seqAdd(segment.seq, 1);
   const half = connection.half(direction);
   const other = connection.half(opposite(direction));
-  // A damaged one changes nothing, whatever its number.
+  // A damaged SYN is ignored by the connection, so it must not open a new one, whatever its sequence number.
   if (half.checksums.isDamaged(segment)) return true;
   const isSynAck = (segment.flags & TcpFlag.ack) !== 0;
   if (half.synSeen) {
     if (half.synNext !== first) return false;
     if (isSynAck || !connection.isOver) return true;
-    // After the end of a connection with data, the same SYN is a copy from a tap whose clock is behind.
+    // After the end of a connection with data, the same SYN is a duplicate from a capture point whose clock is behind.
     const { wasDissected, isIgnored } = connection.delivery;
-    return (wasDissected || isIgnored) && !isSilentFor(connection, COPY_SECONDS, segment.packet);
+    return (wasDissected || isIgnored) && !isSilentFor(connection, DUPLICATE_SECONDS, segment.packet);
   }
   if (half.seen) return half.lowestSeen === first || (half.hasNextSeq && half.base === first) || (half.ackSeen && half.lowestAck === first);
   if (isSynAck) return !other.synSeen || other.synNext === segment.ack || seqGe(other.next, segment.ack);
@@ -47,8 +57,8 @@ export function acceptsSyn(connection: ConnectionState, segment: Segment, direct
 }
 
 /**
- * Whether data belongs to a later connection between the same endpoints, whose handshake the capture lacks. The same connection looks
- * like that too if the capture lacks so much of it that its numbers tell nothing any more.
+ * Whether a data segment belongs to a later connection between the same endpoints, whose handshake the capture lacks. This is also true for
+ * the same connection if the capture lacks so much of it that its sequence numbers are out of range.
  */
 export function isPortReuse(connection: ConnectionState, segment: Segment, direction: Direction): boolean {
   const half = connection.half(direction);
@@ -59,12 +69,12 @@ export function isPortReuse(connection: ConnectionState, segment: Segment, direc
   if (outOfWindowCount(connection, segment, direction, MAX_HELD_BYTES) === 2) return true;
   if (!isSilent(connection, segment.packet)) return false;
   if (outOfWindowCount(connection, segment, direction, MAX_WINDOW_BYTES) > 0) return true;
-  return half.hasNextSeq && seqLt(segment.seq, half.next) && isSilentFor(connection, COPY_SECONDS, segment.packet);
+  return half.hasNextSeq && seqLt(segment.seq, half.next) && isSilentFor(connection, DUPLICATE_SECONDS, segment.packet);
 }
 
 /**
- * Whether data after a repeated handshake differs from what the ended connection had. It is then no copy but another connection, of a
- * program that chooses fixed sequence numbers.
+ * Whether data after a repeated handshake differs from the data of the ended connection. If so, this is not a duplicate but a new
+ * connection, made by a program that uses fixed sequence numbers.
  */
 export function differsFromCopy(connection: ConnectionState, segment: Segment, direction: Direction): boolean {
   const half = connection.half(direction);
@@ -76,13 +86,13 @@ export function differsFromCopy(connection: ConnectionState, segment: Segment, d
   return sum >= 0 && sum !== segment.payloadSum();
 }
 
-/** Whether a segment is a bare acknowledgment that can't be this connection's. */
+/** Whether a segment is a pure ACK that can't belong to this connection. */
 export function isForeignAck(connection: ConnectionState, segment: Segment, direction: Direction): boolean {
   if (segment.payloadLength > 0 || (segment.flags & STATE_FLAGS) !== TcpFlag.ack) return false;
   return isOfHalfOpenPredecessor(connection, segment, direction) || outOfWindowCount(connection, segment, direction, MAX_HELD_BYTES) === 2;
 }
 
-/** The server answers a SYN by acknowledging what the client never sent: it still has the connection before (RFC 9293, section 3.5.1). */
+/** The server answers a SYN by acknowledging bytes never sent: it still has the previous connection open (RFC 9293, section 3.5.1). */
 function isOfHalfOpenPredecessor(connection: ConnectionState, { ack }: Segment, direction: Direction): boolean {
   const server = connection.half(direction);
   const client = connection.half(opposite(direction));
@@ -91,7 +101,7 @@ function isOfHalfOpenPredecessor(connection: ConnectionState, { ack }: Segment, 
   return ahead < 0 || ahead > UNSCALED_WINDOW_BYTES;
 }
 
-/** How many of a segment's two numbers can't be this connection's, if the capture lacks at most `maxMissed` bytes of a direction. */
+/** How many of `seq` and `ack` (0 to 2) are out of range, assuming that the capture lacks at most `maxMissed` bytes of a direction. */
 function outOfWindowCount(connection: ConnectionState, { seq, ack }: Segment, direction: Direction, maxMissed: number): number {
   const { isOver } = connection;
   const isSeqOutside = connection.half(direction).isOutside(seq, maxMissed, isOver);
@@ -99,7 +109,7 @@ function outOfWindowCount(connection: ConnectionState, { seq, ack }: Segment, di
   return Number(isSeqOutside) + Number(isAckOutside);
 }
 
-/** Whether a connection has had no data for so long that other numbers mean another connection. */
+/** Whether a connection has had no data for so long that unexpected sequence numbers mean a new connection. */
 export function isSilent(connection: ConnectionState, now: PacketPosition): boolean {
   return isSilentFor(connection, SILENCE_SECONDS, now);
 }

@@ -4,21 +4,22 @@ import type { HalfStream } from './half-stream.ts';
 import { seqAdd, seqDiff, seqGt, seqLt, seqMax } from './seq.ts';
 import { type ConnectionEnd, type Direction, type LifetimeFacts, opposite } from './stream-sink.ts';
 
-/** A reset further than this from its sender's next byte is outside the window: a receive buffer of Linux grows to 6 MiB (`tcp_rmem`). */
+/** A reset further than this from its sender's next byte is outside the window: Linux receive buffers grow to 6 MiB (`tcp_rmem`). */
 const MAX_RESET_DISTANCE = 16 << 20;
-/** A segment that comes this long after a reset did not cross it on the way: the connection is alive. */
+/** A segment that arrives this long after a reset was not already in flight at the reset: the connection is alive. */
 const IN_FLIGHT_NANOS = 4e9;
 
 /**
- * What a receiver does with a reset. It accepts one at exactly the next sequence number that it expects, and ignores one outside its
- * window (RFC 9293, section 3.10.7.4). In between, a capture can't tell: it may lack segments, and stacks differ (RFC 5961, section 3).
+ * What a receiver does with a reset. It accepts a reset at exactly the next sequence number that it expects, and ignores one outside its
+ * window (RFC 9293, section 3.10.7.4). In between, the outcome is unknown: the capture may lack segments, and TCP stacks differ (RFC 5961,
+ * section 3).
  */
 export type ResetVerdict = 'accepted' | 'ignored' | 'unconfirmed';
 
-/** A reset that counts as the end unless later segments speak against it. */
+/** A reset that counts as the connection's end unless later segments contradict it. */
 export interface UnconfirmedReset {
   readonly direction: Direction;
-  /** Where it says that its sender's stream ends. */
+  /** The sequence number at which the reset claims that its sender's stream ends. */
   readonly seq: number;
   /** Null without the ACK flag. */
   readonly ack: number | null;
@@ -28,14 +29,26 @@ interface Candidate extends UnconfirmedReset {
   readonly end: ConnectionEnd;
   /** The receiver's highest acknowledgment before the current segment. */
   acked: number;
-  /** Its sender went on, or its receiver repeated an acknowledgment, as a challenge ACK does. */
+  /** The reset's sender sent more, or its receiver repeated an acknowledgment, as a challenge ACK does. */
   isContradicted: boolean;
-  isBelieved: boolean;
+  isAssumedEnd: boolean;
 }
 
 /**
- * How a connection was opened and how it ended. Only this class judges FINs and resets: reassembly, the TCP analysis and the sinks all
- * read {@link end}. In its methods, `sender` is the half in which a segment travels, and `receiver` the other one.
+ * How a connection was opened and how it ended. Only this class judges FINs and resets, also for connections whose bytes are ignored.
+ * Exchanges, `trace`, findings and extracts all read {@link end}: the first FIN, or the first reset that the receiver did not ignore.
+ *
+ * A reset is judged by its sequence number:
+ *
+ * - Accepted, if that is its sender's next one, or the reset refuses a SYN. The connection is closed. This is final even if the network
+ *   dropped the reset after the capture point: later bytes are reported as `tcp-dropped`.
+ * - Ignored, if that was already acknowledged or is more than 16 MiB away, or the reset answers a half-open earlier connection. It ends
+ *   nothing, and proves no missing bytes.
+ * - Unconfirmed otherwise. The connection stays open, and the reset is its end unless a challenge ACK or further traffic contradicts it.
+ *
+ * A FIN or reset that acknowledges one byte more than was sent answers a FIN that the capture lacks, so the other side closed first.
+ *
+ * In the methods, `sender` is the half stream in which the segment travels, and `receiver` is the other one.
  */
 export class Lifetime implements LifetimeFacts {
   /** Who sent the SYN; null if the capture lacks the handshake, or both sides sent one. */
@@ -48,25 +61,25 @@ export class Lifetime implements LifetimeFacts {
   #candidate: Candidate | null = null;
 
   get end(): ConnectionEnd | null {
-    return this.#end ?? (this.#candidate?.isBelieved ? this.#candidate.end : null);
+    return this.#end ?? (this.#candidate?.isAssumedEnd ? this.#candidate.end : null);
   }
 
-  /** It was reset, perhaps after a FIN. */
+  /** The connection was reset, perhaps after a FIN. */
   get isReset(): boolean {
     return this.#hasAcceptedReset || this.unconfirmedReset !== null;
   }
 
   /** The unconfirmed reset that counts as the end for now. */
   get unconfirmedReset(): UnconfirmedReset | null {
-    return this.#candidate?.isBelieved ? this.#candidate : null;
+    return this.#candidate?.isAssumedEnd ? this.#candidate : null;
   }
 
-  /** Every further segment must go to {@link review}. */
+  /** There is an unconfirmed reset, so the caller must pass every further segment to {@link review}. */
   get isUndecided(): boolean {
     return this.#candidate !== null;
   }
 
-  /** Takes a SYN or SYN-ACK. */
+  /** Records a SYN or SYN-ACK. */
   syn({ flags, packet }: Segment, direction: Direction): void {
     const isSynAck = (flags & TcpFlag.ack) !== 0;
     // A simultaneous open (RFC 9293, section 3.5).
@@ -75,7 +88,7 @@ export class Lifetime implements LifetimeFacts {
     this.opened ??= copyPosition(packet);
   }
 
-  /** Judges a FIN, before its numbers are recorded in the halves. Returns false for one of an earlier connection, or of none. */
+  /** Judges a FIN. Call it before recording the FIN's numbers in the half streams. Returns false for an old or stray FIN. */
   fin(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): boolean {
     const seq = seqAdd(segment.seq, segment.payloadLength);
     if (isOld(seq, sender) || (sender.isKnown && seqDiff(seq, sender.sendNext) > MAX_WINDOW_BYTES)) return false;
@@ -84,7 +97,7 @@ export class Lifetime implements LifetimeFacts {
     return true;
   }
 
-  /** Judges a reset, before its numbers are recorded in the halves. */
+  /** Judges a reset. Call it before recording the reset's numbers in the half streams. */
   reset(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): ResetVerdict {
     const verdict = judgeReset(segment, sender, receiver, this.#hasFin[direction]);
     // A stray reset is no sign that the connection went on.
@@ -101,13 +114,13 @@ export class Lifetime implements LifetimeFacts {
         end: endOf(segment, direction, receiver),
         acked: sender.acked,
         isContradicted: false,
-        isBelieved: true,
+        isAssumedEnd: true,
       };
     }
     return verdict;
   }
 
-  /** Weighs any other segment against the unconfirmed reset, after its numbers were recorded in the halves. */
+  /** Checks whether another segment contradicts the unconfirmed reset. Call it after recording that segment's numbers. */
   review({ packet }: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): void {
     this.#expireCandidate(packet);
     const reset = this.#candidate;
@@ -121,7 +134,7 @@ export class Lifetime implements LifetimeFacts {
     reset.isContradicted ||= direction === reset.direction || half.acked === reset.acked;
     reset.acked = half.acked;
     // A capture may record a reset before the last segments that preceded it.
-    reset.isBelieved = !reset.isContradicted || reset.seq === expected || reset.seq === half.sendNext;
+    reset.isAssumedEnd = !reset.isContradicted || reset.seq === expected || reset.seq === half.sendNext;
   }
 
   #expireCandidate(now: PacketPosition): void {
@@ -135,7 +148,8 @@ function judgeReset({ seq, ack, flags }: Segment, sender: HalfStream, receiver: 
     return refusesSyn ? 'accepted' : 'unconfirmed';
   }
   if (isSynSent(sender, receiver) && seq !== sender.highestSeen) {
-    // It answers the ACK of a server that still has an earlier connection (RFC 9293, section 3.5.1), unless the capture lacks all since the SYN.
+    // The reset answers the ACK of a server that still has an earlier connection open (RFC 9293, section 3.5.1), unless the capture lacks
+    // everything since the SYN.
     const couldBeSent = seqGt(seq, sender.synNext) && seqDiff(seq, sender.synNext) <= UNSCALED_WINDOW_BYTES;
     return couldBeSent && !sender.ackSeen ? 'unconfirmed' : 'ignored';
   }
@@ -145,7 +159,7 @@ function judgeReset({ seq, ack, flags }: Segment, sender: HalfStream, receiver: 
   return ahead === 0 || (hasSentFin && ahead <= 1) ? 'accepted' : 'unconfirmed';
 }
 
-/** The sender has sent nothing but SYNs, and has got neither a SYN-ACK nor data. */
+/** TCP's SYN-SENT state: the sender has sent nothing but SYNs, and has received neither a SYN-ACK nor data. */
 function isSynSent(sender: HalfStream, receiver: HalfStream): boolean {
   return sender.synSeen && !receiver.synSeen && !receiver.ackSeen && receiver.lowestSeen === receiver.highestSeen;
 }
@@ -161,12 +175,14 @@ function endOf(segment: Segment, direction: Direction, receiver: HalfStream): Co
   return { at, by: direction, isReset: (segment.flags & TcpFlag.rst) !== 0 };
 }
 
-/** A FIN takes a sequence number (RFC 9293, section 3.4), so an acknowledgment of one byte more than was sent shows a FIN that the capture lacks. */
+/**
+ * A FIN consumes a sequence number (RFC 9293, section 3.4). So an ACK of one byte more than was sent shows a FIN that the capture lacks.
+ */
 function acknowledgesMissingFin({ flags, ack }: Segment, peer: HalfStream): boolean {
   if ((flags & TcpFlag.ack) === 0 || !peer.seen) return false;
-  // A keep-alive lies one byte before the stream (RFC 9293, section 3.8.4), and may be all that was seen of it.
+  // A keep-alive lies one byte before the next sequence number (RFC 9293, section 3.8.4), and may be all that was captured of the peer.
   if (peer.lowestSeen === peer.dataEnd && peer.ackSeen && peer.lowestAck === ack) return false;
-  // If the capture lacks the last data too, the previous acknowledgment shows where that ended.
+  // If the capture lacks the last data too, the previous acknowledgment shows where the data ended.
   const previousAck = ack === peer.acked ? peer.ackedBefore : peer.acked;
   return seqDiff(ack, peer.dataEnd) === 1 || (peer.ackSeen && seqDiff(ack, seqMax(peer.dataEnd, previousAck)) === 1);
 }

@@ -1,3 +1,16 @@
+// TCP reassembly: turns captured segments into two ordered byte streams for each connection, with explicit gaps for missing bytes.
+//
+// - `reassembler.ts` finds or opens the `FlowEntry` of each segment (in a `FlowTable`), and enforces the limits.
+// - `identity.ts`, `rivals.ts` and `redirects.ts` decide which connection a segment belongs to.
+// - `connection.ts` applies a segment to the two `HalfStream`s: it delivers the segment at once, or buffers it.
+// - `delivery.ts` delivers buffered segments in order, and declares gaps.
+// - `lifetime.ts` decides how a connection ended.
+// - `stream-sink.ts` and `connection-view.ts` define what the next stage receives, and what it can ask.
+// - `analyzer/` measures loss, stalls and round trips. `connection-facts.ts` has the types of its results.
+//
+// Sequence numbers are compared by their 32-bit difference (`seq.ts`), which is right only within 2 GiB. Stored sequence numbers are
+// therefore moved forward with the stream (`HalfStream.advanceTo`).
+
 import { counted } from '../../base/text/quantities.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import {
@@ -22,7 +35,7 @@ import { Redirects } from './redirects.ts';
 import { hasNewData, isReplaced, ownerOf } from './rivals.ts';
 import { type Direction, opposite, type PositionTest, type StreamSinkFactory } from './stream-sink.ts';
 
-/** Segments between two looks at what waits. */
+/** After this many segments, the timeouts of all connections with buffered segments are checked. */
 const WAITING_CHECKED_EVERY = 1024;
 
 export interface ReassemblerLimits {
@@ -43,16 +56,13 @@ const defaultLimits: ReassemblerLimits = {
   heldBytesTotal: MAX_HELD_BYTES_TOTAL,
 };
 
-/**
- * Segments in, connections out: finds or opens the connection of each segment, and keeps the number of connections and the bytes they
- * hold within limits.
- */
+/** Finds or opens the connection of each segment, and keeps the number of connections and their buffered bytes within limits. */
 export class Reassembler implements SegmentSink {
-  /** Connections so far. */
+  /** The number of connections opened so far. */
   connections = 0;
-  /** Set before the first segment, it gives each connection an analysis. */
+  /** If set before the first segment, each connection gets a `TcpAnalysis`. */
   analyzer: TcpAnalyzer | null = null;
-  /** Wireshark counts a late copy of an ended connection as another one: so do stream numbers. */
+  /** Can exceed `connections`: as in Wireshark, a late duplicate of an ended connection uses up a stream number. */
   #nextStream = 0;
   readonly #openSink: SinkOpener;
   readonly #diagnostics: DiagnosticSink;
@@ -62,11 +72,11 @@ export class Reassembler implements SegmentSink {
   readonly #ended = new EndedConnections();
   readonly #evicted: EvictedConnections;
   readonly #waiting = new Set<FlowEntry>();
-  readonly #copies = new Copies();
+  readonly #duplicates = new Copies();
   readonly #redirects = new Redirects();
-  /** Entries of the table that are only the second address of a redirected connection. */
+  /** The number of table entries that only hold the second address of a redirected connection. */
   #otherHalves = 0;
-  /** Of the current segment, in the entry that was found or opened for it. */
+  /** The direction of the current segment, in the entry that was found or opened for it. */
   #direction: Direction = 0;
   #heldBytes = 0;
   #segments = 0;
@@ -87,25 +97,25 @@ export class Reassembler implements SegmentSink {
       entry.analysis?.segment(segment, direction);
     }
     entry.lastUsed = ++this.#segments;
-    if (entry.repeatedAs !== null) this.#copies.count(segment.packet);
-    if (entry.connection.segment(segment, direction)) this.#updateAccounting(entry, segment.packet, direction);
+    if (entry.repeatedAs !== null) this.#duplicates.count(segment.packet);
+    if (entry.connection.segment(segment, direction)) this.#updateCounts(entry, segment.packet, direction);
     if (this.#segments % WAITING_CHECKED_EVERY === 0) this.#checkWaiting(segment.packet);
   }
 
   /** See {@link StreamSink.hasOpen}. */
-  hasOpen(isAsked: PositionTest): boolean {
-    return this.#openEntries().some(({ connection }) => connection.delivery.hasOpen(isAsked));
+  hasOpen(matches: PositionTest): boolean {
+    return this.#openEntries().some(({ connection }) => connection.delivery.hasOpen(matches));
   }
 
-  /** The capture ended: delivers what is held and closes all connections, in the order of their beginning. */
+  /** The capture ended: delivers all buffered segments and closes all connections, in the order in which they began. */
   end(): void {
-    this.#copies.report(this.#diagnostics);
+    this.#duplicates.report(this.#diagnostics);
     const open = this.#openEntries();
     open.sort((a, b) => a.stream - b.stream || a.lastUsed - b.lastUsed);
     for (const entry of open) this.#retire(entry);
   }
 
-  /** The entry of a segment whose endpoints are those of `found`: usually that one. Null if a SYN follows a connection that is over. */
+  /** The entry for a segment with the endpoints of `found`, usually `found` itself. Null if a SYN follows a connection that has ended. */
   #entryBetweenSameEndpoints(segment: Segment, found: FlowEntry): FlowEntry | null {
     let entry = found;
     let { direction } = this.#table;
@@ -137,8 +147,8 @@ export class Reassembler implements SegmentSink {
   }
 
   /**
-   * Opens another connection between the same endpoints; without a SYN it keeps the stream number, as in Wireshark. Null if a SYN follows a
-   * connection that is over: it is like any first one.
+   * Opens another connection between the same endpoints. Without a SYN it keeps the stream number, as in Wireshark. Returns null if a SYN
+   * follows a closed connection: the caller then treats it like any first SYN.
    */
   #displace(before: FlowEntry, segment: Segment, isBySyn: boolean): FlowEntry | null {
     const { connection } = before;
@@ -159,7 +169,7 @@ export class Reassembler implements SegmentSink {
     this.#forget(entry);
   }
 
-  /** Resumes the evicted connection between a segment's endpoints, and finds it in the table; null if there is none. */
+  /** Resumes the evicted connection between a segment's endpoints, and returns its new entry; null if there is none. */
   #resume(segment: Segment): FlowEntry | null {
     const evicted = this.#evicted.take(segment);
     if (evicted === null) return null;
@@ -180,9 +190,9 @@ export class Reassembler implements SegmentSink {
     return entry;
   }
 
-  /** The connection to which a segment belongs although it has other addresses. */
+  /** If the segment begins the second direction of a redirected connection (see `redirects.ts`), returns that connection. */
   #redirected(segment: Segment): FlowEntry | null {
-    // A client's first SYN answers nothing.
+    // A segment without ACK, such as a client's SYN, can't be the reply of a redirected server.
     if ((segment.flags & TcpFlag.ack) === 0) return null;
     const entry = this.#redirects.otherHalfOf(segment);
     if (entry === null) return null;
@@ -196,12 +206,12 @@ export class Reassembler implements SegmentSink {
     return entry;
   }
 
-  /** In no order. */
+  /** In no particular order. */
   #openEntries(): FlowEntry[] {
     return this.#table.all().filter(({ connection, partOf }) => !connection.closed && partOf === null);
   }
 
-  /** At the limit, evicts the sixteenth of the connections that was silent for longest: one sort serves many. */
+  /** At the limit, evicts the least recently used sixteenth of the connections, so that the cost of the sort is shared by many. */
   #evictIfFull(): void {
     if (this.#table.size - this.#ended.size - this.#otherHalves < this.#limits.connections) return;
     const open = this.#openEntries();
@@ -232,7 +242,7 @@ export class Reassembler implements SegmentSink {
     });
   }
 
-  /** Without an end or a beginning nobody can say whether it goes on, nor how much is missing. */
+  /** The capture has neither a FIN nor a SYN at the jump, so it is unknown whether this is the same connection, and how much is missing. */
   #reportJump(entry: FlowEntry, position: PacketPosition): void {
     this.#diagnostics.report({
       code: 'tcp-gap',
@@ -270,7 +280,7 @@ export class Reassembler implements SegmentSink {
     this.#countHeld(entry);
   }
 
-  #updateAccounting(entry: FlowEntry, position: PacketPosition, direction: Direction): void {
+  #updateCounts(entry: FlowEntry, position: PacketPosition, direction: Direction): void {
     const { connection } = entry;
     if (connection.delivery.isWaiting || entry.countedBytes > 0) this.#limitHeld(entry);
     const bytesAfterEnd = connection.takeBytesAfterEnd();
@@ -278,7 +288,7 @@ export class Reassembler implements SegmentSink {
     if (connection.closed) this.#remember(entry);
   }
 
-  /** Keeps the held bytes of a connection, and their total, within the limits. */
+  /** Keeps the buffered bytes of a connection, and the total of all connections, within the limits. */
   #limitHeld(entry: FlowEntry): void {
     const { delivery } = entry.connection;
     while (delivery.holdsMoreThan(this.#limits.heldBytes, this.#limits.heldSegments)) delivery.makeRoom();
@@ -300,7 +310,7 @@ export class Reassembler implements SegmentSink {
     entry.countedBytes = heldBytes;
   }
 
-  /** A wait also ends when time passes in the packets of other connections. */
+  /** An idle connection has no packets that would trigger its timeouts, so the packets of other connections do. */
   #checkWaiting(now: PacketPosition): void {
     for (const entry of this.#waiting) {
       entry.connection.deliverReady(now);

@@ -1,6 +1,6 @@
 import { seqDiff, seqGt, seqLe, seqMax, seqMin } from './seq.ts';
 
-/** Ranges remembered, whole or what late bytes left of them; beyond it the oldest is forgotten. */
+/** The most ranges that are remembered; beyond it the oldest is forgotten. Late bytes can split a range in two. */
 const REMEMBERED = 16;
 
 interface Range {
@@ -8,7 +8,7 @@ interface Range {
   readonly to: number;
 }
 
-/** The last ranges of sequence numbers that were reported as gaps, to notice bytes that come too late. */
+/** The last ranges of sequence numbers that were reported as gaps, to detect bytes that arrive too late. */
 export class RecentGaps {
   #ranges: Range[] = [];
 
@@ -21,7 +21,7 @@ export class RecentGaps {
     this.#ranges = this.#ranges.filter(({ to }) => seqGt(to, seq));
   }
 
-  /** Takes out what lies in `[from, to)`; returns how many bytes that was. */
+  /** Removes `[from, to)` from the gaps, and returns how many bytes were removed. */
   take(from: number, to: number): number {
     let taken = 0;
     const left: Range[] = [];

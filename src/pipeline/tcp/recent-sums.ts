@@ -1,11 +1,13 @@
 import { seqLt } from './seq.ts';
 
-/** Segments remembered. */
+/** The number of segments that are remembered. */
 const REMEMBERED = 16;
 
-/** The range and Internet sum of the last delivered segments, to notice a retransmission with other bytes. */
+/** The sequence range and Internet checksum of the last delivered segments, to detect a retransmission with different bytes. */
 export class RecentSums {
-  /** A ring of (seq, length, sum), which grows as segments come: most connections of `npm run bench -- --only many` have few. */
+  /**
+   * A ring buffer of (seq, length, sum). It grows on demand, since most connections of `npm run bench -- --only many` have few segments.
+   */
   readonly #ring: number[] = [];
   #count = 0;
 
@@ -16,27 +18,27 @@ export class RecentSums {
     this.#ring[at + 2] = sum;
   }
 
-  /** Gives the older segments a length that no segment has. */
+  /** Invalidates the segments before `seq`, by setting their length to -1. */
   forgetBefore(seq: number): void {
     const ring = this.#ring;
     for (let at = 0; at < ring.length; at += 3) if (seqLt(ring[at] as number, seq)) ring[at + 1] = -1;
   }
 
-  /** Whether a segment of the others is one of these. */
+  /** Whether both have a segment with the same sequence number, length and sum. */
   hasOneOf(others: RecentSums | null): boolean {
     const ring = others === null ? [] : others.#ring;
     for (let at = 0; at < ring.length; at += 3) if (this.recall(ring[at] as number, ring[at + 1] as number) === ring[at + 2]) return true;
     return false;
   }
 
-  /** Whether the first of these has the content of one of the others, whatever their sequence numbers. */
+  /** Whether the first segment of this ring has the length and sum of a segment of `others`, whatever their sequence numbers. */
   beginsLikeOneOf(others: RecentSums | null): boolean {
     const ring = others === null ? [] : others.#ring;
     for (let at = 0; at < ring.length; at += 3) if (ring[at + 1] === this.#ring[1] && ring[at + 2] === this.#ring[2]) return true;
     return false;
   }
 
-  /** The sum of the delivered segment with this range; -1 where none is remembered. */
+  /** The sum of the delivered segment with this range; -1 if none is remembered. */
   recall(seq: number, length: number): number {
     const ring = this.#ring;
     for (let at = 0; at < ring.length; at += 3) if (ring[at] === seq && ring[at + 1] === length) return ring[at + 2] as number;

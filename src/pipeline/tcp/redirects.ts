@@ -3,31 +3,33 @@ import type { FlowEntry } from './flow-entry.ts';
 import { seqDiff, seqGe, seqLe } from './seq.ts';
 import type { Redirected } from './stream-sink.ts';
 
-/** Connections remembered: on loopback an answer follows its request at once. */
+/** The number of recent connections that are searched. Few are enough: on loopback, a reply follows at once. */
 const REMEMBERED = 64;
-/** Bytes by which the numbers of a redirected connection's halves may differ when the second one is first seen. */
+/** When the second direction is first seen, its sequence number may differ by this much from what the first direction acknowledged. */
 const MAX_BYTES_BETWEEN_HALVES = 0xffff;
 
 /**
- * Finds the two halves of a redirected connection. Where a service mesh (Istio, Linkerd) or another rule of the host rewrites the address of a
- * server, a capture on loopback has the requests with the new one, and the answers with the one that the client asked for. Client and numbers fit
- * all the same.
+ * Finds connections that a capture shows with more than one pair of addresses.
+ *
+ * Where a service mesh (Istio, Linkerd) or another rule of the host rewrites a server's address, a capture on loopback has the requests
+ * with the new address, and the responses with the address that the client connected to. The client's address and the sequence numbers
+ * still match, so the two halves can be joined. A capture on a NAT host has the whole connection twice.
  */
 export class Redirects {
-  /** The last connections that were opened: a ring. */
+  /** A ring buffer of the last connections that were opened. */
   readonly #recent: (FlowEntry | null)[] = new Array(REMEMBERED).fill(null);
-  /** Sequence numbers of the segments that opened them: `npm run bench -- --only many`. */
+  /** The sequence number of each one's first segment, in a typed array for a fast search (`npm run bench -- --only many`). */
   readonly #numbers = new Int32Array(REMEMBERED);
   #count = 0;
 
-  /** `seq` is that of its first segment. */
+  /** `seq` is the sequence number of the connection's first segment. */
   add(entry: FlowEntry, seq: number): void {
     const at = this.#count++ % REMEMBERED;
     this.#recent[at] = entry;
     this.#numbers[at] = seq;
   }
 
-  /** The connection that a segment opens once more, between other endpoints; null where there is none. */
+  /** The recent connection between other endpoints that began with this same segment; null if there is none. */
   openedBy(segment: Segment): FlowEntry | null {
     for (let at = this.#numbers.indexOf(segment.seq); at >= 0; at = this.#numbers.indexOf(segment.seq, at + 1)) {
       const entry = this.#recent[at];
@@ -36,13 +38,13 @@ export class Redirects {
     return null;
   }
 
-  /** The connection whose other half a segment begins; null where there is none. */
+  /** The recent connection whose second direction begins with this segment; null if there is none. */
   otherHalfOf(segment: Segment): FlowEntry | null {
     return this.#recent.find((entry) => entry !== null && isOtherHalf(segment, entry)) ?? null;
   }
 }
 
-/** Whether a segment between other endpoints begins a connection's second direction: nothing of that was seen, and both numbers fit. */
+/** Whether a segment with other addresses begins a connection's second direction: that has no packets yet, and `seq` and `ack` match. */
 function isOtherHalf(segment: Segment, { key, connection, otherHalf, partOf }: FlowEntry): boolean {
   if (!key.sharesEndpoint(segment)) return false;
   const { seq, ack, flags } = segment;
@@ -55,8 +57,8 @@ function isOtherHalf(segment: Segment, { key, connection, otherHalf, partOf }: F
 }
 
 /**
- * Whether a segment with the sequence number of a connection's first one is the same segment between other endpoints: a capture on a NAT
- * host has each packet twice. The other side can't have answered by then.
+ * Whether a segment repeats a connection's first segment between other endpoints, as in a capture on a NAT host. The caller has compared
+ * the sequence numbers. The other side can't have replied between the two copies.
  */
 function repeatsFirstSegment(segment: Segment, { key, connection }: FlowEntry): boolean {
   const { ack, flags } = segment;
@@ -66,7 +68,10 @@ function repeatsFirstSegment(segment: Segment, { key, connection }: FlowEntry): 
   return key.directionOf(segment) < 0;
 }
 
-/** The same connection before NAT, if the capture has both. Some programs use the same SYN numbers for all connections, so the data must match too. */
+/**
+ * The same connection before NAT, if the capture has both. Some programs use the same initial sequence number for all connections, so the
+ * data must match too.
+ */
 export function natOriginalOf({ openedBefore, connection }: FlowEntry): FlowEntry | null {
   const sent = connection.half(0);
   return !sent.synSeen || openedBefore?.connection.half(0).recentSums?.hasOneOf(sent.recentSums) ? openedBefore : null;
@@ -75,7 +80,7 @@ export function natOriginalOf({ openedBefore, connection }: FlowEntry): FlowEntr
 /** The server's two addresses, once both halves of a redirected connection were seen. */
 export function redirectionOf({ key, otherHalf }: FlowEntry): Redirected | null {
   if (otherHalf === null) return null;
-  // Both have the client in common.
+  // The client is the endpoint that both halves have in common.
   const isFromClient = key.endpoint(0) === otherHalf.key.endpoint(1);
   return isFromClient ? [key.endpoint(1), otherHalf.key.endpoint(0)] : [otherHalf.key.endpoint(1), key.endpoint(0)];
 }

@@ -6,19 +6,22 @@ import { seqAdd, seqGt } from './seq.ts';
 import { type Direction, opposite } from './stream-sink.ts';
 
 /*
- * Other sequence numbers between the same endpoints usually mean that the connection before is over, but not always: a stray SYN is answered by an
- * acknowledgment and changes nothing (RFC 9293, section 3.10.7.4), and a capture of both sides of a firewall that rewrites sequence numbers has two
- * spaces at once. So both connections are followed, as rivals, until the packets show which it is.
+ * New sequence numbers between the same endpoints usually mean that the previous connection is over, but not always. A stray SYN is
+ * answered by an ACK and changes nothing (RFC 9293, section 3.10.7.4). And a capture of both sides of a firewall that rewrites sequence
+ * numbers has two sequence spaces at once.
+ *
+ * So both connections are followed until the packets decide. They are called rivals, and the older one is "displaced" until it sends new
+ * data.
  */
 
-/** The one of two rivals whose numbers a segment continues. One that was displaced has to fit closely, and better. */
+/** The rival to which a segment belongs. The displaced or less recently used one wins only if its numbers are close, and closer. */
 export function ownerOf(segment: Segment, one: FlowEntry, other: FlowEntry): FlowEntry {
   const isOneBehind = one.displaced !== null || (other.displaced === null && one.lastUsed < other.lastUsed);
   const [behind, ahead] = isOneBehind ? [one, other] : [other, one];
   return distance(behind, segment) < Math.min(distance(ahead, segment), MAX_HELD_BYTES) ? behind : ahead;
 }
 
-/** How far a segment's numbers are from a connection's, by the worse of the two. */
+/** The distance of a segment from a connection's current numbers: the larger of the distances of `seq` and `ack`. */
 function distance({ key, connection }: FlowEntry, segment: Segment): number {
   const direction = key.directionOf(segment) as Direction;
   const bySeq = connection.half(direction).distanceTo(segment.seq);
@@ -32,7 +35,7 @@ export function hasNewData({ key, connection }: FlowEntry, segment: Segment): bo
   return segment.payloadLength > 0 && (!half.seen || seqGt(seqAdd(segment.seq, segment.payloadLength), half.highestSeen));
 }
 
-/** Whether a segment of its rival shows that a displaced connection is over. */
+/** Whether a displaced connection is over, given this segment of its rival. */
 export function isReplaced({ displaced, connection }: FlowEntry, { flags, payloadLength, packet }: Segment): boolean {
   const isAccepted = payloadLength > 0 || (flags & (TcpFlag.ack | TcpFlag.rst)) === TcpFlag.ack;
   if (displaced === null || !isAccepted) return false;
@@ -40,7 +43,10 @@ export function isReplaced({ displaced, connection }: FlowEntry, { flags, payloa
   return isSilent(connection, packet) || (displaced.isBySyn && hasData);
 }
 
-/** The rival whose bytes an entry repeats, behind a firewall that rewrites sequence numbers. Only the first of the two to ask becomes the copy. */
+/**
+ * The rival that carries the same bytes as `entry`, as on the two sides of a firewall that rewrites sequence numbers; else null. Of the
+ * two, only the first for which this is called is marked as the duplicate.
+ */
 export function repeatedRivalOf(entry: FlowEntry): FlowEntry | null {
   const { rival, connection } = entry;
   if (rival === null || rival.repeatsRival || rival.connection.closed) return null;

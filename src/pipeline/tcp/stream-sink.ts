@@ -1,13 +1,13 @@
 import type { PacketPosition } from '../capture/packet.ts';
 
-/** A half of a connection: 0 is what the first endpoint sends, 1 what the second sends. */
+/** A direction of a connection: 0 is what the first endpoint sends, 1 is what the second sends. */
 export type Direction = 0 | 1;
 
 export function opposite(direction: Direction): Direction {
   return direction === 0 ? 1 : 0;
 }
 
-/** Whether a packet is one of those asked for. The position is borrowed. */
+/** A predicate on packets, such as "is within the time range". The position is valid only during the call. */
 export type PositionTest = (at: PacketPosition) => boolean;
 
 /** How a connection is encrypted. */
@@ -18,115 +18,118 @@ export interface Encryption {
   readonly cipher: string;
 }
 
-/** The two addresses of a server whose connections a host redirects, as for the sidecar of a service mesh: where requests go to, and where answers come from. */
+/**
+ * The two addresses of a server whose connections the host redirects, as for the sidecar of a service mesh: the address that requests go
+ * to, and the address that responses come from.
+ */
 export type Redirected = readonly [to: string, from: string];
 
 /** The first FIN of a connection, or the first reset that its receiver did not ignore. */
 export interface ConnectionEnd {
   readonly at: PacketPosition;
-  /** Who closed. It is the other side if the segment at `at` answers a FIN that the capture lacks. */
+  /** The side that closed. If the segment at `at` answers a FIN that the capture lacks, this is not the sender of that segment. */
   readonly by: Direction;
   readonly isReset: boolean;
 }
 
-/** When a connection was opened and how it ended, as far as the capture has shown it yet. */
+/** When a connection was opened and how it ended, as far as the capture has shown so far. */
 export interface LifetimeFacts {
   /** The first packet of its handshake. */
   readonly opened: PacketPosition | null;
-  /** Until the sink is closed, later packets can show that a reset was ignored. */
+  /** This can still change until the sink is closed: later packets may show that a reset was ignored. */
   readonly end: ConnectionEnd | null;
 }
 
-/** What a sink leaves behind when its connection is evicted. */
+/** The state that a sink saves when its connection is evicted. `open` creates the sink that continues the connection. */
 export interface Suspension extends StreamSinkFactory {
-  /** Nothing is under way, so that nothing is lost. */
+  /** No frame or request is in progress, so the eviction loses nothing. */
   readonly isIdle: boolean;
 }
 
-/** A TCP connection as its stage sees it. */
+/** A TCP connection as the next stage sees it. */
 export interface TcpConnection {
-  /** Number from 0, as Wireshark counts `tcp.stream`. */
+  /** The connection's number from 0, equal to Wireshark's `tcp.stream`. */
   readonly stream: number;
   /** The endpoint that sends direction 0 or 1: `192.0.2.1:51234`. */
   endpoint(direction: Direction): string;
-  /** Direction of the endpoint that opened the connection, as SYN or SYN+ACK tell; null where the handshake is missing. */
+  /** The direction of the endpoint that opened the connection, according to the SYN or SYN-ACK; null if the handshake is missing. */
   readonly opener: Direction | null;
-  /** A guess at the opener, for a protocol that doesn't tell. */
+  /** A guess at the opener, for use when neither the handshake nor the protocol shows it. */
   readonly likelyClient?: Direction;
-  /** What is delivered first of a direction, bytes or a gap, is known to be its beginning. */
+  /** Whether the first bytes or gap delivered in this direction are known to be the start of the stream. */
   beginsWhole(direction: Direction): boolean;
-  /** TCP sequence number, as int32, of the byte at that offset of a direction; null where the packets have no such numbers. */
+  /** The TCP sequence number, as int32, of the byte at a stream offset; null if the input has no sequence numbers for it. */
   seqAt(direction: Direction, streamOffset: number): number | null;
   /** The capture holds a packet that this endpoint sent. */
   hasPackets(direction: Direction): boolean;
   readonly lifetime?: LifetimeFacts | undefined;
-  /** Where its bytes were decrypted. */
+  /** Set if the delivered bytes were decrypted. */
   readonly tls?: Encryption;
-  /** Name in the certificate that the opener showed (RFC 2253); null where it showed none, absent where that isn't known. */
+  /** The name in the client's certificate (RFC 2253); null if the client presented none, absent if that isn't known. */
   readonly certificateName?: string | null;
-  /** Where a host redirects the connection: the server that one side sends to, and the one from which the answers come. Null until both were met. */
+  /** Set if the host redirects the connection. Null until packets with both of the server's addresses were seen. */
   readonly redirected?: Redirected | null;
   /** The same connection before NAT, with the same directions, if the capture has both. Only the later of the two has it. */
   readonly natDuplicateOf?: Pick<TcpConnection, 'stream' | 'endpoint'> | null;
-  /** Bytes of a PROXY protocol header that the opener sent first: they aren't delivered, but stream offsets count them. */
+  /** The length of a PROXY protocol header that the opener sent first. These bytes aren't delivered, but stream offsets count them. */
   readonly headerBytes?: number;
-  /** Whom that header names as the client: `203.0.113.24:51544`. */
+  /** The client address in that PROXY protocol header: `203.0.113.24:51544`. */
   readonly proxiedFor?: string;
   /** The name that the client asked for in its TLS handshake (SNI). */
   readonly serverName?: string;
-  /** From now on another sink takes what comes; absent where that can't be. */
+  /** Delivers everything that follows to another sink. Absent if the connection doesn't support that. */
   replaceSink?(sink: StreamSink): void;
 }
 
-/** Why bytes are missing: never captured, cut away by the snapshot length, or encrypted with a secret that isn't there. */
+/** Why bytes are missing: they were never captured, the snapshot length truncated them, or the secret to decrypt them is unknown. */
 export type GapCause = 'gap' | 'snaplen' | 'not-decrypted';
 
-/** How a connection came to its end: FIN from both sides, RST, the end of the capture, or room made for others. */
+/** Why a sink is closed: a FIN from both sides, an RST, the end of the capture, or eviction at the connection limit. */
 export type CloseCause = 'closed' | 'reset' | 'capture-ended' | 'evicted';
 
 /** What is wrong with a segment. */
 export type Suspicion =
   /** It differs from another copy of the same bytes. */
   | 'conflict'
-  /** Its checksum is wrong though the direction's others are right; it is delivered, since no better copy came. */
+  /** Its checksum is wrong, though the direction's others are right. It is delivered, since no intact copy arrived. */
   | 'damaged'
-  /** Its checksum is wrong; it wasn't needed. */
+  /** Its checksum is wrong, and it is not delivered. */
   | 'damaged-copy'
-  /** It came after its bytes were reported as missing, or after the direction was begun without them. */
+  /** It arrived after its bytes were reported as missing, or after the direction was started without them. */
   | 'late'
-  /** It is a SYN that shows, late, that bytes before the first one delivered are missing. */
+  /** It shows, too late, that the stream began before the first delivered byte. The bytes in between are missing. */
   | 'missing-beginning'
-  /** Its sequence number lies beyond any window, or behind the FIN. */
+  /** Its sequence number lies beyond any window, or after the FIN. */
   | 'stray';
 
 /**
- * Takes the two byte streams of one connection, each in order and every byte once, as bytes or as part of a gap. Between the two
- * directions the order is that of cause: bytes come after those of the other direction that their sender had acknowledged.
+ * Receives the two byte streams of one connection. Each stream arrives in order, and every byte once, as data or as part of a gap. Between
+ * the two directions the order is causal: bytes arrive after all bytes of the other direction that their sender had acknowledged.
  */
 export interface StreamSink {
   /**
-   * The next bytes of a direction: `bytes[start, end)`, borrowed until the call returns. Each call begins where a segment began, or
-   * behind what an earlier segment had brought of it. `position` is borrowed as well.
+   * The next bytes of a direction are `bytes[start, end)`. Each call begins at the start of a segment, or after the part of it that an
+   * earlier segment overlapped. `bytes` and `position` are borrowed: they are valid only until the call returns.
    */
   data(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void;
   /** The next `length` bytes of a direction are missing. `position` is the packet that shows it. */
   gap(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void;
   /** Something is wrong with `length` bytes of a segment. */
   suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void;
-  /** Whether anybody looks at the next `length` bytes of a direction; where not, their checksums needn't be verified. */
+  /** Whether the sink will read the next `length` bytes of a direction. If not, their checksums needn't be verified. */
   wants(direction: Direction, length: number): boolean;
   /**
-   * A direction ended with FIN and all its bytes were delivered. `unacknowledged` is the packet with the FIN, where the other side hasn't acknowledged all that
-   * stands before it.
+   * A direction ended with a FIN, and all its bytes were delivered. `unacknowledged` is the packet with the FIN, given only if the other
+   * side hasn't acknowledged all data before the FIN.
    */
   end(direction: Direction, unacknowledged?: PacketPosition): void;
-  /** Called before an eviction: gives what opens the next sink, should the connection go on. Null or absent where it can't be resumed. */
+  /** Called before an eviction, to save what is needed if the connection continues. Null or absent if the sink can't be resumed. */
   suspend?(): Suspension | null;
-  /** Nothing more comes. Called once. */
+  /** The last call that the sink receives. Called once. */
   close(cause: CloseCause): void;
-  /** Whether a request may still become known, or be answered, that began with a packet for which `isAsked` holds. */
-  hasOpen(isAsked: PositionTest): boolean;
-  /** Nothing of this connection is looked at any more: the reassembler may stop working on it. */
+  /** Whether a request that began in a packet that `matches` may still be found, completed or answered. */
+  hasOpen(matches: PositionTest): boolean;
+  /** The sink has no further interest in this connection, so the reassembler may stop reassembling it. */
   readonly ignoring: boolean;
 }
 

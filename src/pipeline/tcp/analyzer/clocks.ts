@@ -14,18 +14,18 @@ interface Probe {
 }
 
 /**
- * Compares the clocks of two taps by segments that both saw. Travel adds to the difference in one direction and subtracts in the other,
- * so the offset lies between the two (RFC 5905, section 8).
+ * Estimates the clock offset of two taps (capture points) from segments that both recorded. The transit time adds to the difference of the
+ * timestamps in one direction and subtracts from it in the other, so the offset lies between the two (RFC 5905, section 8).
  */
 export class ClockProbes {
   readonly #probes: (Probe | null)[] = [null, null];
   readonly #differences: ({ readonly taps: string; readonly millis: number } | null)[] = [null, null];
 
-  /** A segment with data, `isNew` if no tap had it before. Keeps the most exact offset of each pair of taps in `offsets`. */
+  /** Call this for each data segment; `isNew` if no tap had it before. Keeps the most exact offset of each pair of taps in `offsets`. */
   segment({ seq, packet }: Segment, side: Direction, isNew: boolean, tap: Tap, path: Path, offsets: Map<string, ClockOffset>): void {
     const { details, now } = tap;
     const probe = this.#probes[side];
-    // A retransmission has another timestamp or IP ID.
+    // Distinguishes a retransmission from the same packet at another tap: it has a different timestamp or IP ID.
     const identity = details.hasTimestamps ? details.tsValue : details.ipId;
     const isStale = !probe || seqDiff(seq, probe.seq) > MAX_WINDOW_BYTES;
     if (isStale && isNew) this.#probes[side] = { seq, identity, tap, capture: packet.capture, at: now };

@@ -2,38 +2,38 @@ import { assignPosition, copyPosition, nanosBetween, noPosition, type PacketPosi
 import type { ByteMeter, DirectionFacts, Episode, EpisodeEvent, PathFacts, Side, Travel } from '../connection-facts.ts';
 import { Watchers } from './watchers.ts';
 
-/** Ethernet's, for connections whose SYN wasn't captured. */
+/** The MSS of Ethernet, assumed for connections whose SYN wasn't captured. */
 const DEFAULT_MSS = 1460;
-/** RFC 9293, section 3.7.1. */
+/** The default MSS of IPv4 (RFC 9293, section 3.7.1). */
 export const MIN_MSS = 536;
-/** The timestamps option, which the MSS does not allow for (RFC 6691). */
+/** The size of the timestamps option, which the MSS does not allow for (RFC 6691). */
 const OPTION_BYTES = 12;
-/** The least of fewer samples may be a delayed ACK's. */
+/** With fewer samples, even the shortest may come from a delayed ACK. */
 export const MIN_RTT_SAMPLES = 3;
-/** An episode is over after so long without an event. */
+/** An episode ends after this long without an event. */
 const EPISODE_GAP_NANOS = 30e9;
-/** Fewer events happen on any network. */
+/** An episode with fewer events is not reported: a few happen on any network. */
 const MIN_EPISODE_EVENTS = 5;
 
-/** Enough to show the pattern, and to look it up in Wireshark. */
+/** Events kept of each episode: enough to show the pattern, and to look it up in Wireshark. */
 const EXAMPLES = 3;
 
 export type OpenEpisode = { -readonly [Key in keyof Episode]: Episode[Key] } & { readonly view: PathView; chancesBefore: number };
 
-/** The recoveries that wait for a packet from each end's host. */
+/** For each side, the loss recoveries that wait for any packet from that side's host. */
 export type HostWatchers = Readonly<Record<Side, Watchers>>;
 
-/** When a server last sent data to anybody. */
+/** A server's address and port, with the times at which it sent data to any client. */
 export class Listener {
-  /** A SYN showed that it is a server. */
+  /** A SYN showed that this endpoint is a server. */
   isCertain = false;
   lastSentMillis = Number.NEGATIVE_INFINITY;
-  /** Its latest long silence. */
+  /** The latest long period in which the server sent no data, in milliseconds. */
   silentFrom = 0;
   silentUntil = 0;
 }
 
-/** The sums of one direction of a path at one tap. Times are milliseconds. */
+/** The statistics of one direction of a path at one tap (capture point). Times are milliseconds. */
 export class DirectionSums {
   readonly sender: Side;
   segments = 0;
@@ -43,34 +43,34 @@ export class DirectionSums {
   delayedAcks = 0;
   mss = DEFAULT_MSS;
   isMssKnown = false;
-  /** The receiver uses SACK, by its SYN or by its ACKs. */
+  /** The receiver uses SACK, as its SYN or its ACKs show. */
   hasSack = false;
   /** See {@link DirectionFacts}. */
   ackMillis = Number.POSITIVE_INFINITY;
   isAckBare = false;
   samples = 0;
-  /** A router's capture has each packet with two TTLs. */
+  /** A range, because a capture on a router has each packet with two TTLs. */
   minTtl = 255;
   maxTtl = 0;
-  /** The recoveries that wait to learn what this direction delivers. */
+  /** The loss recoveries that wait for evidence that this direction still delivers segments. */
   readonly watchers = new Watchers();
 
   constructor(sender: Side) {
     this.sender = sender;
   }
 
-  /** The payload of a full-size segment, at least. */
+  /** A lower bound for the payload of a full-size segment. */
   get fullSegmentBytes(): number {
     return this.mss - OPTION_BYTES;
   }
 
-  /** With offloads, a captured segment is many on the wire. */
+  /** With segmentation or receive offload, one captured segment is several on the wire. */
   wireSegments(bytes: number): number {
     return bytes <= this.mss ? 1 : Math.ceil(bytes / this.mss);
   }
 }
 
-/** What the parts of a `Sender` read of it. */
+/** The state of a `Sender` that its helper classes read. */
 export interface SenderState {
   readonly connection: Pick<EpisodeEvent, 'stream' | 'client'>;
   readonly view: PathView;
@@ -78,17 +78,17 @@ export interface SenderState {
   readonly peer: SenderState;
   readonly next: number;
   readonly sentAt: number;
-  /** Its receive window as the header has it, and what to multiply that by: NaN without the handshake. */
+  /** The unscaled receive window from the header, and its scale factor, which is NaN without the handshake. */
   readonly window: number;
   readonly windowFactor: number;
 }
 
-/** A path as one tap saw it. Two taps never share sums: the second sight of a segment would look like a retransmission. */
+/** A path as one tap saw it. Taps never share statistics: the same segment at a second tap would look like a retransmission. */
 export class PathView {
   readonly path: Path;
   readonly toServer = new DirectionSums('client');
   readonly toClient = new DirectionSums('server');
-  /** Events of all episodes. */
+  /** The number of events in all episodes. */
   events = 0;
   #episodes: Map<string, OpenEpisode> | null = null;
 
@@ -104,7 +104,7 @@ export class PathView {
     return this.toServer.ackMillis + this.toClient.ackMillis;
   }
 
-  /** Adds an event that held data up from `first` to `last` to the current episode of its kind. `chances` is a running count. */
+  /** Adds a delay from `first` to `last` to the current episode of its kind. `chances` is a running total: see `Episode.chances`. */
   note(
     kind: Episode['kind'],
     { sums, connection }: SenderState,
@@ -155,16 +155,16 @@ export class Path implements Travel {
   readonly server: string;
   readonly listener: Listener;
   readonly hosts: HostWatchers;
-  /** By sender: the least MTU that routers reported by ICMP, and their latest report. */
+  /** By sender: the smallest MTU that routers reported by ICMP, and their latest report. */
   readonly tooBig: Record<Side, { readonly mtu: number; readonly last: PacketPosition } | null> = { client: null, server: null };
   readonly keep: (episode: OpenEpisode) => void;
   connections = 0;
   resets = 0;
-  /** By sender: the client's first. */
+  /** Payload bytes sent by the client, and by the server. */
   readonly bytes: [number, number] = [0, 0];
   meters: readonly [ByteMeter, ByteMeter] | null = null;
   betweenTapsMillis = 0;
-  /** The round trip between the taps with which that was measured. */
+  /** The round trip between the taps in the sample that gave `betweenTapsMillis`. The shortest is the most exact. */
   #betweenTapsRtt = Number.POSITIVE_INFINITY;
   /** By tap. */
   readonly #views = new Map<number, PathView>();
@@ -180,11 +180,11 @@ export class Path implements Travel {
   get toServerMillis(): number {
     let nearest: DirectionSums | null = null;
     for (const view of this.#views.values()) if (nearest === null || view.toServer.ackMillis < nearest.ackMillis) nearest = view.toServer;
-    // An ACK with data includes the server's work.
+    // The delay of an ACK with data includes the server's processing time.
     return nearest?.isAckBare && nearest.samples >= MIN_RTT_SAMPLES ? nearest.ackMillis : 0;
   }
 
-  /** How much later than another tap one saw a segment of the client, and one of the server. */
+  /** The arguments say how many milliseconds later one tap saw a segment than another: one of the client, and one of the server. */
   tapsCompared(ofClient: number, ofServer: number): void {
     const rtt = Math.abs(ofClient - ofServer);
     if (rtt >= this.#betweenTapsRtt) return;
@@ -203,7 +203,7 @@ export class Path implements Travel {
     return view;
   }
 
-  /** By the tap that saw most, so that nothing counts twice. */
+  /** Describes the path by the tap that saw most, so that nothing is counted twice. */
   facts(episodes: ReadonlyMap<PathView, readonly Episode[]>): PathFacts {
     const views = [...this.#views].sort(([one], [other]) => one - other).map(([, view]) => view);
     const [best = new PathView(this)] = views.sort((one, other) => other.events - one.events || other.segments - one.segments);

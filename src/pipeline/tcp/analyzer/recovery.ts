@@ -6,9 +6,9 @@ import type { SenderState } from './path.ts';
 import type { Tap } from './tap.ts';
 import type { Watcher } from './watchers.ts';
 
-/** An ACK may be delayed for so long (`TCP_DELACK_MAX` on Linux). */
+/** An ACK may be delayed for up to this long (`TCP_DELACK_MAX` on Linux). */
 const DELAYED_ACK_MILLIS = 200;
-/** So many timeouts in a row are no chance, even in a capture that has no ACKs. */
+/** This many retransmissions in a row indicate an outage, even in a capture that has no ACKs. */
 export const HOPELESS_RETRANSMISSIONS = 3;
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -17,20 +17,20 @@ export interface WaitStart {
   readonly first: PacketPosition;
   readonly since: number;
   readonly idleMillis: number;
-  /** The size of the segment with that byte; 0 if it didn't pass the tap. */
+  /** The size of the segment with that byte; 0 if the segment didn't reach the tap. */
   readonly segmentBytes: number;
   /** The server has acknowledged nothing but the SYN. */
   readonly isFirstData: boolean;
 }
 
 /**
- * The wait for a sender's oldest unacknowledged byte, once an endpoint has complained by a retransmission or by reporting a hole.
- * A missing ACK alone proves nothing: the capture may lack it. Collects the evidence on why the byte did not arrive.
+ * The wait for a sender's oldest unacknowledged byte, once an endpoint has signalled loss: the sender by a retransmission, or the receiver
+ * by reporting a hole. A missing ACK alone proves nothing, since the capture may lack it. Collects evidence on why the byte did not arrive.
  */
 export class Recovery implements Watcher {
   readonly first: PacketPosition;
   readonly since: number;
-  /** Of the oldest byte. */
+  /** How often the oldest unacknowledged byte was retransmitted. */
   retransmissions = 0;
   /** When the receiver first reported the hole. */
   holeAt: number | null = null;
@@ -39,18 +39,21 @@ export class Recovery implements Watcher {
   readonly #start: WaitStart;
   readonly #sender: SenderState;
   readonly #tap: Tap;
-  /** Packets that were under way when the wait began have arrived by then. Only later ones tell how the path is now. */
+  /** By this time, packets that were in flight when the wait began have arrived. Only later packets show the path's current state. */
   readonly #settledAt: number;
-  /** The latest complaint. */
+  /** The latest retransmission or report of the hole. */
   readonly #last: PacketPosition;
   #lastAt: number;
   #holeBytes = 0;
   #sackedBytes = 0;
   #sackedUntil: number | null = null;
-  /** The latest retransmission, and of those before it the smallest size and the latest time. */
+  /** The latest retransmission; and the smallest size and latest time of the earlier ones, which failed. */
   #latest = { bytes: 0, at: 0 };
   #failed = { bytes: Number.POSITIVE_INFINITY, at: 0 };
-  /** When the path first delivered a segment, and one as large as the lost one; when the receiver's host first sent a packet. */
+  /**
+   * The first time that the path delivered any segment, that it delivered one as large as the lost segment, and that the receiver's host
+   * sent a packet.
+   */
   #anyDeliveredAt = NEVER;
   #largeDeliveredAt = NEVER;
   #receiverHeardAt = NEVER;
@@ -71,19 +74,19 @@ export class Recovery implements Watcher {
     this.#failed = this.#withLatestFailed;
     this.retransmissions++;
     this.#latest = { bytes: payloadLength, at: this.#tap.now };
-    this.#complained(packet);
+    this.#noteLossSignal(packet);
   }
 
-  /** The receiver lacks `holeBytes`, 0 if it doesn't say how many, and got a segment of `arrivedBytes` behind them. */
+  /** The receiver lacks `holeBytes` (0 if it doesn't say how many), and received a segment of `arrivedBytes` after the hole. */
   holeReported({ packet }: Segment, holeBytes: number, arrivedBytes: number): void {
     this.holeAt ??= this.#tap.now;
     this.#holeBytes ||= holeBytes;
     // At least a FIN arrived.
     this.#sackedBytes = Math.max(this.#sackedBytes, arrivedBytes, 1);
-    this.#complained(packet);
+    this.#noteLossSignal(packet);
   }
 
-  /** A SACK block ends at `seq`. If that is further than before, the path still delivers. */
+  /** A SACK block ends at `seq`. If that is further than before, the path still delivers segments. */
   sackedUntil(seq: number): void {
     const isFurther = this.#sackedUntil !== null && seqGt(seq, this.#sackedUntil);
     if (isFurther) this.pathDelivered(0);
@@ -103,7 +106,7 @@ export class Recovery implements Watcher {
     return this.#receiverHeardAt !== NEVER;
   }
 
-  #complained(packet: PacketPosition): void {
+  #noteLossSignal(packet: PacketPosition): void {
     assignPosition(this.#last, packet);
     this.#lastAt = this.#tap.now;
   }
@@ -112,28 +115,29 @@ export class Recovery implements Watcher {
     return this.retransmissions === 0 ? this.#failed : { bytes: Math.min(this.#failed.bytes, this.#latest.bytes), at: this.#latest.at };
   }
 
-  /** The smallest segment that was lost, given the smallest retransmission that was. */
+  /** The size of the smallest segment that was lost. `failedBytes` is the size of the smallest failed retransmission, or infinity. */
   #lostBytes(failedBytes: number): number {
     const { mss, fullSegmentBytes, isMssKnown } = this.#sender.sums;
     const bytes = Math.min(failedBytes, this.#start.segmentBytes || this.#holeBytes || Number.POSITIVE_INFINITY);
     if (Number.isFinite(failedBytes)) return isMssKnown ? Math.min(bytes, fullSegmentBytes) : bytes;
     if (!Number.isFinite(bytes)) return fullSegmentBytes;
-    // A hole or an offloaded segment is several segments on the wire. One that arrived and divides it evenly has their size.
+    // A hole or an offloaded segment is several segments on the wire. If the size of a segment that arrived divides it, assume that size.
     const arrived = [this.#sackedBytes, this.#latest.bytes].find((size) => size >= FULL_SIZE_BYTES && bytes % size === 0);
     return Math.min(arrived ?? Math.floor(bytes / Math.ceil(bytes / mss)), fullSegmentBytes);
   }
 
-  /** Null unless the complaints show a long wait. `end` is the ACK or the reset. */
+  /** Null unless the retransmissions or reports of the hole show a long wait. `end` is the ACK or the reset that ended the wait. */
   stall(outcome: Stall['outcome'], end: PacketPosition | null): StallCore | null {
     const { first, since, retransmissions, holeAt } = this;
     const isRecovered = outcome === 'recovered';
     const proven = this.#lastAt - since;
     const untilEnd = end === null ? this.#tap.now - since : nanosBetween(first, end) / 1e6;
-    // Beyond the fault no retransmission shows. Before it, the next would have come within twice the time (RFC 6298, rule 5.5).
+    // A capture taken beyond the fault sees no retransmissions. Before the fault, the next retransmission would have come within twice the
+    // time waited so far (RFC 6298, rule 5.5).
     const presumedMillis = retransmissions === 0 && !isRecovered ? untilEnd : Math.min(untilEnd, 2 * proven);
     const isHoleLasting = holeAt !== null && since + presumedMillis - holeAt >= STALL_MILLIS;
-    const isHopeless = !isRecovered && retransmissions >= HOPELESS_RETRANSMISSIONS && proven >= STALL_MILLIS / 3;
-    if (!(isHopeless || isHoleLasting || (retransmissions > 1 && presumedMillis >= STALL_MILLIS))) return null;
+    const isOutage = !isRecovered && retransmissions >= HOPELESS_RETRANSMISSIONS && proven >= STALL_MILLIS / 3;
+    if (!(isOutage || isHoleLasting || (retransmissions > 1 && presumedMillis >= STALL_MILLIS))) return null;
     const reachesEnd = end !== null && presumedMillis === untilEnd;
     return {
       kind: 'unacknowledged',
@@ -143,7 +147,7 @@ export class Recovery implements Watcher {
       presumedMillis,
       outcome,
       retransmissions,
-      // A connection that delivered later bytes was not forgotten.
+      // If later bytes arrived, no firewall had dropped the connection for being idle, so the idle time is irrelevant.
       idleMillis: holeAt === null ? this.#start.idleMillis : 0,
       evidence: this.#evidence(isRecovered, since + untilEnd),
     };
@@ -154,7 +158,8 @@ export class Recovery implements Watcher {
     const hasLatestFailed = retransmissions > 0 && !isRecovered && endedAt - this.#latest.at > this.#settledAt - since;
     const failed = hasLatestFailed ? this.#withLatestFailed : this.#failed;
     const failures = Math.max(0, hasLatestFailed ? retransmissions : retransmissions - 1);
-    // The fault lasted at least until the last failure. Where none shows, backoff may have doubled a wait that has ended.
+    // The fault lasted at least until the last failed retransmission. Without one, the fault may have ended halfway through the wait, since
+    // backoff doubles the timeout.
     const faultUntil = failures > 0 ? failed.at : isRecovered ? (since + endedAt) / 2 : endedAt;
     const lostBytes = this.#lostBytes(failed.bytes);
     const isSmaller = lostBytes >= FULL_SIZE_BYTES && this.#largeDeliveredAt > faultUntil;

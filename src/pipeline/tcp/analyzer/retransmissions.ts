@@ -6,13 +6,13 @@ import { type DirectionSums, MIN_MSS, type OpenEpisode, type SenderState } from 
 import type { Recovery } from './recovery.ts';
 import type { Tap } from './tap.ts';
 
-/** Older ones are forgotten: loss is a lower bound. */
+/** The most retransmissions that are remembered. Older ones are forgotten, so the measured loss is a lower bound. */
 const REMEMBERED = 64;
 
-/** A sender answers an ICMP "packet too big" at once. */
+/** Data sent again within this time after an ICMP "packet too big" is the sender's reaction to that message. */
 const RESEGMENTING_NANOS = 1e9;
 
-/** The retransmissions of the data that was in flight when the first of them was sent: "recover" in RFC 6582. */
+/** The retransmissions of the data that was in flight at the first retransmission. `end` is "recover" in RFC 6582. */
 interface Burst {
   readonly end: number;
   /** About how many segments were in flight then. */
@@ -59,7 +59,7 @@ export class Retransmissions {
     this.#isPending = true;
   }
 
-  /** An ACK of new bytes. */
+  /** Handles an ACK of new bytes. */
   acknowledged(segment: Segment, sender: SenderState, recovery: Recovery | null, tap: Tap): void {
     // Sequence numbers repeat after 4 GiB.
     const oldest = this.#latest[0];
@@ -72,7 +72,7 @@ export class Retransmissions {
     if (covered.length > 0) judge(covered, segment, sender, recovery, tap);
   }
 
-  /** A D-SACK: the original was only late. */
+  /** Handles a D-SACK: the original was only late, so its retransmission was spurious. */
   arrivedTwice({ sums }: SenderState, { details }: Tap): void {
     const [left = 0, right = 0] = details.sacks;
     for (const each of this.#latest) {
@@ -95,12 +95,12 @@ function overlaps({ seq, end }: Retransmission, left: number, right: number): bo
 function judge(covered: readonly Retransmission[], { packet }: Segment, sender: SenderState, recovery: Recovery | null, tap: Tap): void {
   const { sums, view } = sender;
   const hasHole = recovery !== null && recovery.holeAt !== null;
-  const isAskedFor = hasHole || (recovery?.retransmissions ?? 0) > 1;
-  // An outage has no rate of loss.
+  const isLossSignalled = hasHole || (recovery?.retransmissions ?? 0) > 1;
+  // Segments lost in an outage don't count towards the loss rate of an episode.
   const isOutage = recovery !== null && tap.now - recovery.since >= STALL_MILLIS;
   let episode: OpenEpisode | null = null;
   for (const each of covered) {
-    each.verdict = isNeeded(each, isAskedFor, sums, tap) ? 'lost' : 'spurious';
+    each.verdict = isNeeded(each, isLossSignalled, sums, tap) ? 'lost' : 'spurious';
     sums[each.verdict] += each.segments;
     if (each.verdict === 'spurious' || isOutage) continue;
     episode ??= view.note('loss', sender, recovery?.first ?? packet, packet, view.segments);
@@ -112,7 +112,7 @@ function judge(covered: readonly Retransmission[], { packet }: Segment, sender: 
 function addLoss(episode: OpenEpisode, retransmission: Retransmission): void {
   const { burst, segments } = retransmission;
   if (episode.bursts === 0) {
-    // The first flight was sent before the episode began, and belongs to its rate.
+    // The first flight was sent before the episode began, but counts towards its loss rate.
     episode.chancesBefore -= burst.flight;
     episode.chances += burst.flight;
   }
@@ -122,12 +122,13 @@ function addLoss(episode: OpenEpisode, retransmission: Retransmission): void {
   retransmission.episode = episode;
 }
 
-function isNeeded({ tsValue, sentAt }: Retransmission, isAskedFor: boolean, sums: DirectionSums, { details, now }: Tap): boolean {
+function isNeeded({ tsValue, sentAt }: Retransmission, isLossSignalled: boolean, sums: DirectionSums, { details, now }: Tap): boolean {
   if (details.hasTimestamps) {
     // The receiver echoes the timestamp of the copy that filled its hole (RFC 3522).
     const echo = seqDiff(details.tsEcho, tsValue);
-    return echo === 0 || (echo > 0 && isAskedFor);
+    return echo === 0 || (echo > 0 && isLossSignalled);
   }
-  // A receiver with SACK reports a needless copy by a D-SACK (RFC 8985, section 7.4). An ACK that comes too soon is the original's.
-  return isAskedFor || (sums.hasSack && now - sentAt >= sums.ackMillis / 2);
+  // A receiver with SACK reports a spurious retransmission by a D-SACK (RFC 8985, section 7.4). An ACK that comes too soon after the
+  // retransmission acknowledges the original.
+  return isLossSignalled || (sums.hasSack && now - sentAt >= sums.ackMillis / 2);
 }

@@ -6,23 +6,32 @@ import type { SenderState } from './path.ts';
 import { MIN_RTT_SAMPLES } from './path.ts';
 import type { Tap } from './tap.ts';
 
-/** Linux delays an ACK by 40 to 200 ms (`TCP_DELACK_MIN`, `TCP_DELACK_MAX`). */
+/** An ACK that is this much later than the fastest counts as delayed. Linux delays by 40 to 200 ms (`TCP_DELACK_MIN`, `TCP_DELACK_MAX`). */
 const DELAYED_ACK_MILLIS = 30;
-/** A receiver should acknowledge every second full segment (RFC 9293, section 3.8.6.3), and hardly any socket buffer is smaller. */
+/**
+ * Less data in flight may wait for a delayed ACK; more may be limited by a window. A receiver should acknowledge every second full segment
+ * (RFC 9293, section 3.8.6.3), and hardly any socket buffer is smaller than this.
+ */
 const SMALL_FLIGHT_BYTES = 4096;
-/** On a shorter round trip, the scheduling of the sender looks like a wait for ACKs. */
+/** With a shorter round trip, scheduling delays of the sender look like waiting for ACKs. */
 const MIN_LIMITED_RTT_MILLIS = 5;
-/** The time to a host and back includes up to so much for making the ACK. A write that Nagle's algorithm held leaves without that delay. */
+/**
+ * The measured round trip to a host includes up to this much time for generating the ACK. A write that Nagle's algorithm held back is sent
+ * without that delay.
+ */
 const ACK_WORK_MILLIS = 0.2;
-/** A flight of this share of the receive window fills it: a sender leaves room for less than a segment unused, and windows vary. */
+/** A flight of this share of the receive window counts as filling it: a sender leaves up to a segment unused, and windows vary. */
 const FULL_WINDOW = 0.75;
 
 /**
- * Times one segment of a sender at a time, up to its ACK, and on to the first data sent in knowledge of that ACK. A sender that goes on
- * just then was held: by Nagle's algorithm if little was in flight, by a window or buffer if as much as in the round before.
+ * Samples the round trip time of one sender, one segment at a time. A round lasts from that segment to its ACK, and on to the first data
+ * that the sender sent after receiving the ACK.
+ *
+ * A sender that resumes exactly when the ACK arrives was blocked: by Nagle's algorithm if little data was in flight, or by a window or
+ * buffer if as much was in flight as in the previous round.
  */
 export class RttSampler {
-  /** The peer sent data in this round, which is reason enough for the sender to go on. */
+  /** The peer sent data in this round. The sender may be reacting to that data, so the round says nothing about blocking. */
   isAnswered = false;
   #state: 'none' | 'sent' | 'acknowledged' = 'none';
   #seq = 0;
@@ -34,21 +43,21 @@ export class RttSampler {
   #longestPause = 0;
   #flightBefore = 0;
   readonly #first = noPosition();
-  /** The round had a segment of less than full size: its sender ran out of data. */
-  #hasRunDry = false;
+  /** The round had a segment of less than full size, so the sender ran out of data. */
+  #ranOutOfData = false;
   /** The end of the latest small segment, while that is unacknowledged. */
   #smallEnd = 0;
   #isSmallInFlight = false;
   /** Small segments sent while another was unacknowledged, which Nagle's algorithm forbids (RFC 9293, section 3.7.4). */
-  #eagerSegments = 0;
+  #nagleViolations = 0;
   #nagleWaits = 0;
 
-  /** The ACK of a retransmitted segment times nothing (RFC 6298, section 3). */
+  /** Discards the current sample: the ACK of a retransmitted segment is ambiguous (RFC 6298, section 3). */
   cancel(): void {
     this.#state = 'none';
   }
 
-  /** New data up to `end`, which `sender` has not counted yet. */
+  /** Handles new data up to `end`. `sender` must not have been updated with this segment yet. */
   sent(segment: Segment, end: number, isSyn: boolean, sender: SenderState, tap: Tap): void {
     const { now } = tap;
     const { payloadLength } = segment;
@@ -73,15 +82,15 @@ export class RttSampler {
     this.#startedAt = now;
     this.#longestPause = 0;
     this.isAnswered = false;
-    this.#hasRunDry = false;
+    this.#ranOutOfData = false;
     assignPosition(this.#first, segment.packet);
   }
 
   #sentSmall(end: number): void {
-    if (this.#isSmallInFlight) this.#eagerSegments++;
+    if (this.#isSmallInFlight) this.#nagleViolations++;
     this.#isSmallInFlight = true;
     this.#smallEnd = end;
-    this.#hasRunDry = true;
+    this.#ranOutOfData = true;
   }
 
   acknowledged({ ack, payloadLength }: Segment, { sums }: SenderState, { now, details }: Tap): void {
@@ -90,17 +99,17 @@ export class RttSampler {
     this.#state = 'acknowledged';
     this.#ackedAt = now;
     const millis = now - this.#startedAt;
-    // An older echo may be that of an original which the capture lacks.
+    // An older timestamp echo may belong to an original transmission that the capture lacks.
     const isValid = millis >= 0 && (!details.hasTimestamps || seqGe(details.tsEcho, this.#tsValue));
     if (!isValid) return;
-    // No ACK of a SYN is delayed.
+    // The ACK of a SYN is never delayed, so this one sample is enough.
     sums.samples += this.#isSyn && payloadLength === 0 ? MIN_RTT_SAMPLES : 1;
     if (millis >= sums.ackMillis) return;
     sums.ackMillis = millis;
     sums.isAckBare = payloadLength === 0;
   }
 
-  /** The time from the ACK's arrival at the sender until it went on. */
+  /** The time from the ACK's arrival at the sender until the sender sent more data. */
   #reactionMillis({ peer }: SenderState, now: number): number {
     return now - this.#ackedAt - peer.sums.ackMillis;
   }
@@ -112,8 +121,8 @@ export class RttSampler {
     sums.delayedAcks++;
     if (this.#reactionMillis(sender, now) >= 1 + peer.sums.ackMillis / 10) return;
     const episode = view.note('nagle', sender, this.#first, packet, sums.delayedAcks);
-    // A few segments look eager wherever the capture lacks an ACK.
-    if (this.#eagerSegments > ++this.#nagleWaits) episode.contradicted++;
+    // Wherever the capture lacks an ACK, a few segments seem to violate Nagle's algorithm, so compare the counts.
+    if (this.#nagleViolations > ++this.#nagleWaits) episode.contradicted++;
   }
 
   #judgeWindow({ seq, packet }: Segment, sender: SenderState, now: number): void {
@@ -123,22 +132,23 @@ export class RttSampler {
     if (flight < SMALL_FLIGHT_BYTES || !isSteady) return;
     const { peer, view } = sender;
     const { rttMillis } = view;
-    // On a saturated link the queue makes rounds longer.
+    // On a saturated link, queueing makes the rounds longer. The limit is then the link, not a window.
     if (rttMillis < MIN_LIMITED_RTT_MILLIS || now - this.#startedAt > 1.6 * rttMillis) return;
     const isScaleKnown = !Number.isNaN(peer.windowFactor);
     const fillsWindow = flight > FULL_WINDOW * peer.window * (isScaleKnown ? peer.windowFactor : leastFactor(peer.window, flight));
     // A producer with acks=0 that writes by a timer has a steady flight too, but neither follows ACKs nor gets responses.
-    const isHeld = this.#reactionMillis(sender, now) < rttMillis / 10 || now - peer.sentAt < STALL_MILLIS;
-    const hasPaused = isHeld && this.#longestPause > rttMillis / 4;
-    // A sender that paces its segments never pauses. A guessed scale may fit by chance, so it must also have had data left.
-    if (!hasPaused && !(fillsWindow && (isScaleKnown || !this.#hasRunDry))) return;
+    const isBlocked = this.#reactionMillis(sender, now) < rttMillis / 10 || now - peer.sentAt < STALL_MILLIS;
+    const hasPaused = isBlocked && this.#longestPause > rttMillis / 4;
+    // A sender that paces its segments never pauses. A guessed window scale may fit by chance, so then the sender must also have had data
+    // left.
+    if (!hasPaused && !(fillsWindow && (isScaleKnown || !this.#ranOutOfData))) return;
     const episode = view.note('window', sender, this.#first, packet, 0);
     episode.amount += flight;
     if (isScaleKnown) episode[fillsWindow ? 'confirmed' : 'contradicted']++;
   }
 }
 
-/** The least window scale, as a factor, that allows a flight. The tap may see the flight one segment longer than the sender does. */
+/** The smallest window scale factor that allows this flight. The tap may see the flight one segment longer than the sender does. */
 function leastFactor(window: number, flight: number): number {
   return 2 ** Math.max(0, Math.ceil(Math.log2((flight - FULL_SIZE_BYTES) / window)));
 }

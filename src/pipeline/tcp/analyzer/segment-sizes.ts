@@ -2,10 +2,10 @@ import { seqAdd, seqDiff, seqMax, seqMin } from '../seq.ts';
 
 /** Older runs are overwritten, and their sizes are then unknown. */
 const MAX_RUNS = 16;
-/** Numbers for each run: its first sequence number, its end, and the size of its segments. */
+/** The array holds three numbers for each run: its first sequence number, its end, and the size of its segments. */
 const STRIDE = 3;
 
-/** The sizes of a sender's unacknowledged segments, as runs of equal size. They tell how large the segments behind an ACK or SACK were. */
+/** The sizes of a sender's unacknowledged segments, as runs of equal size. Used to find the sizes of those that an ACK or SACK covers. */
 export class SegmentSizes {
   readonly #runs: number[] = [];
   /** Runs since the last `clear()`, overwritten ones included. */
@@ -27,7 +27,7 @@ export class SegmentSizes {
     }
   }
 
-  /** The sender repeats its data in segments of at most this size. */
+  /** Caps all sizes, because the sender retransmits its data in segments of at most this size. */
   limitTo(bytes: number): void {
     for (let at = 2; at < this.#end; at += STRIDE) this.#runs[at] = Math.min(this.#runs[at] as number, bytes);
   }
@@ -46,7 +46,7 @@ export class SegmentSizes {
     return largest;
   }
 
-  /** The smallest segment that reaches into `[from, to)`; 0 if none is known. */
+  /** The smallest segment that overlaps `[from, to)`; 0 if none is known. */
   smallestWithin(from: number, to: number): number {
     let smallest = 0;
     for (let at = 0; at < this.#end; at += STRIDE) {

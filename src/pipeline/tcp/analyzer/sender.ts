@@ -10,56 +10,59 @@ import { SegmentSizes } from './segment-sizes.ts';
 import type { Tap } from './tap.ts';
 import type { Watchers } from './watchers.ts';
 
-/** A sequence number farther from the expected one is damaged, or another connection's. */
+/** A sequence number farther than this from the expected one is damaged, or belongs to another connection. */
 export const MAX_JUMP_BYTES = 1 << 26;
-/** The same bytes sooner again were not sent by a retransmission timeout, which Linux keeps above 200 ms (`TCP_RTO_MIN`). */
+/** Bytes that are repeated sooner were not sent by a retransmission timeout, which Linux keeps above 200 ms (`TCP_RTO_MIN`). */
 export const TIMEOUT_MILLIS = 100;
-/** The copies of `tcpdump -i any` lie closer together, and no tail loss probe comes sooner. */
+/** Bytes that are repeated sooner are a duplicate in the capture, as `tcpdump -i any` makes them. No tail loss probe comes this soon. */
 const COPY_MILLIS = 2;
-/** RFC 5681, section 3.2. */
+/** This many duplicate ACKs signal a lost segment (RFC 5681, section 3.2). */
 const DUPLICATE_ACKS = 3;
 
 export interface StallSink extends Readonly<SenderState['connection']> {
   stalled(stall: StallCore, sender: Side, tap: Tap): void;
 }
 
-/** What one end sent, and what became of it, as one tap saw it. Runs for each segment: `npm run bench -- --only summary`. */
+/**
+ * What one endpoint sent and what became of it, as one tap (capture point) saw it. Runs for each segment, so it must be fast
+ * (`npm run bench -- --only summary`).
+ */
 export class Sender {
   readonly view: PathView;
   readonly sums: DirectionSums;
   readonly peer: Sender;
   readonly tap: Tap;
-  /** The end of the highest bytes known to be sent, and when they were. */
+  /** The sequence number after the highest byte known to be sent, and when that byte was sent. */
   next = 0;
   sentAt = Number.NEGATIVE_INFINITY;
   #isHeard = false;
   readonly connection: StallSink;
-  /** Its receive window, unscaled. */
+  /** The receive window that this endpoint advertised last, unscaled. */
   window = 0;
   readonly #sizes = new SegmentSizes();
   readonly #rttSampler = new RttSampler();
   #hasNumbers = false;
   #acked = 0;
-  /** Of its newest packet. */
+  /** The time, TCP timestamp and IP ID of this endpoint's newest packet. */
   #heardAt: number;
   #tsValue = 0;
   #ipId = 0;
-  /** It sent a SYN, and none of its data has been acknowledged. */
+  /** This endpoint sent a SYN, and none of its data has been acknowledged. */
   #isAtFirstByte = false;
   #windowScale = -1;
-  /** Since when its oldest unacknowledged byte waits, and the idle time before it. */
+  /** When the oldest unacknowledged byte began to wait, and how long the connection was idle before that. */
   readonly #waitFirst = noPosition();
   #waitSince = 0;
   #idleMillis = 0;
   #duplicateAcks = 0;
-  /** The first unacknowledged bytes that didn't pass the tap, and when that showed. */
+  /** The first unacknowledged bytes that the tap did not record, and when that became apparent. */
   #unseen: { readonly seq: number; readonly bytes: number; readonly at: number } | null = null;
   #recovery: Recovery | null = null;
   #retransmissions: Retransmissions | null = null;
-  /** While the peer advertises a zero window. */
+  /** Set while the peer advertises a zero window. */
   #blocked: { readonly first: PacketPosition; readonly since: number; last: PacketPosition; lastAt: number } | null = null;
 
-  /** Makes the client's end, with the server's as its peer. */
+  /** Without `client`, creates the client's sender, which creates the server's as its peer. */
   constructor(view: PathView, tap: Tap, sink: StallSink, idleSince: number, client: Sender | null = null) {
     this.view = view;
     this.tap = tap;
@@ -74,7 +77,10 @@ export class Sender {
     return this.#windowScale < 0 || this.peer.#windowScale < 0 ? Number.NaN : 2 ** this.#windowScale;
   }
 
-  /** Whether nothing shows that bytes which didn't pass the tap arrived, though their receiver has spoken since. */
+  /**
+   * Whether the network dropped the byte at `seq`: the receiver reported it missing, or the tap did not record it and the receiver's later
+   * packets don't acknowledge it.
+   */
   isUndelivered(seq: number): boolean {
     const isLeftOpen = this.#unseen !== null && this.peer.#heardAt > this.#unseen.at && seqGe(seq, this.#acked);
     return isLeftOpen || this.#isReportedMissing(seq);
@@ -89,7 +95,7 @@ export class Sender {
     return this.#recovery !== null && this.#recovery.holeAt !== null && seqGe(seq, this.#acked);
   }
 
-  /** Any segment of this end but a reset. */
+  /** Handles any segment from this endpoint except a reset. */
   segment(segment: Segment): void {
     const { seq, flags, payloadLength } = segment;
     const isSyn = (flags & TcpFlag.syn) !== 0;
@@ -97,7 +103,7 @@ export class Sender {
     if (!this.#hasNumbers || Math.abs(seqDiff(seq, this.next)) > MAX_JUMP_BYTES) this.#restartAt(seq);
     const isNew = end !== seq && seqGt(end, this.next);
     const order = isNew ? 1 : this.#order();
-    if (seqLt(seq, this.next) && end !== seq && order >= 0) this.#sentAgain(segment, order > 0);
+    if (seqLt(seq, this.next) && end !== seq && order >= 0) this.#retransmitted(segment, order > 0);
     if ((flags & TcpFlag.ack) !== 0) this.peer.#acknowledged(segment, order);
     if (isNew) this.#sent(segment, end, isSyn);
     if (order >= 0) this.#advertised(segment, isSyn);
@@ -107,7 +113,7 @@ export class Sender {
     if (ttl > sums.maxTtl) sums.maxTtl = ttl;
   }
 
-  /** A reset in this end's name; null unless its TTL shows another sender. */
+  /** Handles a reset with this endpoint's address. Returns a stall if the TTL shows that another host, such as a firewall, sent it. */
   foreignReset({ packet }: Segment): StallCore | null {
     const { sums, peer, tap } = this;
     const { ttl } = tap.details;
@@ -119,11 +125,11 @@ export class Sender {
     return { kind: 'foreign-reset', first, last: first, millis, outcome: 'closed', idleMillis, ttls: [ttl, sums.maxTtl] };
   }
 
-  /** What holds its data up now, if that has lasted. */
+  /** The stall that currently blocks this endpoint's data; null if there is none, or it is too short. */
   stall(outcome: Stall['outcome'], end: PacketPosition | null): StallCore | null {
     const { now } = this.tap;
     if (this.#blocked === null) return this.#recovery?.stall(outcome, end) ?? null;
-    // The capture may lack the window update. Probes, which back off like retransmissions, prove that there was none.
+    // The capture may lack the window update. Only window probes, which back off like retransmissions, prove that there was none.
     const { first, since, last, lastAt } = this.#blocked;
     const untilEnd = end === null ? now - since : nanosBetween(first, end) / 1e6;
     const presumedMillis = Math.min(untilEnd, 3 * (lastAt - since));
@@ -147,7 +153,9 @@ export class Sender {
     this.#rttSampler.cancel();
   }
 
-  /** Positive if the packet was sent after all before it; negative for a copy, or one that was overtaken; 0 if the headers don't tell. */
+  /**
+   * Positive if the packet was sent after all earlier ones; negative for a duplicate or a reordered packet; 0 if the headers don't show.
+   */
   #order(): number {
     const { details, now } = this.tap;
     if (!this.#isHeard) return 1;
@@ -171,14 +179,14 @@ export class Sender {
       this.#sizes.add(seq, payloadLength);
       sums.segments += sums.wireSegments(payloadLength);
       this.peer.#rttSampler.isAnswered = true;
-      if (this.peer.#blocked !== null && sums.sender === 'server') this.peer.#readOn(packet);
+      if (this.peer.#blocked !== null && sums.sender === 'server') this.peer.#restartZeroWindowWait(packet);
     }
     if (isSyn) this.#isAtFirstByte = true;
     this.next = end;
     this.sentAt = tap.now;
   }
 
-  /** The capture lacks an ACK if nobody has complained for long, or if more was sent than any window allows. */
+  /** The capture lacks an ACK if there has long been no retransmission or report of a hole, or if more was sent than any window allows. */
   get #isAckMissing(): boolean {
     const unacknowledged = seqDiff(this.next, this.#acked);
     if (unacknowledged > MAX_WINDOW_BYTES) return true;
@@ -217,11 +225,12 @@ export class Sender {
     return this.view.path.hosts[this.peer.sums.sender];
   }
 
-  #sentAgain(segment: Segment, isNewer: boolean): void {
+  #retransmitted(segment: Segment, isNewer: boolean): void {
     const { seq, payloadLength } = segment;
     const { tap, sums } = this;
     const hasHole = this.#isReportedMissing(seq);
-    // Without an order, only this is neither a copy nor a late original: the tap saw it before, and the receiver asks for it.
+    // If the headers don't show the order, this may be a duplicate or a late original. It is a retransmission only if the tap saw the
+    // original, and the receiver asks for these bytes.
     if (!isNewer && !(hasHole && seq === this.#acked && this.#unseen === null && this.#recovery?.retransmissions === 0)) return;
     if (!hasHole && tap.now - this.sentAt < COPY_MILLIS) return;
     this.#rttSampler.cancel();
@@ -236,7 +245,7 @@ export class Sender {
     if (payloadLength < this.#sizes.sizeAt(seq)) this.#sizes.limitTo(payloadLength);
   }
 
-  /** A segment of the peer. */
+  /** Handles the acknowledgment in a segment from the peer. */
   #acknowledged(segment: Segment, order: number): void {
     const { ack } = segment;
     const { tap } = this;
@@ -247,7 +256,7 @@ export class Sender {
     if (advance > 0) this.#advanced(segment);
     if (advance < 0 || ack === this.next || order < 0 || this.#blocked !== null) return;
     if (tap.details.sackEdges > 0) this.#sacked(segment);
-    else if (advance === 0 && order > 0) this.#acknowledgedAgain(segment);
+    else if (advance === 0 && order > 0) this.#duplicateAck(segment);
   }
 
   #sacked(segment: Segment): void {
@@ -266,7 +275,7 @@ export class Sender {
   }
 
   /** Without SACK, a receiver reports a hole by duplicate ACKs (RFC 5681, section 2). One is enough if the tap saw the hole too. */
-  #acknowledgedAgain(segment: Segment): void {
+  #duplicateAck(segment: Segment): void {
     if (segment.payloadLength > 0 || (segment.flags & (TcpFlag.syn | TcpFlag.fin)) !== 0) return;
     const bytes = this.#unseen?.seq === segment.ack ? this.#unseen.bytes : 0;
     if (segment.window === this.peer.window) this.#duplicateAcks++;
@@ -289,7 +298,7 @@ export class Sender {
     this.#duplicateAcks = 0;
     if (seqLt(ack, this.next)) this.#beginWait(packet, 0);
     else if (ack !== this.next) {
-      // It arrived, and only the capture lacks it.
+      // The ACK covers data that the tap did not record. The data arrived, and only the capture lacks it.
       this.next = ack;
       this.peer.#rttSampler.isAnswered = true;
     }
@@ -306,7 +315,7 @@ export class Sender {
     this.#isHeard = true;
     this.#heardAt = now;
     this.#tsValue = details.tsValue;
-    // Each part of an offloaded segment gets an ID of its own.
+    // On the wire, each part of an offloaded segment gets its own IP ID.
     this.#ipId = details.ipId === 0 ? 0 : details.ipId + this.sums.wireSegments(payloadLength) - 1;
     this.window = window;
     if (isSyn) this.#synchronised();
@@ -318,7 +327,7 @@ export class Sender {
     }
   }
 
-  /** It sent a SYN or a SYN-ACK. */
+  /** Reads the options of this endpoint's SYN or SYN-ACK. */
   #synchronised(): void {
     const { windowScale, mss, permitsSack } = this.tap.details;
     const { peer, sums } = this;
@@ -334,8 +343,8 @@ export class Sender {
     peer.sums.isMssKnown = true;
   }
 
-  /** A server that responds is reading, though its window may stay closed while it works off a backlog. */
-  #readOn(packet: PacketPosition): void {
+  /** A server that responds is reading, though its window may stay closed while it works off a backlog. So the stall begins anew. */
+  #restartZeroWindowWait(packet: PacketPosition): void {
     const [at, { now }] = [copyPosition(packet), this.tap];
     this.#recovered(at);
     this.#blocked = { first: at, since: now, last: at, lastAt: now };
@@ -346,7 +355,7 @@ export class Sender {
     this.#blocked ??= { first: at, since: now, last: at, lastAt: now };
     this.#blocked.last = at;
     this.#blocked.lastAt = now;
-    // What a full receiver drops is not the network's loss.
+    // Segments that a full receiver drops don't count as loss in the network.
     this.#endRecovery();
     this.#retransmissions = null;
   }

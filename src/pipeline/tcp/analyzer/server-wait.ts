@@ -3,11 +3,13 @@ import { STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts
 import { seqLt } from '../seq.ts';
 import type { Listener } from './path.ts';
 
-/** Who spoke last on a connection. It is the server's turn from when its kernel acknowledges the client's data until it sends some. */
+/**
+ * Tracks whether a client waits for its server: from when the server's kernel acknowledges the client's data until the server sends data.
+ */
 export class ServerWait {
-  /** How often the server sent data after the client had. */
+  /** How often the server sent data after data from the client. */
   responses = 0;
-  /** The length of two long waits in a row that were alike; else 0. */
+  /** If two long waits in a row had nearly the same length, they are long polls, and this is their length; else 0. */
   longPollMillis = 0;
   #state: 'idle' | 'requested' | 'received' = 'idle';
   #requestEnd = 0;
@@ -21,7 +23,7 @@ export class ServerWait {
     this.#requestEnd = end;
   }
 
-  /** An ACK of the server without data. */
+  /** Handles an ACK without data from the server. */
   acknowledged(ack: number, packet: PacketPosition, now: number): void {
     if (this.#state !== 'requested' || seqLt(ack, this.#requestEnd)) return;
     this.#state = 'received';
@@ -30,7 +32,7 @@ export class ServerWait {
     assignPosition(this.#first, packet);
   }
 
-  /** The server sent data that the capture lacks, at an unknown time: what looked like its silence may not have been one. */
+  /** The server sent data that the capture lacks, at an unknown time. So the server may not have been silent, though it seemed to be. */
   missed(listener: Listener, now: number): void {
     if (this.#state !== 'idle') this.responses++;
     this.#state = 'idle';
@@ -56,7 +58,7 @@ export class ServerWait {
     return stall;
   }
 
-  /** A long poll is the server's turn too, so only that part of a wait counts in which the server sent nothing to anybody. */
+  /** A long poll also keeps a client waiting. So only that part of a wait counts in which the server sent no data to any client. */
   stall(
     { lastSentMillis, silentFrom, silentUntil }: Listener,
     outcome: Stall['outcome'],

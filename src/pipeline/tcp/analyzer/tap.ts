@@ -1,6 +1,9 @@
 import { HeaderDetails } from '../../net/header-details.ts';
 
-/** A place of capture with its clock, and its latest segment. Times are milliseconds from the first second of the run. */
+/**
+ * A tap is a capture point with its own clock. `now` and `details` describe its latest segment. Times are milliseconds from the first
+ * second of the run.
+ */
 export class Tap {
   readonly index: number;
   readonly startedAt: number;

@@ -12,7 +12,7 @@ import { MAX_JUMP_BYTES, Sender, type StallSink, TIMEOUT_MILLIS } from './sender
 import { ServerWait } from './server-wait.ts';
 import type { Tap } from './tap.ts';
 
-/** Bytes kept of what each side says first. */
+/** How many of each side's first payload bytes are kept. */
 const FIRST_BYTES = 24;
 /** A TLS alert with an AEAD cipher has 23 to 31 bytes, and 40 in TLS 1.3 from Java, which pads. */
 const MAX_ALERT_BYTES = 40;
@@ -24,7 +24,7 @@ const SERVER = 1;
 export interface TapStall {
   readonly stall: StallCore;
   readonly sender: Side;
-  /** Null for what is judged over all taps. */
+  /** Null for a stall that is determined from all taps together. */
   readonly tap: Tap | null;
   readonly analysis: TcpAnalysis;
 }
@@ -39,7 +39,7 @@ export interface AnalysisOwner {
 }
 
 /** The bytes that one side sent, each counted once however many taps and retransmissions show it. */
-class Sent {
+class SentBytes {
   isHeard = false;
   /** The handshake gave the sequence number of its first byte. */
   hasStart = false;
@@ -48,7 +48,10 @@ class Sent {
   begins: Uint8Array = NOTHING;
 }
 
-/** The analysis of one connection, from its headers: how it began and ended, and through a pair of senders for each tap, how it fared. */
+/**
+ * The TCP analysis of one connection, from its headers: how it began and ended, and its loss and stalls. The latter come from a pair of
+ * `Sender`s for each tap (capture point).
+ */
 export class TcpAnalysis implements StallSink {
   readonly stream: number;
   key: FlowKey;
@@ -57,19 +60,19 @@ export class TcpAnalysis implements StallSink {
   clientDirection: Direction;
   client: string;
   path: Path;
-  /** False once the analyzer has dropped it. It still adds to its path. */
+  /** False once the analyzer has dropped this analysis at its limit. It still adds to the statistics of its path. */
   isKept = true;
   readonly serverWait = new ServerWait();
   readonly #analyzer: AnalysisOwner;
   readonly #first: PacketPosition;
   readonly #last: PacketPosition;
-  readonly #byClient = new Sent();
-  readonly #byServer = new Sent();
+  readonly #byClient = new SentBytes();
+  readonly #byServer = new SentBytes();
   #syn: number | null = null;
   #synTap = 0;
   #attempts = 0;
   #answer: ConnectionFacts['answer'] = null;
-  /** Decides how the connection ended, in directions of which the client's is `#lifetimeClient`. */
+  /** Decides how the connection ended. `#lifetimeClient` is the client's direction as `#lifetime` numbers the directions. */
   #lifetime: Lifetime;
   #lifetimeClient: Direction;
   /** The stalls that a FIN or RST ended. They count only if that packet is the connection's end. */
@@ -79,10 +82,10 @@ export class TcpAnalysis implements StallSink {
   #hasStalled = false;
   #hasBareSegment = false;
   #droppedBytes = 0;
-  /** Further bytes of gaps, of which the capture doesn't show whether they arrived. */
+  /** Bytes of gaps, beside `#droppedBytes`, for which the capture doesn't show whether they arrived. */
   #doubtfulBytes = 0;
   #firstToAlert: Side | null = null;
-  /** The client's end, by tap; null while the reassembler doesn't follow the connection. */
+  /** The client's `Sender` for each tap; null while the reassembler doesn't follow the connection. */
   #senders: Map<Tap, Sender> | null = new Map();
   #clocks: ClockProbes | null = null;
 
@@ -123,18 +126,18 @@ export class TcpAnalysis implements StallSink {
     return this.#closingStalls.filter(({ stall }) => end !== null && isSamePacket(stall.last, end.at));
   }
 
-  /** 0 where it was served and its client closed it, 1 where it is being served, 2 where it may have failed. */
+  /** The analyzer drops the lowest first. 0: served, and then closed, but not by the server. 1: being served. 2: may have failed. */
   get interest(): number {
     if (this.#byServer.bytes === 0 || this.#endedBy === 'server' || this.#hasStalled) return 2;
     return this.#endedBy === null ? 1 : 0;
   }
 
-  /** Whether a SYN is this connection's once more, which has carried no data. */
+  /** Whether a SYN is a retransmission of this connection's SYN, before the client has sent data. */
   isRetriedBy({ seq }: Segment): boolean {
     return seq === this.#syn && this.#byClient.bytes === 0;
   }
 
-  /** Whether it began just now: a host that translates addresses or sequence numbers passes a packet on at once. */
+  /** Whether the connection began just before `packet`. A host that translates addresses or sequence numbers forwards a packet at once. */
   isOpeningAt(packet: PacketPosition): boolean {
     return this.#answer !== 'refused' && this.#endedBy === null && nanosBetween(this.#first, packet) < TIMEOUT_MILLIS * 1e6;
   }
@@ -197,13 +200,13 @@ export class TcpAnalysis implements StallSink {
 
   #serverReached(seq: number, packet: PacketPosition, { now }: Tap): void {
     const missed = seqDiff(seq, this.#byServer.next);
-    // One may be a FIN.
+    // A single missing sequence number may be a FIN.
     if (missed <= 1 || missed > MAX_JUMP_BYTES) return;
     this.#add(this.#byServer, SERVER, missed, packet);
     this.serverWait.missed(this.path.listener, now);
   }
 
-  #add(sent: Sent, side: Direction, bytes: number, packet: PacketPosition): void {
+  #add(sent: SentBytes, side: Direction, bytes: number, packet: PacketPosition): void {
     sent.next = seqAdd(sent.next, bytes);
     sent.bytes += bytes;
     this.path.bytes[side] += bytes;
@@ -253,7 +256,7 @@ export class TcpAnalysis implements StallSink {
     this.#synTap = index;
   }
 
-  /** The reassembler gave up `bytes` from `seq` on. */
+  /** The reassembler declared a gap of `bytes` from `seq` on. */
   gap(direction: Direction, seq: number, bytes: number): void {
     const isOfClient = direction === this.clientDirection;
     const senders = this.#clientSenders.map((client) => (isOfClient ? client : client.peer));
@@ -271,7 +274,7 @@ export class TcpAnalysis implements StallSink {
     this.#analyzer.keepStall({ stall, sender, tap, analysis: this });
   }
 
-  /** The stalls that have not ended, or only with the connection. */
+  /** The stalls that have not ended, or that ended only with the connection. */
   openStalls(): TapStall[] {
     const clients = this.#clientSenders;
     const now = clients[0]?.tap.now ?? Number.NaN;
@@ -285,19 +288,19 @@ export class TcpAnalysis implements StallSink {
     return stalls;
   }
 
-  #addStall(stalls: TapStall[], sender: Sender, receiver: Sent): void {
+  #addStall(stalls: TapStall[], sender: Sender, receiver: SentBytes): void {
     const outcome: Stall['outcome'] = this.#endedBy === null ? 'open' : 'closed';
     const stall = sender.stall(outcome, this.#lifetime.isReset ? this.#last : null);
     if (stall === null) return;
     // The tap may see one direction only.
     const isOneWay = sender.peer.sums.maxTtl === 0;
     if (isOneWay && (receiver.isHeard || (stall.retransmissions ?? 0) < HOPELESS_RETRANSMISSIONS)) return;
-    // Nobody waits for what is sent after the close.
+    // Data that is sent after the close keeps no application waiting.
     if (this.#end !== null && nanosBetween(this.#end.at, stall.first) >= 0) return;
     stalls.push({ stall, sender: sender.sums.sender, tap: sender.tap, analysis: this });
   }
 
-  /** The reassembler stops following the connection: frees all but its facts. */
+  /** Called when the reassembler stops following the connection. Frees everything that `facts()` doesn't need. */
   release(): void {
     if (this.#senders === null) return;
     for (const { stall, sender, tap } of this.openStalls()) this.stalled(stall, sender, tap);
@@ -305,14 +308,14 @@ export class TcpAnalysis implements StallSink {
     this.#closingStalls = NO_STALLS;
   }
 
-  /** The reassembler follows it again, from a segment that is direction 0 of `key`. */
+  /** Called when the reassembler follows the connection again. `segment` travels in direction 0 of `key`. */
   resume(key: FlowKey, segment: Segment): void {
     if (key !== this.key) this.clientDirection = (this.clientDirection ^ this.key.directionOf(segment)) as Direction;
     this.key = key;
     this.#senders = new Map();
   }
 
-  /** After {@link resume}, takes the end from the new connection's lifetime, unless it has ended already. */
+  /** After {@link resume}, switches to the new entry's lifetime, unless the connection has already ended. */
   follow(lifetime: Lifetime): void {
     if (this.#end !== null && lifetime !== this.#lifetime) return;
     this.#lifetime = lifetime;

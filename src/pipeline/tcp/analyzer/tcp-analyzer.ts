@@ -1,3 +1,29 @@
+// The TCP analysis, which collects evidence on whether a delay is due to the network, the broker or the client. If an observer watches
+// connections, the reassembler gives each a `TcpAnalysis`, which works from headers and in bounded memory. Other commands pay one null
+// check for each segment. Other folders see only the types of `../connection-facts.ts`.
+//
+// - `tcp-analyzer.ts` keeps the analyses beyond eviction, groups them by path, and records the path MTUs that routers report by ICMP.
+// - `path.ts` has the statistics of a path, which is all connections between a client host and a server.
+// - `sender.ts` classifies a segment as new, a retransmission, or a duplicate made by the capture. It also finds zero windows, and resets
+//   with a foreign TTL.
+// - `rtt-sampler.ts` measures the round trip, and whether the sender waited for a delayed ACK or was limited by a window.
+// - `retransmissions.ts` decides whether the receiver needed a retransmission. Only then does it count as loss.
+// - `recovery.ts` finds data that stayed unacknowledged for seconds, with evidence on why. `watchers.ts` adds evidence from other
+//   connections.
+// - `segment-sizes.ts` remembers how large the segments were that an ACK or SACK covers.
+// - `server-wait.ts` finds a server that acknowledged a request and then sent nothing to any client.
+// - `clocks.ts` estimates the clock offset of two taps (capture points).
+//
+// This folder names no causes; the rules in `analysis/rules/network/` do. Its principles:
+//
+// - Loss needs a signal from an endpoint. A missing packet proves nothing, since the capture may lack it.
+// - A wait ends at its last evidence. `Stall.millis` is what packets prove, and is what findings print. `presumedMillis` runs on until the
+//   next retransmission was due, and is used to link symptoms.
+// - Sequence numbers show what the capture lacks. A FIN that acknowledges one byte more than was seen answers a missing FIN. Under TLS, the
+//   first alert shows who closed.
+// - Taps never share state. Files that overlap in time are different taps (`Packet.tap`), and a path is described by the tap that saw most.
+//   Bytes are counted once, by sequence number.
+
 import type { DiagnosticSink } from '../../../diagnostics.ts';
 import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_WATCHED_CONNECTIONS } from '../../../limits.ts';
 import type { PacketPosition } from '../../capture/packet.ts';
@@ -11,7 +37,7 @@ import { Tap } from './tap.ts';
 import { type AnalysisOwner, type TapStall, TcpAnalysis } from './tcp-analysis.ts';
 import { Watchers } from './watchers.ts';
 
-/** The analyses of a run's connections, which outlive those of the reassembler, with their paths, stalls and episodes. */
+/** The TCP analyses of all connections of a run, with their paths, stalls and episodes. They outlive the reassembler's entries. */
 export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink {
   dropped = 0;
   openMeter: WatchedConnections['openMeter'] = null;
@@ -20,7 +46,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
   #analyses: TcpAnalysis[] = [];
   #stalls: TapStall[] = [];
   #episodes: OpenEpisode[] = [];
-  /** Idle connections are evicted first, and are those that a firewall forgets. */
+  /** Analyses of evicted connections. Idle connections are evicted first, and those are the ones that a firewall drops. */
   readonly #evicted = new FlowTable<TcpAnalysis>();
   readonly #paths = new Map<string, Path>();
   readonly #listeners = new Map<string, Listener>();
@@ -33,8 +59,8 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
   #pathless = 0;
 
   /**
-   * The analysis of a connection that the reassembler opens or resumes; `before` had the same endpoints. Null for the second sight of a
-   * connection whose addresses or sequence numbers a host translates.
+   * The analysis for a connection that the reassembler opens or resumes. `before` is that of the previous connection with the same
+   * endpoints. Returns null for the second copy of a connection whose addresses or sequence numbers a host translates.
    */
   open(entry: FlowEntry, segment: Segment, before: TcpAnalysis | null): TcpAnalysis | null {
     const { key, openedBefore } = entry;
@@ -49,13 +75,13 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
       known.follow(entry.connection.lifetime);
       return known;
     }
-    // Programs that write captures begin all connections with the same small number.
+    // Programs that generate captures begin all connections with the same small sequence number, which is no sign of NAT.
     const isTranslated = openedBefore !== null && (openedBefore.key.sourcePort === key.sourcePort || Math.abs(seq) > 0xffff);
     if ((isTranslated ? openedBefore.analysis : before)?.isOpeningAt(packet)) return null;
     if (this.#analyses.length >= MAX_WATCHED_CONNECTIONS) this.#makeRoom();
     const ends = [key.endpoint(0), key.endpoint(1)] as const;
     const direction = isSyn ? (isOpening ? 0 : 1) : (this.#clientOf(ends) ?? key.likelyClient);
-    const path = this.#join(ends[direction], ends[1 - direction] as string);
+    const path = this.#addToPath(ends[direction], ends[1 - direction] as string);
     path.listener.isCertain ||= isSyn;
     const analysis = new TcpAnalysis(this, entry, direction, ends[direction], path, segment);
     this.#analyses.push(analysis);
@@ -76,8 +102,8 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
     this.dropped += dropped.size;
   }
 
-  /** The path of one more connection. */
-  #join(client: string, server: string): Path {
+  /** Counts a connection on its path, and returns the path. */
+  #addToPath(client: string, server: string): Path {
     const key = pathKey(client, server);
     let path = this.#paths.get(key);
     if (path === undefined) {
@@ -105,14 +131,14 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
     this.#paths.get(pathKey(destination, source))?.packetTooBig('server', mtu, packet);
   }
 
-  /** The other half of a redirected connection showed the address by which it is known from now on. */
+  /** The second half of a redirected connection showed the server's other address. Moves the analysis to the path with those endpoints. */
   redirected(entry: FlowEntry, segment: Segment): void {
     const { analysis } = entry;
     if (analysis === null) return;
     const { path, clientDirection } = analysis;
     path.connections--;
     analysis.client = entry.endpoint(clientDirection);
-    analysis.path = this.#join(analysis.client, entry.endpoint((1 - clientDirection) as Direction));
+    analysis.path = this.#addToPath(analysis.client, entry.endpoint((1 - clientDirection) as Direction));
     analysis.path.listener.isCertain ||= path.listener.isCertain;
     analysis.resume(analysis.key, segment);
   }
@@ -121,7 +147,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
     if (analysis?.isKept) this.#evicted.add(analysis);
   }
 
-  /** The tap of a segment, set to its time and headers. */
+  /** Returns the tap of a segment, updated with the segment's time and header details. */
   read(segment: Segment): Tap {
     const { packet } = segment;
     const now = this.millisOf(packet);
@@ -184,7 +210,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
 
   stalls(): Stall[] {
     const all = this.#allStalls;
-    // Of several taps, the one before the fault sees the retransmissions.
+    // Of several taps, use the one before the fault, which sees the retransmissions.
     const keyOf = ({ analysis, sender, stall }: TapStall) => `${analysis.stream} ${sender} ${stall.kind}`;
     const byEvidence = all.toSorted((one, other) => (one.stall.retransmissions ?? 0) - (other.stall.retransmissions ?? 0));
     const bestTaps = new Map(byEvidence.map((each) => [keyOf(each), each.tap]));
@@ -234,7 +260,7 @@ function addressOf(endpoint: string): string {
 
 const NO_DETAILS = { retransmissions: 0, idleMillis: 0, evidence: null, ttls: null } as const;
 
-/** Splits off the quarter of the least worth, and of equal ones the first, so that one sort serves many. */
+/** Splits off the quarter with the lowest `worth`, the earliest first among equals. Dropping many at once shares the cost of the sort. */
 function withoutQuarter<Item>(items: readonly Item[], worth: (item: Item) => number): [kept: Item[], dropped: Set<Item>] {
   const dropped = new Set(items.toSorted((one, other) => worth(one) - worth(other)).slice(0, Math.ceil(items.length / 4)));
   return [items.filter((item) => !dropped.has(item)), dropped];

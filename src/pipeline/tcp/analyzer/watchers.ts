@@ -1,14 +1,14 @@
 import type { Tap } from './tap.ts';
 
-/** A recovery, as it learns from other connections. Each method returns whether further calls can add nothing to its evidence. */
+/** A loss recovery that collects evidence from other connections. Each method returns true once further calls can add no evidence. */
 export interface Watcher {
-  /** The path delivered a segment in the recovery's direction; 0 bytes where its size is unknown. */
+  /** The path delivered a segment in the recovery's direction. `bytes` is 0 if its size is unknown. */
   pathDelivered(bytes: number): boolean;
-  /** The receiver's host sent a packet, to anybody. */
+  /** The receiver's host sent a packet, on any connection. */
   receiverHeard(tap: Tap): boolean;
 }
 
-/** Beyond so many, the oldest recovery gets no further evidence. This bounds the work for each segment. */
+/** With more watchers, the oldest gets no further evidence. This bounds the work for each segment. */
 const MAX_WATCHERS = 64;
 
 /** The recoveries that wait for evidence from other connections. */
