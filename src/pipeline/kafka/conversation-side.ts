@@ -9,17 +9,17 @@ import type { FramedDirection, FramedDirectionConsumer } from './framed-directio
 import type { PendingRequest } from './pending.ts';
 import type { ScanOrder } from './record-scan.ts';
 
-/** A frame up to this size is copied faster than it is scanned. */
+/** Up to this size, copying a frame whole is faster than scanning it (`record-scan.ts`). */
 const UNSCANNED_BYTES = 2048;
-/** How a TLS record with an alert begins (RFC 8446, section 5.1): as a frame it would have 350 MB. */
+/** The first two bytes of a TLS alert record (RFC 8446, section 5.1). Read as a Kafka size prefix, they mean 350 MB. */
 const TLS_ALERT = 0x1503;
 
-/** Takes the frames of one direction of a conversation. */
+/** The common base of `RequestSide` and `ResponseSide`, which receive the frames of one direction of a conversation. */
 export abstract class ConversationSide implements FramedDirectionConsumer {
-  /** Where the frames come from; set right after construction, since a framed needs its consumer. */
+  /** The source of the frames. Set right after construction, because a `FramedDirection` needs its consumer first. */
   framed: FramedDirection | null = null;
   protected readonly conversation: Conversation;
-  /** Largest frame that is believed. One larger than what is asked to be kept is counted down. */
+  /** A larger size prefix is not taken for a frame. A frame between `maxFrameBytes` and this size is skipped, but framing continues. */
   protected readonly mostBytes: number;
   readonly #side: Side;
 
@@ -59,7 +59,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     return 4 + frame.size > UNSCANNED_BYTES || this.isTooLarge(frame);
   }
 
-  /** How to scan this side's frame of an exchange; null if it is needed whole, or not at all. */
+  /** How to scan this side's frame of an exchange; null if the frame is needed whole, or not at all. */
   protected scanOrderOf(request: PendingRequest | null): ScanOrder | null {
     if (!request?.isAsked) return null;
     const { options, connection } = this.conversation;
@@ -67,7 +67,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     return steps ? { steps, maxBytes: this.mostBytes } : null;
   }
 
-  /** A frame that was asked for is larger than what is to be kept of one. */
+  /** Whether the frame is larger than `maxFrameBytes`, and so too large to collect. */
   protected isTooLarge(frame: FrameFacts): boolean {
     return frame.size > this.conversation.options.maxFrameBytes;
   }
@@ -81,7 +81,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     );
   }
 
-  /** A frame ends with its connection or the capture; one with a gap is told by the gap. */
+  /** Reports a frame that ends early, as with its connection or the capture. A gap inside a frame has its own diagnostic. */
   protected reportCut(frame: FrameFacts, cause: Reason): void {
     if (cause === 'gap' || cause === 'snaplen') return;
     const there = frame.streamOffset - frame.offset;
@@ -98,7 +98,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     this.#report(code, frame, 4 + frame.size, message);
   }
 
-  /** The side's own copy of a frame: `bytes[start, end)`. */
+  /** A `Frame` that owns its bytes: `bytes[start, end)` is copied, unless the splitter hands over its buffer. */
   protected frameOf(
     bytes: Uint8Array,
     start: number,

@@ -12,23 +12,23 @@ import { COUNTED_BYTES } from './memory-budget.ts';
 import { type PendingRequest, PendingRequests } from './pending.ts';
 import { QueueDelay } from './queue-delay.ts';
 
-/** What a run looks for in all its conversations. */
+/** The settings and sinks of the Kafka stage, shared by all connections of a run. */
 export interface KafkaOptions {
-  /** The APIs whose exchanges are asked for. */
+  /** Whether the exchanges of an API are wanted. Only their frames are collected and passed to `exchanges`. */
   asksFor(apiKey: number): boolean;
-  /** Others that are asked for on some connections; none where not given. */
+  /** Further APIs that are wanted on some connections only. */
   readonly asksOn?: (connection: KafkaConnection, apiKey: number) => boolean;
-  /** How to scan a frame whose records aren't needed; null, or not given, for one that is needed whole. */
+  /** How to scan a frame whose records aren't needed; null, or absent, for a frame that is needed whole. */
   readonly scanSteps?: (request: PendingRequest, side: MessageSide, connection: KafkaConnection) => readonly ScanStep[] | null;
   /** Whether frames may be absent without a gap, as SASL tokens are from an extract. */
   readonly hasOmissions?: () => boolean;
   readonly maxFrameBytes: number;
   readonly oracle: FrameOracle;
   readonly exchanges: ExchangeSink;
-  /** Takes header-level facts of all traffic, for those who count it. */
+  /** Receives header-level facts of all requests, wanted or not; null if nothing observes the traffic. */
   readonly traffic: TrafficSink | null;
   readonly diagnostics: DiagnosticSink;
-  /** Takes over the connections that turn out to be TLS; where there is none, they are only named. */
+  /** Takes over the connections that turn out to be TLS. Without it, they are only reported as not Kafka. */
   readonly encrypted?: StreamSinkFactory;
 }
 
@@ -38,34 +38,34 @@ export interface FrameCounts {
   responses: number;
 }
 
-/** The shortest time that clients wait for an answer by default (`socketTimeoutMS` of some; `request.timeout.ms` is 30 s). */
+/** The shortest default time that clients wait for a response (`socketTimeoutMS` of some; `request.timeout.ms` is 30 s). */
 const CLIENT_TIMEOUT_NANOS = 5e9;
-/** What a frame takes beside its bytes, measured on Node 24. */
+/** The memory that a `Frame` takes beside its bytes, measured on Node 24. */
 const FRAME_BYTES = 256;
 
-/** What the two directions of a connection have in common: which requests wait for which answers, and what became of them. */
+/** The state that both directions of a Kafka connection share: the pending requests. Emits an exchange once its outcome is known. */
 export class Conversation implements BufferOwner {
   readonly pending = new PendingRequests(MAX_PENDING_REQUESTS, MAX_PENDING_BYTES);
   readonly queueDelay = new QueueDelay();
   readonly options: KafkaOptions;
   readonly counts: FrameCounts;
-  /** SaslHandshake 0 was sent: tokens follow, of any content and size, at least until the server has answered one. */
+  /** SaslHandshake v0 was sent. Raw SASL tokens of any content and size follow, at least until the server has answered one. */
   tokensFollow = false;
-  /** One was answered, or bytes may be missing: what looks like a request is one. */
+  /** A token was answered, or bytes may be missing. From then on, a frame that looks like a request is treated as one. */
   tokenAnswered = false;
-  /** Gaps in the responses so far, and why the last one. */
+  /** The number of gaps in the response direction so far, and the cause of the last one. */
   responseGaps = 0;
   #responseGapCause: Reason = 'gap';
-  /** Requests are missing: there may be answers to them. */
+  /** Request bytes are missing, so there may be responses without a known request. */
   requestsLost = false;
-  /** Requests with the same id were under way at once: after a loss none can tell which answer is whose. */
+  /** Several requests with the same correlation id were pending at once. After a loss, their order no longer decides the pairing. */
   idsAmbiguous = false;
   readonly connection: KafkaConnection;
   readonly #tcp: TcpConnection;
   readonly #client: Direction;
   readonly #diagnostics: DiagnosticSink;
   readonly #budget: MemoryBudget;
-  /** What pending requests took when that was last counted. */
+  /** The memory of the pending requests, as last reported to the budget. */
   #counted = 0;
 
   constructor(
@@ -86,7 +86,7 @@ export class Conversation implements BufferOwner {
     this.#diagnostics = diagnostics;
   }
 
-  /** After SaslHandshake 0; and GSSAPI clients of Kafka 0.9 send tokens without any handshake. */
+  /** Called after SaslHandshake v0, and for the GSSAPI clients of Kafka 0.9, which send tokens without any handshake. */
   expectTokens(): void {
     this.tokensFollow = true;
     this.tokenAnswered = !this.connection.fromStart;
@@ -97,7 +97,7 @@ export class Conversation implements BufferOwner {
     return this.tokensFollow && !this.tokenAnswered && !this.options.hasOmissions?.();
   }
 
-  /** TCP sequence number of the byte at that offset of what a side sends; null where the packets have no such numbers. */
+  /** The TCP sequence number of the byte at a stream offset of one side; null if the input has no sequence numbers for it. */
   seqAt(side: Side, streamOffset: number): number | null {
     return this.#tcp.seqAt(side === 'client' ? this.#client : opposite(this.#client), streamOffset);
   }
@@ -114,7 +114,7 @@ export class Conversation implements BufferOwner {
     });
   }
 
-  /** A request that will be answered. */
+  /** Adds a request that expects a response. */
   sent(request: PendingRequest): void {
     const same = this.pending.newestWithId(request.correlationId);
     if (same !== null && !request.isToken && same.gapsBefore === this.responseGaps) this.idsAmbiguous = true;
@@ -132,19 +132,17 @@ export class Conversation implements BufferOwner {
       }
       if (!dropped.isToken) this.unanswered(dropped, 'evicted');
     }
-    this.#count();
+    this.#updateBudget();
   }
 
-  /** The frame of an asked-for request ended, or was damaged. */
+  /** The frame of a wanted request ended, or was damaged. */
   requestFrame(request: PendingRequest, frame: Frame): void {
     request.frame = frame;
     if (!request.expectsNoResponse && request.response === null) this.#keepFrame(request, frame);
     if (request.response !== null) this.#emit(request, frame, request.response, null);
   }
 
-  /**
-   * A response ended with the packet `last`, or was damaged, for that reason. `frame`: its bytes, where they were asked for.
-   */
+  /** A response ended with the packet `last`, or is incomplete because of `damage`. `frame` has its bytes if the exchange is wanted. */
   answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
     this.pending.answered(request);
     const waited = this.queueDelay.answered(request, response.first, last);
@@ -153,7 +151,7 @@ export class Conversation implements BufferOwner {
       this.#call(request, { bytes: 4 + response.size, first, last: frame?.last ?? (last && copyPosition(last)) }, damage, waited);
     }
     if (frame === null) return;
-    this.#count();
+    this.#updateBudget();
     if (request.frame === null) request.response = frame;
     else this.#emit(request, request.frame, frame, null, waited);
   }
@@ -162,7 +160,7 @@ export class Conversation implements BufferOwner {
     return this.pending.keptBytes;
   }
 
-  /** Gives up the requests that wait, but for one whose frame is still coming. */
+  /** Drops the pending requests as unanswered, except a wanted one whose frame is still arriving. */
   evict(): void {
     const all = this.pending.drain();
     const asked = all.filter(({ isAsked }) => isAsked);
@@ -185,14 +183,14 @@ export class Conversation implements BufferOwner {
     this.#makeRoom();
   }
 
-  #count(): void {
+  #updateBudget(): void {
     const { keptBytes } = this.pending;
     if (Math.abs(keptBytes - this.#counted) < COUNTED_BYTES) return;
     this.#counted = keptBytes;
     this.#budget.update(this);
   }
 
-  /** No answer comes, or none was asked for. */
+  /** Ends a request without a response: none will arrive, or none was expected (acks=0). */
   unanswered(request: PendingRequest, reason: Reason): void {
     this.#call(request, null, reason === 'no-answer-asked' ? null : reason);
     if (request.frame !== null) this.#emit(request, request.frame, null, request.frame.damage ?? reason);
@@ -234,41 +232,41 @@ export class Conversation implements BufferOwner {
     this.options.traffic.call(call);
   }
 
-  /** Request bytes are missing: there may be answers to what they held, and a token among them. */
+  /** Request bytes are missing. They may have held a SASL token, or requests whose responses will still arrive. */
   requestGap(): void {
     this.requestsLost = true;
     this.tokenAnswered = true;
   }
 
-  /** Response bytes are missing: answers may be among them. */
+  /** Response bytes are missing. They may have held responses to pending requests. */
   responseGap(cause: Reason): void {
     this.tokenAnswered = true;
     this.responseGaps++;
     this.#responseGapCause = cause;
   }
 
-  /** Requests or answers are missing: which answers which isn't told by order any more. */
+  /** Requests or responses may be missing, so order alone no longer decides which response belongs to which request. */
   get hasLosses(): boolean {
     return this.requestsLost || this.responseGaps > 0;
   }
 
-  /** The answer to that request may have been lost. */
+  /** Whether there was a gap in the response direction since the request was sent. */
   mayBeLost(request: PendingRequest): boolean {
     return this.responseGaps > request.gapsBefore;
   }
 
-  /** Whether a request waited for so long, until then, that its client has given it up. */
+  /** Whether, at `until`, the oldest pending request has waited so long that its client may have timed out. */
   hasWaited(until: PacketPosition): boolean {
     const { next } = this.pending;
     return next !== null && nanosBetween(next.first, until) >= CLIENT_TIMEOUT_NANOS;
   }
 
-  /** No more responses come: gives up all that wait. */
+  /** No more responses will arrive: ends all pending requests as unanswered. */
   failPending(cause: CloseCause, serverSeen: boolean): void {
     for (const request of this.pending.drain()) {
       if (!request.isToken) this.unanswered(request, this.#whyUnanswered(request, cause, serverSeen));
     }
-    this.#count();
+    this.#updateBudget();
   }
 
   #whyUnanswered(request: PendingRequest, cause: CloseCause, serverSeen: boolean): Reason {
@@ -279,7 +277,7 @@ export class Conversation implements BufferOwner {
   }
 }
 
-/** What the end of a connection means for what it leaves open. */
+/** The reason given to the frames and requests that are incomplete when their connection ends. */
 export function closeReason(cause: CloseCause): Reason {
   switch (cause) {
     case 'closed':
@@ -291,10 +289,10 @@ export function closeReason(cause: CloseCause): Reason {
   }
 }
 
-/** What is known of a connection whose client sends that direction. */
+/** Describes a TCP connection as a `KafkaConnection`. `client` is the direction in which the client sends. */
 export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnection {
-  const { proxiedFor, headerBytes, natDuplicateOf: twin, tls, certificateName, serverName } = tcp;
-  // Not spread from parts, most of them empty: `npm run bench -- --only many`.
+  const { proxiedFor, headerBytes, natDuplicateOf: original, tls, certificateName, serverName } = tcp;
+  // Assigning is faster than spreading optional parts, most of which are empty (`npm run bench -- --only many`).
   const connection: { -readonly [Fact in keyof KafkaConnection]: KafkaConnection[Fact] } = {
     stream: tcp.stream,
     client: tcp.endpoint(client),
@@ -304,7 +302,8 @@ export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnec
   if (tcp.lifetime?.opened) connection.opened = tcp.lifetime.opened;
   if (proxiedFor !== undefined) connection.proxiedFor = proxiedFor;
   if (headerBytes !== undefined) connection.headerBytes = headerBytes;
-  if (twin) connection.twin = { stream: twin.stream, client: twin.endpoint(client), server: twin.endpoint(opposite(client)) };
+  if (original)
+    connection.twin = { stream: original.stream, client: original.endpoint(client), server: original.endpoint(opposite(client)) };
   if (tls !== undefined) connection.tls = tls;
   if (certificateName !== undefined) connection.certificateName = certificateName;
   if (serverName !== undefined) connection.serverName = serverName;

@@ -6,7 +6,7 @@ import type { Exchange, Reason, Status } from './exchange.ts';
 
 /** An exchange with its two frames decoded: what the outputs print. */
 export interface DecodedExchange {
-  /** From 1, in the order of printing without filters. */
+  /** From 1, in the order in which exchanges are printed without filters; 0 if the exchange's API is not printed. */
   readonly number: number;
   readonly exchange: Exchange;
   readonly status: Status;
@@ -18,11 +18,11 @@ export interface DecodedExchange {
   readonly response: Decoded | null;
   /** A Fetch or FetchSnapshot of KRaft's metadata log. */
   readonly isOfMetadataLog: boolean;
-  /** What an Envelope holds; null for all else. */
+  /** The forwarded request and response inside an Envelope; null for other APIs. */
   readonly forwarded: Forwarded | null;
-  /** Who authenticates by a SaslAuthenticate; null for all else. */
+  /** The mechanism and user of a SaslAuthenticate; null for other APIs. */
   readonly sasl: SaslFacts | null;
-  /** Says what fields of other APIs than DescribeConfigs mean; null where that isn't asked for. */
+  /** What is needed to interpret fields of APIs other than DescribeConfigs, such as topic names by id; null if none of those is decoded. */
   readonly context: MessageContext | null;
   /** Configs that a filter leaves out; null where there are none. */
   readonly leftOut: LeftOut | null;
@@ -32,15 +32,15 @@ export interface DecodedExchange {
   readonly start: PacketPosition | null;
 }
 
-/** What may be told of an authentication. */
+/** The facts of a SASL authentication that are safe to print. */
 export interface SaslFacts {
-  /** Of the SaslHandshake before it on the connection; null where that isn't in the capture. */
+  /** From the connection's preceding SaslHandshake; null if the capture lacks it. */
   readonly mechanism: string | null;
-  /** As the client's token tells it in clear; of a delegation token its owner. Null where the capture doesn't tell. */
+  /** The user name in the client's token, or the owner of a delegation token. Null if the capture doesn't show it. */
   readonly user: string | null;
 }
 
-/** Elements of arrays of configs that aren't printed. */
+/** The elements of config arrays that a filter removed from the output. */
 export interface LeftOut {
   /** Their tape entries in the request and in the response; null where there are none. */
   readonly request: ReadonlySet<number> | null;

@@ -1,28 +1,28 @@
 import { UNDECIDED_BYTES_IN_ALL } from '../../limits.ts';
 import type { Direction } from '../tcp/stream-sink.ts';
 
-/** What one side says without a word of the other counts up to this: it may be an answer of any size, for which a client waits. */
-const MOST_OF_A_TURN = UNDECIDED_BYTES_IN_ALL / 2;
+/** Consecutive bytes from one side count only up to this. They may be a single response of any size, while the client waits in silence. */
+const MAX_COUNTED_RUN_BYTES = UNDECIDED_BYTES_IN_ALL / 2;
 
-/** How much the two sides of a connection have said while nothing like a Kafka request was seen. */
+/** Counts the bytes of a connection in which no Kafka request has been found yet, to decide when to stop looking. */
 export class DetectionBudget {
-  #speaker: Direction = 0;
-  #bytesInTurn = 0;
+  #sender: Direction = 0;
+  #runBytes = 0;
   #bytesBefore = 0;
 
-  /** Counts what a side says. Returns whether a client of Kafka's would have shown itself by now. */
+  /** Counts bytes that one side sent. Returns true once there are so many that a Kafka connection would have shown a request. */
   add(direction: Direction, bytes: number): boolean {
-    if (direction !== this.#speaker) {
-      this.#bytesBefore += Math.min(this.#bytesInTurn, MOST_OF_A_TURN);
-      this.#bytesInTurn = 0;
-      this.#speaker = direction;
+    if (direction !== this.#sender) {
+      this.#bytesBefore += Math.min(this.#runBytes, MAX_COUNTED_RUN_BYTES);
+      this.#runBytes = 0;
+      this.#sender = direction;
     }
-    this.#bytesInTurn += bytes;
-    return this.#bytesBefore + Math.min(this.#bytesInTurn, MOST_OF_A_TURN) > UNDECIDED_BYTES_IN_ALL;
+    this.#runBytes += bytes;
+    return this.#bytesBefore + Math.min(this.#runBytes, MAX_COUNTED_RUN_BYTES) > UNDECIDED_BYTES_IN_ALL;
   }
 
-  /** A side has said so much at a stretch that it isn't looked at any more until the other one speaks. */
+  /** Whether this side has sent so many consecutive bytes that it isn't searched any more until the other side sends data. */
   isExceededBy(direction: Direction): boolean {
-    return direction === this.#speaker && this.#bytesInTurn > UNDECIDED_BYTES_IN_ALL;
+    return direction === this.#sender && this.#runBytes > UNDECIDED_BYTES_IN_ALL;
   }
 }

@@ -1,9 +1,9 @@
 import type { Diagnostic, DiagnosticSink } from '../../diagnostics.ts';
 
-/** Diagnostics kept; further ones are counted with the last of their code. */
+/** The number of diagnostics that are buffered. Further ones are merged into the last one with the same code. */
 const KEPT = 16;
 
-/** Keeps the diagnostics of a connection that isn't known to be Kafka yet: of others nobody wants to hear them. */
+/** Buffers the diagnostics of a connection until it is known to be Kafka. Those of other connections are of no interest. */
 export class EarlyDiagnostics implements DiagnosticSink {
   readonly #diagnostics: DiagnosticSink;
   readonly #kept: Diagnostic[] = [];
@@ -18,7 +18,7 @@ export class EarlyDiagnostics implements DiagnosticSink {
     else if (this.#kept.length < KEPT || !this.#count(diagnostic)) this.#kept.push(diagnostic);
   }
 
-  /** Adds to the last one of its kind. */
+  /** Merges a diagnostic into the last one of its kind. Returns false if there is none. */
   #count({ code, connection, bytes = 0, count = 1, atEdge }: Diagnostic): boolean {
     const last = this.#kept.findLast((each) => each.code === code && each.connection === connection && each.atEdge === atEdge);
     if (last === undefined) return false;
@@ -28,13 +28,13 @@ export class EarlyDiagnostics implements DiagnosticSink {
     return true;
   }
 
-  /** It is Kafka: tells what there is, and from now on all at once. */
+  /** The connection is, or may be, Kafka: reports the buffered diagnostics, and later ones immediately. */
   open(): void {
     this.#isOpen = true;
     for (const diagnostic of this.#kept.splice(0)) this.#diagnostics.report(diagnostic);
   }
 
-  /** It isn't Kafka. */
+  /** The connection isn't Kafka: discards the buffered diagnostics. */
   drop(): void {
     this.#kept.length = 0;
   }

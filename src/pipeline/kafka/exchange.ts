@@ -1,9 +1,9 @@
 import type { PacketPosition } from '../capture/packet.ts';
 import type { Encryption, Redirected } from '../tcp/stream-sink.ts';
 
-/** By what a connection is known. */
+/** What identifies a connection in the output. */
 export interface ConnectionName {
-  /** Number from 0, as Wireshark counts `tcp.stream`. */
+  /** The connection's number from 0, equal to Wireshark's `tcp.stream`. */
   readonly stream: number;
   /** `192.0.2.1:51234`, `[2001:db8::1]:9092`. */
   readonly client: string;
@@ -12,19 +12,19 @@ export interface ConnectionName {
 
 /** A TCP connection that speaks Kafka. */
 export interface KafkaConnection extends ConnectionName {
-  /** Whom a PROXY protocol header names as the client, where one came first: `client` is a load balancer then. */
+  /** The client address in a PROXY protocol header, if the connection began with one. `client` is then a load balancer. */
   readonly proxiedFor?: string;
-  /** Bytes of that header. */
+  /** The length of that PROXY protocol header. */
   readonly headerBytes?: number;
-  /** The same connection at the other side of a translation of addresses (NAT) or of a TCP proxy: the capture has all of it twice, and this is the second time. */
+  /** If the capture has this connection twice, on both sides of a NAT or a TCP proxy: the first copy. Set only on the second. */
   twin?: ConnectionName;
   /** The capture holds the connection's beginning (SYN). */
   readonly fromStart: boolean;
   /** The first packet of that handshake. */
   readonly opened?: PacketPosition;
-  /** Where it was decrypted. */
+  /** Set if the connection was decrypted. */
   readonly tls?: Encryption;
-  /** Whom a certificate says the client is; null where it showed none, absent where that isn't known. */
+  /** The name in the client's certificate; null if the client presented none, absent if that isn't known. */
   readonly certificateName?: string | null;
   /** The name that the client asked for in its TLS handshake (SNI). */
   readonly serverName?: string;
@@ -47,11 +47,11 @@ export type Reason =
   | 'no-answer-asked'
   | 'frame-too-large';
 
-/** One Kafka frame of an asked-for API, with the bytes that the capture holds of it. */
+/** One Kafka frame of a wanted API, with the bytes that the capture holds of it. */
 export interface Frame {
   /**
-   * Size prefix first; shorter than `size + 4` where bytes are missing: it ends at the first that is. The frame's own copy, except in an
-   * exchange of the `recordApis`, where they are borrowed.
+   * Begins with the size prefix. If bytes are missing, it ends at the first missing byte, and is shorter than `size + 4`. The frame owns
+   * this copy, except in an exchange of the `recordApis`, where the bytes may be valid only during the call that passes the exchange.
    */
   readonly bytes: Uint8Array;
   /**
@@ -69,7 +69,7 @@ export interface Frame {
   readonly streamOffset: number;
   /** TCP sequence number of its first byte, as int32; null where the packets have no such numbers. */
   readonly seq: number | null;
-  /** Bytes from there to its last one, where it was encrypted: more than the frame has. */
+  /** If the frame was encrypted: the length of the TCP payload from `seq` to its last byte, which is more than the frame's own length. */
   readonly encryptedBytes?: number;
   /** Why bytes are missing; null if none are. */
   readonly damage: Reason | null;
@@ -78,19 +78,19 @@ export interface Frame {
 /** Whether both bodies of an exchange were decoded whole, a side is cut short or malformed, or no response was seen. */
 export type Status = 'complete' | 'partial' | 'unanswered';
 
-/** What a request waited for before the broker began with it. */
+/** How long a request was queued on its connection before the broker began to process it. */
 export interface Waited {
   readonly nanos: number;
-  /** API of the request before it on the connection, whose answer had to come first. */
+  /** The API key of the previous request on the connection, whose response had to be sent first. */
   readonly behind: number;
-  /** The part of it during which a quota throttled the connection. */
+  /** The part of `nanos` during which a quota throttled the connection. */
   readonly mutedNanos: number;
 }
 
-/** A request and its response, undecoded. The correlator makes one for each request of an asked-for API. */
+/** A request and its response, undecoded. There is one for each request of a wanted API. */
 export interface Exchange {
   readonly connection: KafkaConnection;
-  /** Where a host redirects the connection: `connection.server` is one of these. */
+  /** Set if the host redirects the connection. `connection.server` is one of the two addresses. */
   readonly redirected?: Redirected;
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -99,9 +99,9 @@ export interface Exchange {
   readonly clientId: Uint8Array | null;
   readonly request: Frame;
   readonly response: Frame | null;
-  /** Null or absent where it was its turn at once, and where that isn't known. */
+  /** Null or absent if the request wasn't queued, or that isn't known. */
   readonly waited?: Waited | null;
-  /** Null where the pair is whole. */
+  /** Null if both frames are complete. */
   readonly reason: Reason | null;
 }
 
@@ -110,18 +110,18 @@ export interface Closing {
   readonly by: 'client' | 'server';
   readonly at: PacketPosition;
   readonly beganWithReset: boolean;
-  /** Also true if a FIN came first, and a reset answered data that was still under way. */
+  /** Also true if a FIN came first, and a reset answered data that was still in flight. */
   readonly endedWithReset: boolean;
 }
 
-/** Takes exchanges in the order in which they became complete, or were given up. */
+/** Receives exchanges in the order in which they were completed, or were found to be unanswered. */
 export interface ExchangeSink {
   exchange(exchange: Exchange): void;
-  /** Comes behind the connection's last exchange. */
+  /** Called after the connection's last exchange. */
   closed?(connection: KafkaConnection, closing: Closing): void;
 }
 
-/** Header-level facts of a request of any API, and of its answer. */
+/** Header-level facts of a request of any API, and of its response. */
 export interface Call {
   readonly connection: KafkaConnection;
   readonly apiKey: number;
@@ -134,34 +134,37 @@ export interface Call {
   readonly first: PacketPosition;
   /** Null if the request never ended. */
   readonly last: PacketPosition | null;
-  /** Null where no answer was seen. */
+  /** Null if no response was seen. */
   readonly response: { readonly bytes: number; readonly first: PacketPosition; readonly last: PacketPosition | null } | null;
-  /** Null or absent where it was its turn at once, and where that isn't known. */
+  /** Null or absent if the request wasn't queued, or that isn't known. */
   readonly waited?: Waited | null;
-  /** Why no answer was seen, or not all of it; null where all was, and where none was asked for (Produce with acks 0). */
+  /** Why the response is missing or incomplete; null if it is complete, or none was expected (Produce with acks=0). */
   readonly reason: Reason | null;
 }
 
-/** What the first bytes of a request say. */
+/** The facts in a request's header. */
 export interface RequestHead {
   readonly apiKey: number;
   readonly correlationId: number;
   readonly clientId: Uint8Array | null;
-  /** Of the whole frame, with its size prefix. */
+  /** The length of the whole frame, with its size prefix. */
   readonly bytes: number;
 }
 
-/** Takes the requests of all APIs as they are answered or given up, and what isn't Kafka. */
+/** Receives header-level facts of the requests of all APIs, and notice of connections that aren't Kafka. */
 export interface TrafficSink {
-  /** A request begins. `head` and `first` are borrowed, but the head's `clientId` may be kept. */
+  /** A request begins. `head` and `first` are valid only during the call, but the head's `clientId` may be kept. */
   request(connection: KafkaConnection, head: RequestHead, first: PacketPosition): void;
-  /** A request was answered or given up. Comes before the exchange of an API that was asked for. */
+  /** A request was answered, or found to be unanswered. For a wanted API, this is called before `ExchangeSink.exchange`. */
   call(call: Call): void;
-  /** Bytes of a connection are missing: requests, tokens or answers may be among them. */
+  /** Bytes of a connection are missing. They may have held requests, SASL tokens or responses. */
   gap(connection: KafkaConnection): void;
-  /** Bytes of a SASL token that a client sent without a Kafka header (after SaslHandshake 0). Borrowed, like `first`; never to be printed. */
+  /**
+   * A SASL token that a client sent without a Kafka header (after SaslHandshake v0). `bytes` and `first` are valid only during the call. A
+   * token may hold a password, so it must never be printed.
+   */
   token(connection: KafkaConnection, bytes: Uint8Array, start: number, end: number, first: PacketPosition): void;
-  /** A client that speaks plain text was answered in TLS. `position` is borrowed. */
+  /** A client that uses plaintext received a TLS alert. `position` is valid only during the call. */
   tlsExpected?(connection: KafkaConnection, position: PacketPosition): void;
   notKafka(connection: KafkaConnection, protocol: string, detail: string, position: PacketPosition): void;
 }

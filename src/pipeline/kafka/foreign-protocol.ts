@@ -1,9 +1,9 @@
 import { int32, uint16 } from '../../base/wire/bytes.ts';
 
-/** What a connection speaks that isn't Kafka in plain text. */
+/** The protocol of a connection that isn't plaintext Kafka. */
 export interface ForeignProtocol {
   readonly name: 'TLS' | 'HTTP' | 'SSH' | 'ZooKeeper' | 'unknown';
-  /** More about it: `TLS 1.3, server name "broker.example.com"`. From the wire: escape it before printing. */
+  /** A description, such as `TLS 1.3, server name "broker.example.com"`. It contains text from the wire: escape it before printing. */
   readonly detail: string;
 }
 
@@ -31,7 +31,7 @@ const ZOOKEEPER_WORDS = [
   'stmk',
   'imok',
 ];
-/** Operations of ZooKeeper's clients (ZooDefs.OpCode): from create to multiRead those that name a path first, and two that name nothing. */
+/** ZooKeeper's operation codes (ZooDefs.OpCode). Those from create to multiRead begin with a path; ping and close have no body. */
 const [ZOOKEEPER_CREATE, ZOOKEEPER_MULTI_READ, ZOOKEEPER_PING, ZOOKEEPER_CLOSE] = [1, 22, 11, -11];
 const ZOOKEEPER_PING_ID = -2;
 const ZOOKEEPER_PASSWORD_BYTES = 16;
@@ -46,12 +46,12 @@ const TLS_VERSIONS = new Map([
 ]);
 
 /**
- * Recognises what isn't Kafka by the first bytes of either side; null where they tell nothing. `inMiddle`: they are a segment's of a connection
- * that began before the capture, so that they may as well be of a log line in a record; then more of them must look right.
+ * Recognises another protocol by the first bytes of either side; null if they match none. `inMiddle` means that the connection began before
+ * the capture. The bytes may then be text inside a Kafka record, such as a log line, so a whole line of the protocol must match.
  */
 export function foreignProtocol(bytes: Uint8Array, start: number, end: number, inMiddle: boolean): ForeignProtocol | null {
   if (end - start < 4) return null;
-  // The first byte of a size that Kafka believes is small, and nothing else begins so but zeros and ZooKeeper's sizes.
+  // A plausible Kafka size prefix begins with a small byte. Of the other protocols, only ZooKeeper and a run of zeros begin that way.
   const first = bytes[start] as number;
   if (first === 0 && isZeros(bytes, start, end)) return { name: 'unknown', detail: 'zeros' };
   if (first === 0 && isZooKeeperRequest(bytes, start, end)) return { name: 'ZooKeeper', detail: "a ZooKeeper client's session" };
@@ -72,22 +72,22 @@ function isTlsRecord(bytes: Uint8Array, start: number): boolean {
   return type >= FIRST_TLS_TYPE && type <= 23 && bytes[start + 1] === 3 && minor <= 4 && (bytes[start + 3] as number) <= 0x48;
 }
 
-/** A request or status line of HTTP, an identification of SSH (RFC 4253, section 4.2), or a word by itself. */
+/** A request or status line of HTTP, an SSH identification string (RFC 4253, section 4.2), or a four-letter word by itself. */
 function isWholeLine(bytes: Uint8Array, start: number, end: number): boolean {
   const text = String.fromCharCode(...bytes.subarray(start, Math.min(end, start + LONGEST_LINE_BYTES)));
   return /^(?:[A-Z]+ [^\r\n]* HTTP\/[0-9.]+\r\n|HTTP\/[0-9.]+ [0-9]{3}[^\r\n]*\r\n|SSH-[0-9.]+-[^\r\n]+\r?\n|[a-z]{4}\r?\n?$)/.test(text);
 }
 
 /**
- * A request of ZooKeeper's, whose frames look like Kafka's: a size, then id and operation where Kafka has API, version and correlation id
- * (zookeeper.jute: ConnectRequest, RequestHeader).
+ * Recognises a ZooKeeper request. Its frames resemble Kafka's: a size, then an id and an operation where Kafka has the API key, version and
+ * correlation id (zookeeper.jute: ConnectRequest, RequestHeader).
  */
 function isZooKeeperRequest(bytes: Uint8Array, start: number, end: number): boolean {
   const size = int32(bytes, start);
   if (end - start < 12) return false;
   const [id, operation] = [int32(bytes, start + 4), int32(bytes, start + 8)];
   if (size === 8) return operation === ZOOKEEPER_CLOSE || (id === ZOOKEEPER_PING_ID && operation === ZOOKEEPER_PING);
-  // ConnectRequest: protocol version 0, and a password of 16 bytes, behind which newer clients say whether they only read.
+  // ConnectRequest: protocol version 0 and a password of 16 bytes, after which newer clients add a read-only flag.
   if (size === 44 || size === 45) {
     if (id === 0 && end - start >= 32 && int32(bytes, start + 28) === ZOOKEEPER_PASSWORD_BYTES) return true;
   }
@@ -101,7 +101,7 @@ function isZeros(bytes: Uint8Array, start: number, end: number): boolean {
   return end - start >= 8;
 }
 
-/** Version and server name of a ClientHello (RFC 8446, section 4.1.2; RFC 6066, section 3), as far as they are there. */
+/** The version and server name in a ClientHello (RFC 8446, section 4.1.2; RFC 6066, section 3), as far as these bytes contain them. */
 function tlsDetail(bytes: Uint8Array, start: number, end: number): string {
   const isClientHello = bytes[start] === 22 && start + 43 < end && bytes[start + 5] === 1;
   if (!isClientHello) return bytes[start] === 22 ? 'TLS handshake' : 'TLS';

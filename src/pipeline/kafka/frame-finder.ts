@@ -3,50 +3,59 @@ import type { PendingRequest, PendingRequests } from './pending.ts';
 import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, isPlausibleHead } from './request-head.ts';
 import type { SeekBuffer } from './seek-buffer.ts';
 
-/** Whether a frame is the answer to a request. */
+/** Whether a frame is the response to a given request. */
 export const Fit = {
   yes: 0,
-  /** It speaks of what the request didn't ask for. */
+  /** The frame names resources that the request didn't ask for. */
   no: 1,
-  /** It doesn't decode as an answer to it. */
+  /** The frame doesn't decode as a response to the request. */
   malformed: 2,
-  /** There is no schema to tell. */
+  /** There is no schema to check it with. */
   unknown: 3,
 } as const;
 export type Fit = (typeof Fit)[keyof typeof Fit];
 
-/** Tells whether a whole frame is what it seems. `bytes[start, end)` is the frame. */
+/** Checks a candidate frame by decoding it. `bytes[start, end)` is the whole frame. */
 export interface FrameOracle {
-  /** It decodes as the request that its header names, to its last byte; null where the API has no schema. */
+  /** Whether the frame decodes, to its last byte, as the request that its header names; null if the API has no schema. */
   isRequest(bytes: Uint8Array, start: number, end: number): boolean | null;
-  /** It decodes as the answer to that request, and speaks of what was asked for. */
+  /** Whether the frame decodes as the response to `request`, and names only resources that were requested. */
   answers(bytes: Uint8Array, start: number, end: number, request: PendingRequest): Fit;
 }
 
-/** What a place in the bytes is: where a frame begins, not one, or not to be told before more bytes come. */
+/** Whether a frame begins at an offset. `later` means that more bytes are needed to decide. */
 const Verdict = { no: 0, yes: 1, later: 2 } as const;
 type Verdict = (typeof Verdict)[keyof typeof Verdict];
 
-/** Frames larger than this are believed by their head alone, when they begin where a segment does. */
-const BELIEVED_BYTES = 64 << 10;
+/** The finder doesn't wait for the end of a larger frame. It accepts one by its header alone, if it begins at the start of a segment. */
+const MAX_AWAITED_BYTES = 64 << 10;
 /** Size prefix and correlation id. */
 const RESPONSE_HEAD_BYTES = 8;
-/** Clients count correlation ids up, some with one counter for all their connections. */
+/** The largest expected step between two correlation ids. Clients count up, some with one counter for all their connections. */
 const MAX_ID_STEP = 100;
 
 /**
- * Finds where frames begin again after a loss, or in a connection that began before the capture: segment by segment, first at its start, then
- * inside it, on evidence that chance or a frame inside some value can't give easily.
+ * Resynchronisation: finds the next frame after a size prefix was lost, or in a connection that began before the capture. It searches
+ * segment by segment, first at the start of each and then inside it.
+ *
+ * Whole frames also occur inside config values and records, so a candidate needs strong evidence:
+ *
+ * - A request needs a plausible header, and a body that decodes to its last byte. Without a schema, it needs a client id or a plausible
+ *   frame after it. Away from the start of a segment, it needs both of those.
+ * - A response needs the correlation id of a pending request, a body that decodes and names the requested resources, and after it either
+ *   nothing or the next response. A frame inside a value is followed by more of that value.
+ *
+ * Skipped bytes are reported (`frames-skipped`).
  */
 export abstract class FrameFinder {
-  /** Size of the largest frame that is believed. */
+  /** A candidate with a larger size prefix is rejected. */
   protected readonly maxBytes: number;
 
   constructor(maxBytes: number) {
     this.maxBytes = maxBytes;
   }
 
-  /** Offset of the next frame in the buffer; -1 for none yet. `isFinal`: nothing more follows these bytes. */
+  /** The offset of the next frame in the buffer; -1 if none is found yet. `isFinal`: no more bytes will follow those in the buffer. */
   find(buffer: SeekBuffer, isFinal: boolean): number {
     for (;;) {
       const mark = buffer.marks[buffer.marksTried]?.offset ?? -1;
@@ -62,19 +71,19 @@ export abstract class FrameFinder {
     }
   }
 
-  /** That a segment begins there speaks for a frame only where it holds more than a few bytes: some clients send each byte by itself. */
+  /** The start of a segment is evidence of a frame only if the segment can hold a header: some clients send each byte by itself. */
   #holdsHead(buffer: SeekBuffer, mark: number): boolean {
     return (buffer.marks[buffer.marksTried + 1]?.offset ?? buffer.end) - mark >= FIXED_HEAD_BYTES;
   }
 
-  /** Looks inside a segment; null where no frame begins. */
+  /** Searches inside a segment. Returns the offset of a frame, -1 if more bytes are needed to decide, or null if no frame begins there. */
   #scan(buffer: SeekBuffer, until: number, isFinal: boolean): number | null {
     const { bytes } = buffer;
-    // Nearly no byte of a record or a text can begin a frame's size: `npm run bench -- --only lossy`.
-    const mostFirst = this.maxBytes >>> 24;
+    // A size prefix begins with a small byte, which rules out most bytes of records and text quickly (`npm run bench -- --only lossy`).
+    const maxFirstByte = this.maxBytes >>> 24;
     const headsEnd = Math.min(until, buffer.end - FIXED_HEAD_BYTES + 1);
     for (let offset = Math.max(buffer.scanned, buffer.start); offset < until; offset++) {
-      offset = firstAtMost(mostFirst, bytes, offset, headsEnd);
+      offset = firstAtMost(maxFirstByte, bytes, offset, headsEnd);
       if (offset === until) break;
       buffer.scanned = offset;
       const verdict = this.verdict(buffer, offset, false, isFinal);
@@ -94,7 +103,7 @@ function firstAtMost(most: number, bytes: Uint8Array, start: number, end: number
   return at;
 }
 
-/** Finds requests: a likely header, and a body that decodes exactly; without a schema, a client id that is known or at least text. */
+/** Finds requests: a likely header, and a body that decodes exactly; without a schema, a client id that is known or at least is text. */
 export class RequestFinder extends FrameFinder {
   /** Client id of the connection's earlier requests. */
   clientId: Uint8Array | null = null;
@@ -112,19 +121,19 @@ export class RequestFinder extends FrameFinder {
     const size = int32(bytes, offset);
     if (size > this.maxBytes || !isLikelyHead(bytes, offset, available, size)) return Verdict.no;
     const end = offset + 4 + size;
-    // What can't be told yet holds up all behind it: away from the start of a segment only little speaks for waiting.
-    if (!atSegment && (!this.#mayHaveClientId(bytes, offset) || (end > buffer.end && size > BELIEVED_BYTES))) return Verdict.no;
+    // An undecided candidate delays all bytes after it. Away from the start of a segment, only a promising one is worth that wait.
+    if (!atSegment && (!this.#mayHaveClientId(bytes, offset) || (end > buffer.end && size > MAX_AWAITED_BYTES))) return Verdict.no;
     if (!isFinal && available < FIXED_HEAD_BYTES + int16(bytes, offset + 12)) return Verdict.later;
     const isNamed = this.#hasClientId(bytes, offset, available);
     if (end <= buffer.end) return this.#wholeVerdict(buffer, offset, end, isNamed, atSegment, isFinal);
-    if (!atSegment) return isNamed && size <= BELIEVED_BYTES && !isFinal ? Verdict.later : Verdict.no;
-    if (!isFinal && size <= BELIEVED_BYTES) return Verdict.later;
+    if (!atSegment) return isNamed && size <= MAX_AWAITED_BYTES && !isFinal ? Verdict.later : Verdict.no;
+    if (!isFinal && size <= MAX_AWAITED_BYTES) return Verdict.later;
     return isNamed ? Verdict.yes : Verdict.no;
   }
 
   #wholeVerdict(buffer: SeekBuffer, offset: number, end: number, isNamed: boolean, atSegment: boolean, isFinal: boolean): Verdict {
     const decodes = this.#oracle.isRequest(buffer.bytes, offset, end);
-    // A malformed request is one all the same where it fills its segment and says whose it is.
+    // A malformed request is still accepted if it has a client id, and begins and ends at segment boundaries.
     if (decodes === false) return atSegment && isNamed && buffer.isMark(end) ? Verdict.yes : Verdict.no;
     if (atSegment && (decodes === true || isNamed)) return Verdict.yes;
     if (!atSegment && !isNamed) return Verdict.no;
@@ -141,7 +150,7 @@ export class RequestFinder extends FrameFinder {
     return isPlausibleHead(buffer.bytes, end, available, int32(buffer.bytes, end)) ? Verdict.yes : Verdict.no;
   }
 
-  /** It has one, as long as that of the connection's earlier requests. */
+  /** Whether the header has a client id, with the same length as in the connection's earlier requests if there were any. */
   #mayHaveClientId(bytes: Uint8Array, offset: number): boolean {
     const length = int16(bytes, offset + 12);
     return length > 0 && (this.clientId === null || length === this.clientId.length);
@@ -159,11 +168,11 @@ export class RequestFinder extends FrameFinder {
 /** What is known of the requests whose responses are looked for. */
 export interface SentRequests {
   readonly pending: PendingRequests;
-  /** Requests are missing: there may be answers to them. */
+  /** Request bytes are missing, so there may be responses without a pending request. */
   readonly requestsLost: boolean;
 }
 
-/** Finds responses: the id of a pending request, a body that answers it, and an end where the next frame may begin. */
+/** Finds responses: the correlation id of a pending request, a body that matches the request, and a plausible frame after it. */
 export class ResponseFinder extends FrameFinder {
   readonly #sent: SentRequests;
   readonly #oracle: FrameOracle;
@@ -185,29 +194,29 @@ export class ResponseFinder extends FrameFinder {
     if (!pending.hasId(correlationId)) return Verdict.no;
     const end = offset + 4 + size;
     if (end > buffer.end) {
-      if (!isFinal && size <= BELIEVED_BYTES) return Verdict.later;
+      if (!isFinal && size <= MAX_AWAITED_BYTES) return Verdict.later;
       return atSegment ? Verdict.yes : Verdict.no;
     }
-    // Not by `map`: its closure would cost an allocation for each offset that is tried.
+    // A loop, because the closure of `map` would cost an allocation for each offset that is tried.
     const fits: Fit[] = [];
     for (const request of pending.withId(correlationId)) fits.push(this.#oracle.answers(bytes, offset, end, request));
-    const isTold = fits.includes(Fit.yes);
-    if (!isTold && !fits.includes(Fit.unknown)) return Verdict.no;
-    return this.#follows(buffer, end, correlationId, isTold || atSegment, isFinal);
+    const isMatch = fits.includes(Fit.yes);
+    if (!isMatch && !fits.includes(Fit.unknown)) return Verdict.no;
+    return this.#follows(buffer, end, correlationId, isMatch || atSegment, isFinal);
   }
 
   /**
-   * Whether the next response may begin at the end of one. Behind what only looks like one, inside a value, stands more of what holds the value. `isLikely`:
-   * it is believed where nothing follows.
+   * Whether the bytes after a candidate can be the next response. A false candidate inside a value is followed by more of that value.
+   * `isLikely`: other evidence supports the candidate, so less is required of the bytes after it.
    */
   #follows(buffer: SeekBuffer, end: number, correlationId: number, isLikely: boolean, isFinal: boolean): Verdict {
     const behind = buffer.end - end;
     if (behind === 0) return Verdict.yes;
     if (behind < RESPONSE_HEAD_BYTES) return !isFinal ? Verdict.later : isLikely ? Verdict.yes : Verdict.no;
-    // Metadata and ApiVersions are full of small numbers, which look like the sizes and correlation ids of a young connection.
+    // Metadata and ApiVersions responses are full of small numbers, which look like the sizes and correlation ids of a new connection.
     const step = int32(buffer.bytes, end + 4) - correlationId;
-    const isInTurn = isLikely || buffer.isMark(end) || (step > 0 && step <= MAX_ID_STEP);
-    return isInTurn && this.#isPlausible(buffer.bytes, end) ? Verdict.yes : Verdict.no;
+    const isExpected = isLikely || buffer.isMark(end) || (step > 0 && step <= MAX_ID_STEP);
+    return isExpected && this.#isPlausible(buffer.bytes, end) ? Verdict.yes : Verdict.no;
   }
 
   #isPlausible(bytes: Uint8Array, offset: number): boolean {

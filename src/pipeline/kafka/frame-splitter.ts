@@ -4,106 +4,109 @@ import type { Reason } from './exchange.ts';
 import { RecordScan, type ScanOrder } from './record-scan.ts';
 import type { SpareBuffers } from './spare-buffers.ts';
 
-/** What to do with a frame whose head is there. */
+/** What to do with a frame once its head has arrived: skip its body, collect it, or scan it (see `record-scan.ts`). */
 export const FrameUse = { skip: 0, collect: 1 } as const;
 export type FrameUse = (typeof FrameUse)[keyof typeof FrameUse] | ScanOrder;
 
-/** The frame at work. */
+/** The state of the current frame. */
 export interface FrameFacts {
-  /** Value of its size prefix; -1 while not all of that is there. */
+  /** The value of the size prefix; -1 while the prefix is incomplete. */
   readonly size: number;
-  /** Packet with its first byte. Borrowed. */
+  /** The packet with the frame's first byte. The object is reused for the next frame. */
   readonly first: PacketPosition;
-  /** Offset of its size prefix in its direction. */
+  /** The stream offset of the size prefix. */
   readonly offset: number;
-  /** Bytes of the direction that came so far, missing ones included. */
+  /** The number of bytes of this direction so far, missing ones included. */
   readonly streamOffset: number;
-  /** The bytes that come with it are a copy of its own, to be kept by whoever wants them; else they are borrowed. */
+  /** The bytes passed with the frame are a copy that the consumer may keep. Otherwise they are valid only during the call. */
   readonly ownsBytes: boolean;
-  /** Bytes of records that a scan left out of the bytes that come with it. */
+  /** Bytes of records that a scan removed from the bytes passed with the frame. */
   readonly omittedBytes: number;
 }
 
-/** Takes the frames of one direction. Ranges are borrowed, but see {@link FrameFacts.ownsBytes}; `start` is that of the size prefix. */
+/**
+ * Receives the frames of one direction. A frame's "head" is as much of its beginning as the consumer needs to decide what to do with it.
+ * `start` is the offset of the size prefix. Byte ranges are valid only during the call, but see {@link FrameFacts.ownsBytes}.
+ */
 export interface FrameConsumer {
-  /** How many bytes of a frame of that size must be there before {@link onHeader} can be called; -1 if no frame has that size. */
+  /** How many bytes of the frame must be available before {@link onHeader} is called; -1 if `size` is not a valid frame size. */
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
-  /** The head is there. */
+  /** The head has arrived. Returns what to do with the rest of the frame. */
   onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
   /** How to scan the frame that is being collected, now that bytes of it are missing; null if a scan is of no use. */
   scanOrder?(): ScanOrder | null;
-  /** A frame ended; `bytes[start, end)` is all of it if it was collected, what a scan kept of it, or else empty. */
+  /** A frame ended. `bytes[start, end)` is the whole frame if it was collected, the reduced copy if it was scanned, and otherwise empty. */
   onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
-  /** Bytes of the frame at work are missing, whose head was there; `bytes[start, end)` is what came before, if it was collected. */
+  /** Bytes are missing after the head of the current frame. `bytes[start, end)` is the part before them, if the frame was collected. */
   onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
-  /** Bytes of a head are missing; `bytes[start, end)` is what came before. */
+  /** Bytes of a head are missing. `bytes[start, end)` is the part before them. */
   onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
-  /** The size can't be one: the place is lost. `bytes[start, end)` is the piece of the head that was taken from earlier data. */
+  /** The size prefix is invalid, so the frame boundaries are lost. `bytes[start, end)` is the part of the head that was buffered. */
   onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void;
 }
 
 const NOTHING = new Uint8Array(0);
 const FIRST_HEAD_BYTES = 64;
 const FIRST_COLLECTED_BYTES = 1024;
-/** Frames up to this size are collected in reused memory; larger ones in their own, which saves a copy. */
+/** Frames up to this size are collected in pooled buffers. A larger frame gets its own buffer, which saves a copy. */
 const REUSED_BYTES = 1 << 20;
 
 /**
- * Splits one direction into frames by their int32 size, over any segmentation. A frame nobody asked for is counted down and never
- * copied; one inside a single piece of data isn't copied either.
+ * Splits one direction into frames by their int32 size prefixes, whatever the TCP segmentation. The body of an unwanted frame is counted,
+ * and never copied. The splitter doesn't copy a frame that lies inside a single call of `data` either.
  */
 export class FrameSplitter implements FrameFacts {
   size = -1;
   readonly first = noPosition();
-  /** The latest packet that brought bytes of the frame at work: where segments came out of order, not the one with its last byte. */
+  /** The latest packet that carried bytes of the current frame. If segments were reordered, this is not the one with its last byte. */
   readonly #latest = noPosition();
   offset = 0;
   streamOffset = 0;
   ownsBytes = false;
   omittedBytes = 0;
   #scan: RecordScan | null = null;
-  /** Bytes of the frame at work that are still to come, once its head is there. */
+  /** Bytes of the current frame that are still to come; 0 until its head is complete. */
   #remaining = 0;
   #head = NOTHING;
   #headLength = 0;
-  #isLost = false;
+  #isDesynced = false;
   #collected: Uint8Array | null = null;
   #collectedLength = 0;
   readonly #consumer: FrameConsumer;
-  readonly #spare: SpareBuffers;
+  readonly #pool: SpareBuffers;
 
-  constructor(consumer: FrameConsumer, spare: SpareBuffers) {
+  constructor(consumer: FrameConsumer, pool: SpareBuffers) {
     this.#consumer = consumer;
-    this.#spare = spare;
+    this.#pool = pool;
   }
 
-  /** Some of the frame at work is still to come. */
+  /** A frame has begun and is not complete yet. */
   get isInFrame(): boolean {
     return this.#remaining > 0 || this.#headLength > 0;
   }
 
-  /** Bytes of the frame at work that will only be counted. */
+  /** How many of the next bytes will only be counted, not read. */
   get unwanted(): number {
     if (this.#scan !== null) return this.#scan.unwanted;
     return this.#collected === null ? this.#remaining : 0;
   }
 
-  /** Memory that the frame at work takes. */
+  /** The memory that the current frame takes. */
   get keptBytes(): number {
     return this.#head.length + ((this.#collected ?? this.#scan?.bytes)?.length ?? 0);
   }
 
-  /** Gives up what came of the frame at work; its other bytes are counted down, if its size is known. */
+  /** Frees the buffered part of the current frame, and reports it as damaged. The rest of it is skipped, if its size is known. */
   evict(): void {
     if (this.#collected !== null || this.#scan !== null || this.#headLength >= 4) this.#damage(0, 'evicted');
     if (this.#headLength === 0) this.#head = NOTHING;
   }
 
-  /** Splits `bytes[start, end)`; returns where it stopped: `end`, or earlier where it lost its place. */
+  /** Splits `bytes[start, end)`. Returns the offset at which it stopped: `end`, or an earlier one at an invalid size prefix. */
   data(bytes: Uint8Array, start: number, end: number, position: PacketPosition): number {
     let at = start;
-    this.#isLost = false;
-    while (at < end && !this.#isLost) {
+    this.#isDesynced = false;
+    while (at < end && !this.#isDesynced) {
       if (this.#remaining > 0) at = this.#continueFrame(bytes, at, end, position);
       else if (this.#headLength === 0) at = this.#beginFrame(bytes, at, end, position);
       else at = this.#continueHead(bytes, at, end, position);
@@ -111,7 +114,7 @@ export class FrameSplitter implements FrameFacts {
     return at;
   }
 
-  /** Bytes are missing. Returns whether the place of the next frame is still known. */
+  /** The next `length` bytes are missing. Returns whether the start of the next frame is still known. */
   gap(length: number, cause: Reason): boolean {
     this.#scanCollected();
     if (length >= this.#remaining || !this.#scan?.gap(length)) return this.#damage(length, cause);
@@ -129,13 +132,13 @@ export class FrameSplitter implements FrameFacts {
     return true;
   }
 
-  /** Bytes to come of the frame at work; -1 where none is, or its size isn't known. */
+  /** Bytes of the current frame that are still to come; -1 between frames, or if the size isn't known yet. */
   get #rest(): number {
     if (this.#remaining > 0) return this.#remaining;
     return this.#headLength >= 4 ? 4 + int32(this.#head, 0) - this.#headLength : -1;
   }
 
-  /** The frame at work, if there is one, ends here: with the stream, or by a gap. */
+  /** Ends the current frame early, if there is one: at the end of the stream, or at a gap. */
   cut(cause: Reason): void {
     this.#scanCollected();
     if (this.#scan !== null) this.#endScan(this.#scan);
@@ -143,7 +146,7 @@ export class FrameSplitter implements FrameFacts {
     this.#forgetFrame();
     if (remaining > 0) {
       this.#consumer.onDamagedFrame(collected ?? NOTHING, 0, collectedLength, this, cause);
-      if (collected !== null) this.#spare.give(collected);
+      if (collected !== null) this.#pool.give(collected);
       this.omittedBytes = 0;
     } else if (headLength > 0) {
       this.size = headLength < 4 ? -1 : int32(this.#head, 0);
@@ -178,13 +181,13 @@ export class FrameSplitter implements FrameFacts {
     if (available < 4) return this.#keepHead(bytes, at, end);
     const size = int32(bytes, at);
     const needed = this.#consumer.headBytes(bytes, at, available, size);
-    if (needed < 0) return this.#lose(at);
+    if (needed < 0) return this.#desync(at);
     if (needed > available) return this.#keepHead(bytes, at, end);
     const frameEnd = at + 4 + size;
     this.size = size;
     const use = this.#consumer.onHeader(bytes, at, available, this);
     if (typeof use === 'object') {
-      this.#scan = new RecordScan(use, 4 + size, this.#spare);
+      this.#scan = new RecordScan(use, 4 + size, this.#pool);
       this.#remaining = 4 + size;
       return at;
     }
@@ -199,7 +202,7 @@ export class FrameSplitter implements FrameFacts {
     return until;
   }
 
-  /** Keeps the piece of a head that came so far. */
+  /** Buffers the part of a head that has arrived so far. */
   #keepHead(bytes: Uint8Array, at: number, end: number): number {
     this.#growHead(end - at);
     this.#head.set(bytes.subarray(at, end), this.#headLength);
@@ -214,7 +217,7 @@ export class FrameSplitter implements FrameFacts {
     for (;;) {
       const length = this.#headLength;
       const needed = length < 4 ? 4 : this.#consumer.headBytes(this.#head, 0, length, int32(this.#head, 0));
-      if (needed < 0) return this.#lose(at);
+      if (needed < 0) return this.#desync(at);
       if (length >= 4 && needed <= length) return this.#headDone(at);
       if (at === end) return at;
       const until = Math.min(end, at + needed - length);
@@ -232,7 +235,7 @@ export class FrameSplitter implements FrameFacts {
     this.#remaining = 4 + size - length;
     if (use === FrameUse.collect) this.#startCollecting(this.#head, 0, length);
     else if (use !== FrameUse.skip) {
-      this.#scan = new RecordScan(use, 4 + size, this.#spare);
+      this.#scan = new RecordScan(use, 4 + size, this.#pool);
       this.#scan.data(this.#head, 0, length);
     }
     if (this.#head.length > FIRST_HEAD_BYTES) this.#head = NOTHING;
@@ -241,22 +244,22 @@ export class FrameSplitter implements FrameFacts {
   }
 
   #startCollecting(bytes: Uint8Array, start: number, end: number): void {
-    this.#collected = this.#spare.take(Math.max(FIRST_COLLECTED_BYTES, end - start));
+    this.#collected = this.#pool.take(Math.max(FIRST_COLLECTED_BYTES, end - start));
     this.#collectedLength = 0;
     this.#collect(bytes, start, end);
   }
 
-  /** Grows with the bytes that come, never by what the size claims. */
+  /** The buffer grows with the bytes that arrive, so that a false size prefix can't cause a huge allocation. */
   #collect(bytes: Uint8Array, start: number, end: number): void {
     let collected = this.#collected as Uint8Array;
     const needed = this.#collectedLength + end - start;
     if (needed > collected.length) {
       const all = 4 + this.size;
       const length = Math.max(needed, 2 * collected.length);
-      // What holds all of the frame, and no more, becomes the frame's own.
-      const grown = length < all || all <= REUSED_BYTES ? this.#spare.take(length) : new Uint8Array(all);
+      // A buffer of exactly the frame's size can be handed to the consumer without a copy.
+      const grown = length < all || all <= REUSED_BYTES ? this.#pool.take(length) : new Uint8Array(all);
       grown.set(collected.subarray(0, this.#collectedLength));
-      this.#spare.give(collected);
+      this.#pool.give(collected);
       collected = grown;
       this.#collected = grown;
     }
@@ -264,18 +267,18 @@ export class FrameSplitter implements FrameFacts {
     this.#collectedLength = needed;
   }
 
-  /** Unlike collecting, a scan goes on behind a gap in records, and counts a batch that is cut. */
+  /** Switches from collecting the frame to scanning it. A scan can continue after a gap inside records, and counts a truncated batch. */
   #scanCollected(): void {
     const collected = this.#collected;
-    const order = collected && this.#consumer.scanOrder?.();
-    if (!order) return;
-    this.#scan = new RecordScan(order, 4 + this.size, this.#spare);
+    const spec = collected && this.#consumer.scanOrder?.();
+    if (!spec) return;
+    this.#scan = new RecordScan(spec, 4 + this.size, this.#pool);
     this.#scan.data(collected, 0, this.#collectedLength);
     this.#collected = null;
-    this.#spare.give(collected);
+    this.#pool.give(collected);
   }
 
-  /** What the scan kept is handed on like a collected frame. */
+  /** The scan's reduced copy is passed on like a collected frame. */
   #endScan(scan: RecordScan): void {
     scan.finish();
     this.#scan = null;
@@ -292,15 +295,15 @@ export class FrameSplitter implements FrameFacts {
     this.#collectedLength = 0;
     this.ownsBytes = collected !== null && collected.length === length;
     this.#consumer.onFrame(collected ?? NOTHING, 0, length, this, position);
-    if (collected !== null && !this.ownsBytes) this.#spare.give(collected);
+    if (collected !== null && !this.ownsBytes) this.#pool.give(collected);
     this.ownsBytes = false;
     this.omittedBytes = 0;
   }
 
-  #lose(at: number): number {
+  #desync(at: number): number {
     const length = this.#headLength;
     this.#headLength = 0;
-    this.#isLost = true;
+    this.#isDesynced = true;
     this.streamOffset -= length;
     this.#consumer.onDesync(this.#head, 0, length, this);
     return at;

@@ -9,31 +9,31 @@ import { COUNTED_BYTES } from './memory-budget.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 import type { UnframedBytes } from './undecided.ts';
 
-/** Takes what a {@link FramedDirection} finds. */
+/** Receives the frames of a {@link FramedDirection}, and notice of the bytes that belong to none. */
 export interface FramedDirectionConsumer extends FrameConsumer {
-  /** `length` bytes from stream offset `from` on were passed over to find the next frame, or belong to no frame that was found. */
+  /** `length` bytes from stream offset `from` on were skipped in the search for the next frame. */
   skipped(length: number, from: number, position: PacketPosition): void;
 }
 
-/** One direction of a Kafka connection: split into frames while their borders are known, searched for the next frame where not. */
+/** One direction of a Kafka connection. It is split into frames while their boundaries are known, and otherwise searched for a frame. */
 export class FramedDirection implements BufferOwner {
   readonly splitter: FrameSplitter;
-  /** Bytes of unknown borders; null while frames follow each other. */
+  /** The bytes that are being searched for a frame; null while the frame boundaries are known. */
   #unframed: SeekBuffer | null;
-  /** What is kept of the frame at work, as it was last counted. */
+  /** The memory of the current frame, as last reported to the budget. */
   #frameBytes = 0;
   readonly #consumer: FramedDirectionConsumer;
   readonly #finder: FrameFinder;
   readonly #budget: MemoryBudget;
   #skippedBytes = 0;
   #skippedFrom = 0;
-  /** The packet that brought the first of them, where it is known. */
+  /** The packet with the first skipped byte, if known. */
   readonly #skippedAt = noPosition();
-  /** The splitter lost its place while it took bytes from `#unframed`, and of how many of them it had made a head. */
-  #isLost = false;
-  #lostHeadBytes = 0;
+  /** The splitter met an invalid size prefix while it read from `#unframed`, and how many bytes it had buffered as a head by then. */
+  #isDesynced = false;
+  #desyncedHeadBytes = 0;
 
-  /** `unframed`: what came so far, to be searched by {@link search}; null if the direction's first byte comes next and begins a frame. */
+  /** `unframed` has the bytes so far, which {@link search} will search. It is null if the direction's next byte begins a frame. */
   constructor(consumer: FramedDirectionConsumer, finder: FrameFinder, budget: MemoryBudget, unframed: UnframedBytes | null) {
     this.splitter = new FrameSplitter(consumer, budget.spare);
     this.#consumer = consumer;
@@ -46,14 +46,14 @@ export class FramedDirection implements BufferOwner {
     this.#skippedFrom = unframed.skippedFrom;
   }
 
-  /** Whether anybody looks at the next `length` bytes. */
+  /** Whether any of the next `length` bytes will be read. */
   wants(length: number): boolean {
     return this.#unframed !== null || this.splitter.unwanted < length;
   }
 
-  /** Whether a frame isn't whole, or wasn't found yet, that began with a packet for which `isAsked` holds. */
-  hasOpen(isAsked: PositionTest): boolean {
-    return this.#unframed === null ? this.splitter.isInFrame && isAsked(this.splitter.first) : this.#unframed.hasOpen(isAsked);
+  /** Whether a frame that began in a packet that `matches` is incomplete, or may still be found. */
+  hasOpen(matches: PositionTest): boolean {
+    return this.#unframed === null ? this.splitter.isInFrame && matches(this.splitter.first) : this.#unframed.hasOpen(matches);
   }
 
   /** Stream offset of the next byte. */
@@ -73,7 +73,7 @@ export class FramedDirection implements BufferOwner {
   data(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     const at = this.#unframed === null ? this.splitter.data(bytes, start, end, position) : start;
     if (this.#unframed !== null) this.#seek(this.#unframed, bytes, at, end, position);
-    else if (Math.abs(this.splitter.keptBytes - this.#frameBytes) > COUNTED_BYTES) this.#count();
+    else if (Math.abs(this.splitter.keptBytes - this.#frameBytes) > COUNTED_BYTES) this.#updateBudget();
   }
 
   #seek(unframed: SeekBuffer, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
@@ -82,10 +82,10 @@ export class FramedDirection implements BufferOwner {
     if (this.#unframed !== null && this.#unframed.heldBytes > SEEK_BYTES) this.#makeRoom();
   }
 
-  /** Looks for the next frame in what came so far. */
+  /** Searches the buffered bytes for the next frame. */
   search(): void {
     this.#search(false);
-    this.#count();
+    this.#updateBudget();
   }
 
   gap(length: number, cause: Reason): void {
@@ -93,10 +93,10 @@ export class FramedDirection implements BufferOwner {
     if (this.#unframed === null) {
       if (!this.splitter.gap(length, cause)) this.#unframed = new SeekBuffer(this.#budget.spare);
     } else {
-      this.#forget();
+      this.#skipUnframed();
       this.splitter.streamOffset += length;
     }
-    this.#count();
+    this.#updateBudget();
   }
 
   /** The direction ends. */
@@ -104,49 +104,49 @@ export class FramedDirection implements BufferOwner {
     this.#search(true);
     if (this.#unframed === null) this.splitter.cut(cause);
     else {
-      this.#forget();
+      this.#skipUnframed();
       this.#reportSkipped(this.#skippedAt);
     }
-    this.#count();
+    this.#updateBudget();
   }
 
-  /** The splitter lost its place: what comes next is searched, after `bytes[start, end)` that it had taken already. */
+  /** The splitter met an invalid size prefix. Starts a search, beginning with `bytes[start, end)`, which the splitter had buffered. */
   lose(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    this.#isLost = true;
-    this.#lostHeadBytes = end - start;
+    this.#isDesynced = true;
+    this.#desyncedHeadBytes = end - start;
     if (this.#unframed !== null) return;
     this.#unframed = new SeekBuffer(this.#budget.spare);
     if (end > start) this.#unframed.append(bytes, start, end, position);
   }
 
-  /** Gives up the frame at work, whose other bytes are counted down, and what isn't sorted. */
+  /** Frees the current frame, whose remaining bytes will be skipped, and the bytes that are being searched. */
   evict(): void {
-    this.#forget();
+    this.#skipUnframed();
     this.splitter.evict();
   }
 
-  #count(): void {
+  #updateBudget(): void {
     this.#frameBytes = this.splitter.keptBytes;
     this.#budget.update(this);
   }
 
-  /** Passes over all that isn't sorted. */
-  #forget(): void {
+  /** Skips all bytes that are being searched. */
+  #skipUnframed(): void {
     if (this.#unframed === null) return;
     this.#skip(this.#unframed.length);
     // Not released: eviction can happen while the splitter still reads this buffer.
     this.#unframed = new SeekBuffer(this.#budget.spare);
   }
 
-  /** Too much isn't sorted: what begins a frame that can't be told yet is believed, else the older half is passed over. */
+  /** The search buffer is full. Forces a decision on undecided candidates, and if that frees too little, skips the older half. */
   #makeRoom(): void {
     this.#search(true);
     const { length = 0, heldBytes = 0 } = this.#unframed ?? {};
     if (heldBytes > SEEK_BYTES) this.#skip(Math.ceil(length / 2));
-    this.#count();
+    this.#updateBudget();
   }
 
-  /** `isFinal`: nothing more follows the bytes that are there. */
+  /** `isFinal`: no more bytes will follow those in the buffer. */
   #search(isFinal: boolean): void {
     while (this.#unframed !== null) {
       const found = this.#finder.find(this.#unframed, isFinal);
@@ -156,17 +156,17 @@ export class FramedDirection implements BufferOwner {
     }
   }
 
-  /** Has the splitter take what isn't sorted, up to where it loses its place. */
+  /** Feeds the search buffer to the splitter, until it is used up or the splitter meets an invalid size prefix. */
   #split(buffer: SeekBuffer): void {
-    this.#isLost = false;
+    this.#isDesynced = false;
     const { start, end } = buffer;
     for (let i = 0; i < buffer.marks.length; i++) {
       const mark = buffer.marks[i] as (typeof buffer.marks)[number];
       const until = buffer.marks[i + 1]?.offset ?? end;
       this.#reportSkipped(mark.position);
       const at = this.splitter.data(buffer.bytes, Math.max(start, mark.offset), until, mark.position);
-      if (!this.#isLost) continue;
-      const used = at - this.#lostHeadBytes - start;
+      if (!this.#isDesynced) continue;
+      const used = at - this.#desyncedHeadBytes - start;
       if (used > 0) buffer.drop(used);
       else this.#skip(1);
       return;

@@ -1,10 +1,26 @@
+// The Kafka stage: turns the two byte streams of a TCP connection into exchanges, which are requests paired with their responses. It reads
+// only frame sizes and headers. Bodies are decoded later, in `dissection/exchange-decoder.ts`.
+//
+// - `kafka-stream.ts` handles one connection. The SYN shows which side is the broker. Without a SYN, the side whose bytes parse and pair as
+//   requests is the client, on any port (`undecided.ts`, `roles.ts`). `foreign-protocol.ts` recognises other protocols.
+// - `frame-splitter.ts` cuts a direction into frames by their size prefixes. A gap inside a frame of known size costs only that frame.
+// - `frame-finder.ts` finds the next frame when a size prefix is lost, or the connection began before the capture. `framed-direction.ts`
+//   switches between splitting and searching.
+// - `request-side.ts` and `response-side.ts` read the headers. `pending.ts` pairs by correlation id, and `conversation.ts` emits the
+//   result.
+// - `record-scan.ts` copies a Produce or Fetch frame without its records.
+// - `memory-budget.ts` bounds the memory of all connections together.
+// - `exchange.ts` has the types that later stages receive.
+//
+// `test/fuzz` checks that damage to one connection leaves the exchanges of the others unchanged.
+
 import { MAX_KEPT_BYTES } from '../../limits.ts';
 import type { StreamSink, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
 import type { KafkaOptions } from './conversation.ts';
 import { type KafkaCounts, KafkaStream } from './kafka-stream.ts';
 import { MemoryBudget } from './memory-budget.ts';
 
-/** Byte streams in, exchanges out: one {@link KafkaStream} a connection. */
+/** Opens a {@link KafkaStream} for each TCP connection. */
 export class KafkaStage implements StreamSinkFactory {
   readonly counts: KafkaCounts = { kafka: 0, tls: 0, requests: 0, responses: 0 };
   readonly #options: KafkaOptions;

@@ -26,7 +26,7 @@ import { ResponseSide } from './response-side.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 import { Undecided, type UnframedBytes } from './undecided.ts';
 
-/** Connections by what they turned out to speak, and frames. */
+/** The numbers of Kafka connections, TLS connections and frames so far. */
 export interface KafkaCounts extends FrameCounts {
   kafka: number;
   tls: number;
@@ -44,22 +44,22 @@ const reports: Record<Suspicion | GapCause, { code: DiagnosticCode; message: (by
   stray: { code: 'tcp-dropped', message: (bytes) => `a segment of ${counted(bytes, 'byte')} with an impossible sequence number` },
 };
 
-const nothingLikeIt: ForeignProtocol = { name: 'unknown', detail: 'nothing like a Kafka request was seen' };
+const noRequestFound: ForeignProtocol = { name: 'unknown', detail: 'nothing like a Kafka request was seen' };
 
-/** What a connection that could be Kafka has once its sides are known. */
+/** The state of a possible Kafka connection, once it is known which side is the client. */
 interface Sides {
   readonly client: Direction;
   readonly conversation: Conversation;
-  /** Of direction 0 and 1. */
+  /** Directions 0 and 1. */
   readonly first: FramedDirection;
   readonly second: FramedDirection;
 }
 
-/** Where an evicted connection stood. */
+/** The state needed to resume an evicted connection. */
 interface Resumption {
   readonly client: Direction;
   readonly connection: KafkaConnection;
-  /** By direction: bytes so far, and whether a frame begins there. */
+  /** By direction: the number of bytes so far, and whether the next byte begins a frame. */
   readonly streamOffset: readonly [number, number];
   readonly isBetweenFrames: readonly [boolean, boolean];
 }
@@ -69,8 +69,8 @@ function framedOf(sides: Sides, direction: Direction): FramedDirection {
 }
 
 /**
- * One connection: finds out whether it speaks Kafka and which side is the broker, and has both directions split into the frames of a
- * conversation. SYN tells the client where the capture has it; else what parses and pairs does.
+ * One connection: determines whether it carries Kafka and which side is the broker, and has both directions split into frames. The SYN
+ * identifies the client if the capture has it. Otherwise the client is the side whose bytes parse and pair as requests.
  */
 export class KafkaStream implements StreamSink, FirstRequestListener {
   ignoring = false;
@@ -78,15 +78,15 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   readonly #options: KafkaOptions;
   readonly #counts: KafkaCounts;
   readonly #budget: MemoryBudget;
-  /** One of the two is null: the sides are known or not. */
+  /** `#undecided` buffers the data until the client is known, and `#sides` is set from then on. Both are null once `ignoring` is set. */
   #sides: Sides | null = null;
   #undecided: Undecided | null = null;
   /** A first request was seen: the connection counts as Kafka. */
   #isKafka = false;
-  /** What was said before that. */
+  /** Counts the bytes before the first request. */
   readonly #detection = new DetectionBudget();
-  /** A client may have said some of it. */
-  #clientSpoke = false;
+  /** Some of the bytes before the first request may have come from the client. */
+  #hasClientData = false;
   #lostBytes = false;
   readonly #lastPosition = noPosition();
   readonly #diagnostics: EarlyDiagnostics;
@@ -131,7 +131,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     this.#diagnostics.open();
   }
 
-  /** Null where the next byte of a direction begins a frame, as its first byte does. */
+  /** An empty search buffer for a direction, or null if its next byte is known to begin a frame. */
   #beginning(direction: Direction, beginsFrame = this.#tcp.beginsWhole(direction)): UnframedBytes | null {
     return beginsFrame ? null : { buffer: new SeekBuffer(this.#budget.spare), streamOffset: 0, skippedBytes: 0, skippedFrom: 0 };
   }
@@ -159,11 +159,11 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   data(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     if (this.ignoring) return;
     if (this.#isKafka && this.#sides !== null) framedOf(this.#sides, direction).data(bytes, start, end, position);
-    else this.#firstData(direction, bytes, start, end, position);
+    else this.#dataBeforeFirstRequest(direction, bytes, start, end, position);
   }
 
-  /** As long as no request was seen. */
-  #firstData(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
+  /** Handles data until the first request is seen. */
+  #dataBeforeFirstRequest(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     assignPosition(this.#lastPosition, position);
     if (this.#undecided !== null && this.#detection.isExceededBy(direction)) {
       this.#undecided.skip(direction, end - start);
@@ -179,8 +179,8 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   }
 
   #countBefore(direction: Direction, bytes: number, position: PacketPosition): void {
-    if (this.#sides === null || direction === this.#sides.client) this.#clientSpoke = true;
-    if (this.#detection.add(direction, bytes)) this.#notKafka(nothingLikeIt, position);
+    if (this.#sides === null || direction === this.#sides.client) this.#hasClientData = true;
+    if (this.#detection.add(direction, bytes)) this.#notKafka(noRequestFound, position);
   }
 
   gap(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void {
@@ -197,7 +197,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (direction === sides.client) conversation.requestGap();
     else conversation.responseGap(cause);
     framedOf(sides, direction).gap(length, cause);
-    // Only now, since answers before the gap may have been found by it.
+    // This must come last: the call above may still find responses from before the gap.
     if (direction !== sides.client) conversation.queueDelay.forget();
   }
 
@@ -205,10 +205,10 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (!this.ignoring) this.#report(suspicion, direction, length, position);
   }
 
-  hasOpen(isAsked: PositionTest): boolean {
+  hasOpen(matches: PositionTest): boolean {
     const sides = this.#sides;
-    if (sides === null) return this.#undecided?.hasOpen(isAsked) === true;
-    return sides.conversation.pending.hasOpen(isAsked) || [sides.first, sides.second].some((framed) => framed.hasOpen(isAsked));
+    if (sides === null) return this.#undecided?.hasOpen(matches) === true;
+    return sides.conversation.pending.hasOpen(matches) || [sides.first, sides.second].some((framed) => framed.hasOpen(matches));
   }
 
   end(direction: Direction, unacknowledged?: PacketPosition): void {
@@ -235,11 +235,11 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
         stream: this.#tcp.stream,
         atEdge: true,
       });
-    } else if (this.#clientSpoke && !this.#lostBytes) this.#notKafka(nothingLikeIt, this.#lastPosition);
+    } else if (this.#hasClientData && !this.#lostBytes) this.#notKafka(noRequestFound, this.#lastPosition);
     else this.#diagnostics.open();
   }
 
-  /** The connection began before the capture, one side sent a little, and the other only acknowledged it. */
+  /** The connection began before the capture, one side sent a little data, and the other only acknowledged it. */
   #mayBeLoneResponse(): boolean {
     if (this.#sides !== null || this.#lostBytes || !this.#tcp.hasPackets(0) || !this.#tcp.hasPackets(1)) return false;
     const [one, other] = [this.#streamOffset(0), this.#streamOffset(1)];
@@ -269,7 +269,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (this.#isKafka) return;
     this.#isKafka = true;
     this.#counts.kafka++;
-    // Counted as TLS when it was handed over to be decrypted.
+    // The connection was counted as TLS when it was handed over for decryption.
     if (this.#tcp.tls !== undefined) this.#counts.tls--;
     this.#diagnostics.open();
   }
@@ -278,21 +278,23 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     this.#notKafka(foreignProtocol(bytes, start, end, false) ?? { name: 'unknown', detail: 'the first bytes are not a request' }, position);
   }
 
-  /** Says so where bytes of a connection that may not be Kafka are of another protocol. */
+  /** Returns whether the bytes belong to another protocol. If so, reports that, or hands the connection over for decryption. */
   #isForeign(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): boolean {
     const foreign = foreignProtocol(bytes, start, end, this.#sides === null);
     if (foreign === null) return false;
-    // A server that greets first says what it is; what looks like an answer from a broker isn't looked at.
-    const isTelling =
+    // From the server, only a greeting of SSH or HTTP is conclusive. Other bytes could be part of a broker's response.
+    const isConclusive =
       this.#sides === null
         ? foreign.name !== 'unknown'
         : direction === this.#sides.client || foreign.name === 'SSH' || foreign.name === 'HTTP';
-    if (isTelling && !(foreign.name === 'TLS' && this.#handOverToTls(direction, bytes, start, end, position)))
+    if (isConclusive && !(foreign.name === 'TLS' && this.#handOverToTls(direction, bytes, start, end, position)))
       this.#notKafka(foreign, position);
-    return isTelling;
+    return isConclusive;
   }
 
-  /** Hands an encrypted connection over, with what is known to be missing of it; false where nobody takes it. */
+  /**
+   * Hands a TLS connection over for decryption, with a gap for the bytes that came before. Returns false if there is no TLS stage for it.
+   */
   #handOverToTls(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): boolean {
     const { encrypted } = this.#options;
     if (encrypted === undefined || this.#tcp.replaceSink === undefined) return false;
@@ -302,7 +304,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       if (streamOffset > 0) sink.gap(each, streamOffset, 'gap', position);
     }
     this.#counts.tls++;
-    this.#forget();
+    this.#ignore();
     this.#tcp.replaceSink(sink);
     sink.data(direction, bytes, start, end, position);
     return true;
@@ -319,10 +321,10 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       connection: `${connection.client} → ${connection.server}`,
     });
     this.#options.traffic?.notKafka(connection, foreign.name, foreign.detail, position);
-    this.#forget();
+    this.#ignore();
   }
 
-  #forget(): void {
+  #ignore(): void {
     this.ignoring = true;
     this.#diagnostics.drop();
     this.#undecided?.forget();
@@ -330,7 +332,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     this.#sides = null;
   }
 
-  /** Looks whether what came so far tells which side is the broker; then looks at all of it again. */
+  /** Checks whether the buffered bytes show which side is the broker. If so, searches all of them for frames. */
   #decide(isFinal: boolean): void {
     const undecided = this.#undecided;
     const client = undecided?.client(isFinal) ?? null;
@@ -344,7 +346,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     framedOf(sides, server).search();
   }
 
-  /** Bytes of a direction so far, missing ones included. */
+  /** The number of bytes of a direction so far, missing ones included. */
   #streamOffset(direction: Direction): number {
     const sides = this.#sides;
     return sides === null ? (this.#undecided?.streamOffset(direction) ?? 0) : framedOf(sides, direction).splitter.streamOffset;

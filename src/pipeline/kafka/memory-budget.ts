@@ -1,32 +1,32 @@
 import { SpareBuffers } from './spare-buffers.ts';
 
-/** Smaller changes of an owner's memory aren't worth counting one by one. */
+/** Owners don't report smaller changes of their memory to the budget, to save time. */
 export const COUNTED_BYTES = 2048;
 
-/** Keeps bytes, or what takes as much memory, for later. */
+/** An object that buffers bytes, or other state, within the memory budget. */
 export interface BufferOwner {
-  /** Memory that it takes. */
+  /** The memory that it takes now. */
   readonly keptBytes: number;
-  /** Frees all that it can, and reports what is lost. Doesn't call {@link MemoryBudget.update}. */
+  /** Frees all that it can, and reports what is lost. Must not call {@link MemoryBudget.update}. */
   evict(): void;
 }
 
-/** Keeps the memory of all owners within a limit: beyond it those idle for longest are evicted, except the current one. */
+/** Keeps the memory of all owners within a limit. Beyond it, the least recently updated owners are evicted, but never the current one. */
 export class MemoryBudget {
-  /** Where owners take memory from, and give it back. */
+  /** The buffer pool that all owners share. */
   readonly spare = new SpareBuffers();
   readonly #limit: number;
-  /** What each takes, the one silent for longest first. */
+  /** The memory of each owner, the least recently updated first. */
   readonly #taken = new Map<BufferOwner, number>();
   #bytes = 0;
-  /** The latest to take more than half of the limit. It isn't counted, or one large response would evict its own request. */
+  /** The latest owner to take more than half of the limit. It isn't counted, or one large response would evict its own request. */
   #large: BufferOwner | null = null;
 
   constructor(limit: number) {
     this.#limit = limit;
   }
 
-  /** An owner's bytes became more or fewer. */
+  /** Call this when an owner's `keptBytes` has changed. */
   update(owner: BufferOwner): void {
     if (owner.keptBytes > this.#limit / 2) this.#large = owner;
     else if (this.#large === owner) this.#large = null;

@@ -2,53 +2,58 @@ import type { PacketPosition } from '../capture/packet.ts';
 import type { PositionTest } from '../tcp/stream-sink.ts';
 import type { Frame } from './exchange.ts';
 
-/** A request on its way to an answer. */
+/** A request that awaits its response. */
 export interface PendingRequest {
-  // What pairing needs comes first, to be close together in memory: `npm run bench -- --only small`.
+  // The fields that pairing needs come first, to be close together in memory (`npm run bench -- --only small`).
   readonly correlationId: number;
-  /** A SASL token without a Kafka header: answered by the next frame, whatever it holds. */
+  /** A SASL token without a Kafka header. The server's next frame answers it, whatever that frame holds. */
   readonly isToken: boolean;
-  // Where it waits, and what it takes: {@link PendingRequests}' own.
+  // The list links and the memory count. Only {@link PendingRequests} changes these four.
   isWaiting: boolean;
   before: PendingRequest | null;
   after: PendingRequest | null;
   keptBytes: number;
   readonly apiKey: number;
-  /** Its API is asked for: its frames are kept. */
+  /** The exchanges of this API are wanted, so the frames are collected. */
   readonly isAsked: boolean;
-  /** Requests of the connection before it. */
+  /** The number of earlier requests on the connection. */
   readonly ordinal: number;
-  /** Gaps in the response direction when it was sent: more by now means that its answer may be lost. */
+  /** The number of gaps in the response direction when the request was sent. If there are more by now, its response may be lost. */
   readonly gapsBefore: number;
-  /** Packet that completed it; null while it isn't complete. */
+  /** The packet that completed the request; null while it is incomplete. */
   last: PacketPosition | null;
   readonly first: PacketPosition;
   readonly apiVersion: number;
   readonly clientId: Uint8Array | null;
   /** Bytes with the size prefix. */
   readonly bytes: number;
-  /** Set for an asked-for API once the frame ended or was damaged. */
+  /** Set for a wanted API, once the request's frame has ended or was damaged. */
   frame: Frame | null;
-  /** Its answer, where that came before the frame ended. */
+  /** The response, if it arrived before the request's frame ended. */
   response: Frame | null;
-  /** It asks for no answer: a Produce with acks 0. */
+  /** A Produce with acks=0. */
   readonly expectsNoResponse: boolean;
 }
 
-/** What a request begins with that doesn't wait yet. */
+/** The initial list fields of a request that is not yet in `PendingRequests`. */
 export const notWaiting = { isWaiting: false, before: null, after: null, keptBytes: 0 } as const;
 
-/** What a request takes beside its client id and its frame, measured on Node 20. */
+/** The memory that a request takes beside its client id and its frame, measured on Node 20. */
 const REQUEST_BYTES = 512;
-/** With fewer that wait it is faster to look at each than to keep an index. */
+/** With fewer pending requests, a linear search is faster than maintaining an index. */
 const INDEXED_FROM = 16;
-/** No requests; one list for all who have none. */
+/** A shared empty list, which saves allocations. */
 export const NO_REQUESTS: readonly PendingRequest[] = [];
 
 /**
- * The requests of a connection that wait for their answers. Brokers answer in order, and ids repeat: an answer belongs to the oldest
- * request with its id. A chain in the order of sending, and an index by id while many wait: `npm run bench -- --only small`, where every packet
- * is a request or an answer.
+ * The requests of a connection that await their responses.
+ *
+ * Requests and responses pair by correlation id, oldest first, since ids repeat and brokers respond in order. If several pending requests
+ * share an id, `ResponseSide` lets the response's content decide. After a loss, a decoded response that fits several requests is reported
+ * and paired with none.
+ *
+ * The requests form a linked list in the order of sending, with an index by id while there are many. This is tuned for
+ * `npm run bench -- --only small`, where every packet is a request or a response.
  */
 export class PendingRequests {
   readonly #limit: number;
@@ -58,9 +63,9 @@ export class PendingRequests {
   #size = 0;
   #keptBytes = 0;
   #lastClientId: Uint8Array | null = null;
-  /** By id, without tokens, oldest first; null while few wait. */
+  /** By correlation id, oldest first, without SASL tokens; null while few requests are pending. */
   #byId: Map<number, PendingRequest[]> | null = null;
-  /** The latest request that was answered. */
+  /** The highest `ordinal` of an answered request. */
   #lastAnswered = -1;
 
   constructor(limit: number, limitBytes: number) {
@@ -72,31 +77,31 @@ export class PendingRequests {
     return this.#size;
   }
 
-  /** The one whose answer is next, if all goes in order. */
+  /** The oldest request, whose response should arrive next. */
   get next(): PendingRequest | null {
     return this.#oldest;
   }
 
-  /** The oldest token; null where none waits. */
+  /** The oldest pending SASL token; null if there is none. */
   get token(): PendingRequest | null {
     let request = this.#oldest;
     while (request !== null && !request.isToken) request = request.after;
     return request;
   }
 
-  /** Whether one waits whose exchange is asked for, and that began with a packet for which `isAsked` holds. */
-  hasOpen(isAsked: PositionTest): boolean {
+  /** Whether a wanted request is pending that began in a packet that `matches`. */
+  hasOpen(matches: PositionTest): boolean {
     let request = this.#oldest;
-    while (request !== null && !(request.isAsked && isAsked(request.first))) request = request.after;
+    while (request !== null && !(request.isAsked && matches(request.first))) request = request.after;
     return request !== null;
   }
 
-  /** Memory that they take. */
+  /** The memory that the pending requests take. */
   get keptBytes(): number {
     return this.#keptBytes;
   }
 
-  /** So much more is kept of a request, if it still waits. */
+  /** Adds `bytes` to the memory counted for a request, if it is still pending. */
   keep(request: PendingRequest, bytes: number): void {
     if (!request.isWaiting) return;
     request.keptBytes += bytes;
@@ -122,7 +127,7 @@ export class PendingRequests {
     return byId;
   }
 
-  /** Takes the oldest out if there are too many, or they take too much; null if not. */
+  /** Removes and returns the oldest request if the count or the memory exceeds its limit; else null. */
   takeExcess(): PendingRequest | null {
     const isTooMuch = this.#size > this.#limit || (this.#keptBytes > this.#limitBytes && this.#size > 1);
     const oldest = isTooMuch ? this.#oldest : null;
@@ -130,7 +135,7 @@ export class PendingRequests {
     return oldest;
   }
 
-  /** Those with that id, oldest first. Borrowed. */
+  /** The requests with this correlation id, oldest first. The list is valid only until a request is added or removed. */
   withId(correlationId: number): readonly PendingRequest[] {
     if (this.#byId !== null) return this.#byId.get(correlationId) ?? NO_REQUESTS;
     let found: PendingRequest[] | null = null;
@@ -142,7 +147,7 @@ export class PendingRequests {
     return found ?? NO_REQUESTS;
   }
 
-  /** The oldest with that id; null where there is none. */
+  /** The oldest request with this correlation id; null if there is none. */
   oldestWithId(correlationId: number): PendingRequest | null {
     let request = this.#oldest;
     if (this.#byId !== null && request?.correlationId !== correlationId) return this.#byId.get(correlationId)?.[0] ?? null;
@@ -150,7 +155,7 @@ export class PendingRequests {
     return request;
   }
 
-  /** The newest with that id; null where there is none. */
+  /** The newest request with this correlation id; null if there is none. */
   newestWithId(correlationId: number): PendingRequest | null {
     if (this.#byId !== null) return this.#byId.get(correlationId)?.at(-1) ?? null;
     let request = this.#newest;
@@ -162,18 +167,18 @@ export class PendingRequests {
     return this.oldestWithId(correlationId) !== null;
   }
 
-  /** Takes out an answered request. */
+  /** Removes an answered request. */
   answered(request: PendingRequest): void {
     this.#lastAnswered = Math.max(this.#lastAnswered, request.ordinal);
     this.#remove(request);
   }
 
-  /** Whether a later request was answered before it. */
+  /** Whether a later request was answered before this one. */
   isPassedOver(request: PendingRequest): boolean {
     return request.ordinal < this.#lastAnswered;
   }
 
-  /** Takes out all. */
+  /** Removes and returns all requests. */
   drain(): PendingRequest[] {
     const all: PendingRequest[] = [];
     for (let request = this.#oldest; request !== null; request = this.#oldest) {

@@ -2,24 +2,25 @@ import { assignPosition, nanosBetween, noPosition, type PacketPosition } from '.
 import type { Waited } from './exchange.ts';
 import type { PendingRequest } from './pending.ts';
 
-/** Shorter waits say nothing. */
-const LEAST_NANOS = 1_000_000;
+/** Shorter waits are too small to matter, and are not reported. */
+const MIN_WAIT_NANOS = 1_000_000;
 
 /**
- * When it is a request's turn on its connection. A broker reads the next one only once the one before is answered (`SocketServer.scala` mutes the
- * channel meanwhile), and later still where a quota is exceeded: the answer says for how long (KIP-219).
+ * Measures how long a request is queued behind the previous one on its connection. A broker reads the next request only after it has
+ * answered the previous one (`SocketServer.scala` mutes the channel meanwhile). If a quota is exceeded, the channel stays muted for the
+ * throttle time in that response (KIP-219).
  */
 export class QueueDelay {
-  /** How long the answer at work says that the client is throttled, where its head tells. */
+  /** The throttle time of the current response; 0 if its first bytes don't have one. */
   throttleMs = 0;
   readonly #lastAnswer = noPosition();
-  /** API of the request that was answered last; -1 where that isn't known. */
+  /** The API key of the request that was answered last; -1 if that isn't known. */
   #lastApi = -1;
   #mutedNanos = 0;
 
   /**
-   * The answer to a request, begun with the packet `first`, ended with `last`, or was damaged. Returns how long the request had waited for its turn; null where it
-   * hadn't, or that isn't known.
+   * Records a response, from the packet `first` to the packet `last`, which is null if the response is damaged. Returns how long its
+   * request was queued; null if it wasn't, or that isn't known.
    */
   answered(request: PendingRequest, first: PacketPosition, last: PacketPosition | null): Waited | null {
     const waited = this.#waitOf(request.last, first);
@@ -29,7 +30,7 @@ export class QueueDelay {
     return waited;
   }
 
-  /** An answer is missing, or nobody knows to what: how long the next request waited behind it can't be told by the one before. */
+  /** A response is missing or couldn't be paired, so the queue delay of the next request can't be computed. */
   forget(): void {
     this.#lastApi = -1;
   }
@@ -37,7 +38,7 @@ export class QueueDelay {
   #waitOf(sent: PacketPosition | null, first: PacketPosition): Waited | null {
     if (sent === null || this.#lastApi < 0) return null;
     const nanos = Math.min(nanosBetween(sent, this.#lastAnswer) + this.#mutedNanos, nanosBetween(sent, first));
-    if (!(nanos >= LEAST_NANOS)) return null;
+    if (!(nanos >= MIN_WAIT_NANOS)) return null;
     return { nanos, behind: this.#lastApi, mutedNanos: Math.min(nanos, this.#mutedNanos) };
   }
 }

@@ -11,7 +11,7 @@ import {
 import { Follows, type ScanStep, VARINT } from '../../protocol/schema/scan-steps.ts';
 import type { SpareBuffers } from './spare-buffers.ts';
 
-/** What the bytes are that are being copied. */
+/** The part of the frame that is being copied. */
 const Part = { step: 0, batchStart: 1, batchHeader: 2, rest: 3 } as const;
 type Part = (typeof Part)[keyof typeof Part];
 
@@ -19,57 +19,60 @@ const BATCH_START = new Uint8Array(MAGIC_OFFSET + 1);
 const FIRST_BYTES = 1024;
 const MAX_VARINT_BYTES = 5;
 
-/** A frame that is to be scanned. */
+/** How to scan a frame. */
 export interface ScanOrder {
   readonly steps: readonly ScanStep[];
-  /** The scan stops where it has kept more. */
+  /** The scan is abandoned if its copy grows larger than this. */
   readonly maxBytes: number;
 }
 
 /**
- * Copies a frame without its records as it streams past, over any segmentation. The copy is a frame of the same schema whose records
- * fields hold batch headers only, so the ordinary decoder reads it, and finds whatever is malformed. A partial or malformed batch
- * ends its field with fewer bytes than a header has.
+ * Copies a frame without its records as it streams past, whatever the TCP segmentation. It follows the length fields by the steps of
+ * `protocol/schema/scan-steps.ts`. The copy is a frame of the same schema whose records fields hold only batch headers. So the ordinary
+ * decoder reads it and finds whatever is malformed, and views and filters need no second code path. A partial or malformed batch ends its
+ * field with fewer bytes than a batch header has.
  *
- * It is not faster than collecting the whole frame. It exists to bound memory, and to read on after a gap inside records.
+ * Scanning is not faster than collecting the whole frame. It exists to bound memory, and to continue after a gap inside records. A frame of
+ * up to 2 KiB is therefore collected whole, and scanned only if bytes of it go missing. A frame that is printed is never scanned, even for
+ * `-f line`: otherwise a frame with a gap would be partial in one format and complete in another.
  */
 export class RecordScan {
   /** The copy is `bytes[0, length)`, once {@link finish} was called. */
   bytes: Uint8Array;
   length = 0;
-  /** Bytes of the frame that were left out, or will be next. */
+  /** Bytes of the frame that were left out, including those still to be skipped. */
   omittedBytes = 0;
-  /** Bytes to pass over, before `#wanted` are copied. */
+  /** How many of the next bytes are skipped, before `#wanted` bytes are copied. */
   unwanted = 0;
   #wanted = 0;
   #part: Part = Part.step;
   #index = 0;
-  /** Elements left of each open array. */
+  /** The number of elements left in each array that is being scanned, the innermost last. */
   readonly #counts: number[] = [];
-  /** Where in the copy the current step's number, the records field's content and the current batch begin. */
+  /** Offsets in the copy: of the current step's length or count, of the records field's content, and of the current batch. */
   #numberAt = 0;
   #fieldAt = 0;
   #batchAt = 0;
-  /** Offset in the frame behind the records field. */
+  /** The offset in the frame just after the records field. */
   #fieldEnd = 0;
-  readonly #order: ScanOrder;
+  readonly #spec: ScanOrder;
   readonly #frameBytes: number;
-  readonly #spare: SpareBuffers;
+  readonly #pool: SpareBuffers;
 
   /** `frameBytes` counts the size prefix too. */
-  constructor(order: ScanOrder, frameBytes: number, spare: SpareBuffers) {
-    this.#order = order;
+  constructor(spec: ScanOrder, frameBytes: number, pool: SpareBuffers) {
+    this.#spec = spec;
     this.#frameBytes = frameBytes;
-    this.#spare = spare;
-    this.bytes = spare.take(FIRST_BYTES);
+    this.#pool = pool;
+    this.bytes = pool.take(FIRST_BYTES);
     this.#beginStep(0, 0);
   }
 
   get isTooLarge(): boolean {
-    return this.length > this.#order.maxBytes;
+    return this.length > this.#spec.maxBytes;
   }
 
-  /** Takes the frame's next bytes. Borrowed. */
+  /** Processes the frame's next bytes, and keeps no reference to them. */
   data(bytes: Uint8Array, start: number, end: number): void {
     let at = start;
     while (this.unwanted < end - at) {
@@ -84,7 +87,10 @@ export class RecordScan {
     this.unwanted -= end - at;
   }
 
-  /** The next bytes are missing. Returns whether the scan can go on: it can behind a records field, whose later batches are lost with a header. */
+  /**
+   * The next bytes are missing. Returns whether the scan can continue, which it can if the gap ends inside the current records field. If
+   * the gap covers a batch header, the field's later batches are lost too.
+   */
   gap(length: number): boolean {
     if (length > this.unwanted) {
       if (!this.#isInField || length > this.unwanted + this.#fieldLeft) return false;
@@ -94,7 +100,7 @@ export class RecordScan {
     return true;
   }
 
-  /** The frame ended, or was cut: writes the lengths of the copy. */
+  /** The frame ended, or was truncated: writes the final lengths into the copy. */
   finish(): void {
     if (this.#isInField) this.#loseField();
     this.#writeInt32(0, this.#frameBytes - 4 - this.omittedBytes);
@@ -114,7 +120,7 @@ export class RecordScan {
   }
 
   get #step(): ScanStep {
-    return this.#order.steps[this.#index] as ScanStep;
+    return this.#spec.steps[this.#index] as ScanStep;
   }
 
   #partCopied(): void {
@@ -127,7 +133,7 @@ export class RecordScan {
   }
 
   #beginStep(index: number, contentBytes: number): void {
-    const step = this.#order.steps[index];
+    const step = this.#spec.steps[index];
     if (step === undefined) this.#want(Part.rest, this.#frameBytes);
     else {
       this.#index = index;
@@ -181,7 +187,7 @@ export class RecordScan {
     else this.#want(Part.batchHeader, countedBytes(bytes, this.#batchAt, LOG_OVERHEAD + size) - copied);
   }
 
-  /** Marks the batch whose header is missing, so that it isn't taken for the partial one that may end a Fetch. */
+  /** Marks the batch whose header is missing, to distinguish it from the partial batch that may legally end a Fetch response. */
   #loseField(): void {
     const lacking = Math.max(0, this.#batchAt + BATCH_START.length - this.length);
     if (lacking <= this.#fieldLeft) {
@@ -192,7 +198,7 @@ export class RecordScan {
     this.#endField();
   }
 
-  /** Omits the rest of the records field. Its new length takes the old one's place: a varint may be longer than it needs to be. */
+  /** Omits the rest of the records field, and overwrites its length in place. That works for a varint too, which may have padding bytes. */
   #endField(): void {
     this.#omit(this.#fieldLeft);
     const { numberBytes, bias } = this.#step;
@@ -224,9 +230,9 @@ export class RecordScan {
     let { bytes, length } = this;
     this.length += end - start;
     if (this.length > bytes.length) {
-      this.bytes = this.#spare.take(Math.min(2 * this.length, this.#frameBytes));
+      this.bytes = this.#pool.take(Math.min(2 * this.length, this.#frameBytes));
       this.bytes.set(bytes);
-      this.#spare.give(bytes);
+      this.#pool.give(bytes);
       bytes = this.bytes;
     }
     copyBytes(source, start, end, bytes, length);

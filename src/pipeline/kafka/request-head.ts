@@ -3,25 +3,25 @@ import { apiFacts, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { hasClientId, requestHeaderVersion } from '../../protocol/schema/headers.ts';
 import { beginsLikeToken } from '../../protocol/schema/sasl-tokens.ts';
 
-/** Bytes from the size prefix to the length of the client id. */
+/** The length of a request up to and including the length field of the client id, with the size prefix. */
 export const FIXED_HEAD_BYTES = 14;
-/** Size prefix, API key, version and correlation id: all of a header of version 0, and enough to pair by. */
+/** Size prefix, API key, version and correlation id: all of a version 0 header, and enough for pairing. */
 export const PAIRING_HEAD_BYTES = 12;
 const TRANSACTIONAL_ID_SINCE = 3;
 /** Room for the longest client id and transactional id, and as much for tagged fields, of which Kafka defines none in headers. */
 const MAX_HEAD_BYTES = 128 << 10;
 const MAX_HEADER_TAGS = 64;
 
-/** Where the parts of a request stand, in bytes from its size prefix. */
+/** The fixed fields of a request header. */
 export interface RequestHead {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly correlationId: number;
-  /** -1 for a null client id, and where the header has none. */
+  /** -1 for a null client id, and for a header version without one. */
   readonly clientIdLength: number;
 }
 
-/** Reads the head of a request whose size prefix is at `start`; the caller has seen to it that {@link requestHeadBytes} are there. */
+/** Reads the head of a request whose size prefix is at `start`. The caller must ensure that {@link requestHeadBytes} are available. */
 export function readRequestHead(bytes: Uint8Array, start: number, end: number): RequestHead {
   const apiKey = int16(bytes, start + 4);
   const apiVersion = int16(bytes, start + 6);
@@ -30,8 +30,9 @@ export function readRequestHead(bytes: Uint8Array, start: number, end: number): 
 }
 
 /**
- * How many bytes of a request, from its size prefix at `start` on, tell all that pairing needs: API, version, correlation id, client
- * id, and for Produce the acks that say whether an answer comes. Grows as more of the head is there; never more than the frame.
+ * The length of a request's "head", from its size prefix at `start`. The head has all that pairing needs: API key, version, correlation id,
+ * client id, and for Produce the acks, which say whether a response will come. The result can grow as more bytes become available, but
+ * never exceeds the frame.
  */
 export function requestHeadBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
   const frame = 4 + size;
@@ -43,7 +44,7 @@ export function requestHeadBytes(bytes: Uint8Array, start: number, available: nu
   return Math.min(frame, acks < 0 ? behindClientId : acks + 2);
 }
 
-/** Offset of Produce's acks, or of two bytes that must be there to say where they are; -1 where that is beyond {@link MAX_HEAD_BYTES}. */
+/** The offset of Produce's acks, or of the next two bytes that are needed to locate them; -1 if that is beyond {@link MAX_HEAD_BYTES}. */
 function acksAt(bytes: Uint8Array, start: number, available: number, behindClientId: number): number {
   const version = int16(bytes, start + 6);
   if (version < TRANSACTIONAL_ID_SINCE || available < behindClientId + 2) return behindClientId;
@@ -53,7 +54,7 @@ function acksAt(bytes: Uint8Array, start: number, available: number, behindClien
   return acksBehindTags(bytes.subarray(start, start + available), behindClientId);
 }
 
-/** The same for a header with tagged fields (KIP-482) or a long transactional id, both rare. */
+/** {@link acksAt} for a header with tagged fields (KIP-482) or a long transactional id, which are both rare. */
 function acksBehindTags(head: Uint8Array, tagsAt: number): number {
   let at = tagsAt;
   const varint = (): number => {
@@ -76,7 +77,7 @@ function acksBehindTags(head: Uint8Array, tagsAt: number): number {
   return at + idBytes > MAX_HEAD_BYTES ? -1 : at + idBytes;
 }
 
-/** Whether a request is a Produce that asks for no answer (acks 0); false where its head doesn't tell. */
+/** Whether a request is a Produce with acks=0; false if the available bytes don't include the acks. */
 export function expectsNoResponse(bytes: Uint8Array, start: number, available: number): boolean {
   if (available < FIXED_HEAD_BYTES || int16(bytes, start + 4) !== PRODUCE) return false;
   const acks = acksAt(bytes, start, available, FIXED_HEAD_BYTES + Math.max(0, int16(bytes, start + 12)));
@@ -84,8 +85,8 @@ export function expectsNoResponse(bytes: Uint8Array, start: number, available: n
 }
 
 /**
- * Whether the first bytes of a connection could be a request: a known API, of any version, and a client id that fits the frame. What a
- * client id holds is its client's affair.
+ * Whether the first bytes of a connection could be a request: a known API key, any version, and a client id that fits into the frame. The
+ * client id may hold any bytes.
  */
 export function isPossibleHead(bytes: Uint8Array, start: number, available: number, size: number): boolean {
   if (size < PAIRING_HEAD_BYTES - 4 || available < Math.min(FIXED_HEAD_BYTES, 4 + size)) return false;
@@ -97,21 +98,21 @@ export function isPossibleHead(bytes: Uint8Array, start: number, available: numb
   return length >= -1 && FIXED_HEAD_BYTES + length <= 4 + size;
 }
 
-/** The same in the middle of a stream, where less speaks for a request: its version is known, or of a near future. */
+/** A stricter {@link isPossibleHead} for the middle of a stream: the version must be known, or only a little newer. */
 export function isLikelyHead(bytes: Uint8Array, start: number, available: number, size: number): boolean {
   if (!isPossibleHead(bytes, start, available, size)) return false;
   const lastVersion = apiFacts(int16(bytes, start + 4))?.lastVersion ?? 0;
   return int16(bytes, start + 6) <= lastVersion + FUTURE_VERSIONS;
 }
 
-/** The same where nothing else speaks for a request: its client id is text, as far as it is there. */
+/** A stricter {@link isLikelyHead} for use without other evidence: the available part of the client id must be text. */
 export function isPlausibleHead(bytes: Uint8Array, start: number, available: number, size: number): boolean {
   return isLikelyHead(bytes, start, available, size) && hasTextClientId(bytes, start, available);
 }
 
 /** Whether a frame begins like a SASL token, although no SaslHandshake v0 was seen before it. */
 export function isTokenHead(bytes: Uint8Array, start: number, available: number): boolean {
-  // Every request passes here. A token has text where a request has its version.
+  // A cheap test first, since this runs for every request. A token has text where a request has its version.
   const isSmallVersion = bytes[start + 6] === 0 && (bytes[start + 7] as number) < 0x20;
   return !isSmallVersion && beginsLikeToken(bytes.subarray(start + 4, start + Math.min(available, FIXED_HEAD_BYTES)));
 }
@@ -123,10 +124,10 @@ export function hasTextClientId(bytes: Uint8Array, start: number, available: num
   return isText(bytes, clientId, Math.min(clientId + int16(bytes, start + 12), start + available));
 }
 
-/** Versions beyond the last known that a client may have tried. */
+/** How many versions newer than the last known one a client may plausibly try. */
 const FUTURE_VERSIONS = 8;
 
-/** No control characters but tab and line breaks, which client ids were seen with. */
+/** Text has no control characters except tab and line breaks, which occur in real client ids. */
 function isText(bytes: Uint8Array, start: number, end: number): boolean {
   for (let i = start; i < end; i++) {
     const byte = bytes[i] as number;

@@ -24,26 +24,26 @@ const GSSAPI_TOKEN = 0x60;
 /** A longer client id is not kept beyond its request, since there may be many connections. */
 const MAX_REMEMBERED_ID_BYTES = 512;
 
-/** Hears what the first bytes of a client are. */
+/** Is notified of whether a client's first frame is a Kafka request. */
 export interface FirstRequestListener {
-  /** A request: the connection is Kafka's. */
+  /** The first frame is a request, so the connection is Kafka. */
   onFirstRequest(): void;
-  /** Something else: nothing of the connection is looked at any more. */
+  /** The first frame is not a request, so the rest of the connection is ignored. */
   onNotKafka(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void;
 }
 
-/** Takes the frames that a client sends: its requests, and its SASL tokens without a header. */
+/** Receives the frames that a client sends: its requests, and SASL tokens without a Kafka header. */
 export class RequestSide extends ConversationSide {
   readonly #finder: RequestFinder;
   readonly #listener: FirstRequestListener;
-  /** The capture holds the connection's beginning: its first bytes are a request, or it isn't Kafka. */
+  /** The capture holds the connection's beginning, so if the first bytes are not a request, the connection isn't Kafka. */
   readonly #fromStart: boolean;
   #isKafka = false;
   #isNotKafka = false;
   #requests = 0;
-  /** The request whose frame is at work. */
+  /** The request of the current frame. */
   #request: PendingRequest | null = null;
-  /** The frame at work is a token. */
+  /** The current frame is a SASL token. */
   #inToken = false;
 
   constructor(conversation: Conversation, finder: RequestFinder, listener: FirstRequestListener, fromStart: boolean) {
@@ -113,7 +113,7 @@ export class RequestSide extends ConversationSide {
     return this.conversation.options.traffic === null || this.isTooLarge(frame) ? FrameUse.skip : FrameUse.collect;
   }
 
-  /** The request that begins; null if no header is that short, or its client id that long. */
+  /** Parses the header and registers the request. Returns null, with a diagnostic, if the header is malformed. */
   #begin(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): PendingRequest | null {
     this.conversation.tokensFollow = false;
     this.conversation.counts.requests++;
@@ -135,7 +135,7 @@ export class RequestSide extends ConversationSide {
     const request: PendingRequest = {
       correlationId,
       isToken: false,
-      // `notWaiting`, spelled out: to spread it takes a hundred times as long.
+      // The fields of `notWaiting`, spelled out because spreading it takes a hundred times as long.
       isWaiting: false,
       before: null,
       after: null,
@@ -160,7 +160,7 @@ export class RequestSide extends ConversationSide {
     return request;
   }
 
-  /** Null if bytes of it are missing. Requests with the same client id as the one before them share its copy. */
+  /** Null if the client id is null or incomplete. Consecutive requests with the same client id share one copy of it. */
   #readClientId(bytes: Uint8Array, start: number, available: number, length: number): Uint8Array | null {
     if (length < 0 || available < FIXED_HEAD_BYTES + length) return null;
     const at = start + FIXED_HEAD_BYTES;
@@ -196,7 +196,7 @@ export class RequestSide extends ConversationSide {
     this.#settleUnanswered(request);
   }
 
-  /** API, version and correlation id may be there although the head isn't whole. */
+  /** The API key, version and correlation id may be available although the head is incomplete. */
   onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
     this.#request = null;
     this.#inToken = false;
@@ -208,7 +208,7 @@ export class RequestSide extends ConversationSide {
     this.onDamagedFrame(bytes, start, end, frame, cause);
   }
 
-  /** A Produce with acks 0 is over as soon as it was sent. */
+  /** A Produce with acks=0 is complete as soon as it was sent. */
   #settleUnanswered(request: PendingRequest): void {
     if (request.expectsNoResponse) this.conversation.unanswered(request, 'no-answer-asked');
   }

@@ -13,18 +13,18 @@ import type { ScanOrder } from './record-scan.ts';
 
 /** Size prefix and correlation id. */
 const HEAD_BYTES = 8;
-/** ApiVersions responses larger than this aren't looked into: real ones have a kilobyte. */
+/** Larger ApiVersions responses aren't checked for a version fallback. Real ones have about a kilobyte. */
 const MAX_API_VERSIONS_BYTES = 64 << 10;
-/** Requests with one id that a response is compared with: each costs a decoding. */
+/** Limits how many requests with the same correlation id a response is compared with, since each comparison decodes it. */
 const MAX_CANDIDATES = 64;
-/** The better one first. */
+/** The acceptable fits, the better one first. */
 const PLAUSIBLE: readonly Fit[] = [Fit.yes, Fit.unknown];
 
-/** Takes the frames that a broker sends, and finds for each the request that it answers. */
+/** Receives the frames that a broker sends, and finds the request that each one answers. */
 export class ResponseSide extends ConversationSide {
-  /** The request that the response at work answers; null if its bytes are passed over. */
+  /** The request that the current response most likely answers; null if there is none. */
   #answered: PendingRequest | null = null;
-  /** All with the same id that it may answer; empty where there is no doubt. */
+  /** All requests that the current response may answer; empty if there is no doubt. */
   #candidates: readonly PendingRequest[] = NO_REQUESTS;
 
   constructor(conversation: Conversation) {
@@ -34,11 +34,11 @@ export class ResponseSide extends ConversationSide {
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
     const { conversation } = this;
     const { pending } = conversation;
-    // Too short for anything but the answer to a token.
+    // Only the reply to a SASL token can be too short for a correlation id.
     if (size < 4) return size >= 0 && pending.token !== null ? 4 : -1;
     const { next } = pending;
     if (next?.isToken === true && !conversation.mayBeLost(next)) return size > this.mostBytes ? -1 : 4;
-    // A broker may send more than it takes, to one who asked for it.
+    // A response may exceed the broker's size limit for requests. Accept a huge frame if it has the id of a pending request.
     const isHuge = size > this.mostBytes && available >= HEAD_BYTES && !pending.hasId(int32(bytes, start + 4));
     return isHuge ? -1 : HEAD_BYTES;
   }
@@ -56,7 +56,7 @@ export class ResponseSide extends ConversationSide {
     conversation.counts.responses++;
     const correlationId = int32(bytes, start + 4);
     const candidates = conversation.hasLosses || conversation.idsAmbiguous ? this.#candidatesFor(correlationId) : NO_REQUESTS;
-    // Where a client waits for each response, those to its earlier requests with this id were lost.
+    // If the client never has two requests with the same id in flight, the newest is the right one: the earlier ones' responses were lost.
     const request = candidates.at(conversation.idsAmbiguous ? 0 : -1) ?? conversation.pending.oldestWithId(correlationId);
     if (request === null) {
       this.reportFrame('response-without-request', frame, `a response with correlation id ${correlationId} has no request`);
@@ -66,12 +66,12 @@ export class ResponseSide extends ConversationSide {
     conversation.queueDelay.throttleMs = throttleMillis(bytes, start, available, request);
     if (candidates.length > 1 || conversation.requestsLost) this.#candidates = candidates;
     const use = this.#use(request, bytes, start, available, frame);
-    // What isn't collected can't speak for another.
+    // Without its bytes, the response can't be compared with the other candidates.
     if (use === FrameUse.skip) this.#candidates = NO_REQUESTS;
     return use;
   }
 
-  /** The token that a frame answers: the next in turn, unless its answer may be lost and this be that of a later request. */
+  /** The SASL token that a frame answers: the oldest pending one, unless its reply may be lost and the frame has a pending request's id. */
   #answeredToken(bytes: Uint8Array, start: number, size: number): PendingRequest | null {
     const { pending } = this.conversation;
     if (size < 4) return pending.token;
@@ -80,7 +80,10 @@ export class ResponseSide extends ConversationSide {
     return this.conversation.mayBeLost(next) && pending.hasId(int32(bytes, start + 4)) ? null : next;
   }
 
-  /** The requests that a response with that id may answer, the likeliest first: brokers answer in order, so one that was passed over comes last. */
+  /**
+   * The requests that a response with this id may answer. Brokers respond in order, so requests that were overtaken are listed last, or
+   * left out.
+   */
   #candidatesFor(correlationId: number): readonly PendingRequest[] {
     const { conversation } = this;
     const all = conversation.pending.withId(correlationId);
@@ -88,8 +91,8 @@ export class ResponseSide extends ConversationSide {
     const next = all.findIndex((request) => !conversation.pending.isPassedOver(request));
     if (next < 0) return all.slice(0, MAX_CANDIDATES);
     if (!conversation.idsAmbiguous) return all.slice(Math.max(next, all.length - MAX_CANDIDATES));
-    const passedOver = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.mayBeLost(request));
-    return [...all.slice(next, next + MAX_CANDIDATES), ...passedOver];
+    const overtaken = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.mayBeLost(request));
+    return [...all.slice(next, next + MAX_CANDIDATES), ...overtaken];
   }
 
   scanOrder(): ScanOrder | null {
@@ -124,7 +127,7 @@ export class ResponseSide extends ConversationSide {
     conversation.answered(request, frame, position, kept, null);
   }
 
-  /** Produce and Fetch are most of all traffic: their responses are copied only if they must wait for the end of their request. */
+  /** Produce and Fetch are most of all traffic, so their responses are copied only if they must wait for the end of their request. */
   #wholeFrame(request: PendingRequest, bytes: Uint8Array, start: number, end: number, facts: FrameFacts, last: PacketPosition): Frame {
     if (request.frame === null || !recordApis.has(request.apiKey)) return this.frameOf(bytes, start, end, facts, last, null);
     return this.frameAround(bytes.subarray(start, end), facts, last, null);
@@ -154,7 +157,7 @@ export class ResponseSide extends ConversationSide {
     super.onDesync(bytes, start, end, frame);
   }
 
-  /** The request that a whole response answers: where there is doubt, the one that it speaks of; null if that can't be told. */
+  /** The request that a complete response answers. If there are several candidates, the content decides; null if it can't. */
   #take(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): PendingRequest | null {
     const likeliest = this.#answered;
     const candidates = this.#candidates;
@@ -193,7 +196,7 @@ export class ResponseSide extends ConversationSide {
     });
   }
 
-  /** KIP-511: a broker that doesn't know the version asked for answers in version 0, with the versions it knows. */
+  /** KIP-511: a broker that doesn't support the requested version responds in version 0, with the versions that it supports. */
   #noteVersionFallback(request: PendingRequest, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     if (request.apiVersion === 0 || end - start < 10 || int16(bytes, start + 8) !== UNSUPPORTED_VERSION) return;
     this.conversation.report('server', position, {
@@ -203,7 +206,7 @@ export class ResponseSide extends ConversationSide {
   }
 }
 
-/** The throttle time that a response begins with; 0 where it doesn't, or that isn't among its first bytes. */
+/** The throttle time at the start of a response's body; 0 if the body doesn't start with one, or those bytes haven't arrived yet. */
 function throttleMillis(bytes: Uint8Array, start: number, available: number, { apiKey, apiVersion }: PendingRequest): number {
   if (!beginsWithThrottleTime(apiKey, apiVersion)) return 0;
   const at = HEAD_BYTES + (isFlexible(apiKey, apiVersion) ? 1 : 0);

@@ -5,28 +5,32 @@ import { type FrameOracle, RequestFinder } from './frame-finder.ts';
 import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead } from './request-head.ts';
 import type { SeekBuffer } from './seek-buffer.ts';
 
-/** A request without a client id; one that names a client, in text; decodes exactly; has its answer's id at a segment start of the other side. */
+/**
+ * Scores for a candidate request: it has a null client id; it has a client id that is text; it decodes exactly; a segment of the other side
+ * begins with a response to it. `ENOUGH` is the score at which a side can be declared the client.
+ */
 const NAMELESS = 1;
 const NAMED = 2;
 const DECODES = 2;
 const PAIRED = 3;
 const ENOUGH = 2;
-/** Less than any usual timeout in milliseconds. */
+/** Partition counts and indexes are assumed to be below this, and any usual timeout in milliseconds is not. */
 const FEW_PARTITIONS = 1000;
 
 /**
- * Which direction holds the requests, by what parses as such and what pairs; null while nothing tells, or both do alike (an answer of
- * version 1 can look like a Produce 3 request without a client id). `isFinal`: nothing more comes, so that the better guess by evidence wins.
+ * Determines which direction holds the requests, by which one parses as requests and pairs with responses. Returns null while there is too
+ * little evidence, or both score the same: a version 1 response can look like a Produce v3 request without a client id. `isFinal`: no more
+ * bytes will arrive, so weak evidence is enough.
  */
 export function clientByContent(a: SeekBuffer, b: SeekBuffer, oracle: FrameOracle, isFinal: boolean): Direction | null {
-  const [asClient, bsClient] = [score(a, b, oracle), score(b, a, oracle)];
-  const better = asClient > bsClient ? 0 : 1;
-  if (Math.max(asClient, bsClient) >= ENOUGH) return asClient === bsClient ? null : better;
+  const [scoreOfA, scoreOfB] = [score(a, b, oracle), score(b, a, oracle)];
+  const better = scoreOfA > scoreOfB ? 0 : 1;
+  if (Math.max(scoreOfA, scoreOfB) >= ENOUGH) return scoreOfA === scoreOfB ? null : better;
   if (!isFinal) return null;
-  return clientBySearch(a, b, oracle) ?? (asClient === bsClient ? null : better);
+  return clientBySearch(a, b, oracle) ?? (scoreOfA === scoreOfB ? null : better);
 }
 
-/** Where no segment begins with what is surely a request: the one direction in which one that decodes is found anywhere. */
+/** The fallback if no segment clearly begins with a request: the only direction that has a decodable request at any offset. */
 function clientBySearch(a: SeekBuffer, b: SeekBuffer, oracle: FrameOracle): Direction | null {
   const [inA, inB] = [a, b].map((buffer) => {
     const found = new RequestFinder(oracle, buffer.length).find(buffer, true);
@@ -60,11 +64,12 @@ function score(requests: SeekBuffer, responses: SeekBuffer, oracle: FrameOracle)
 }
 
 /**
- * While its correlation id is small, a response has the head of a Produce request.
+ * Whether an apparent Produce request may really be a response. While its correlation id is small, a response has the same first bytes.
  *
- * - Most begin with a throttle time of 0, which reads as correlation id 0. In flexible versions an array length then reads as that of a client id.
- * - Those to Produce before version 9 begin with a topic, which reads as the client id. But a partition count and a partition follow, where a
- *   request has acks and a timeout.
+ * - Most responses begin with a throttle time of 0, which reads as correlation id 0. In flexible versions, an array length then reads as
+ *   the length of a client id.
+ * - Produce responses before version 9 begin with a topic, which reads as the client id. But a partition count and a partition index
+ *   follow, where a request has acks and a timeout.
  */
 function mayBeResponse(bytes: Uint8Array, offset: number, available: number): boolean {
   if (int16(bytes, offset + 4) !== PRODUCE) return false;
@@ -75,13 +80,13 @@ function mayBeResponse(bytes: Uint8Array, offset: number, available: number): bo
   return count > 0 && count < FEW_PARTITIONS && partition >= 0 && partition < FEW_PARTITIONS;
 }
 
-/** An empty client id says nothing: an answer has zeros there, and the look of a Produce request. */
+/** An empty client id is no evidence: a response often has zeros there, and then looks like a Produce request. */
 function nameScore(length: number): number {
   if (length === 0) return 0;
   return length < 0 ? NAMELESS : NAMED;
 }
 
-/** A segment begins with that id as an answer's; one of a byte or two begins with anything. */
+/** Whether a segment begins with a response with this correlation id. Segments too short for a header are no evidence. */
 function hasResponse(responses: SeekBuffer, correlationId: number): boolean {
   const { bytes, marks } = responses;
   return marks.some(({ offset }, i) => {

@@ -2,54 +2,54 @@ import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import type { PositionTest } from '../tcp/stream-sink.ts';
 import type { SpareBuffers } from './spare-buffers.ts';
 
-/** Where a piece of data began. */
+/** The start of a segment in the buffer. */
 interface Mark {
   offset: number;
   readonly position: PacketPosition;
 }
 
 const FIRST_BYTES = 256;
-/** What a mark costs, measured on Node 20, so that many small segments count as what they are. */
+/** The memory that a mark takes, measured on Node 20. It keeps many small segments within the limits. */
 const MARK_BYTES = 128;
 const NOTHING = new Uint8Array(0);
 
 /**
- * Bytes of a direction whose frame borders aren't known, with the places where segments began: `bytes[start, end)`. Offsets are those
- * in `bytes`; {@link append} may move them all.
+ * Buffers the bytes of a direction whose frame boundaries aren't known, as `bytes[start, end)`, and marks where each segment began. All
+ * offsets are indexes into `bytes`, and {@link append} may shift them.
  */
 export class SeekBuffer {
   bytes: Uint8Array = NOTHING;
   start = 0;
   end = 0;
-  /** Segment starts in order; the first may lie before `start`, where the front of its segment was forgotten. */
+  /** The segment starts, in order. The first lies before `start` if the front of its segment was dropped. */
   readonly marks: Mark[] = [];
-  /** Marks, and offsets inside segments, before these were looked at in vain as frame starts. */
+  /** How far the search has got: no frame begins at the marks before index `marksTried`, or at the offsets before `scanned`. */
   marksTried = 0;
   scanned = 0;
-  /** Marks before this one hold no request header: the roles are guessed after each segment, and need not look at them again. */
+  /** The marks before this index have no request header. `roles.ts` runs after each segment, and need not check them again. */
   marksRuledOut = 0;
-  readonly #spare: SpareBuffers;
+  readonly #pool: SpareBuffers;
 
-  constructor(spare: SpareBuffers) {
-    this.#spare = spare;
+  constructor(pool: SpareBuffers) {
+    this.#pool = pool;
   }
 
   get length(): number {
     return this.end - this.start;
   }
 
-  /** Memory that it needs. */
+  /** The memory that the content needs. */
   get heldBytes(): number {
     return this.length + MARK_BYTES * this.marks.length;
   }
 
-  /** Memory that it takes. */
+  /** The memory that is allocated, including unused capacity. */
   get keptBytes(): number {
     return this.bytes.length + MARK_BYTES * this.marks.length;
   }
 
-  hasOpen(isAsked: PositionTest): boolean {
-    return this.length > 0 && this.marks.some(({ position }) => isAsked(position));
+  hasOpen(matches: PositionTest): boolean {
+    return this.length > 0 && this.marks.some(({ position }) => matches(position));
   }
 
   append(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
@@ -65,9 +65,9 @@ export class SeekBuffer {
     const needed = length + count;
     if (needed <= this.bytes.length / 2) this.bytes.copyWithin(0, start, this.end);
     else {
-      const room = this.#spare.take(Math.max(FIRST_BYTES, needed, 2 * length));
+      const room = this.#pool.take(Math.max(FIRST_BYTES, needed, 2 * length));
       room.set(this.bytes.subarray(start, this.end));
-      this.#spare.give(this.bytes);
+      this.#pool.give(this.bytes);
       this.bytes = room;
     }
     this.start = 0;
@@ -76,13 +76,13 @@ export class SeekBuffer {
     for (const mark of this.marks) mark.offset -= start;
   }
 
-  /** Nobody reads it any more. */
+  /** Returns the memory to the pool. The buffer must not be read afterwards. */
   release(): void {
-    this.#spare.give(this.bytes);
+    this.#pool.give(this.bytes);
     this.bytes = NOTHING;
   }
 
-  /** Whether a segment begins there, or may yet. */
+  /** Whether a segment begins at `offset`. True at the end of the buffer, where the next segment will begin. */
   isMark(offset: number): boolean {
     if (offset === this.end) return true;
     let low = 0;
@@ -95,7 +95,7 @@ export class SeekBuffer {
     return this.marks[low]?.offset === offset;
   }
 
-  /** Lets another finder begin at the beginning. */
+  /** Resets the search position, so that another finder starts from the beginning. */
   searchAgain(): void {
     this.marksTried = this.#isFrontCut ? 1 : 0;
     this.scanned = this.start;
@@ -105,7 +105,9 @@ export class SeekBuffer {
     return (this.marks[0]?.offset ?? this.start) < this.start;
   }
 
-  /** Forgets the first `count` bytes; what is left of a segment cut by that is no segment start any more, but keeps its position. */
+  /**
+   * Drops the first `count` bytes. The rest of a partly dropped segment no longer counts as a segment start, but keeps its packet position.
+   */
   drop(count: number): void {
     this.start += count;
     let over = 0;

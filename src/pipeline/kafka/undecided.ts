@@ -6,17 +6,17 @@ import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { clientByContent } from './roles.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 
-/** Bytes of one direction whose frame borders aren't known. */
+/** Bytes of one direction whose frame boundaries aren't known. */
 export interface UnframedBytes {
   readonly buffer: SeekBuffer;
-  /** Bytes of the direction before those in the buffer. */
+  /** The stream offset of the first byte in the buffer. */
   readonly streamOffset: number;
-  /** Bytes just before them that were passed over, from that stream offset on. */
+  /** How many bytes before the buffer were skipped, and the stream offset of the first of them. */
   readonly skippedBytes: number;
   readonly skippedFrom: number;
 }
 
-/** What came of a connection that began before the capture while it isn't known yet which side is the broker, if it speaks Kafka at all. */
+/** Buffers a connection that began before the capture, until it is known whether it is Kafka and which side is the broker. */
 export class Undecided {
   readonly #sides: readonly [UndecidedSide, UndecidedSide];
 
@@ -37,33 +37,33 @@ export class Undecided {
     side.streamOffset += length;
   }
 
-  /** Passes over the next bytes of a direction without a look at them. */
+  /** Skips the next bytes of a direction without examining them. */
   skip(direction: Direction, length: number): void {
     this.#sides[direction].skip(length);
   }
 
-  /** Bytes of a direction so far, missing ones included. */
+  /** The number of bytes of a direction so far, missing ones included. */
   streamOffset(direction: Direction): number {
     const { streamOffset, buffer } = this.#sides[direction];
     return streamOffset + buffer.length;
   }
 
-  /** Which direction holds the requests; null while nothing tells. `isFinal`: nothing more comes. */
+  /** The direction that holds the requests; null while that can't be determined. `isFinal`: no more bytes will arrive. */
   client(isFinal: boolean): Direction | null {
     return clientByContent(this.#sides[0].buffer, this.#sides[1].buffer, this.#oracle, isFinal);
   }
 
-  /** Whether it keeps bytes that a packet brought for which `isAsked` holds. */
-  hasOpen(isAsked: PositionTest): boolean {
-    return this.#sides.some(({ buffer }) => buffer.hasOpen(isAsked));
+  /** Whether any buffered bytes came from a packet that `matches`. */
+  hasOpen(matches: PositionTest): boolean {
+    return this.#sides.some(({ buffer }) => buffer.hasOpen(matches));
   }
 
-  /** Nobody looks at it any more. */
+  /** Frees both buffers. */
   forget(): void {
     for (const side of this.#sides) side.take().buffer.release();
   }
 
-  /** Hands over what a direction has. */
+  /** Hands the buffered bytes of a direction over to the caller. */
   take(direction: Direction): UnframedBytes {
     return this.#sides[direction].take();
   }
