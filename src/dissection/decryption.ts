@@ -9,7 +9,7 @@ import { TlsStage } from '../pipeline/tls/tls-stage.ts';
 import { KeyLogFile } from './key-log-file.ts';
 import { SecretsAhead } from './secrets-ahead.ts';
 
-/** Milliseconds between two looks at key logs that may have grown. */
+/** How often key logs are checked for new lines during a live capture. */
 const POLL_MILLIS = 50;
 
 /** How a run reads encrypted connections. */
@@ -17,25 +17,25 @@ export interface DecryptionOptions {
   readonly captures: readonly CaptureInput[];
   /** Paths of key logs. */
   readonly keyLogs: readonly string[];
-  /** The captures are still being written, and so may the key logs be. */
+  /** Whether the captures are still being written. If so, the key logs may be too. */
   isLive(): Promise<boolean>;
-  /** The run was told to end early. */
+  /** Whether the run was asked to stop early. */
   isStopped(): boolean;
-  /** Takes what was decrypted. */
+  /** Receives the decrypted connections. */
   readonly inner: StreamSinkFactory;
   readonly sink: TlsSink;
   readonly diagnostics: DiagnosticSink;
-  /** Something that had waited for its secrets was passed on, while packets were waited for. */
+  /** Called after connections that waited for secrets may have been resumed between packets, so that the output can be flushed. */
   resumed(): void;
 }
 
-/** The secrets of a run and the stage that reads with them. Apart from the rest, since few captures need it. */
+/** The TLS secrets of a run, and the stage that decrypts with them. Loaded on demand, since few captures need it. */
 export class Decryption {
   readonly stage: TlsStage;
   readonly #secrets = new SecretStore();
   readonly #options: DecryptionOptions;
   readonly #ahead = new SecretsAhead((bytes) => this.keyLog(bytes));
-  /** Those that may still grow. */
+  /** The key logs that may still grow. */
   #growing: KeyLogFile[] = [];
   #timer: ReturnType<typeof setInterval> | null = null;
   #isReading = false;
@@ -46,7 +46,7 @@ export class Decryption {
     this.stage = new TlsStage(this.#secrets, options.inner, options.sink, requestSettle);
   }
 
-  /** Reads the key logs: to their end, or beside a live capture as far as they have come, and from then on as they grow. */
+  /** Reads the key logs. With a live capture, it reads what they hold now, and keeps following them as they grow. */
   async begin(): Promise<void> {
     const { keyLogs, diagnostics } = this.#options;
     const isLive = keyLogs.length > 0 && (await this.#options.isLive());
@@ -54,18 +54,18 @@ export class Decryption {
       const file = await KeyLogFile.open(path, this.#secrets, diagnostics);
       if (file === null) continue;
       if (isLive) this.#growing.push(file);
-      // A pipe ends when it likes.
+      // Reading a pipe lasts until its writer closes it, so don't wait for that.
       if (isLive && file.isPipe) void file.read(() => this.#resumeArrived());
       else await file.read();
       if (!isLive) await file.close();
     }
     if (this.#growing.length === 0) return;
     this.stage.mayBringSecrets = true;
-    this.#timer = setInterval(() => void this.#readOn(), POLL_MILLIS);
+    this.#timer = setInterval(() => void this.#pollKeyLogs(), POLL_MILLIS);
     this.#timer.unref();
   }
 
-  /** A key log that a capture holds. */
+  /** Reads a key log that is embedded in a capture. */
   keyLog(bytes: Uint8Array): void {
     if (!canDecrypt) return;
     const log = new KeyLog(this.#secrets);
@@ -73,7 +73,9 @@ export class Decryption {
     log.end();
   }
 
-  /** A capture may hold secrets after the packets that need them. A file is read ahead for them; in a pipe, records have to wait. */
+  /**
+   * A capture may hold secrets after the packets that need them. A file is read ahead for them; with a pipe, the TLS records are buffered.
+   */
   async expectSecretsIn(capture: number): Promise<void> {
     const input = this.#options.captures[capture];
     if (!canDecrypt || input === undefined) return;
@@ -83,7 +85,7 @@ export class Decryption {
     } else this.stage.mayBringSecrets = true;
   }
 
-  /** Resumes the connections whose secrets came, and reads ahead for those of the others. Between two packets. */
+  /** Resumes the connections whose secrets have arrived, and reads ahead for the secrets of the others. Call it between two packets. */
   async settle(): Promise<void> {
     const { stage } = this;
     stage.resumeArrived();
@@ -101,13 +103,13 @@ export class Decryption {
 
   async end(): Promise<void> {
     if (this.#timer !== null) clearInterval(this.#timer);
-    await this.#readOn();
+    await this.#pollKeyLogs();
     for (const file of this.#growing.splice(0)) await file.close();
     this.stage.resumeArrived();
     this.stage.end();
   }
 
-  async #readOn(): Promise<void> {
+  async #pollKeyLogs(): Promise<void> {
     if (this.#isReading) return;
     this.#isReading = true;
     for (const file of this.#growing) if (!file.isPipe) await file.read();
@@ -115,7 +117,7 @@ export class Decryption {
     this.#resumeArrived();
   }
 
-  /** Runs while the next packets are waited for, and never amid one: what awaits runs between them. */
+  /** Runs from asynchronous callbacks. Packets are processed synchronously, so this never runs in the middle of one. */
   #resumeArrived(): void {
     if (!this.stage.isWaiting) return;
     this.stage.resumeArrived();

@@ -4,18 +4,18 @@ import type { Decryption, DecryptionOptions } from './decryption.ts';
 import { HeldStream } from './held-stream.ts';
 
 /**
- * Where connections go that turn out to be encrypted. What reads them is loaded when the first one comes, which must be awaited: until then, which
- * is before the next packet, they are held.
+ * Receives the connections that turn out to be TLS. The decryption code is imported when it is first needed. That import must be awaited,
+ * so such a connection is buffered until then, which is before the next packet.
  */
 export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
-  /** {@link settle} is to be called before the next packet. */
+  /** The read loop must call {@link settle} before the next packet. */
   isAwaited: boolean;
   readonly #options: DecryptionOptions;
   #decryption: Decryption | null = null;
   #held: HeldStream[] = [];
-  /** Key logs out of captures. */
+  /** Key logs that were embedded in captures, and are not yet passed on. */
   #keyLogs: Uint8Array[] = [];
-  /** Indexes of the captures that may hold secrets, and those of them that the decryption doesn't know yet. */
+  /** Indexes of the captures that may hold secrets, and those of them that `Decryption` hasn't been told about yet. */
   readonly #withSecrets = new Set<number>();
   #newWithSecrets: number[] = [];
 
@@ -44,12 +44,12 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
     this.isAwaited = true;
   }
 
-  /** Some of what came waits for secrets. */
+  /** Some TLS data is still waiting for its secrets. */
   get isWaiting(): boolean {
     return this.isAwaited || this.#decryption?.stage.isWaiting === true;
   }
 
-  /** Reads what secrets there are, and lets those go on that waited for them. Between two packets. */
+  /** Reads the available secrets, and resumes the connections that waited for them. Call it between two packets. */
   async settle(): Promise<void> {
     if (this.#decryption === null) {
       const { Decryption } = await import('./decryption.ts');
@@ -66,7 +66,7 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
     this.isAwaited = false;
   }
 
-  /** Nothing more comes: secrets that weren't there until now won't be. */
+  /** The captures have ended, so connections that still lack secrets won't be decrypted. */
   async end(): Promise<void> {
     if (this.isAwaited) await this.settle();
     await this.#decryption?.end();

@@ -5,10 +5,12 @@ import type { Exchange, Frame, KafkaConnection } from '../pipeline/kafka/exchang
 import type { HeaderDetails } from '../pipeline/net/header-details.ts';
 import { type Checksum, type Segment, type SegmentSink, TcpFlag } from '../pipeline/net/segment.ts';
 
-/** Packets whose places are remembered: a request that waited longer for its answer is told with the place that it has in the extract. */
+/**
+ * The most packets whose original positions are remembered. A request that waits longer for its response keeps its position in the extract.
+ */
 const MAX_REMEMBERED = 65_536;
 
-/** Where a part of a packet stands in the extract, and how many bytes before it were left out. */
+/** The sequence range of a part of a packet after the omissions were removed, and how many bytes before it were omitted. */
 interface Place {
   readonly seq: number;
   readonly length: number;
@@ -16,13 +18,14 @@ interface Place {
 }
 
 /**
- * Closes the gaps of extracts: what was left out is taken out of the sequence numbers too, so that the stages behind see whole connections in
- * which nothing else was said. Exchanges get their places back afterwards. Other captures pass as they are.
+ * Handles extracts, which are captures that omit bytes on purpose and say so in packet comments. The omitted bytes are subtracted from the
+ * sequence numbers, so that later stages see connections without gaps. Exchanges get their original sequence numbers and stream offsets
+ * back afterwards. Segments of other captures pass through unchanged.
  */
 export class ExtractedTraffic implements SegmentSink {
   readonly #next: SegmentSink;
   readonly #places = new Map<string, readonly Place[]>();
-  /** Bytes of each client that were left out before its latest request. */
+  /** For each connection, how many of the client's bytes were omitted before its latest request. */
   readonly #leftOut = new WeakMap<KafkaConnection, number>();
 
   constructor(next: SegmentSink) {
@@ -50,7 +53,7 @@ export class ExtractedTraffic implements SegmentSink {
     return this.#places.size > 0;
   }
 
-  /** Whether requests were left out between the connection's previous one and that which begins in this packet. */
+  /** Whether requests were omitted between the connection's previous request and the one that begins in the packet `first`. */
   followsOmission(connection: KafkaConnection, first: PacketPosition): boolean {
     const places = this.hasOmissions ? this.#places.get(keyOf(first)) : undefined;
     if (places === undefined) return false;
@@ -61,7 +64,7 @@ export class ExtractedTraffic implements SegmentSink {
     return leftOut > before;
   }
 
-  /** The exchange with the places that its frames had in the connection. */
+  /** The exchange with the sequence numbers and stream offsets that its frames had in the original capture. */
   restored(exchange: Exchange): Exchange {
     if (!this.hasOmissions) return exchange;
     const { request, response } = exchange;

@@ -5,7 +5,7 @@ import { openCapture } from '../pipeline/capture/open-capture.ts';
 export { DESCRIBED_BYTES } from '../pipeline/capture/foreign-format.ts';
 export { isKeyLog } from '../pipeline/capture/foreign-text.ts';
 
-/** Whether a file is or holds a capture. One that is damaged or can't be opened may. */
+/** Whether a file is or contains a capture. Also true for a file that is damaged or can't be opened, since it may be one. */
 export async function mayBeCapture(path: string): Promise<boolean> {
   try {
     const reader = await openCapture(path, { capture: 0, diagnostics: { report() {} }, readBytes: MERGED_READ_BYTES });

@@ -9,7 +9,7 @@ import type {
   TcpConnection,
 } from '../pipeline/tcp/stream-sink.ts';
 
-/** Keeps what one packet brings of a connection until there is somebody to take it. */
+/** Buffers the calls that one packet causes for a TLS connection, until the decryption code has been loaded. */
 export class HeldStream implements StreamSink {
   readonly ignoring = false;
   readonly #connection: TcpConnection;
@@ -19,7 +19,7 @@ export class HeldStream implements StreamSink {
     this.#connection = connection;
   }
 
-  /** Has all of it taken, and what comes from now on. */
+  /** Opens the real sink, replays the buffered calls to it, and routes the rest of the connection to it. */
   passTo(sinks: StreamSinkFactory): void {
     const sink = sinks.open(this.#connection);
     this.#connection.replaceSink?.(sink);

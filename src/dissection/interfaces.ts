@@ -12,89 +12,92 @@ export type { CaptureInput };
 /** What to read and how. */
 export interface DissectOptions {
   readonly captures: readonly CaptureInput[];
-  /** Frames that claim more are given up; {@link MAX_FRAME_BYTES} by default. */
+  /** Larger frames are reported and not decoded. The usual value is `MAX_FRAME_BYTES`. */
   readonly maxFrameBytes: number;
   /**
-   * Called each time before waiting for input, when everything that could be said so far has been said: the moment to flush, so that
-   * a live reader sees each exchange at once. Reading goes on once what it returns is fulfilled.
+   * Called before each wait for input, when all output so far has been produced. This is the moment to flush, so that a live run shows each
+   * exchange at once. If it returns a promise, reading continues once that is fulfilled.
    */
   readonly onWait?: () => void | Promise<void>;
-  /** Paths of TLS key logs. Beside captures that are no files, which come live, they are read on as they grow. */
+  /** Paths of TLS key logs. If a capture is live (not a file), they are followed as they grow. */
   readonly keyLogs?: readonly string[];
-  /** Leave the secrets in error messages that repeat them. */
+  /** Don't mask secrets that error messages echo. */
   readonly showSecrets?: boolean | undefined;
-  /** APIs whose exchanges are printed, of whatever version; DescribeConfigs alone where not given. */
+  /** The APIs whose exchanges are printed, in all versions. The default is DescribeConfigs alone. */
   readonly apis?: ReadonlySet<number> | 'all';
-  /** Reading stops at once when so many exchanges were printed; what is open then is let go. */
+  /** Reading stops at once when this many exchanges were printed. Pending requests are then dropped without a report. */
   readonly maxExchanges?: number;
-  /** Chooses what is printed; everything is where there is none. */
+  /** Selects what is printed. Without a filter, everything is. */
   readonly filter?: ExchangeFilter;
-  /** Read and count what lies behind the filter's span of time too: programs that use the library have always been told of all that a capture holds. */
+  /** Read and count the packets outside the filter's time range too. Users of the library get the totals of the whole capture. */
   readonly countsAll?: boolean;
-  /** Read files ahead for the name of a topic id that has none yet. A filter by topic name does so in any case. */
+  /** Read files ahead to find the name of a topic id that has none yet. A filter by topic name always does that. */
   readonly namesTopics?: boolean | undefined;
-  /** Called when reading ahead begins. Without it, only messages name topic ids. */
+  /** Called when reading ahead begins. Without it, names aren't inferred, and come only from messages that have both name and id. */
   readonly loadTopicNamer?: () => Promise<TopicNamer>;
-  /** Sees all traffic; nothing beyond the exchanges is looked at where there is none. */
+  /** Sees all traffic. Without an observer, only the printed exchanges are examined. */
   readonly observer?: TrafficObserver;
 }
 
-/** A span of time that is asked for. `start` is the first packet that has a time; positions are borrowed. */
+/** A requested time range. `start` is the capture's first packet that has a time. Positions are valid only during the call. */
 export interface AskedTime {
   has(at: PacketTime, start: PacketPosition | null): boolean;
-  /** How far a packet lies behind its end, in nanoseconds: negative before it, NaN where a time is missing. */
+  /** How far a packet lies after the end of the range, in nanoseconds: negative before the end, NaN if a time is missing. */
   nanosBehind(at: PacketTime, start: PacketPosition | null): number;
 }
 
 /** The part of a filter that depends on the names of topic ids. */
 export interface TopicFilter {
-  /** Whether it asks for a name or a pattern, which an id alone can't be compared with. */
+  /** Whether the filter has a topic name or pattern, which can't be compared with an id alone. */
   readonly needsNames: boolean;
-  /** Says how many exchanges were left out for want of a name; null if none were. */
+  /** A diagnostic on how many exchanges were left out because their topic ids had no name; null if none were. */
   unjudged(nameOf: (id: string) => string | null): Diagnostic | null;
 }
 
 /** Infers the names of topic ids from the traffic that is read ahead. */
 export interface TopicNamer {
   readonly observer: TrafficObserver;
-  /** To be called at the end of the captures: until then, later traffic may contradict an inferred name. */
+  /** Call this at the end of the captures: until then, later traffic may contradict an inferred name. */
   names(): Iterable<{ readonly id: string; readonly name: string }>;
 }
 
-/** Chooses exchanges, and what of them is printed. */
+/** Selects exchanges, and the parts of them that are printed. */
 export interface ExchangeFilter {
-  /** Exchanges that begin at other times are never chosen; null or absent where any time will do. */
+  /** Exchanges that begin outside this range are never selected; null or absent if there is no time limit. */
   readonly window?: AskedTime | null;
   readonly topics?: TopicFilter | null;
-  /** The exchange, or as much of it as is asked for; null if it isn't asked for. */
+  /** The exchange, or the selected part of it; null if the filter rejects it. */
   apply(exchange: DecodedExchange): DecodedExchange | null;
-  /** Whether exchanges of a connection may be chosen. Any may where this is absent. */
+  /** Whether the filter can select any exchange of a connection. If this is absent, it can for all connections. */
   admitsConnection?(connection: KafkaConnection): boolean;
 }
 
-/** Learns from what goes on beside the exchanges that are printed. */
+/** Observes all traffic of a run, including the exchanges that aren't printed. */
 export interface TrafficObserver extends TrafficSink, DnsSink, Pick<ExchangeSink, 'closed'> {
-  /** The APIs whose exchanges it takes. Of records it may get the batch headers only (`Frame.omittedBytes`), except of the metadata log. */
+  /** The APIs whose exchanges it receives. Records may be reduced to batch headers (`Frame.omittedBytes`), except in the metadata log. */
   readonly apis: ReadonlySet<number>;
-  /** Whether it takes those exchanges too by which KRaft's metadata log is fetched. */
+  /** Whether it also receives the exchanges that fetch KRaft's metadata log. */
   readonly followsMetadataLog?: boolean;
-  /** Whether it can read huge DescribeConfigs responses as decode/folded.ts leaves them. They must not be printed then. */
+  /** Whether it accepts huge DescribeConfigs responses in the reduced form of `protocol/decode/folded.ts`, which must not be printed. */
   readonly foldsConfigs?: boolean;
-  /** Whether it wants both connections where the capture has one twice, before and after NAT or a proxy. */
+  /** Whether it wants both copies of a connection that the capture has twice, before and after NAT or a proxy. */
   readonly tellsTwinsApart?: boolean;
-  /** A connection is a proxy's leg to the broker, whose requests are told of its twin instead. */
+  /** The connection is a proxy's leg to the broker. The observer gets its requests from the client's leg (`duplicateOf`) instead. */
   forwarded?(connection: KafkaConnection): void;
-  /** The first packet that has a time, before anything that it brings. Kept. */
+  /** Called with the first packet that has a time, before that packet is processed. `start` may be kept. */
   begins?(start: PacketPosition): void;
-  /** An exchange of these APIs, in the order of completion; it counts nowhere, and its number is 0 unless it is printed too. Borrowed. */
+  /**
+   * An exchange of one of `apis`, in the order of completion, and valid only during the call. Unless it is also printed, its number is 0
+   * and it doesn't count in the totals.
+   */
   exchange(exchange: DecodedExchange): void;
-  /** Called once, before the first packet. Kept. */
+  /** Called once, before the first packet. `connections` may be kept. Defining this method turns the TCP analysis on. */
   watchConnections?(connections: WatchedConnections): void;
-  /** What was seen of a TLS connection, once it ended or was given up. Kept. */
+  /** What was seen of a TLS connection, once it has ended or its decryption was abandoned. `facts` may be kept. */
   tls?(facts: TlsFacts): void;
 }
 
-/** Takes decoded exchanges in the order of printing. What it throws ends the dissection. */
+/** Receives decoded exchanges in the order of printing. An exception that it throws ends the dissection. */
 export interface DecodedExchangeSink extends Pick<ExchangeSink, 'closed'> {
   exchange(exchange: DecodedExchange): void;
 }
@@ -106,12 +109,12 @@ export interface Totals {
   readonly bytes: number;
   /** Bytes taken from the files and streams themselves: fewer than `bytes` where they are compressed. */
   readonly inputBytes: number;
-  /** What lies in the span of time that is asked for; null where all is. */
+  /** The counts within the requested time range; null if there is no range. */
   readonly window: Pick<Totals, 'packets' | 'bytes' | 'frames'> | null;
-  /** The packets with the earliest and the latest time, in that span if there is one; null while none has a time. */
+  /** The packets with the earliest and the latest time, within the time range if there is one; null while no packet has a time. */
   readonly first: PacketPosition | null;
   readonly last: PacketPosition | null;
-  /** TCP connections by what they speak; those before the span too, since they may go on in it. */
+  /** TCP connections by protocol. Those from before the time range count too, since they may continue in it. */
   readonly connections: { readonly kafka: number; readonly tls: number; readonly other: number };
   /** Kafka frames of all APIs. */
   readonly frames: { readonly requests: number; readonly responses: number };
@@ -119,20 +122,20 @@ export interface Totals {
   readonly apis: ReadonlySet<number>;
   /** Exchanges printed, by status. */
   readonly exchanges: { readonly complete: number; readonly partial: number; readonly unanswered: number };
-  /** Exchanges that the filter kept back. */
+  /** Exchanges that the filter rejected. */
   readonly filteredOut: number;
 }
 
 /** A running dissection, as the command line drives it. */
 export interface RunningDissection {
   /**
-   * Reads the captures to their end. Diagnostics, unreadable captures among them, go to the diagnostics; only a bug and whatever a sink throws
-   * reject.
+   * Reads the captures to their end. Problems, including unreadable captures, are reported as diagnostics. The promise rejects only for a
+   * bug, or an exception from a sink.
    */
   run(): Promise<void>;
-  /** Asks to finish early: what is open is closed as at the end of the capture, then `run` resolves, a read that waits notwithstanding. */
+  /** Asks to finish early. Open connections are closed as at the end of the capture, and `run` resolves even if a read is still waiting. */
   stop(): void;
   readonly totals: Totals;
-  /** The packet at work, to say where a bug struck; null before the first. */
+  /** The current packet, for the report of an internal error; null before the first packet. */
   readonly position: PacketPosition | null;
 }

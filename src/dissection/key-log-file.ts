@@ -7,9 +7,9 @@ import type { SecretStore } from '../pipeline/tls/secret-store.ts';
 
 const READ_BYTES = 64 << 10;
 
-/** A key log as a file or a pipe. What is wrong with it is said without any of its content. */
+/** Reads a TLS key log from a file or a pipe. Its diagnostics never quote the content, which is secret. */
 export class KeyLogFile {
-  /** It ends when its writer says so; a file can be read on once it has grown. */
+  /** A pipe ends when its writer closes it. A file can be read again after it has grown. */
   readonly isPipe: boolean;
   readonly #path: string;
   readonly #source: ByteSource;
@@ -17,7 +17,7 @@ export class KeyLogFile {
   readonly #diagnostics: DiagnosticSink;
   readonly #bytes = new Uint8Array(READ_BYTES);
 
-  /** Null, and reported, where it can't be opened. */
+  /** Returns null, with a diagnostic, if the key log can't be opened. */
   static async open(path: string, secrets: SecretStore, diagnostics: DiagnosticSink): Promise<KeyLogFile | null> {
     try {
       return new KeyLogFile(path, await openSource(path), new KeyLog(secrets), diagnostics);
@@ -36,21 +36,21 @@ export class KeyLogFile {
     this.#diagnostics = diagnostics;
   }
 
-  /** Reads up to its present end; `taken` is called with each piece's secrets in the store. */
-  async read(taken: () => void = () => {}): Promise<void> {
+  /** Reads to the current end. `onSecrets` is called after each chunk, once its secrets are in the store. */
+  async read(onSecrets: () => void = () => {}): Promise<void> {
     const bytes = this.#bytes;
     try {
       for (let count = -1; count !== 0; ) {
         count = await this.#source.read(bytes, 0, bytes.length);
         this.#log.read(bytes.subarray(0, count));
-        if (count > 0) taken();
+        if (count > 0) onSecrets();
       }
     } catch (error) {
       this.#report('key-log-unreadable', (error as Error).message);
     }
   }
 
-  /** Nothing more of it is read: says what was wrong with it. */
+  /** Closes the key log, and reports its damaged lines. */
   async close(): Promise<void> {
     const log = this.#log;
     log.end();

@@ -3,8 +3,8 @@ import type { Frame } from '../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 
 /**
- * Holds exchanges back from the first one with an unnamed topic id, until the end of that packet: only between packets can the captures be
- * read ahead for names. That never happens where names come before their ids.
+ * Holds exchanges back from the first one with an unnamed topic id until the end of that packet, because the captures can be read ahead for
+ * names only between packets. If the capture has each name before the first use of its id, nothing is held.
  */
 export class NameWait {
   readonly #held: (() => void)[] = [];

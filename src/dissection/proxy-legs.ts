@@ -2,11 +2,11 @@ import { utf8Text } from '../base/wire/text.ts';
 import { hostOf } from '../contract/address.ts';
 import type { Call, KafkaConnection, RequestHead } from '../pipeline/kafka/exchange.ts';
 
-/** So many of a connection's first requests are compared. Where all match, the rest is taken to match too. */
+/** This many of a connection's first requests are compared. If all match, the rest are assumed to match too. */
 const COMPARED = 8;
 /** A capture that begins late may show a few more requests on the client's leg, which the proxy had already forwarded. */
 const REMEMBERED = 2 * COMPARED;
-/** Requests in flight that are remembered at a time. A proxy forwards a request within milliseconds. */
+/** The most requests in flight that are remembered. Few are enough, since a proxy forwards a request within milliseconds. */
 const MAX_IN_FLIGHT = 256;
 
 interface InFlight extends RequestHead {
@@ -14,8 +14,8 @@ interface InFlight extends RequestHead {
 }
 
 /**
- * Finds the connections from a TCP proxy to a broker whose other leg, from the client to the proxy, is in the capture too. Such a connection
- * repeats the requests of that leg while they wait for their responses there.
+ * Finds connections from a TCP proxy to a broker whose other leg, from the client to the proxy, is in the capture too. Such a connection
+ * repeats requests that are still pending on the client's leg.
  */
 export class ProxyLegs {
   readonly #requests = new WeakMap<KafkaConnection, number>();
@@ -27,7 +27,7 @@ export class ProxyLegs {
     return this.#forwarded.has(connection);
   }
 
-  /** Makes the client's leg the `twin` of a connection that repeats it, and takes that back at a request that doesn't. */
+  /** Sets `duplicateOf` to the client's leg if the request repeats one of that leg, and clears it again at a request that doesn't. */
   began(connection: KafkaConnection, head: RequestHead): void {
     const earlier = this.#requests.get(connection) ?? 0;
     if (earlier >= REMEMBERED || (connection.twin !== undefined && !this.has(connection))) return;
@@ -66,7 +66,10 @@ function isSameRequest(one: RequestHead, other: RequestHead): boolean {
     : utf8Text(one.clientId) === utf8Text(other.clientId);
 }
 
-/** A PROXY header names the client's leg. Without one, the proxy must send from the address that the client connected to, on another host. */
+/**
+ * Whether a connection can be a proxy's continuation of `original`. A PROXY protocol header names the client's leg. Without one, the proxy
+ * must send from the address that the client connected to, and be on another host than the client.
+ */
 function forwards({ client, proxiedFor }: KafkaConnection, original: KafkaConnection): boolean {
   if (proxiedFor !== undefined) return proxiedFor === original.client;
   return hostOf(client) === hostOf(original.server) && hostOf(client) !== hostOf(original.client);

@@ -2,7 +2,7 @@ import type { RunningDissection } from './interfaces.ts';
 
 type Reading = Pick<RunningDissection, 'run' | 'stop'>;
 
-/** A second reading of the same files. It goes only as far as it is needed, and later on from there. */
+/** A second dissection of the same files. It runs ahead only as far as needed, pauses, and continues from there when needed again. */
 export class ReadAhead {
   isAtEnd = false;
   readonly #reading: Reading;
@@ -11,7 +11,7 @@ export class ReadAhead {
   #paused = () => {};
   #resume = () => {};
 
-  /** The reading must call `onWait` between pieces of its input, and await the result. */
+  /** The dissection that `open` creates must call `onWait` between chunks of its input, and await the result. */
   constructor(open: (onWait: () => Promise<void> | undefined) => Reading) {
     this.#reading = open(() => (this.#isNeeded() ? undefined : this.#pause()));
   }

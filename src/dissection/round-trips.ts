@@ -4,22 +4,22 @@ import type { KafkaConnection } from '../pipeline/kafka/exchange.ts';
 import type { WatchedConnections } from '../pipeline/tcp/connection-facts.ts';
 import type { TrafficObserver } from './interfaces.ts';
 
-const toMicros = (millis: number) => Number(millis.toFixed(3));
+const roundToMicros = (millis: number) => Number(millis.toFixed(3));
 
-/** Observes TCP alone. */
+/** An observer that only measures TCP round trips, and ignores the Kafka traffic. */
 export class RoundTrips implements TrafficObserver {
   readonly apis = new Set<number>();
   readonly tellsTwinsApart = true;
   #watched: WatchedConnections | null = null;
 
-  /** The least so far between a connection's client host and its server. */
+  /** The shortest round trips measured so far between a connection's client host and its server. */
   of({ client, server }: KafkaConnection): RoundTrip {
     const path = this.#watched?.paths().find((each) => each.server === server && hostOf(each.client) === hostOf(client));
     const [there = null, back = null] = [path?.toServer.ackMillis, path?.toClient.ackMillis];
     const travel = this.#watched?.travel(client, server);
     return {
-      rttMs: there === null || back === null ? null : toMicros(there + back),
-      rttToServerMs: travel?.toServerMillis ? toMicros(travel.toServerMillis + travel.betweenTapsMillis) : null,
+      rttMs: there === null || back === null ? null : roundToMicros(there + back),
+      rttToServerMs: travel?.toServerMillis ? roundToMicros(travel.toServerMillis + travel.betweenTapsMillis) : null,
     };
   }
 

@@ -8,10 +8,13 @@ import type { CaptureReader } from '../pipeline/capture/record-reader.ts';
 /** The main reading reports what is wrong with a file. */
 const silent: DiagnosticSink = { report() {} };
 
-/** A second reading of files, for TLS secrets that are stored later than the packets they decrypt. It decodes no packet, and reads each file at most once. */
+/**
+ * Reads files ahead for TLS secrets that are stored after the packets they decrypt. It decodes no packets, and reads each file at most
+ * once.
+ */
 export class SecretsAhead {
   readonly #secrets: SecretsSink;
-  /** Those that weren't opened yet. */
+  /** The files that haven't been opened yet. */
   readonly #files: CaptureInput[] = [];
   #reader: CaptureReader | null = null;
 

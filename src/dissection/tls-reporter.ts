@@ -4,7 +4,7 @@ import { packetNamed } from '../pipeline/capture/packet.ts';
 import type { TlsFacts, TlsIdentity, TlsSink } from '../pipeline/tls/tls-facts.ts';
 import type { TrafficObserver } from './interfaces.ts';
 
-/** Says what became of TLS connections: to the diagnostics, and to who observes the traffic. */
+/** Reports the outcome of each TLS connection, as diagnostics and to the traffic observer. */
 export class TlsReporter implements TlsSink {
   readonly #diagnostics: DiagnosticSink;
   readonly #observer: TrafficObserver | null;

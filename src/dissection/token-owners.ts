@@ -3,7 +3,7 @@ import { textAt } from '../protocol/decode/content.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { bodyEntry, childEntries, memberEntry } from '../protocol/decode/walk.ts';
 
-/** Whose delegation tokens are, as the answers to CreateDelegationToken and DescribeDelegationToken say (KIP-48). */
+/** The owners of delegation tokens, from the responses to CreateDelegationToken and DescribeDelegationToken (KIP-48). */
 export class TokenOwners {
   readonly #owners = new Map<string, string>();
 
@@ -13,7 +13,7 @@ export class TokenOwners {
     for (const token of childEntries(response, memberEntry(response, body, 'tokens'))) this.#note(response, token);
   }
 
-  /** Null where the capture doesn't tell. */
+  /** Null if the capture doesn't show the token's owner. */
   of(tokenId: string): string | null {
     return this.#owners.get(tokenId) ?? null;
   }

@@ -5,30 +5,30 @@ import type { DissectOptions } from './interfaces.ts';
 import { ProxyLegs } from './proxy-legs.ts';
 
 /**
- * Connections that a capture has twice: before and after a host translated their addresses, or a proxy forwarded them. Both are printed, but an observer counts one of them: the
- * first, or whichever the filter lets through.
+ * Handles connections that a capture has twice: before and after NAT, or on both sides of a proxy. Without an observer, both copies are
+ * printed. An observer gets only one: the first, or the second if the filter rejects the first.
  */
 export class Twins {
   readonly #options: Pick<DissectOptions, 'filter' | 'observer'>;
   readonly #legs = new ProxyLegs();
   #exchanges = 0;
   #first: PacketPosition | null = null;
-  /** Why the first exchange is there twice. */
+  /** Why the first duplicate exchange is in the capture twice, for the diagnostic. */
   #reason = '';
 
   constructor(options: Pick<DissectOptions, 'filter' | 'observer'>) {
     this.#options = options;
   }
 
-  /** Whether the observer is told of a connection by its twin. */
+  /** Whether the connection is a duplicate that the observer must not see, because it sees the original. */
   isTold(connection: KafkaConnection): boolean {
-    const { twin } = connection;
+    const original = connection.twin;
     const { observer, filter } = this.#options;
-    if (twin === undefined || observer === undefined || observer.tellsTwinsApart) return false;
-    return filter?.admitsConnection?.({ ...connection, ...twin }) ?? true;
+    if (original === undefined || observer === undefined || observer.tellsTwinsApart) return false;
+    return filter?.admitsConnection?.({ ...connection, ...original }) ?? true;
   }
 
-  /** The observer's traffic, without what it is told already. */
+  /** A sink that passes traffic to the observer, without that of suppressed duplicates; null if there is no observer. */
   get traffic(): TrafficSink | null {
     const { observer } = this.#options;
     if (observer === undefined) return null;
@@ -50,24 +50,25 @@ export class Twins {
     };
   }
 
-  /** Counts an exchange that was chosen. */
+  /** Counts an exchange that passed the filter, if it is a duplicate. */
   add({ connection, request }: Exchange): void {
-    const { twin, client, server } = connection;
-    if (twin === undefined || this.#exchanges++ > 0) return;
+    const { client, server } = connection;
+    const original = connection.twin;
+    if (original === undefined || this.#exchanges++ > 0) return;
     this.#first = copyPosition(request.first);
     if (this.#legs.has(connection)) {
-      this.#reason = `on both sides of a proxy: ${twin.server} forwards to ${server}`;
+      this.#reason = `on both sides of a proxy: ${original.server} forwards to ${server}`;
       return;
     }
     const addresses = [
-      ...(twin.client === client ? [] : [`${twin.client} and ${client} are one client`]),
-      ...(twin.server === server ? [] : [`${twin.server} and ${server} are one server`]),
+      ...(original.client === client ? [] : [`${original.client} and ${client} are one client`]),
+      ...(original.server === server ? [] : [`${original.server} and ${server} are one server`]),
     ];
     const translation = addresses.join(', ') || `${client} → ${server} has two sets of sequence numbers`;
     this.#reason = `before and after address translation (NAT): ${translation}`;
   }
 
-  /** Says how many exchanges were there twice. */
+  /** Reports how many exchanges are in the capture twice. */
   report(diagnostics: DiagnosticSink): void {
     if (this.#first === null) return;
     diagnostics.report({

@@ -3,30 +3,30 @@ import { LATE_NANOS, LATE_PACKETS } from '../limits.ts';
 import type { Packet, PacketPosition, PacketTime } from '../pipeline/capture/packet.ts';
 import type { AskedTime, Totals } from './interfaces.ts';
 
-/** The span of time that is asked for, as the packets go through it: counts what lies in it, and tells when the captures have left it. */
+/** Follows the packets through the requested time range: counts what lies in it, and detects when the captures are past its end. */
 export class Window {
-  readonly #asked: AskedTime;
-  /** Frames of the run so far. */
+  readonly #range: AskedTime;
+  /** Returns the run's frame counts so far. */
   readonly #frames: () => Totals['frames'];
   #start: PacketPosition | null = null;
   #isInside = false;
   #packets = 0;
   #bytes = 0;
-  /** Frames of the spans that are over, less those before the one that isn't. */
+  /** The run's frame counts are subtracted each time the packets enter the range, and added each time they leave it. */
   #requests = 0;
   #responses = 0;
-  /** Packets in a row that lie well behind it: a single one may have a wrong time. */
+  /** The number of consecutive packets well after the range. One is not enough to stop, since its time may be wrong. */
   #late = 0;
 
-  constructor(asked: AskedTime, frames: () => Totals['frames']) {
-    this.#asked = asked;
+  constructor(range: AskedTime, frames: () => Totals['frames']) {
+    this.#range = range;
     this.#frames = frames;
   }
 
-  /** Takes the next packet before the stages do; answers whether it lies in the span. `start` is the first that has a time. */
+  /** Call this for each packet before the stages see it. Returns whether it lies in the range. `start` is the first packet with a time. */
   packet(packet: Packet, start: PacketPosition | null): boolean {
     this.#start = start;
-    this.#late = this.#asked.nanosBehind(packet, start) >= LATE_NANOS ? this.#late + 1 : 0;
+    this.#late = this.#range.nanosBehind(packet, start) >= LATE_NANOS ? this.#late + 1 : 0;
     const isInside = this.has(packet);
     if (isInside !== this.#isInside) {
       const { requests, responses } = this.#frames();
@@ -42,7 +42,7 @@ export class Window {
   }
 
   has(at: PacketTime): boolean {
-    return this.#asked.has(at, this.#start);
+    return this.#range.has(at, this.#start);
   }
 
   get isPassed(): boolean {
@@ -55,7 +55,7 @@ export class Window {
     return { packets: this.#packets, bytes: this.#bytes, frames };
   }
 
-  /** Passes on what concerns the span, or a file as such. */
+  /** Wraps a sink so that it gets only diagnostics within the range, and those without a time, such as about a whole file. */
   diagnostics(sink: DiagnosticSink): DiagnosticSink {
     return { report: (diagnostic: Diagnostic) => (diagnostic.time === undefined || this.has(diagnostic.time)) && sink.report(diagnostic) };
   }
