@@ -45,9 +45,9 @@ async function dispatch(args: readonly string[], streams: Streams, beforeRun?: (
   }
   if (line.asksFor === 'version') print(streams, `${packageVersion()}\n`);
   else {
-    const { shortHelp, wholeHelp } = await import('./arguments/help.ts');
+    const { shortHelp, fullHelp } = await import('./arguments/help.ts');
     streams.allowPager();
-    print(streams, line.asksFor === 'short help' ? shortHelp(line.command) : wholeHelp(line.command));
+    print(streams, line.asksFor === 'short help' ? shortHelp(line.command) : fullHelp(line.command));
   }
   return ExitCode.ok;
 }

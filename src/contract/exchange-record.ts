@@ -3,7 +3,7 @@ import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { secretEntries } from '../protocol/decode/secrets.ts';
 import { bodyValue, type StructValue } from '../protocol/decode/values.ts';
-import { forwardedHead, recordHead, recordTail, type Sparse } from './envelope.ts';
+import { forwardedHead, recordHead, recordTail, type Sparse } from './exchange-members.ts';
 import type { ExchangeRecord } from './records.ts';
 
 export interface RecordOptions {
@@ -38,7 +38,7 @@ function bodyOf(
   context: MessageContext | null,
   { showSecrets, showRecords = false }: RecordOptions,
 ): StructValue | null {
-  const derived = context && ((message: Decoded, index: number) => context.membersBeside(message, index, { showRecords, showSecrets }));
+  const derived = context && ((message: Decoded, index: number) => context.derivedMembers(message, index, { showRecords, showSecrets }));
   return decoded && bodyValue(decoded, secretEntries(decoded, showSecrets), leftOut, derived);
 }
 

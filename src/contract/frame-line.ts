@@ -3,7 +3,7 @@ import type { PastedFrame } from '../paste/pasted-frame.ts';
 import type { StructValue } from '../protocol/decode/values.ts';
 import { apiNames } from '../protocol/schema/api-keys.ts';
 import { codeName } from '../protocol/schema/enums.ts';
-import { recordTail } from './envelope.ts';
+import { recordTail } from './exchange-members.ts';
 import type { ErrorRecord, ForwardedRecord, UnknownTagRecord } from './records.ts';
 import type { Count, Integer } from './scalars.ts';
 

@@ -26,7 +26,7 @@ export interface DecryptionOptions {
   readonly sink: TlsSink;
   readonly diagnostics: DiagnosticSink;
   /** Called after connections that waited for secrets may have been resumed between packets, so that the output can be flushed. */
-  resumed(): void;
+  onResumed(): void;
 }
 
 /** The TLS secrets of a run, and the stage that decrypts with them. Loaded on demand, since few captures need it. */
@@ -121,6 +121,6 @@ export class Decryption {
   #resumeArrived(): void {
     if (!this.stage.isWaiting) return;
     this.stage.resumeArrived();
-    this.#options.resumed();
+    this.#options.onResumed();
   }
 }

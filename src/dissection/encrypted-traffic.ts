@@ -9,7 +9,7 @@ import { HeldStream } from './held-stream.ts';
  */
 export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
   /** The read loop must call {@link settle} before the next packet. */
-  isAwaited: boolean;
+  needsSettle: boolean;
   readonly #options: DecryptionOptions;
   #decryption: Decryption | null = null;
   #held: HeldStream[] = [];
@@ -21,32 +21,32 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
 
   constructor(options: DecryptionOptions) {
     this.#options = options;
-    this.isAwaited = options.keyLogs.length > 0;
+    this.needsSettle = options.keyLogs.length > 0;
   }
 
   open(connection: TcpConnection): StreamSink {
     if (this.#decryption !== null) return this.#decryption.stage.open(connection);
     const held = new HeldStream(connection);
     this.#held.push(held);
-    this.isAwaited = true;
+    this.needsSettle = true;
     return held;
   }
 
-  mayCome(capture: number): void {
+  expectSecretsIn(capture: number): void {
     if (this.#withSecrets.has(capture)) return;
     this.#withSecrets.add(capture);
     this.#newWithSecrets.push(capture);
-    if (this.#decryption !== null) this.isAwaited = true;
+    if (this.#decryption !== null) this.needsSettle = true;
   }
 
   keyLog(bytes: Uint8Array): void {
     this.#keyLogs.push(new Uint8Array(bytes));
-    this.isAwaited = true;
+    this.needsSettle = true;
   }
 
   /** Some TLS data is still waiting for its secrets. */
   get isWaiting(): boolean {
-    return this.isAwaited || this.#decryption?.stage.isWaiting === true;
+    return this.needsSettle || this.#decryption?.stage.isWaiting === true;
   }
 
   /** Reads the available secrets, and resumes the connections that waited for them. Call it between two packets. */
@@ -54,7 +54,7 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
     if (this.#decryption === null) {
       const { Decryption } = await import('./decryption.ts');
       this.#decryption = new Decryption(this.#options, () => {
-        this.isAwaited = true;
+        this.needsSettle = true;
       });
       await this.#decryption.begin();
     }
@@ -63,12 +63,12 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
     for (const bytes of this.#keyLogs.splice(0)) decryption.keyLog(bytes);
     for (const held of this.#held.splice(0)) held.passTo(decryption.stage);
     await decryption.settle();
-    this.isAwaited = false;
+    this.needsSettle = false;
   }
 
   /** The captures have ended, so connections that still lack secrets won't be decrypted. */
   async end(): Promise<void> {
-    if (this.isAwaited) await this.settle();
+    if (this.needsSettle) await this.settle();
     await this.#decryption?.end();
   }
 

@@ -3,9 +3,9 @@ import type {
   CloseCause,
   Direction,
   GapCause,
+  SegmentAnomaly,
   StreamSink,
   StreamSinkFactory,
-  Suspicion,
   TcpConnection,
 } from '../pipeline/tcp/stream-sink.ts';
 
@@ -41,9 +41,9 @@ export class HeldStream implements StreamSink {
     this.#held.push((sink) => sink.gap(direction, length, cause, at));
   }
 
-  suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
+  anomaly(direction: Direction, suspicion: SegmentAnomaly, length: number, position: PacketPosition): void {
     const at = copyPosition(position);
-    this.#held.push((sink) => sink.suspect(direction, suspicion, length, at));
+    this.#held.push((sink) => sink.anomaly(direction, suspicion, length, at));
   }
 
   hasOpen(): boolean {

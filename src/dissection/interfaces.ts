@@ -40,10 +40,10 @@ export interface DissectOptions {
 }
 
 /** A requested time range. `start` is the capture's first packet that has a time. Positions are valid only during the call. */
-export interface AskedTime {
+export interface RequestedTimeRange {
   has(at: PacketTime, start: PacketPosition | null): boolean;
   /** How far a packet lies after the end of the range, in nanoseconds: negative before the end, NaN if a time is missing. */
-  nanosBehind(at: PacketTime, start: PacketPosition | null): number;
+  nanosAfterEnd(at: PacketTime, start: PacketPosition | null): number;
 }
 
 /** The part of a filter that depends on the names of topic ids. */
@@ -51,7 +51,7 @@ export interface TopicFilter {
   /** Whether the filter has a topic name or pattern, which can't be compared with an id alone. */
   readonly needsNames: boolean;
   /** A diagnostic on how many exchanges were left out because their topic ids had no name; null if none were. */
-  unjudged(nameOf: (id: string) => string | null): Diagnostic | null;
+  unnamedIdsDiagnostic(nameOf: (id: string) => string | null): Diagnostic | null;
 }
 
 /** Infers the names of topic ids from the traffic that is read ahead. */
@@ -64,7 +64,7 @@ export interface TopicNamer {
 /** Selects exchanges, and the parts of them that are printed. */
 export interface ExchangeFilter {
   /** Exchanges that begin outside this range are never selected; null or absent if there is no time limit. */
-  readonly window?: AskedTime | null;
+  readonly window?: RequestedTimeRange | null;
   readonly topics?: TopicFilter | null;
   /** The exchange, or the selected part of it; null if the filter rejects it. */
   apply(exchange: DecodedExchange): DecodedExchange | null;
@@ -78,14 +78,14 @@ export interface TrafficObserver extends TrafficSink, DnsSink, Pick<ExchangeSink
   readonly apis: ReadonlySet<number>;
   /** Whether it also receives the exchanges that fetch KRaft's metadata log. */
   readonly followsMetadataLog?: boolean;
-  /** Whether it accepts huge DescribeConfigs responses in the reduced form of `protocol/decode/folded.ts`, which must not be printed. */
+  /** Whether it accepts huge DescribeConfigs responses in the reduced form of `protocol/decode/deferred-configs.ts`, which must not be printed. */
   readonly foldsConfigs?: boolean;
   /** Whether it wants both copies of a connection that the capture has twice, before and after NAT or a proxy. */
-  readonly tellsTwinsApart?: boolean;
+  readonly wantsDuplicates?: boolean;
   /** The connection is a proxy's leg to the broker. The observer gets its requests from the client's leg (`duplicateOf`) instead. */
   forwarded?(connection: KafkaConnection): void;
   /** Called with the first packet that has a time, before that packet is processed. `start` may be kept. */
-  begins?(start: PacketPosition): void;
+  onFirstPacket?(start: PacketPosition): void;
   /**
    * An exchange of one of `apis`, in the order of completion, and valid only during the call. Unless it is also printed, its number is 0
    * and it doesn't count in the totals.

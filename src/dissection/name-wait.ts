@@ -50,7 +50,7 @@ function owned(decoded: DecodedExchange): DecodedExchange {
   const { exchange, forwarded } = decoded;
   const frame = (each: Frame) => ({ ...each, bytes: new Uint8Array(each.bytes) });
   const message = (each: Decoded | null) =>
-    each && { ...each, bytes: new Uint8Array(each.bytes), tape: each.tape.slice(0, each.tapeLength), lasting: null };
+    each && { ...each, bytes: new Uint8Array(each.bytes), tape: each.tape.slice(0, each.tapeLength), stableTape: null };
   return {
     ...decoded,
     exchange: { ...exchange, request: frame(exchange.request), response: exchange.response && frame(exchange.response) },

@@ -30,7 +30,7 @@ export class ProxyLegs {
   /** Sets `duplicateOf` to the client's leg if the request repeats one of that leg, and clears it again at a request that doesn't. */
   began(connection: KafkaConnection, head: RequestHead): void {
     const earlier = this.#requests.get(connection) ?? 0;
-    if (earlier >= REMEMBERED || (connection.twin !== undefined && !this.has(connection))) return;
+    if (earlier >= REMEMBERED || (connection.duplicateOf !== undefined && !this.has(connection))) return;
     this.#requests.set(connection, earlier + 1);
     // The client may have sent the first request before the capture began.
     const isUndecided = this.has(connection) ? earlier < COMPARED : earlier < (connection.fromStart ? 1 : 2);
@@ -53,9 +53,9 @@ export class ProxyLegs {
     const original = this.#inFlight.find((other) => isSameRequest(other, head) && forwards(connection, other.connection));
     if (original !== undefined) {
       const { stream, client, server } = original.connection;
-      connection.twin = { stream, client, server };
+      connection.duplicateOf = { stream, client, server };
       this.#forwarded.add(connection);
-    } else if (this.#forwarded.delete(connection)) delete connection.twin;
+    } else if (this.#forwarded.delete(connection)) delete connection.duplicateOf;
   }
 }
 

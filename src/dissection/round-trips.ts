@@ -9,17 +9,17 @@ const roundToMicros = (millis: number) => Number(millis.toFixed(3));
 /** An observer that only measures TCP round trips, and ignores the Kafka traffic. */
 export class RoundTrips implements TrafficObserver {
   readonly apis = new Set<number>();
-  readonly tellsTwinsApart = true;
+  readonly wantsDuplicates = true;
   #watched: WatchedConnections | null = null;
 
   /** The shortest round trips measured so far between a connection's client host and its server. */
   of({ client, server }: KafkaConnection): RoundTrip {
     const path = this.#watched?.paths().find((each) => each.server === server && hostOf(each.client) === hostOf(client));
     const [there = null, back = null] = [path?.toServer.ackMillis, path?.toClient.ackMillis];
-    const travel = this.#watched?.travel(client, server);
+    const transit = this.#watched?.transitTime(client, server);
     return {
       rttMs: there === null || back === null ? null : roundToMicros(there + back),
-      rttToServerMs: travel?.toServerMillis ? roundToMicros(travel.toServerMillis + travel.betweenTapsMillis) : null,
+      rttToServerMs: transit?.toServerMillis ? roundToMicros(transit.toServerMillis + transit.betweenTapsMillis) : null,
     };
   }
 

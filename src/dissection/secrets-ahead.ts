@@ -20,7 +20,7 @@ export class SecretsAhead {
 
   /** The bytes given to `onKeyLog` are valid only during that call. */
   constructor(onKeyLog: (bytes: Uint8Array) => void) {
-    this.#secrets = { mayCome() {}, keyLog: onKeyLog };
+    this.#secrets = { expectSecretsIn() {}, keyLog: onKeyLog };
   }
 
   add(file: CaptureInput): void {

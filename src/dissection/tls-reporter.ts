@@ -1,6 +1,6 @@
 import { tlsReasonText } from '../contract/tls-words.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
-import { packetNamed } from '../pipeline/capture/packet.ts';
+import { packetDiagnosticFields } from '../pipeline/capture/packet.ts';
 import type { TlsFacts, TlsIdentity, TlsSink } from '../pipeline/tls/tls-facts.ts';
 import type { TrafficObserver } from './interfaces.ts';
 
@@ -19,11 +19,11 @@ export class TlsReporter implements TlsSink {
     const connection = `${client} → ${server}`;
     if (alert !== null) {
       const message = `the ${alert.from} ${alert.words} (alert ${alert.name})`;
-      this.#diagnostics.report({ code: 'tls-alert', message, ...packetNamed(alert.at), stream, connection, side: alert.from });
+      this.#diagnostics.report({ code: 'tls-alert', message, ...packetDiagnosticFields(alert.at), stream, connection, side: alert.from });
     }
     if (reason !== null && !decrypted) {
       const message = `${describe(facts)}, can't be decoded: ${tlsReasonText(reason)}`;
-      this.#diagnostics.report({ code: 'not-kafka', message, ...packetNamed(first), stream, connection });
+      this.#diagnostics.report({ code: 'not-kafka', message, ...packetDiagnosticFields(first), stream, connection });
     }
     if (!decrypted) this.#observer?.notKafka({ stream, client, server, fromStart: true }, 'TLS', describe(facts), first);
     this.#observer?.tls?.(facts);

@@ -13,7 +13,7 @@ interface Range {
 /** The byte ranges that are extracted from one direction of a connection. */
 export class ExtractedDirection {
   /** Sequence number of the direction's first byte in the capture; null while unknown. */
-  first: number | null = null;
+  firstSeq: number | null = null;
   #ranges: Range[] = [];
   #isSorted = true;
   /** The highest offset seen. Sequence numbers wrap after 4 GiB, so they are converted relative to it. */
@@ -21,7 +21,7 @@ export class ExtractedDirection {
 
   /** Adds a frame, given its stream offset, its length and the sequence number of its first byte. */
   add(start: number, length: number, seq: number): void {
-    this.first = (seq - start) | 0;
+    this.firstSeq = (seq - start) | 0;
     const last = this.#ranges.at(-1);
     if (last !== undefined && last.end === start) last.end += length;
     else this.#ranges.push({ start, end: start + length, before: 0 });
@@ -30,14 +30,14 @@ export class ExtractedDirection {
 
   /** Whether a sequence number is plausible for this direction, by the same limit as in TCP reassembly. */
   isNear(seq: number): boolean {
-    if (this.first === null) return false;
-    const ahead = (seq - this.first - this.#maxOffset) | 0;
+    if (this.firstSeq === null) return false;
+    const ahead = (seq - this.firstSeq - this.#maxOffset) | 0;
     return ahead <= MAX_HELD_BYTES && this.#maxOffset + ahead >= -MAX_HELD_BYTES;
   }
 
   /** Offset of the byte with that sequence number. */
   offsetOf(seq: number): number {
-    const offset = this.#maxOffset + ((seq - (this.first ?? seq) - this.#maxOffset) | 0);
+    const offset = this.#maxOffset + ((seq - (this.firstSeq ?? seq) - this.#maxOffset) | 0);
     if (offset > this.#maxOffset) this.#maxOffset = offset;
     return offset;
   }

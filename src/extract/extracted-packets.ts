@@ -33,7 +33,7 @@ interface ExtractedConnection {
 }
 
 /** A segment to extract. `note` says which parts; null means all of it. */
-export interface Taken {
+export interface SelectedSegment {
   readonly note: ExtractNote | null;
 }
 
@@ -63,7 +63,7 @@ export class ExtractedPackets {
     extracted.lastRequest = request.first;
     const { requests, responses } = extracted;
     const { headerBytes = 0 } = connection;
-    if (headerBytes > 0 && requests.first === null && request.seq !== null)
+    if (headerBytes > 0 && requests.firstSeq === null && request.seq !== null)
       requests.add(0, headerBytes, (request.seq - request.streamOffset) | 0);
     addFrame(requests, request);
     if (response !== null) addFrame(responses, response);
@@ -75,7 +75,7 @@ export class ExtractedPackets {
   }
 
   /** Decides what to extract of a segment; null if nothing. Call it in capture order. */
-  take(segment: Segment): Taken | null {
+  select(segment: Segment): SelectedSegment | null {
     const candidates = this.#byPorts.get(portsKey(segment.sourcePort, segment.destinationPort));
     if (candidates === undefined) return null;
     const source = endpoint(segment, true);
@@ -135,7 +135,7 @@ function ownerOf(segment: Segment, source: string, connections: readonly Extract
     const { client, requests, responses, first, last } = connection;
     if (connection.takesAllPackets) return connection;
     const [own, other] = client === source ? [requests, responses] : [responses, requests];
-    if (isOpening) connection.isCurrent = own.first === ((seq + 1) | 0);
+    if (isOpening) connection.isCurrent = own.firstSeq === ((seq + 1) | 0);
     const hasBegun = !isLater(first, packet);
     const isDuring = hasBegun && !isLater(packet, last) && !isOpening;
     if (!(connection.isCurrent || isDuring) || !(own.isNear(seq) || other.isNear(ack))) continue;
@@ -152,13 +152,13 @@ function addFrame(direction: ExtractedDirection, { streamOffset, size, seq }: Fr
   if (seq !== null) direction.add(streamOffset, SIZE_BYTES + size, seq);
 }
 
-function selectParts(connection: ExtractedConnection, segment: Segment, isFromClient: boolean): Taken | null {
+function selectParts(connection: ExtractedConnection, segment: Segment, isFromClient: boolean): SelectedSegment | null {
   const { requests, responses } = connection;
   const [own, other] = isFromClient ? [requests, responses] : [responses, requests];
   const { flags, payloadLength } = segment;
   const isSyn = (flags & TcpFlag.syn) !== 0;
-  own.first ??= isSyn ? (segment.seq + 1) | 0 : segment.seq;
-  if ((flags & TcpFlag.ack) !== 0) other.first ??= segment.ack;
+  own.firstSeq ??= isSyn ? (segment.seq + 1) | 0 : segment.seq;
+  if ((flags & TcpFlag.ack) !== 0) other.firstSeq ??= segment.ack;
   if (isSyn) return { note: null };
   const offset = own.offsetOf(segment.seq);
   // Called for every segment, so that the offset stays correct beyond 2 GiB even if the capture lacks the other direction.

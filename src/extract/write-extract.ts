@@ -32,7 +32,7 @@ export async function writeExtract(
     count++;
   };
   const segment = (found: Segment) => {
-    const taken = chosen.take(found);
+    const taken = chosen.select(found);
     if (taken === null) return;
     for (const packet of fragments.take(found.fragments, found.packet)) write(packet, null);
     write(found.packet, taken.note && extractComment(taken.note));

@@ -1,11 +1,11 @@
-import type { AskedTime } from '../dissection/interfaces.ts';
+import type { RequestedTimeRange } from '../dissection/interfaces.ts';
 import { FilterError } from '../errors.ts';
 import type { PacketPosition, PacketTime } from '../pipeline/capture/packet.ts';
 import type { FilterOptions } from './filter-options.ts';
 import { type Moment, momentSpan, nanosSince, parseMoment } from './moment.ts';
 
 /** The span of time from `--since` to `--until`; either may be missing. */
-export class TimeWindow implements AskedTime {
+export class TimeWindow implements RequestedTimeRange {
   readonly #begin: Moment | null;
   readonly #end: Moment | null;
   /** Whether `--until` is later than `--since`; null if that depends on the capture's start. */
@@ -35,7 +35,7 @@ export class TimeWindow implements AskedTime {
     if (at.seconds > this.#latestSeconds) this.#latestSeconds = at.seconds;
     if (this.#isNonEmpty === null) this.#check(start);
     if (this.#begin !== null && !(nanosSince(this.#begin, at, start) >= 0)) return false;
-    return this.#end === null || this.nanosBehind(at, start) < 0;
+    return this.#end === null || this.nanosAfterEnd(at, start) < 0;
   }
 
   /**
@@ -43,7 +43,7 @@ export class TimeWindow implements AskedTime {
    */
   overlaps(first: PacketTime | null, last: PacketTime | null, start: PacketPosition | null): boolean {
     const isEarly = (at: PacketTime | null) => this.#begin !== null && at !== null && nanosSince(this.#begin, at, start) < 0;
-    const isLate = first !== null && this.nanosBehind(first, start) >= 0;
+    const isLate = first !== null && this.nanosAfterEnd(first, start) >= 0;
     return !isLate && !(isEarly(last) && isEarly(start));
   }
 
@@ -53,7 +53,7 @@ export class TimeWindow implements AskedTime {
    */
   get seen(): Record<'first' | 'last', PacketPosition | null> {
     const last = this.#start && { ...this.#start, seconds: this.#latestSeconds };
-    return { first: this.#start, last: last && this.nanosBehind(last, this.#start) < 0 ? last : null };
+    return { first: this.#start, last: last && this.nanosAfterEnd(last, this.#start) < 0 ? last : null };
   }
 
   /** The absolute times of `--since` and `--until` in a capture that starts at `start`. */
@@ -67,7 +67,7 @@ export class TimeWindow implements AskedTime {
     return { since: timeOf(this.#begin), until: timeOf(this.#end) };
   }
 
-  nanosBehind(at: PacketTime, start: PacketPosition | null): number {
+  nanosAfterEnd(at: PacketTime, start: PacketPosition | null): number {
     return this.#end === null ? Number.NEGATIVE_INFINITY : nanosSince(this.#end, at, start);
   }
 

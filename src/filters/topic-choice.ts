@@ -45,14 +45,14 @@ export class TopicChoice implements TopicFilter {
   }
 
   /** Records that an exchange was rejected, and has a topic id whose name is unknown. */
-  passedOver(exchange: object, id: string): void {
+  noteUnresolvedId(exchange: object, id: string): void {
     if (!this.needsNameOf(id)) return;
     if (exchange !== this.#lastUnjudged) this.#unjudged++;
     this.#lastUnjudged = exchange;
     if (this.#unjudgedIds.size < REMEMBERED_IDS) this.#unjudgedIds.add(id);
   }
 
-  unjudged(nameOf: (id: string) => string | null) {
+  unnamedIdsDiagnostic(nameOf: (id: string) => string | null) {
     const ids = [...this.#unjudgedIds];
     if (ids.length === 0) return null;
     const matching = ids.filter((id) => this.has(nameOf(id), id));

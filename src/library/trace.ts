@@ -59,7 +59,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
     report(diagnostics) {
       pass.report(diagnostics);
       const { topics } = scope.cluster;
-      const unjudged = filter?.topics?.unjudged((id) => (topics.name(id) === id ? null : topics.name(id)));
+      const unjudged = filter?.topics?.unnamedIdsDiagnostic((id) => (topics.name(id) === id ? null : topics.name(id)));
       if (unjudged) diagnostics.report(unjudged);
       if (tracer.stoppedAt === null) return;
       const when = isoTime(tracer.stoppedAt) ?? `packet ${tracer.stoppedAt.number}`;
@@ -70,7 +70,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
     },
     rows: (record) => stepRows(tracer, pass.observer.snapshot(record), new PacketNames(captures)),
     profile() {
-      const [only, other] = [...tracer.clients.values()].filter(({ folder }) => folder.steps.length > 0);
+      const [only, other] = [...tracer.clients.values()].filter(({ merger }) => merger.steps.length > 0);
       if (!single?.isComplete || only === undefined || other !== undefined) return null;
       const { cluster } = scope;
       const profile = [...cluster.profiles.all()].find(({ client }) => client.id === only.clientId && client.host === only.host);

@@ -1,5 +1,5 @@
 import { counted, plural } from '../base/text/quantities.ts';
-import { hasTrueSize, isWhole, type PastedFrame, SIZE_BYTES } from '../paste/pasted-frame.ts';
+import { isWhole, matchesSizePrefix, type PastedFrame, SIZE_BYTES } from '../paste/pasted-frame.ts';
 import { apiNames } from '../protocol/schema/api-keys.ts';
 
 /** `Metadata v12 request` */
@@ -19,7 +19,7 @@ export function frameNotes(frame: PastedFrame): string {
     size === null && !isWhole(frame) && 'read as having no size prefix',
     decoded === null && 'no schema for this version',
     size !== null &&
-      !hasTrueSize(frame) &&
+      !matchesSizePrefix(frame) &&
       `the size prefix says ${size}, but is followed by ${counted(bytes.length - SIZE_BYTES, 'byte')}`,
     error && `decoding stopped at offset ${error.offset}${error.path && `, in ${error.path}`}: ${error.message}`,
     trailingBytes && `${counted(trailingBytes, 'byte')} after the end of the body`,

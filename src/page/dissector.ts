@@ -1,6 +1,6 @@
 import { decompress } from 'fzstd';
 import { fromBase85 } from '../base/text/base85.ts';
-import type { Answers, Question, Reply } from './questions.ts';
+import type { Reply, WorkerRequest, WorkerResults } from './worker-messages.ts';
 
 /**
  * The client of the Web Worker, which reads captures and decodes messages so that the page stays responsive. The first request starts the
@@ -17,7 +17,7 @@ export class Dissector {
     this.#onProgress = onProgress;
   }
 
-  async ask<Kind extends Question['kind']>(question: Question & { readonly kind: Kind }): Promise<Answers[Kind]> {
+  async ask<Kind extends WorkerRequest['kind']>(question: WorkerRequest & { readonly kind: Kind }): Promise<WorkerResults[Kind]> {
     this.#worker ??= this.#start();
     const worker = this.#worker;
     const id = ++this.#lastRequestId;

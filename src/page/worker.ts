@@ -9,11 +9,11 @@ import { pageData } from '../output/page/page-data.ts';
 import type { PageData } from '../output/page/report.ts';
 import { messages } from '../protocol/schema/messages/messages.ts';
 import { Schemas } from '../protocol/schema/schemas.ts';
-import type { Question, Reply } from './questions.ts';
+import type { Reply, WorkerRequest } from './worker-messages.ts';
 
 /** The part of a worker's global scope that we use. TypeScript's worker types conflict with its DOM types, so both can't be loaded. */
 interface WorkerScope {
-  onmessage: (event: { readonly data: { readonly id: number } & Question }) => void;
+  onmessage: (event: { readonly data: { readonly id: number } & WorkerRequest }) => void;
   postMessage(reply: Reply): void;
 }
 

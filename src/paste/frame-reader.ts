@@ -9,10 +9,10 @@ import { UNSUPPORTED_VERSION } from '../protocol/schema/error-codes.ts';
 import { hasClientId } from '../protocol/schema/headers.ts';
 import { beginsLikeToken, findToken, MAX_SIGNATURE_BYTES } from '../protocol/schema/sasl-tokens.ts';
 import type { MessageSide, Schemas } from '../protocol/schema/schemas.ts';
-import { hasTrueSize, isWhole, type PastedFrame, SIZE_BYTES } from './pasted-frame.ts';
+import { isWhole, matchesSizePrefix, type PastedFrame, SIZE_BYTES } from './pasted-frame.ts';
 
 /** What the user has specified about the frames. */
-export interface Told {
+export interface FrameHints {
   readonly side?: MessageSide | undefined;
   /** For responses whose request is not in the input. */
   readonly apiKey?: number | undefined;
@@ -48,7 +48,7 @@ const MAX_HEADER_TAGS = 8;
  */
 export class FrameReader {
   readonly #schemas: Schemas;
-  readonly #hints: Told;
+  readonly #hints: FrameHints;
   readonly #envelopes: ForwardedDecoder;
   /**
    * Unanswered requests by correlation id, oldest first. Stored without their decoded form, which takes many times the memory of the bytes.
@@ -57,7 +57,7 @@ export class FrameReader {
   /** Raw SASL tokens may follow: true from a SaslHandshake v0 or a token until the next request. */
   #expectsTokens = false;
 
-  constructor(schemas: Schemas, hints: Told) {
+  constructor(schemas: Schemas, hints: FrameHints) {
     this.#schemas = schemas;
     this.#hints = hints;
     this.#envelopes = new ForwardedDecoder(schemas);
@@ -80,7 +80,7 @@ export class FrameReader {
         // A frame spans pieces only if it ends exactly where a piece ends. Otherwise it was cut off, and the next piece is another frame.
         const sized = { bytes: all.subarray(offset, ends.has(claimed) ? claimed : Math.min(claimed, end)), size };
         // In a response without a size prefix, the correlation id looks like a small size.
-        const isSized = hasTrueSize(sized) && (ends.has(claimed) || isSizeAt(all, claimed));
+        const isSized = matchesSizePrefix(sized) && (ends.has(claimed) || isSizeAt(all, claimed));
         const found = this.#next(sized, bare, isSized ? sized : bare);
         yield 'side' in found ? this.#paired(found) : { ...found, offset };
         offset += 'side' in found ? found.bytes.length : found.length;
@@ -96,7 +96,7 @@ export class FrameReader {
     if (tokenOffset === 0 || this.#mayBeToken(frame, likely.bytes)) {
       this.#expectsTokens = true;
       // A server accepts a PLAIN login with an empty token.
-      const length = sized.size === 0 ? Math.min(SIZE_BYTES, bare.bytes.length) : (hasTrueSize(sized) ? sized : bare).bytes.length;
+      const length = sized.size === 0 ? Math.min(SIZE_BYTES, bare.bytes.length) : (matchesSizePrefix(sized) ? sized : bare).bytes.length;
       return { length, mayBeToken: true, fittingApis: () => [] };
     }
     if (tokenOffset > 0) {
@@ -137,7 +137,7 @@ export class FrameReader {
   #frameIn(sized: Extent, bare: Extent): PastedFrame | undefined {
     const withSize = this.#candidates(sized);
     // A size that ends before the piece does may really be a correlation id, so it doesn't count as evidence.
-    const isExact = hasTrueSize(sized) && sized.bytes.length >= bare.bytes.length;
+    const isExact = matchesSizePrefix(sized) && sized.bytes.length >= bare.bytes.length;
     return withSize.find(isWhole) ?? best([...withSize, ...this.#candidates(bare)], isExact);
   }
 
@@ -175,7 +175,7 @@ export class FrameReader {
     return best([...new Set([requests[0], requests.at(-1)])].flatMap((request) => this.#responseTo(request ?? this.#hints, extent) ?? []));
   }
 
-  #responseTo(request: Told & Partial<Pick<Head, 'clientId'>>, extent: Extent): PastedFrame | undefined {
+  #responseTo(request: FrameHints & Partial<Pick<Head, 'clientId'>>, extent: Extent): PastedFrame | undefined {
     const { apiKey, apiVersion: version, clientId = null } = request;
     const message = messageOf(extent);
     if (apiKey === undefined || message.length < CORRELATION_ID_BYTES) return undefined;

@@ -27,9 +27,9 @@ export interface PastedFrame {
 
 /** Whether the frame decodes to its last byte, and no byte is missing. */
 export function isWhole(frame: PastedFrame): boolean {
-  return frame.decoded?.error === null && frame.decoded.trailingBytes === 0 && (frame.size === null || hasTrueSize(frame));
+  return frame.decoded?.error === null && frame.decoded.trailingBytes === 0 && (frame.size === null || matchesSizePrefix(frame));
 }
 
-export function hasTrueSize({ size, bytes }: Pick<PastedFrame, 'size' | 'bytes'>): boolean {
+export function matchesSizePrefix({ size, bytes }: Pick<PastedFrame, 'size' | 'bytes'>): boolean {
   return size === bytes.length - SIZE_BYTES;
 }

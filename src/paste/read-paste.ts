@@ -12,7 +12,7 @@ import { readHexDump } from './hex-dump.ts';
 import { flattenJsonAndLogfmt, withoutPrefixes } from './logs.ts';
 import { readBareNumbers, readLists } from './numbers.ts';
 import { countLines, type Paste, PasteError } from './paste.ts';
-import { hasTrueSize } from './pasted-frame.ts';
+import { matchesSizePrefix } from './pasted-frame.ts';
 import { readStringLiterals } from './string-literals.ts';
 import { tcpPayload } from './tcp-payload.ts';
 
@@ -43,7 +43,7 @@ export function readPaste(content: Uint8Array): Omit<Paste, 'lines'> & { readonl
 /** After the last segment of a frame, Wireshark dumps all its segments again as "Reassembled TCP". */
 function replaceSegments(reassembled: Uint8Array, pieces: Uint8Array[]): void {
   // On a port other than 9092, Wireshark may have reassembled them as another protocol.
-  if (!hasTrueSize({ bytes: reassembled, size: int32(reassembled, 0) })) return;
+  if (!matchesSizePrefix({ bytes: reassembled, size: int32(reassembled, 0) })) return;
   for (let rest = reassembled; endsWith(rest, pieces.at(-1)); ) rest = rest.subarray(0, -(pieces.pop() as Uint8Array).length);
   pieces.push(reassembled);
 }

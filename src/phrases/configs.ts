@@ -4,7 +4,7 @@ import { plainName, resourceTypeName } from '../contract/resource-text.ts';
 import { type DescribedConfig, describedConfigs, keysAsked } from '../protocol/decode/configs.ts';
 import { redactedText } from '../protocol/decode/content.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
-import { isFoldedResponse } from '../protocol/decode/folded.ts';
+import { hasDeferredConfigs } from '../protocol/decode/deferred-configs.ts';
 import { type Resource, type ResourceEntry, resourceEntries } from '../protocol/decode/resources.ts';
 import { isSecretConfig } from '../protocol/decode/secret-keys.ts';
 import { auxAt, memberEntry, NO_ENTRY, nextAt } from '../protocol/decode/walk.ts';
@@ -68,7 +68,7 @@ function settingText({ key, value, isSensitive }: DescribedConfig, { say, showSe
 /**
  * The phrase for a DescribeConfigs request, as far as it was decoded: `topic orders`, `12 topics, all keys`, `broker 1: log.retention.ms`.
  */
-export function askedConfigsPhrase({ message, say }: Context): Phrase {
+export function requestedConfigsPhrase({ message, say }: Context): Phrase {
   const resources = [...resourceEntries(message)];
   const [first] = resources;
   if (first === undefined) return { text: message.error === null ? 'no resources' : 'not decoded' };
@@ -95,7 +95,7 @@ function keysText(request: Decoded, resource: number): string {
 export function describedConfigsPhrase(context: Context): Phrase {
   const { message, decoded, say } = context;
   const results = [...resourceEntries(message)];
-  if (isFoldedResponse(message)) return { text: `the configs of ${counted(results.length, 'resource')}` };
+  if (hasDeferredConfigs(message)) return { text: `the configs of ${counted(results.length, 'resource')}` };
   const leftOut = decoded.leftOut?.response ?? null;
   let [all, missing] = [0, leftOut?.size ?? 0];
   for (const { index } of results) {

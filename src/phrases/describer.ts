@@ -11,7 +11,7 @@ import { type Bodies, viewOf } from '../protocol/decode/views.ts';
 import { apiNames, DESCRIBE_CONFIGS, SASL_HANDSHAKE } from '../protocol/schema/api-keys.ts';
 import { codeName } from '../protocol/schema/enums.ts';
 import { adminPhrases } from './admin.ts';
-import { askedConfigsPhrase, configPhrases, describedConfigsPhrase } from './configs.ts';
+import { configPhrases, describedConfigsPhrase, requestedConfigsPhrase } from './configs.ts';
 import type { Context, Description, Phrase, Phrases, TopicState } from './description.ts';
 import { errorsPhrase, fieldsText } from './fields.ts';
 import { groupPhrases } from './groups.ts';
@@ -106,7 +106,7 @@ export class Describer {
 
 function phraseOf(context: Context): Phrase {
   const { plan, error } = context.message;
-  if (plan.apiKey === DESCRIBE_CONFIGS) return plan.side === 'request' ? askedConfigsPhrase(context) : describedConfigsPhrase(context);
+  if (plan.apiKey === DESCRIBE_CONFIGS) return plan.side === 'request' ? requestedConfigsPhrase(context) : describedConfigsPhrase(context);
   const own = phrases[plan.name as keyof Bodies] as ((body: unknown, context: Context) => Phrase | string) | undefined;
   const phrase = own === undefined || error !== null ? fieldsText(context) : own(viewOf(context.message), context);
   return typeof phrase === 'string' ? { text: phrase } : phrase;

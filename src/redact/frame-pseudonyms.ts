@@ -6,13 +6,13 @@ import { keptFields, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
 /** The struct or array that directly contains a tape entry. */
-export interface Holder {
+export interface ParentEntry {
   readonly index: number;
   readonly node: PlanNode;
 }
 
 /** The pseudonym for the non-null string at `index`; null if the string is left unchanged. */
-export function pseudonymAt(decoded: Decoded, index: number, parent: Holder, pseudonyms: Pseudonyms): string | null {
+export function pseudonymAt(decoded: Decoded, index: number, parent: ParentEntry, pseudonyms: Pseudonyms): string | null {
   const { jsonName } = parent.node.kind === Kind.array ? parent.node : nodeAt(decoded, index);
   const text = textAt(decoded, index) ?? '';
   if (keptFields.has(jsonName) || isConfigKey(jsonName, parent.node)) return null;
@@ -28,7 +28,7 @@ function isConfigKey(jsonName: string, { fields }: PlanNode): boolean {
   return jsonName === 'name' && fields.some((field) => field.jsonName === 'value');
 }
 
-function kindOf(decoded: Decoded, jsonName: string, text: string, { index }: Holder): string | null {
+function kindOf(decoded: Decoded, jsonName: string, text: string, { index }: ParentEntry): string | null {
   if (jsonName === 'resourceName') {
     const type = memberEntry(decoded, index, 'resourceType');
     return resourceKind(type === NO_ENTRY ? null : auxAt(decoded, type), text);

@@ -2,7 +2,7 @@ import { textAt } from '../protocol/decode/content.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { auxAt, memberEntry, nodeAt } from '../protocol/decode/walk.ts';
 import { apiKeysOf } from '../protocol/schema/api-keys.ts';
-import { type Holder, pseudonymAt } from './frame-pseudonyms.ts';
+import { type ParentEntry, pseudonymAt } from './frame-pseudonyms.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
 const aclApis = apiKeysOf('CreateAcls', 'DeleteAcls', 'DescribeAcls');
@@ -22,7 +22,7 @@ const INTERNAL_TOPICS = /^__(consumer_offsets|transaction_state|share_group_stat
  * gets the same pseudonym as in other requests. Printed exchanges don't use this, so that their pseudonyms for a given key stay as
  * released.
  */
-export function linkedPseudonymAt(decoded: Decoded, index: number, parent: Holder, pseudonyms: Pseudonyms): string | null {
+export function linkedPseudonymAt(decoded: Decoded, index: number, parent: ParentEntry, pseudonyms: Pseudonyms): string | null {
   const { apiKey } = decoded.plan;
   const { jsonName, role } = nodeAt(decoded, index);
   const text = textAt(decoded, index) ?? '';

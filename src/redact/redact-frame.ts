@@ -3,7 +3,7 @@ import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { nextAt, nodeAt } from '../protocol/decode/walk.ts';
 import { FETCH_SNAPSHOT } from '../protocol/schema/api-keys.ts';
 import { Kind } from '../protocol/schema/plan.ts';
-import { type Holder, pseudonymAt } from './frame-pseudonyms.ts';
+import { type ParentEntry, pseudonymAt } from './frame-pseudonyms.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 import { redactBatches } from './redact-batches.ts';
 
@@ -24,7 +24,7 @@ export function redactDecoded(
   nameAt = pseudonymAt,
 ): Decoded {
   const rewriter = new FrameRewriter(decoded);
-  const parents: (Holder & { readonly next: number })[] = [];
+  const parents: (ParentEntry & { readonly next: number })[] = [];
   for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {
     while (parents.length > 0 && (parents.at(-1)?.next ?? 0) <= index) parents.pop();
     const node = nodeAt(decoded, index);

@@ -71,14 +71,20 @@ export class Redactor {
   }
 
   connection(connection: KafkaConnection): KafkaConnection {
-    const { client, server, proxiedFor, twin, serverName } = connection;
+    const { client, server, proxiedFor, duplicateOf, serverName } = connection;
     return {
       ...connection,
       client: this.#pseudonyms.endpoint(client),
       server: this.#pseudonyms.endpoint(server),
-      ...(twin === undefined
+      ...(duplicateOf === undefined
         ? {}
-        : { twin: { ...twin, client: this.#pseudonyms.endpoint(twin.client), server: this.#pseudonyms.endpoint(twin.server) } }),
+        : {
+            duplicateOf: {
+              ...duplicateOf,
+              client: this.#pseudonyms.endpoint(duplicateOf.client),
+              server: this.#pseudonyms.endpoint(duplicateOf.server),
+            },
+          }),
       ...(serverName === undefined ? {} : { serverName: this.#pseudonyms.host(serverName) }),
       ...(proxiedFor === undefined ? {} : { proxiedFor: this.#pseudonyms.endpoint(proxiedFor) }),
     };

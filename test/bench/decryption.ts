@@ -68,7 +68,7 @@ class Counter implements StreamSink {
     this.bytes += end - start;
   }
   gap(): void {}
-  suspect(): void {}
+  anomaly(): void {}
   hasOpen(): boolean {
     return false;
   }

@@ -133,7 +133,7 @@ test('a long table comes in parts, with every row, and each topic in one part', 
 
 test('the live view shows recent rates, also across the naming of an id, and fits its screen', async (t) => {
   const flow = (await traffic(lateName)).find((row) => row.type === 'flow') as FlowRow;
-  const news = (await summary(INCIDENT)).filter((row) => row.type === 'finding');
+  const recentFindings = (await summary(INCIDENT)).filter((row) => row.type === 'finding');
   const idle = Array.from({ length: 40 }, (_, index) => ({ ...flow, clientId: `idle-${index}` }));
   const view = new LiveView();
   let screen: string[] = [];
@@ -141,7 +141,7 @@ test('the live view shows recent rates, also across the naming of an id, and fit
     const total = second <= 15 ? 1000 * second : 15_000 + 100 * (second - 15);
     const busy = { ...flow, topic: second < 19 ? idOf('orders') : 'orders', records: total, bytes: 10 * total };
     const record = { packets: 1, firstTime: timeAt(0), lastTime: timeAt(second), lost: {}, connections: { tls: 0 } } as SummaryRecord;
-    screen = view.lines({ flows: [...idle, busy], groups: [], news }, record, printer, cells, 23);
+    screen = view.lines({ flows: [...idle, busy], groups: [], recentFindings }, record, printer, cells, 23);
   }
   t.regex(screen.join('\n'), /of 41\n.*\n +writer → orders +100 +1\.0 kB +█{7}▁{5} +15,500\n[\s\S]*newest findings/);
   t.is(screen.length, 23);
@@ -150,9 +150,9 @@ test('the live view shows recent rates, also across the naming of an id, and fit
 test('the live view keeps a problem above its newer symptoms', (t) => {
   const finding = (id: string, severity: string, causedBy: string | null) => ({ id, text: id, severity, causedBy, firstTime: timeAt(0) });
   const symptoms = Array.from({ length: 20 }, (_, index) => finding(`symptom-${index}`, 'notice', 'outage'));
-  const news = [finding('change', 'notice', null), ...symptoms, finding('outage', 'problem', null)] as FindingRow[];
+  const recentFindings = [finding('change', 'notice', null), ...symptoms, finding('outage', 'problem', null)] as FindingRow[];
   const record = { packets: 1, lost: {}, connections: { tls: 0 } } as SummaryRecord;
-  const screen = new LiveView().lines({ flows: [], groups: [], news }, record, printer, cells, 23);
+  const screen = new LiveView().lines({ flows: [], groups: [], recentFindings }, record, printer, cells, 23);
   t.regex(screen.join('\n'), /of 22\n.*✖ +outage\n(.*└ +symptom-\d\n)+.*• +change$/);
 });
 

@@ -38,7 +38,7 @@ for (const [apiKey, apiName] of apiNames) {
             const decoded = decodeFrame(plan, frame, 0, frame.length);
             const context = new MessageContext();
             const beside = (message: typeof decoded, index: number) =>
-              context.membersBeside(message, index, { showRecords: showSecrets, showSecrets });
+              context.derivedMembers(message, index, { showRecords: showSecrets, showSecrets });
             const body = bodyValue(decoded, secretEntries(decoded, showSecrets), null, beside);
             const printed = JSON.parse(JSON.stringify(body, (_, member) => (typeof member === 'bigint' ? Number(member) : member)));
             t.true(validate(printed), JSON.stringify(validate.errors?.slice(0, 3)));

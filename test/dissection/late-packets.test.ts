@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Window } from '../../src/dissection/window.ts';
+import { WindowTracker } from '../../src/dissection/window-tracker.ts';
 import { TimeWindow } from '../../src/filters/time-window.ts';
 import { LATE_NANOS, LATE_PACKETS } from '../../src/limits.ts';
 import { emptyPacket } from '../../src/pipeline/capture/packet.ts';
@@ -11,7 +11,7 @@ const SECOND = 1_000_000_000;
 function isPassed(times: readonly number[]): boolean {
   const asked = TimeWindow.of({ until: UNTIL });
   if (asked === null) throw new Error('no window');
-  const window = new Window(asked, () => ({ requests: 0, responses: 0 }));
+  const window = new WindowTracker(asked, () => ({ requests: 0, responses: 0 }));
   for (const behind of times) {
     const seconds = Date.parse(UNTIL) / 1000 + Math.floor(behind / SECOND);
     window.packet({ ...emptyPacket(), seconds, nanos: ((behind % SECOND) + SECOND) % SECOND }, null);

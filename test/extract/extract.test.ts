@@ -51,7 +51,7 @@ async function dissected(path: string, keyLogs: readonly string[] = []): Promise
 /** The TLS secrets that a capture holds. An extract leaves them out, and is read with a key log. */
 async function secretsIn(path: string): Promise<Buffer> {
   const secrets: Uint8Array[] = [];
-  const sink = { mayCome() {}, keyLog: (bytes: Uint8Array) => void secrets.push(Uint8Array.from(bytes)) };
+  const sink = { expectSecretsIn() {}, keyLog: (bytes: Uint8Array) => void secrets.push(Uint8Array.from(bytes)) };
   const reader = await openCaptures([path], { report() {} }, undefined, sink);
   try {
     for (let step = reader.next(); step !== Step.ended; step = reader.next()) if (step === Step.starved) await reader.fill();

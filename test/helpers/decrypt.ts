@@ -19,8 +19,8 @@ export interface Decrypted {
   readonly facts: TlsFacts;
 }
 
-/** Has the TLS stage read a connection, with the secrets of a key log. `beginsWhole`: its beginning is there. */
-export function decrypt(pieces: Iterable<Piece>, keyLog: string, beginsWhole = true): Decrypted {
+/** Has the TLS stage read a connection, with the secrets of a key log. `hasKnownStart`: its beginning is there. */
+export function decrypt(pieces: Iterable<Piece>, keyLog: string, hasKnownStart = true): Decrypted {
   const parts: [Buffer[], Buffer[]] = [[Buffer.alloc(0)], [Buffer.alloc(0)]];
   const told: TlsFacts[] = [];
   const inner: StreamSink = {
@@ -30,12 +30,12 @@ export function decrypt(pieces: Iterable<Piece>, keyLog: string, beginsWhole = t
       parts[direction].push(Buffer.concat([parts[direction].pop() ?? Buffer.alloc(0), bytes.subarray(start, end)]));
     },
     gap: (direction) => parts[direction].push(Buffer.alloc(0)),
-    suspect() {},
+    anomaly() {},
     hasOpen: () => false,
     end() {},
     close() {},
   };
-  const sink = decryptor(keyLog, inner, { tls: (facts) => told.push(facts) }, beginsWhole);
+  const sink = decryptor(keyLog, inner, { tls: (facts) => told.push(facts) }, hasKnownStart);
   const at = noPosition();
   for (const piece of pieces) {
     at.number++;
@@ -49,21 +49,21 @@ export function decrypt(pieces: Iterable<Piece>, keyLog: string, beginsWhole = t
 }
 
 /** A connection's way through the TLS stage, which passes on to `inner`. */
-export function decryptor(keyLog: string, inner: StreamSink, sink: Pick<TlsSink, 'tls'>, beginsWhole = true): StreamSink {
+export function decryptor(keyLog: string, inner: StreamSink, sink: Pick<TlsSink, 'tls'>, hasKnownStart = true): StreamSink {
   const secrets = new SecretStore();
   const log = new KeyLog(secrets);
   log.read(Buffer.from(keyLog, 'latin1'));
   log.end();
-  return new TlsStage(secrets, { open: () => inner }, { ...sink, secretCameLate() {} }).open(connection(beginsWhole));
+  return new TlsStage(secrets, { open: () => inner }, { ...sink, secretCameLate() {} }).open(connection(hasKnownStart));
 }
 
 /** A TCP connection between two made-up endpoints. */
-export function connection(beginsWhole: boolean): TcpConnection {
+export function connection(hasKnownStart: boolean): TcpConnection {
   return {
     stream: 0,
-    opener: beginsWhole ? 0 : null,
+    opener: hasKnownStart ? 0 : null,
     endpoint: (direction) => (direction === 0 ? '10.0.0.1:50000' : '10.0.0.2:9093'),
-    beginsWhole: () => beginsWhole,
+    hasKnownStart: () => hasKnownStart,
     seqAt: (_direction, streamOffset) => streamOffset,
     hasPackets: () => true,
   };

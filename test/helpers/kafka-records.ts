@@ -33,7 +33,7 @@ export function printedRecords({ apiKey, apiVersion, side }: KafkaFrame, frame: 
   if (plan === null) throw new Error(`no schema of API ${apiKey} version ${apiVersion}`);
   const decoded = decodeFrame(plan, frame, 0, frame.length);
   const context = new MessageContext();
-  const value = bodyValue(decoded, null, null, (message, index) => context.membersBeside(message, index, shown));
+  const value = bodyValue(decoded, null, null, (message, index) => context.derivedMembers(message, index, shown));
   const out = new ByteBuffer();
   new JsonBody(out, shown).write(decoded, null, null, context);
   return { decoded, value, text: Buffer.from(out.view()).toString() };

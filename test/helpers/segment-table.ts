@@ -112,7 +112,7 @@ class Recorder {
         count(direction, length);
         note(`${side(direction)}${cause} ${length}`, position.number);
       },
-      suspect: (direction, finding, length, position) => note(`${side(direction)}${finding} ${length}`, position.number),
+      anomaly: (direction, finding, length, position) => note(`${side(direction)}${finding} ${length}`, position.number),
       wants: (direction, length) => {
         const { wanted, wants } = this.#options;
         const at = come[direction] ?? 0;

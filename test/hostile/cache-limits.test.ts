@@ -13,7 +13,7 @@ function response(resourceName: string, count: number, value: string): Uint8Arra
 
 test('decoded frames are forgotten before they exceed MAX_MEMO_BYTES', (t) => {
   const [memo, plan] = [new FrameMemo(), planOf(32, 4, 'response')];
-  const isCached = (frame: Uint8Array) => memo.decode(plan, frame).lasting !== null;
+  const isCached = (frame: Uint8Array) => memo.decode(plan, frame).stableTape !== null;
   const frameOf = (index: number) => response(`topic${index}`, 500, 'v'.repeat(300));
   const first = frameOf(0);
   t.deepEqual([first, first, first].map(isCached), [false, false, true]);

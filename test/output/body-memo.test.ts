@@ -61,7 +61,7 @@ test('more answers than are remembered, written out in pieces, are written all t
     remembering.write(decoded, null);
     const written = take();
     out.ascii('"response":');
-    forgetful.write({ ...decoded, lasting: null }, null);
+    forgetful.write({ ...decoded, stableTape: null }, null);
     t.true(written === take());
   }
 });
@@ -102,7 +102,7 @@ test('trees of answers that come again are printed as if they were new, cut, fol
         const response = decoder.decode(planOf(version, 'response'), frame);
         remembering.print({ ...exchange, response });
         const written = take();
-        forgetful.print({ ...exchange, response: { ...response, lasting: null } });
+        forgetful.print({ ...exchange, response: { ...response, stableTape: null } });
         t.is(written, take());
       }
     }),

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { FrameReader, type Told } from '../../src/paste/frame-reader.ts';
+import { type FrameHints, FrameReader } from '../../src/paste/frame-reader.ts';
 import { apiFacts, apiNames, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { findToken } from '../../src/protocol/schema/sasl-tokens.ts';
@@ -39,8 +39,9 @@ function sized(...parts: Uint8Array[]): Buffer {
   return frame;
 }
 
-const framesOf = (told: Told, ...pieces: Uint8Array[]) => [...new FrameReader(schemas, told).read(pieces)].filter((each) => 'side' in each);
-const options: readonly Told[] = [
+const framesOf = (told: FrameHints, ...pieces: Uint8Array[]) =>
+  [...new FrameReader(schemas, told).read(pieces)].filter((each) => 'side' in each);
+const options: readonly FrameHints[] = [
   {},
   { side: 'request' },
   { side: 'response' },

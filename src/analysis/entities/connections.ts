@@ -163,13 +163,13 @@ export function isProxyHeader(bytes: Uint8Array): boolean {
 }
 
 /** Whether the server closed a connection without sending any data, after the client's first bytes matched `begins`. */
-export function closedAt(begins: (bytes: Uint8Array) => boolean, { clientBegins, serverBytes, endedBy }: Connection): boolean {
-  return serverBytes === 0 && endedBy === 'server' && begins(clientBegins);
+export function serverClosedAfter(begins: (bytes: Uint8Array) => boolean, { clientFirstBytes, serverBytes, endedBy }: Connection): boolean {
+  return serverBytes === 0 && endedBy === 'server' && begins(clientFirstBytes);
 }
 
 /**
  * Whether a SYN was retransmitted and got no reply. A client that went on to send data did get one: that capture has only one direction.
  */
-export function isIgnored({ answer, attempts, clientBytes }: Connection): boolean {
+export function isSynUnanswered({ answer, attempts, clientBytes }: Connection): boolean {
   return answer === null && attempts > 1 && clientBytes === 0;
 }

@@ -8,7 +8,7 @@ import type { PartitionLog } from '../model/traffic.ts';
 import { PROPAGATION_MILLIS } from '../timings.ts';
 import { mayBeOneCluster } from './brokers.ts';
 import { interned } from './interned.ts';
-import { flowsOf, lagsOf } from './traffic.ts';
+import { committedOffsetsOf, flowsOf } from './traffic.ts';
 
 /** A topic of one cluster, whether messages gave its name or its id. One object for each. */
 export class Topic {
@@ -81,7 +81,7 @@ const likelyNames = derived((cluster) => {
   const names = new Map<string, string>();
   const unnamed = flowsOf(cluster).filter(({ role, topic }) => role === 'consumer' && cluster.traffic.isId(topic));
   const commits = indexed(
-    lagsOf(cluster).filter(({ topic }) => cluster.topics.id(topic) === null),
+    committedOffsetsOf(cluster).filter(({ topic }) => cluster.topics.id(topic) === null),
     ({ committer }) => committer?.client,
   );
   for (const [client, flows] of indexed(unnamed, ({ origin }) => origin.client)) {

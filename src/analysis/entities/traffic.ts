@@ -53,7 +53,7 @@ export function logOf(cluster: Cluster, { topic, partition, server }: CommittedO
 }
 
 /** The committed offsets, one for each group and partition. */
-export const lagsOf = derived((cluster): readonly CommittedOffset[] => {
+export const committedOffsetsOf = derived((cluster): readonly CommittedOffset[] => {
   const offsets = [...cluster.offsets.all()];
   /** The coordinator of each group; null if it had several. */
   const coordinators = new Map<string, Server | null>();
@@ -71,7 +71,7 @@ export function isInDoubt({ commits, unsettledCommits }: CommittedOffset): boole
 }
 
 /** The offset of the oldest record that the group has not committed. */
-export function firstWaiting(cluster: Cluster, lag: CommittedOffset): number {
+export function firstUncommittedOffset(cluster: Cluster, lag: CommittedOffset): number {
   return nextRecord(logOf(cluster, lag)?.skipped, lag.committed.value ?? 0);
 }
 

@@ -24,7 +24,7 @@ export interface Bootstrap {
 }
 
 /** The broker ids or cluster ids that were seen for one server or client. */
-export interface Sightings {
+export interface SeenIds {
   readonly ids: readonly { readonly id: string; readonly origin: Origin }[];
   latest: string;
   /** An id reappeared after a different one, so both exist at the same time. */
@@ -32,7 +32,7 @@ export interface Sightings {
 }
 
 /** Collects the broker ids or cluster ids of each server or client, to find those that have several where one is expected. */
-export class Identities<Key> extends BoundedMap<Key, Sightings> {
+export class Identities<Key> extends BoundedMap<Key, SeenIds> {
   constructor(limits: Limits) {
     super(limits, 'ids of brokers and clusters', MAX_CLIENTS, ({ ids }) =>
       ids.reduce((sum, { id, origin }) => sum + id.length + originText(origin), 0),

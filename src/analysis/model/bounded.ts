@@ -3,7 +3,7 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 
 /** The members of a store's entry that say which request, topic, group or resource it is about. They determine its {@link Priority}. */
-export interface Owned {
+export interface PrioritizedEntry {
   readonly origin?: { readonly first: PacketTime };
   readonly topic?: unknown;
   readonly group?: unknown;
@@ -19,7 +19,7 @@ export type Priority = 'chosen' | 'context' | 'unrelated';
 /** Counts the entries that the model dropped at its limits. The key is a plural noun that the user sees, such as "errors". */
 export class Limits {
   readonly dropped = new Map<string, number>();
-  priorityOf: (item: Owned) => Priority = () => 'context';
+  priorityOf: (item: PrioritizedEntry) => Priority = () => 'context';
 
   drop(what: string, count = 1): void {
     this.dropped.set(what, (this.dropped.get(what) ?? 0) + count);

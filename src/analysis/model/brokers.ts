@@ -85,7 +85,7 @@ export class Brokers {
   }
 
   /** Records that a server reported this cluster id, or accepted a request that contains it. */
-  memberOf(server: Server, clusterId: string): void {
+  noteClusterOf(server: Server, clusterId: string): void {
     this.#noteCluster(clusterId);
     this.#clusterIdByServer.set(server, clusterId);
   }
@@ -96,7 +96,7 @@ export class Brokers {
   }
 
   /** Records that a server returned the configs of a broker. A broker describes only its own configs (`ConfigHelper`). */
-  answersFor(server: Server, nodeId: string): void {
+  noteDescribedConfigs(server: Server, nodeId: string): void {
     const named = this.#byNodeAndPort.get(`${nodeId}:${server.port}`);
     if (named !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, named);
   }
@@ -114,7 +114,7 @@ export class Brokers {
    * name, or an additional listener on a node's host. A proxy or a WarpStream agent handles such requests for any leader, and so isn't
    * identified as a node.
    */
-  leadsAt(server: Server, nodeId: number): void {
+  noteServedAsLeader(server: Server, nodeId: number): void {
     const known = this.#leaders.get(server);
     const node = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#hosts.get(`${nodeId} ${server.host}`) ?? null;
     // Several clusters may advertise the same node id and port.

@@ -86,7 +86,7 @@ export class Connections {
     facts: () => [],
     paths: () => [],
     stalls: () => [],
-    travel: () => null,
+    transitTime: () => null,
     clockOffsets: () => [],
     openMeter: null,
     dropped: 0,

@@ -20,7 +20,7 @@ export interface Reread {
 }
 
 /** A read_committed consumer waited at the last stable offset, with records beyond it. */
-export interface Wait {
+export interface StableOffsetWait {
   readonly offset: number;
   readonly first: PacketPosition;
   /**
@@ -35,7 +35,7 @@ export interface Wait {
 }
 
 /** A consumer got OFFSET_OUT_OF_RANGE. Offsets that the capture doesn't show are -1. */
-export interface Reset {
+export interface OffsetReset {
   readonly origin: Origin;
   readonly from: number;
   /** The offset that the consumer fetched next, and the log start offset at that time. */
@@ -60,9 +60,9 @@ export class FetchPosition {
   /** The latest reread, and the most often repeated one before it. */
   reread: Reread | null = null;
   longestReread: Reread | null = null;
-  wait: Wait | null = null;
-  longestWait: Wait | null = null;
-  reset: Reset | null = null;
+  wait: StableOffsetWait | null = null;
+  longestWait: StableOffsetWait | null = null;
+  reset: OffsetReset | null = null;
   /** The latest fetch offset, and the offset after the latest batch that was returned. */
   offset = -1;
   deliveredTo = -1;
@@ -164,6 +164,6 @@ export class FetchPosition {
   }
 }
 
-export function waitMillis(wait: Wait | null): number {
+export function waitMillis(wait: StableOffsetWait | null): number {
   return wait === null ? 0 : elapsed(wait.first, wait.until.last);
 }

@@ -31,7 +31,7 @@ export interface FetchRound {
 }
 
 /** How often something happened, and when it did first and last. */
-export interface Tally {
+export interface OccurrenceCount {
   readonly count: number;
   readonly first: PacketPosition;
   readonly last: PacketPosition;
@@ -50,10 +50,10 @@ export class Fetcher {
   hasBacklog = false;
   reusesSessions = false;
   sessionsAdded = 0;
-  sessionsEvicted: Tally | null = null;
-  wrongEpochs: Tally | null = null;
+  sessionsEvicted: OccurrenceCount | null = null;
+  wrongEpochs: OccurrenceCount | null = null;
   /** Empty responses that came within {@link BUSY_LOOP_MILLIS} of the previous empty one. */
-  spins: Tally | null = null;
+  busyLoopResponses: OccurrenceCount | null = null;
   run: SessionRun;
   /** By name or id of the topic, and partition. Followers have none. */
   readonly positions = new Map<string, SmallIndex<FetchPosition>>();
@@ -92,7 +92,7 @@ export class Fetcher {
   ended(): void {
     if (!this.isEmpty) return;
     const { last } = this.latest.origin;
-    if (elapsed(this.#emptyAt, last) < BUSY_LOOP_MILLIS) this.spins = withOccurrence(this.spins, last);
+    if (elapsed(this.#emptyAt, last) < BUSY_LOOP_MILLIS) this.busyLoopResponses = withOccurrence(this.busyLoopResponses, last);
     this.#emptyAt = last;
   }
 }
@@ -176,6 +176,6 @@ function costOf(topic: string): number {
   return 1 + Math.floor(topic.length / POSITION_TEXT);
 }
 
-function withOccurrence(tally: Tally | null, at: PacketPosition): Tally {
+function withOccurrence(tally: OccurrenceCount | null, at: PacketPosition): OccurrenceCount {
   return { count: (tally?.count ?? 0) + 1, first: tally?.first ?? at, last: at };
 }

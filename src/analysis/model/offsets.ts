@@ -30,7 +30,7 @@ interface Pause {
 }
 
 /** How a commit moved the offsets that were known before. `from` and `to` are of one partition, `forward` and `back` are sums. */
-export interface Move {
+export interface OffsetMove {
   readonly partitions: number;
   readonly from: number;
   readonly to: number;
@@ -46,7 +46,7 @@ export interface NonMemberClient {
   /** It committed more than once on the same connection. */
   isRegular: boolean;
   /** How its first commit moved the offsets. */
-  moved: Move | null;
+  moved: OffsetMove | null;
 }
 
 /** The committed offset of a group in a partition. */
@@ -115,7 +115,7 @@ export class Offsets {
   }
 
   /** Records an OffsetCommit from a client that isn't a member. Call this before passing its offsets to {@link committed}. */
-  setFromOutside({ client, endpoint }: Origin, group: string, events: readonly Committed[]): void {
+  committedByNonMember({ client, endpoint }: Origin, group: string, events: readonly Committed[]): void {
     const nonMember = this.#nonMember(client, group);
     const isFirst = nonMember.endpoint === null;
     nonMember.isRegular ||= endpoint === nonMember.endpoint;

@@ -6,7 +6,7 @@ import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import type { Origin } from './clients.ts';
 import { Listings } from './listings.ts';
-import type { Move } from './offsets.ts';
+import type { OffsetMove } from './offsets.ts';
 
 /** An admin action that a broker accepted. */
 export type Action =
@@ -18,7 +18,7 @@ export type Action =
       readonly kind: 'offsets-set' | 'offsets-deleted';
       readonly group: string;
       readonly topics: readonly string[];
-      readonly moved?: Move | null;
+      readonly moved?: OffsetMove | null;
     }
   | { readonly kind: 'acl-created' | 'acl-deleted'; readonly acl: Acl }
   /** A null value removes the quota. */

@@ -4,9 +4,9 @@ import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import { type Limits, textLength } from './bounded.ts';
 import { ClientRuns } from './client-runs.ts';
 import type { Client, Origin } from './clients.ts';
-import { ConnectionPace, type Pace } from './pace.ts';
 import type { Server } from './server.ts';
 import { SmallMap } from './small-map.ts';
+import { ConnectionTimer, type RequestTimeBreakdown } from './time-breakdown.ts';
 
 /**
  * The most values that a profile lists for one setting, for principals, or for software. There may be several, because processes may share
@@ -37,7 +37,7 @@ export class Profile {
   served: Map<Server, SmallMap<number, number>> | null = null;
   readonly runs: ClientRuns;
   /** Where the time of its Produce, Fetch and ShareFetch requests went, by API key. */
-  readonly paces = new SmallMap<number, Pace>();
+  readonly timeBreakdowns = new SmallMap<number, RequestTimeBreakdown>();
   /** By name or id of the topic. */
   commits: Map<string, Commits> | null = null;
   /** The oldest record format that it wrote. */
@@ -62,8 +62,8 @@ export class ProfiledConnection {
   readonly profile: Profile;
   /** The entry of `profile.served` for its server, once it has one. */
   served: SmallMap<number, number> | null = null;
-  readonly produces = new ConnectionPace();
-  readonly fetches = new ConnectionPace();
+  readonly produces = new ConnectionTimer();
+  readonly fetches = new ConnectionTimer();
   /** The values last seen on this connection, so that settings are read again only when they change. */
   acks: number | null = null;
   fetchMinBytes: number | null = null;

@@ -210,7 +210,7 @@ export class Gauge {
   }
 
   /** The time at which the gauge last rose above a value; null if it isn't above that value now, or always was. */
-  passed(value: number): number | null {
+  roseAboveAt(value: number): number | null {
     let at = this.#data.length;
     while (at > 0 && (this.#data[at - 1] as number) > value) at -= 2;
     if (at === 0 || at === this.#data.length) return null;

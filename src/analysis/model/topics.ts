@@ -99,7 +99,7 @@ export class Topics {
     return this.#ids.get(this.key(name, server)) ?? this.batchNames.idOf(name) ?? null;
   }
 
-  counted(name: string, partitions: number, server: Server): void {
+  notePartitionCount(name: string, partitions: number, server: Server): void {
     const cluster = this.#clusterOf(name, server);
     const knownCluster = this.#clusterNumbers.get(name) ?? (this.#partitionCounts.has(name) ? 0 : cluster);
     if (cluster !== 0 || knownCluster !== 0) this.#clusterNumbers.set(name, knownCluster === cluster ? knownCluster : SEVERAL_CLUSTERS);
@@ -122,7 +122,7 @@ export class Topics {
   }
 
   /** Records the state of a partition, as the controller decided it or as a broker has it in its metadata cache. */
-  stated(topic: string, partition: number, state: PartitionState, source: 'controller' | 'broker'): void {
+  noteState(topic: string, partition: number, state: PartitionState, source: 'controller' | 'broker'): void {
     const from = this.partition(topic, partition, state.server);
     if (from !== undefined && (isSameState(from, state) || this.#isStale(state, from, source))) return;
     const to = this.#share(state, from !== undefined);

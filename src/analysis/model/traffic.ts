@@ -4,7 +4,7 @@ import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { errorFacts } from '../../protocol/schema/error-table.ts';
 import { type Outcome, outcomeOf } from '../../protocol/schema/produce-outcome.ts';
 import { isAfter } from '../instants.ts';
-import { Capacity, type Limits, type Owned } from './bounded.ts';
+import { Capacity, type Limits, type PrioritizedEntry } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Retries } from './retries.ts';
@@ -261,7 +261,7 @@ export class Traffic {
     return known;
   }
 
-  #reserve(what: 'flows' | 'partitions', text: number, owned: Owned): boolean {
+  #reserve(what: 'flows' | 'partitions', text: number, owned: PrioritizedEntry): boolean {
     const priority = this.#limits.priorityOf(owned);
     const hasRoom = this.#capacity[what].fits(1, priority);
     if (hasRoom) this.#capacity[what].take(1 + Math.floor(text / ENTRY_TEXT), priority);

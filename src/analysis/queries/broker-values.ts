@@ -97,10 +97,10 @@ function startsOf({ resource, facts }: View, history: ConfigHistory, options: Ti
  */
 function chosenPart(run: Run, scope: Scope): Run[] {
   if (scope.exchanges === null) return [run];
-  if (run.sights.length === 0) return scope.overlaps(run.first, null) ? [run] : [];
-  const sights = run.sights.filter(({ at }) => scope.hasPacket(at));
-  const [first, last] = [sights[0], sights.at(-1)];
-  return first && last ? [{ entry: run.entry, first: first.at, last: last.at, sights }] : [];
+  if (run.observations.length === 0) return scope.overlaps(run.first, null) ? [run] : [];
+  const observations = run.observations.filter(({ at }) => scope.hasPacket(at));
+  const [first, last] = [observations[0], observations.at(-1)];
+  return first && last ? [{ entry: run.entry, first: first.at, last: last.at, observations }] : [];
 }
 
 function isOfLog(facts: View['facts']): facts is readonly [LogRecord, ...LogRecord[]] {
@@ -108,7 +108,7 @@ function isOfLog(facts: View['facts']): facts is readonly [LogRecord, ...LogReco
 }
 
 function runAt(at: PacketPosition, key: string, value: string | null, source: number, isSensitive = false): Run {
-  return { entry: { key, value, source, isSensitive, type: UNKNOWN_TYPE, fallbacks: [] }, first: at, last: at, sights: [] };
+  return { entry: { key, value, source, isSensitive, type: UNKNOWN_TYPE, fallbacks: [] }, first: at, last: at, observations: [] };
 }
 
 /**
@@ -191,10 +191,10 @@ function rowsOf(
  * The number of responses in a run, by client id. A description sums up equal responses from one listener. If a different value from
  * another listener falls within it, all of its responses but the last count for the earlier run.
  */
-function clientsOf({ sights }: Run): [string, number][] {
+function clientsOf({ observations }: Run): [string, number][] {
   const counts = new Map<string, number>();
   const add = (clientId: string | null, count: number) => counts.set(clientId ?? '(null)', (counts.get(clientId ?? '(null)') ?? 0) + count);
-  for (const { description, isLast } of sights) {
+  for (const { description, isLast } of observations) {
     const { clientId, count, otherClients, first, last } = description;
     add(clientId, isLast ? 1 : first === last ? count : count - 1);
     if (!isLast) for (const [other, times] of otherClients ?? []) add(other, times);

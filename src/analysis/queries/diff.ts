@@ -111,7 +111,7 @@ function includes({ side, scope }: Side, { type, name }: Resource, server: Serve
 }
 
 /** The unambiguous names (`topic:NAME@CLUSTER`) of a side's topic, one for each cluster that has a topic of this name. */
-export function namesakesOf(side: Side): string[] {
+export function qualifiedTopicNames(side: Side): string[] {
   const { configs } = side.cluster;
   const resource = side.side.kind === 'topic' ? configs.get(TOPIC, side.side.topic) : undefined;
   if (resource === undefined) return [];

@@ -1,7 +1,7 @@
 import { indexed, maxOf } from '../../base/collections.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import { groupAt } from '../entities/groups.ts';
-import { type CommittedOffset, flowsOf, lagSums, lagsOf } from '../entities/traffic.ts';
+import { type CommittedOffset, committedOffsetsOf, flowsOf, lagSums } from '../entities/traffic.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
 import { secondsAt, secondsOf } from '../model/series.ts';
@@ -86,7 +86,7 @@ const hostsWithSeveralClientHosts = derived((cluster) => {
   const origins = [
     ...flowsOf(cluster).map(({ origin }) => origin),
     ...[...cluster.groups.members()].flatMap(({ origin, latest }) => [origin, latest]),
-    ...lagsOf(cluster).flatMap(({ committer }) => committer ?? []),
+    ...committedOffsetsOf(cluster).flatMap(({ committer }) => committer ?? []),
   ];
   const byHost = [...indexed(origins, ({ server }) => server.host)];
   return new Set(byHost.flatMap(([host, all]) => (all.some(({ client }) => client.host !== all[0].client.host) ? [host] : [])));
@@ -97,7 +97,7 @@ const fetchesByReader = derived((cluster) => {
   return indexed(fetches, ({ origin, topic }) => `${origin.client.serial} ${topic}`);
 });
 
-const lagsByKey = derived((cluster) => new Map(lagsOf(cluster).map((lag) => [keyOf(cluster, lag), lag])));
+const lagsByKey = derived((cluster) => new Map(committedOffsetsOf(cluster).map((lag) => [keyOf(cluster, lag), lag])));
 
 function keyOf(cluster: Cluster, { server, partition, topic, group }: CommittedOffset): string {
   return `${clusterIdOf(cluster, server)} ${partition} ${topic} ${group}`;

@@ -17,12 +17,12 @@ import { clusterIdOf } from '../entities/brokers.ts';
 import {
   type CommittedOffset,
   codecsText,
-  firstWaiting,
+  committedOffsetsOf,
+  firstUncommittedOffset,
   flowsOf,
   groupOfFlow,
   isInDoubt,
   lagAt,
-  lagsOf,
   logOf,
   partitionOf,
   partitionsOf,
@@ -73,7 +73,7 @@ export class TrafficQuery {
     const fetching = new Set(exchanges && this.#flows.map(this.#groupOf));
     const tookPart = (group: string) =>
       exchanges === null || (exchanges.isTimeOnly ? start !== null : matches.groups.has(group) || fetching.has(group));
-    this.#lags = lagsOf(this.#offsets).filter(({ topic, group }) => this.#isChosen(topic, group) && tookPart(group));
+    this.#lags = committedOffsetsOf(this.#offsets).filter(({ topic, group }) => this.#isChosen(topic, group) && tookPart(group));
     const { topics } = scope.cluster;
     const later = topics.changes.all().filter(({ to }) => !scope.overlaps(to.since, null));
     this.#laterChanges = indexed(later, ({ topic, partition, to }) => `${partition} ${topics.key(topics.name(topic), to.server)}`);
@@ -276,8 +276,8 @@ export class TrafficQuery {
     const end = this.#span?.end ?? null;
     const offsets = this.#offsets;
     const highWatermarkOf = (lag: CommittedOffset) => logOf(offsets, lag)?.highWatermark;
-    const behind = known.filter((lag) => firstWaiting(offsets, lag) < (highWatermarkOf(lag)?.value ?? 0));
-    const arrival = (lag: CommittedOffset) => highWatermarkOf(lag)?.passed(firstWaiting(offsets, lag)) ?? null;
+    const behind = known.filter((lag) => firstUncommittedOffset(offsets, lag) < (highWatermarkOf(lag)?.value ?? 0));
+    const arrival = (lag: CommittedOffset) => highWatermarkOf(lag)?.roseAboveAt(firstUncommittedOffset(offsets, lag)) ?? null;
     const waited = (lag: CommittedOffset, until: number) => until - (arrival(lag) ?? highWatermarkOf(lag)?.first?.time ?? until);
     const atLeast = end && rounded(maxOf(behind, (lag) => Math.max(0, waited(lag, this.#knownUntil(lag) ?? end))));
     return {

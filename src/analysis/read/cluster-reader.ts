@@ -24,7 +24,7 @@ export class ClusterReader implements TrafficObserver {
   readonly apis: ReadonlySet<number>;
   readonly followsMetadataLog: boolean;
   readonly foldsConfigs = true;
-  tellsTwinsApart = false;
+  wantsDuplicates = false;
   /** Absent unless a reader needs TCP analysis, which costs time for each packet. */
   readonly watchConnections?: (watched: WatchedConnections) => void;
   readonly #scope: Scope;
@@ -36,7 +36,7 @@ export class ClusterReader implements TrafficObserver {
    * For a connection that the capture has twice (through NAT or a proxy), if a filter admits the second copy: the model must not count it
    * twice.
    */
-  readonly #twinHooks: Hooks;
+  readonly #duplicateHooks: Hooks;
   readonly #matcher: Matcher | null;
 
   /** `readers` see everything, whatever the scope. */
@@ -46,7 +46,7 @@ export class ClusterReader implements TrafficObserver {
     this.#sessions = new Sessions(this.#cluster.directory);
     this.#readers = [logins, names, ...readers];
     this.#hooks = new Hooks(this.#readers, this.#cluster);
-    this.#twinHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#cluster) : this.#hooks;
+    this.#duplicateHooks = scope.filter && filteredCounts.volumes ? new Hooks([logins], this.#cluster) : this.#hooks;
     this.#matcher = scope.filter && new Matcher(scope, filteredCounts);
     this.apis = new Set(this.#hooks.byApi.keys());
     this.followsMetadataLog = readers.some(({ metadataLog }) => metadataLog);
@@ -69,7 +69,7 @@ export class ClusterReader implements TrafficObserver {
     }
   }
 
-  begins(start: PacketPosition): void {
+  onFirstPacket(start: PacketPosition): void {
     this.#scope.start = start;
   }
 
@@ -143,7 +143,7 @@ export class ClusterReader implements TrafficObserver {
     this.tls({ ...unknown, stream, client, server, first: copyPosition(at), decrypted: false, reason: 'plain-text-client' });
   }
 
-  #hooksOf({ twin }: KafkaConnection): Hooks {
-    return twin === undefined ? this.#hooks : this.#twinHooks;
+  #hooksOf({ duplicateOf }: KafkaConnection): Hooks {
+    return duplicateOf === undefined ? this.#hooks : this.#duplicateHooks;
   }
 }

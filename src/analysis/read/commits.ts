@@ -10,7 +10,7 @@ export const commits: Reader = {
     if (request === null) return;
     const { groupId, memberId, generationIdOrMemberEpoch: generation = 0 } = request;
     const events = accepted(exchange, memberId ? groups.seen(origin, groupId, memberId, generation) : null);
-    if (generation < 0 && events.length > 0) offsets.setFromOutside(origin, groupId, events);
+    if (generation < 0 && events.length > 0) offsets.committedByNonMember(origin, groupId, events);
     for (const event of events) offsets.committed(event);
   },
   TxnOffsetCommit(exchange, { offsets, groups }) {

@@ -2,10 +2,10 @@ import { grouped } from '../../base/collections.ts';
 import { MAX_MEMO_BYTES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
-import { unfolded } from '../../protocol/decode/folded.ts';
+import { withDeferredConfigs } from '../../protocol/decode/deferred-configs.ts';
 import { loggedConfigs } from '../../protocol/decode/records/logged-configs.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
-import { type Bodies, type Cut, entryOf, partialViewOf } from '../../protocol/decode/views.ts';
+import { type Bodies, entryOf, type PartialBody, partialViewOf } from '../../protocol/decode/views.ts';
 import { nodeAt } from '../../protocol/decode/walk.ts';
 import { WireMemo } from '../../protocol/decode/wire-memo.ts';
 import { FETCH_SNAPSHOT } from '../../protocol/schema/api-keys.ts';
@@ -19,7 +19,7 @@ import { forwardedTo, type Read, type Reader } from './reader.ts';
 type Result = Bodies['DescribeConfigsResponse']['results'][number];
 
 /** A resource in a request that writes configs, or in its response. */
-type Written = Cut<
+type Written = PartialBody<
   Bodies['IncrementalAlterConfigsRequest']['resources'][number] & { name: string; errorCode: number; errorMessage: string | null }
 >;
 
@@ -33,7 +33,7 @@ export function describedConfigs(mayMerge: (one: PacketPosition, other: PacketPo
       for (const result of response.results) {
         const resource = resourceOf(result);
         if (result.errorCode !== 0) continue;
-        cluster.configs.turnTo(resource, origin);
+        cluster.configs.setCurrentResource(resource, origin);
         const configs = configSetOf(result, resource, decoded.response as Decoded, cluster.configs.sets);
         if (configs === null) continue;
         // Brokers up to 2.3 return no configs for an empty list of keys. Only the cluster-wide defaults can really be empty.
@@ -60,8 +60,8 @@ export function writtenConfigs(): Reader {
         const millis = Number(timestamp);
         const at = { ...origin.last, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false };
         const record = { key, value, offset: origin.apiKey === FETCH_SNAPSHOT ? null : Number(offset), at };
-        cluster.configs.turnTo(resource, origin);
-        if (request?.clusterId) cluster.brokers.memberOf(origin.server, request.clusterId);
+        cluster.configs.setCurrentResource(resource, origin);
+        if (request?.clusterId) cluster.brokers.noteClusterOf(origin.server, request.clusterId);
         cluster.configs.logged(resource, record, request?.clusterId ?? null, origin);
       }
     },
@@ -86,7 +86,7 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
     for (const written of (resources ?? topics ?? []) as Written[]) {
       const resource = resourceOf(written);
       if ((written.resourceName ?? written.name) === undefined) continue;
-      cluster.configs.turnTo(resource, origin);
+      cluster.configs.setCurrentResource(resource, origin);
       const result = results.get(idOf(written))?.pop();
       const hasConfigs = response?.error === null && result?.configs?.length;
       const created = hasConfigs ? configSetOf(result as Result, resource, response, cluster.configs.sets) : null;
@@ -108,7 +108,7 @@ function readWrite(): Read<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateT
   };
 }
 
-type NewTopic = Cut<Omit<Bodies['CreateTopicsRequest']['topics'][number], 'configs'>>;
+type NewTopic = PartialBody<Omit<Bodies['CreateTopicsRequest']['topics'][number], 'configs'>>;
 
 /**
  * A count of -1 leaves the choice to the broker (KIP-464), or to the assignments. Reuses `previous` if it is equal, because the topics of a
@@ -150,8 +150,8 @@ function configSetOf(result: Result, resource: Resource, response: Decoded, sets
   const [start, end] = [origin + (tape[list + Word.start] as number), origin + (tape[list + Word.end] as number)];
   const known = memo.get(node, own, bytes, start, end);
   if (known !== null) return known;
-  const set = sets.of(unfolded(response, result).configs.map((config) => entryFrom(config, own)));
-  if (set !== null && memo.isMetAgain) memo.keep(node, own, bytes, start, end, set, 0);
+  const set = sets.of(withDeferredConfigs(response, result).configs.map((config) => entryFrom(config, own)));
+  if (set !== null && memo.wasSeenBefore) memo.keep(node, own, bytes, start, end, set, 0);
   return set;
 }
 

@@ -117,8 +117,12 @@ function readSkipped(
   if (requestOutline?.isolationLevel === READ_COMMITTED) flow.recordsAborted ??= 0;
   const { records, firstOffset, nextOffset } = event.batches;
   if ((records === nextOffset - firstOffset && data.abortedTransactions === NO_ENTRY) || decoded.response === null) return;
-  const { markers, abortedRecords, tail } = skippedBatchesOf(decoded.response, data, Boolean(decoded.exchange.response?.omittedBytes));
-  if (tail >= 0) traffic.skipped(event, tail);
+  const { markers, abortedRecords, skippedFromOffset } = skippedBatchesOf(
+    decoded.response,
+    data,
+    Boolean(decoded.exchange.response?.omittedBytes),
+  );
+  if (skippedFromOffset >= 0) traffic.skipped(event, skippedFromOffset);
   if (abortedRecords > 0) flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
   for (const marker of markers) transactions.markerFetched(event, marker);
 }

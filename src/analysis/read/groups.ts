@@ -1,4 +1,4 @@
-import { ConsumerProtocol } from '../../protocol/decode/records/own-records.ts';
+import { ConsumerProtocol } from '../../protocol/decode/records/internal-records.ts';
 import { viewOf } from '../../protocol/decode/views.ts';
 import { elapsed } from '../instants.ts';
 import type { Origin } from '../model/clients.ts';

@@ -1,6 +1,6 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { isMisfit, type Read, ReadExchange, type Reader, readOf } from './reader.ts';
+import { isMalformed, type Read, ReadExchange, type Reader, readOf } from './reader.ts';
 
 /**
  * Calls the functions of a list of readers, which are looked up once, with the model that they write. A message that doesn't match its
@@ -22,7 +22,7 @@ export class Hooks {
     this.request = readers.flatMap(({ request }) => request ?? []);
     this.call = readers.flatMap(({ call }) => call ?? []);
     this.#metadataLog = readers.flatMap(({ metadataLog }) => (metadataLog as Read | undefined) ?? []);
-    const tolerant = readers.filter(({ readsMisfits }) => readsMisfits);
+    const tolerant = readers.filter(({ readsMalformed }) => readsMalformed);
     this.#readsOfMalformed = new Set([...this.byApi.keys()].flatMap((apiKey) => readsOf(apiKey, tolerant)));
   }
 
@@ -44,8 +44,8 @@ export class Hooks {
  */
 function withoutMalformed(exchange: ReadExchange): ReadExchange {
   const { origin, decoded, session } = exchange;
-  const request = decoded.request?.error && isMisfit(decoded.request, decoded.exchange.request) ? null : decoded.request;
-  const response = isMisfit(decoded.response, decoded.exchange.response) ? null : decoded.response;
+  const request = decoded.request?.error && isMalformed(decoded.request, decoded.exchange.request) ? null : decoded.request;
+  const response = isMalformed(decoded.response, decoded.exchange.response) ? null : decoded.response;
   if (request === decoded.request && response === decoded.response) return exchange;
   return new ReadExchange(origin, { ...decoded, request, response }, session);
 }

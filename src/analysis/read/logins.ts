@@ -3,7 +3,7 @@ import type { Reader } from './reader.ts';
 
 /** Reads the client software and the principal of each connection. */
 export const logins: Reader = {
-  readsMisfits: true,
+  readsMalformed: true,
   ApiVersions({ request, session }) {
     const { clientSoftwareName: name, clientSoftwareVersion: version } = request ?? {};
     if (name !== undefined && version !== undefined) session.software = { name, version };

@@ -80,12 +80,12 @@ export class Matcher {
   #count(call: Call, session: Session): void {
     const { apiKey, clientId, first, connection } = call;
     const { cluster } = this.#requests;
-    const { clients, servers, twins } = this.#scope.matches;
+    const { clients, servers, duplicateConnections } = this.#scope.matches;
     for (const read of this.#requests.request) read(apiKey, clientId, first, session, cluster);
     for (const read of this.#requests.call) read(call, session, cluster);
     clients.ensure(session.origin(cluster.clients, clientId, apiKey, first, first).client, present);
     servers.ensure(session.server, present);
-    if (connection.twin) twins.set(`${connection.twin.client} ${connection.twin.server}`, connection);
+    if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);
   }
 
   /**

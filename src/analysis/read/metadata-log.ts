@@ -15,10 +15,10 @@ export const metadataLog: Reader = {
     if (response === null || !('responses' in response) || decoded.response === null) return;
     // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`).
     const clusterId = request?.clusterId ?? null;
-    if (clusterId !== null && !response.errorCode) cluster.brokers.memberOf(origin.server, clusterId);
+    if (clusterId !== null && !response.errorCode) cluster.brokers.noteClusterOf(origin.server, clusterId);
     const { logOffsets } = cluster.topics;
     for (const partition of response.responses.flatMap(({ partitions }) => partitions)) {
-      for (const { record, meaning } of decoded.context?.ownRecords(decoded.response, entryOf(partition, 'records')) ?? []) {
+      for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, entryOf(partition, 'records')) ?? []) {
         const isFresh = Math.abs(origin.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
         // Every broker fetches every record.
         if (!isFresh || Number(record.offset) <= (logOffsets.get(clusterId) ?? -1) || !meaning.value?.data) continue;
@@ -46,5 +46,5 @@ function readRecord(data: Decoded, { server, last: at }: Origin, { topics, serve
   const [leader, isr, replicas] = [change.leader ?? known?.leader, change.isr ?? known?.isr, change.replicas ?? known?.replicas ?? []];
   const leaderEpoch = known === undefined || known.leaderEpoch < 0 ? -1 : known.leaderEpoch + Number(leader !== known.leader);
   if (leader !== undefined && isr !== undefined)
-    topics.stated(change.topicId, change.partitionId, { leader, leaderEpoch, isr, replicas, since: at, server }, 'controller');
+    topics.noteState(change.topicId, change.partitionId, { leader, leaderEpoch, isr, replicas, since: at, server }, 'controller');
 }

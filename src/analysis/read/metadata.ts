@@ -17,7 +17,7 @@ export const names: Reader = {
     if (decoded.response === null) return;
     const response = partialViewOf<'MetadataResponse'>(decoded.response);
     const { clusterId = null } = response;
-    if (clusterId !== null) brokers.memberOf(origin.server, clusterId);
+    if (clusterId !== null) brokers.noteClusterOf(origin.server, clusterId);
     for (const { nodeId = -1, host = '', port } of response.brokers ?? [])
       if (port !== undefined) brokers.advertised({ clusterId, nodeId, host, port });
     for (const { topicId, name = null } of response.topics ?? []) topics.named(topicId, name, origin.server);
@@ -25,7 +25,7 @@ export const names: Reader = {
   DescribeCluster({ origin, response }, { brokers }) {
     if (response?.errorCode !== 0) return;
     const { clusterId, endpointType = BROKER_ENDPOINTS } = response;
-    brokers.memberOf(origin.server, clusterId);
+    brokers.noteClusterOf(origin.server, clusterId);
     if (endpointType !== BROKER_ENDPOINTS) return;
     for (const { brokerId: nodeId, host, port } of response.brokers) brokers.advertised({ clusterId, nodeId, host, port });
   },
@@ -38,12 +38,12 @@ export const names: Reader = {
   BrokerRegistration({ origin, request, response }, { brokers }) {
     if (request === null || response?.errorCode !== 0) return;
     const { clusterId, brokerId: nodeId } = request;
-    brokers.memberOf(origin.server, clusterId);
+    brokers.noteClusterOf(origin.server, clusterId);
     for (const { host, port } of request.listeners) brokers.advertised({ clusterId, nodeId, host, port });
   },
   DescribeConfigs({ origin, response }, { brokers }) {
     for (const result of response?.results ?? [])
-      if (result.resourceType === BROKER && result.errorCode === 0) brokers.answersFor(origin.server, result.resourceName);
+      if (result.resourceType === BROKER && result.errorCode === 0) brokers.noteDescribedConfigs(origin.server, result.resourceName);
   },
   DescribeTopicPartitions({ origin, response }, { topics }) {
     for (const { topicId, name } of response?.topics ?? []) topics.named(topicId, name, origin.server);
@@ -75,7 +75,7 @@ function readDecisions(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMetadata'>
     topics.named(topic.topicId, topic.topicName, server);
     for (const { topicName = topic.topicName, partitionIndex, leader, leaderEpoch, isr, replicas } of topic.partitionStates) {
       if (leader === BEING_DELETED) topics.deleted(topicName, partitionIndex, server);
-      else topics.stated(topicName, partitionIndex, { leader, leaderEpoch, isr, replicas, since, server }, 'controller');
+      else topics.noteState(topicName, partitionIndex, { leader, leaderEpoch, isr, replicas, since, server }, 'controller');
     }
   }
 }
@@ -88,8 +88,8 @@ function readTopic(
   if (name === null) return;
   let count = 0;
   for (const { partitionIndex, leaderId: leader, leaderEpoch = -1, isrNodes: isr, replicaNodes: replicas } of partitions) {
-    topics.stated(name, partitionIndex, { leader, leaderEpoch, isr, replicas, since: last, server }, 'broker');
+    topics.noteState(name, partitionIndex, { leader, leaderEpoch, isr, replicas, since: last, server }, 'broker');
     count = Math.max(count, partitionIndex + 1);
   }
-  if (count > 0) topics.counted(name, count, server);
+  if (count > 0) topics.notePartitionCount(name, count, server);
 }

@@ -10,7 +10,7 @@ export const pathUses: Reader = {
   call({ connection, clientId, apiKey, first, response }, session, { network, clients, connections }) {
     if (session.use === null) {
       session.use = network.opened(connection.stream, session.origin(clients, clientId, apiKey, first, first));
-      session.travel = connections.watched.travel(connection.client, connection.server);
+      session.transitTime = connections.watched.transitTime(connection.client, connection.server);
     }
     const { use } = session;
     if (apiKey !== PRODUCE) return;

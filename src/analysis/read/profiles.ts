@@ -1,7 +1,7 @@
 import { FETCH } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { type ConnectionPace, Pace } from '../model/pace.ts';
 import type { Profile, ProfiledConnection } from '../model/profiles.ts';
+import { type ConnectionTimer, RequestTimeBreakdown } from '../model/time-breakdown.ts';
 import { topicOf } from './commits.ts';
 import { READ_COMMITTED } from './fetch-positions.ts';
 import { batchesOf } from './partitions.ts';
@@ -166,7 +166,7 @@ function noteFetchLimits({ request }: ReadExchange<'Fetch'>, profile: Profile, c
 }
 
 /** Adds the times of an exchange to the profile. Returns how many milliseconds the broker held the request; 0 without a response. */
-function addTime(exchange: ReadExchange, profile: Profile, connection: ConnectionPace, allowedMillis: number): number {
+function addTime(exchange: ReadExchange, profile: Profile, connection: ConnectionTimer, allowedMillis: number): number {
   const { origin, decoded, session, requestOutline, responseOutline } = exchange;
   const { request, response, waited } = decoded.exchange;
   if (request.last === null || (!response?.last && requestOutline?.acks !== 0)) {
@@ -179,14 +179,14 @@ function addTime(exchange: ReadExchange, profile: Profile, connection: Connectio
     sent: request.last,
     responded: response?.first ?? null,
     allowedMillis: allowedMillis + (isBehindFetch ? waited.nanos / 1e6 : 0),
-    roundTripMillis: session.travel === null ? 0 : session.travel.betweenTapsMillis + session.travel.toServerMillis,
+    roundTripMillis: session.transitTime === null ? 0 : session.transitTime.betweenTapsMillis + session.transitTime.toServerMillis,
     throttleMillis: responseOutline?.throttleTimeMs ?? 0,
   });
 }
 
-function timeBreakdownOf({ paces }: Profile, apiKey: number): Pace {
-  if (!paces.has(apiKey)) paces.set(apiKey, new Pace());
-  return paces.get(apiKey) as Pace;
+function timeBreakdownOf({ timeBreakdowns }: Profile, apiKey: number): RequestTimeBreakdown {
+  if (!timeBreakdowns.has(apiKey)) timeBreakdowns.set(apiKey, new RequestTimeBreakdown());
+  return timeBreakdowns.get(apiKey) as RequestTimeBreakdown;
 }
 
 function readCommit(

@@ -55,7 +55,7 @@ export class ReadExchange<Name extends Api = Api> {
  * Whether a message doesn't match its schema: some bytes could not be decoded, though none is missing from the capture. Any of its fields
  * may then have been read at a wrong position.
  */
-export function isMisfit(message: Decoded | null, frame: Frame | null): boolean {
+export function isMalformed(message: Decoded | null, frame: Frame | null): boolean {
   return message !== null && (message.error !== null || message.trailingBytes > 0) && !frame?.damage;
 }
 
@@ -67,7 +67,7 @@ export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluste
 export type Reader = { readonly [Name in Api]?: Read<Name> } & {
   readonly every?: Read;
   /** The reader also gets the messages that don't match their schema. Set this only if no finding depends on what it reads from them. */
-  readonly readsMisfits?: true;
+  readonly readsMalformed?: true;
   /** Called when a request begins. `first` is valid only during the call. */
   readonly request?: (apiKey: number, clientId: Uint8Array | null, first: PacketPosition, session: Session, cluster: Cluster) => void;
   /**

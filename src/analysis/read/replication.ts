@@ -33,7 +33,7 @@ export const replication: Reader = {
       for (const { partitionIndex, errorCode, leaderId: leader, leaderEpoch, isr } of partitions) {
         const replicas = topics.partition(topic, partitionIndex, server)?.replicas ?? [];
         if (errorCode === 0)
-          topics.stated(topic, partitionIndex, { leader, leaderEpoch, isr, replicas, since: last, server }, 'controller');
+          topics.noteState(topic, partitionIndex, { leader, leaderEpoch, isr, replicas, since: last, server }, 'controller');
       }
     }
   },
@@ -56,7 +56,7 @@ function checkLeader({ server }: Origin, response: Outline | null, { brokers, to
       const state = errorCode === 0 ? topics.partition(topic, partition, server) : undefined;
       if (state === undefined) return;
       checked.leaderChecks++;
-      brokers.leadsAt(server, state.leader);
+      brokers.noteServedAsLeader(server, state.leader);
     }
   }
 }

@@ -11,7 +11,7 @@ import type { Session } from './session.ts';
 
 /** Counts requests, their bytes and their times. */
 export const requests: Reader = {
-  readsMisfits: true,
+  readsMalformed: true,
   request(apiKey, clientId, first, session, cluster) {
     if (apiKey !== DESCRIBE_CONFIGS) return;
     const client = cluster.requests.ofConfigClient(clientId && utf8Text(clientId));
@@ -29,9 +29,9 @@ export const requests: Reader = {
     count(api, call);
     if (api.times !== null && response !== null) {
       const nanos = last === null ? Number.NaN : nanosBetween(last, response.first);
-      const betweenTaps = session.travel?.betweenTapsMillis ?? 0;
+      const betweenTaps = session.transitTime?.betweenTapsMillis ?? 0;
       api.times.broker.record(brokerNanos(nanos, waited?.nanos ?? 0, betweenTaps));
-      api.times.atBroker.record(brokerNanos(nanos, waited?.nanos ?? 0, betweenTaps + (session.travel?.toServerMillis ?? 0)));
+      api.times.atBroker.record(brokerNanos(nanos, waited?.nanos ?? 0, betweenTaps + (session.transitTime?.toServerMillis ?? 0)));
       if (last !== null && response.last !== null) api.times.latency.record(nanosBetween(last, response.last));
       if (response.last !== null) api.times.transfer.record(nanosBetween(response.first, response.last));
     }

@@ -3,7 +3,7 @@ import { hostOf } from '../../contract/address.ts';
 import type { Software } from '../../contract/profile-row.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
-import type { Travel } from '../../pipeline/tcp/connection-facts.ts';
+import type { TransitTime } from '../../pipeline/tcp/connection-facts.ts';
 import { readSaslToken, type SaslToken } from '../../protocol/decode/sasl.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import type { Client, Clients, Origin } from '../model/clients.ts';
@@ -49,7 +49,7 @@ export class Session {
   configClients: WeakSet<ConfigClient> | null = null;
   /** Both are set at the connection's first call. */
   use: ConnectionUse | null = null;
-  travel: Travel | null = null;
+  transitTime: TransitTime | null = null;
   /** Nearly always has one entry, but a proxy may forward the requests of several clients. */
   readonly profiled = new Map<Client, ProfiledConnection>();
   usesSasl = false;

@@ -32,7 +32,7 @@ export class SingleClientReader {
     const hooks = new Hooks(profileReaders, cluster);
     this.#filter = filter;
     this.reader = {
-      readsMisfits: true,
+      readsMalformed: true,
       every: (exchange) => {
         if (this.#wants(exchange.origin.client)) hooks.exchange(exchange);
       },

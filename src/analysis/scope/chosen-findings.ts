@@ -114,9 +114,10 @@ function withAliases(names: Names, brokers: readonly Broker[], { cluster, matche
   const nodes = [...names.servers].map((server) => brokerAt(cluster, server));
   for (const { nodeId } of nodes) if (nodeId !== null) names.of(BROKER).add(String(nodeId));
   for (const { servers } of [...nodes, ...brokers]) for (const server of servers) names.servers.add(server);
-  for (const { twin, client, server } of matches.twins.values()) {
-    if (twin && names.servers.has(serverAt(cluster, twin.server, twin.stream))) names.servers.add(serverAt(cluster, server));
-    if (twin && (names.clients.has(twin.client) || names.clients.has(hostOf(twin.client)))) names.clients.add(client);
+  for (const { duplicateOf, client, server } of matches.duplicateConnections.values()) {
+    if (duplicateOf && names.servers.has(serverAt(cluster, duplicateOf.server, duplicateOf.stream)))
+      names.servers.add(serverAt(cluster, server));
+    if (duplicateOf && (names.clients.has(duplicateOf.client) || names.clients.has(hostOf(duplicateOf.client)))) names.clients.add(client);
   }
   return names;
 }

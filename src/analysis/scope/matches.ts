@@ -20,13 +20,13 @@ export class Matches {
   readonly topics: BoundedMap<string, true>;
   readonly groups: BoundedMap<string, true>;
   /** Connections that matched by their addresses after NAT. The key is the `client server` pair under which the model has them. */
-  readonly twins: BoundedMap<string, KafkaConnection>;
+  readonly duplicateConnections: BoundedMap<string, KafkaConnection>;
 
   constructor(limits: Limits) {
     this.clients = new BoundedMap(limits, 'matching clients', MAX_CLIENTS);
     this.servers = new BoundedMap(limits, 'matching servers', MAX_CLIENTS);
     this.topics = new BoundedMap(limits, 'matching topics', MAX_TOPIC_NAMES);
     this.groups = new BoundedMap(limits, 'matching groups', MAX_TOPIC_NAMES);
-    this.twins = new BoundedMap(limits, 'matching translated connections', MAX_CLIENTS);
+    this.duplicateConnections = new BoundedMap(limits, 'matching translated connections', MAX_CLIENTS);
   }
 }

@@ -3,7 +3,7 @@ import { BROKER, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Finding, Subject } from '../findings/rule.ts';
-import type { Owned } from '../model/bounded.ts';
+import type { PrioritizedEntry } from '../model/bounded.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Server } from '../model/server.ts';
 
@@ -25,7 +25,7 @@ export class Names {
     return names;
   }
 
-  add(resource: NonNullable<Owned['resource']>): void {
+  add(resource: NonNullable<PrioritizedEntry['resource']>): void {
     this.of(resourceOf(resource).type).add(resource.name);
   }
 
@@ -37,7 +37,7 @@ export class Names {
 const typesByName = new Map(Array.from(resourceTypes, ([type, typeName]) => [typeName, type]));
 
 /** Users, quotas and other resources without configs get type 0, which only a filter name without a type matches. */
-export function resourceOf(resource: NonNullable<Owned['resource']>): Resource {
+export function resourceOf(resource: NonNullable<PrioritizedEntry['resource']>): Resource {
   if ('type' in resource) return resource;
   const { typeName, name } = resource;
   return { type: typesByName.get(typeName) ?? Number(/-?\d+/.exec(typeName)?.[0] ?? 0), name };
@@ -89,7 +89,7 @@ export function relatedNames(finding: Finding): Names {
 }
 
 function addSubject(names: Names, subject: Subject): void {
-  const { origin, resource, key, topic = subject }: Owned & { readonly origin?: Origin; readonly key?: unknown } = subject;
+  const { origin, resource, key, topic = subject }: PrioritizedEntry & { readonly origin?: Origin; readonly key?: unknown } = subject;
   if (topic instanceof Topic) names.of(TOPIC).add(topic.name);
   if (subject instanceof Group) names.of(GROUP).add(subject.id);
   if (resource) names.add(resource);

@@ -8,7 +8,7 @@ import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.t
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { elapsed } from '../instants.ts';
-import type { Owned, Priority } from '../model/bounded.ts';
+import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
 import type { Origin } from '../model/clients.ts';
 import { type CaptureState, Cluster } from '../model/cluster.ts';
 import { Traffic } from '../model/traffic.ts';
@@ -102,7 +102,7 @@ export class Scope {
   }
 
   hasRequest({ first, endpoint, server }: Origin): boolean {
-    return this.hasPacket(first) || (this.matches.twins.has(`${endpoint} ${server}`) && this.overlaps(first));
+    return this.hasPacket(first) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.overlaps(first));
   }
 
   hasOccurrence({ client, server, first = null, last = first }: Occurrence): boolean {
@@ -138,7 +138,7 @@ export class Scope {
     return this.cluster.traffic.isId(topic) && this.cluster.topics.name(topic) === topic;
   }
 
-  #priorityOf({ origin, topic, group, resource }: Owned): Priority {
+  #priorityOf({ origin, topic, group, resource }: PrioritizedEntry): Priority {
     const isOfChosen = origin ? this.hasPacket(origin.first) : this.exchanges === null;
     const priority = isOfChosen ? 'chosen' : 'context';
     if (!this.filter?.topics) return origin ? priority : 'context';

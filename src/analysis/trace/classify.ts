@@ -1,4 +1,4 @@
-import { latencyMillis } from '../../contract/envelope.ts';
+import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { Describer } from '../../phrases/describer.ts';
 import { type Description, phraseText } from '../../phrases/description.ts';
 import { NO_TOPICS } from '../../phrases/metadata.ts';
@@ -87,7 +87,7 @@ export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer:
     isPending: reason === 'capture-ended',
     transfer,
     description,
-    happening: null,
+    connectionEvent: null,
   };
 }
 

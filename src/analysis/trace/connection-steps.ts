@@ -11,7 +11,7 @@ import { isHandshakeUnfinished } from '../rules/connections/shared/short-connect
 import { SLOW_MILLIS } from './classify.ts';
 import { type Membership, memberApis } from './memberships.ts';
 import type { Presence } from './presence.ts';
-import { type ConnectionEvent, type Entry, foldings, happeningEntry } from './step.ts';
+import { type ConnectionEvent, connectionEventEntry, type Entry, foldings } from './step.ts';
 
 /** Long enough for a TLS handshake and a failed login, but too short for real work. */
 const BRIEF_MILLIS = 2000;
@@ -61,7 +61,7 @@ export function connectionsText(count: number): string {
 }
 
 export function connectEntry({ client, server, tls }: KafkaConnection, at: PacketPosition, { software }: ConnectionHistory): Entry {
-  return happeningEntry(
+  return connectionEventEntry(
     'connect',
     foldings.connect,
     { client, server, first: at, last: at },
@@ -78,7 +78,7 @@ export function returnEntry({ client, server }: KafkaConnection, at: PacketPosit
     count === 1
       ? `connected again (${ordinal(number)} time), ${durationText(awayMillis)} after closing all its connections`
       : `connected again ${many(count, 'time')} after closing all its connections (${many(total.count, 'time')} in all)`;
-  return happeningEntry('return', foldings.return, { client, server, first: at, last: at }, { text, notes: [] });
+  return connectionEventEntry('return', foldings.return, { client, server, first: at, last: at }, { text, notes: [] });
 }
 
 function ordinal(number: number): string {
@@ -105,7 +105,7 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
     const who = beganWithReset && hasForeignResets ? `the ${by}'s side` : by;
     return `${who} ${verb} ${connectionsText(count)} ${when}`;
   };
-  return happeningEntry(
+  return connectionEventEntry(
     `${folding.kind} ${folding.ends} ${by} ${verb} ${abandonedRequest}`,
     folding,
     { client, server, first: at, last: at },

@@ -62,7 +62,7 @@ export class Memberships {
  * Whether a member went away at a close: it sent neither a LeaveGroup nor any later request, although the trace, which lasts until `end`,
  * would have shown them. If the capture `lacksPackets`, the last packets of a connection that stays open may be missing unnoticed.
  */
-export function hasVanished(member: Membership, closedAt: PacketPosition, end: PacketTime | null, lacksPackets: boolean): boolean {
+export function isGoneWithoutLeave(member: Membership, closedAt: PacketPosition, end: PacketTime | null, lacksPackets: boolean): boolean {
   const { lastRequest, presence, losses, isExpectedToLeave, hasLeft } = member;
   const mayLeaveUnseen = presence.openConnections > 0 && (lacksPackets || elapsed(closedAt, end) < SHUTDOWN_MILLIS);
   return isExpectedToLeave && !hasLeft && !isAfter(lastRequest, closedAt) && presence.losses === losses && !mayLeaveUnseen;

@@ -6,13 +6,13 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
-import { carriesKafka, isForKafka, isIgnored, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
+import { carriesKafka, isForKafka, isSynUnanswered, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
 import { elapsed, inOrder, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isUnconfirmed, type PathEpisode, pathFaults } from '../rules/network/shared/path-faults.ts';
 import { stalls } from '../rules/network/shared/paths.ts';
 import { connectionsText, unreadCloseMoment } from './connection-steps.ts';
-import { type Entry, type Folding, foldings, happeningEntry } from './step.ts';
+import { connectionEventEntry, type Entry, type Folding, foldings } from './step.ts';
 
 export interface NetworkEntry extends Entry {
   readonly stream: number;
@@ -92,7 +92,7 @@ function entry(
   last: PacketPosition,
   text: (count: number) => string,
 ): NetworkEntry {
-  return { ...happeningEntry(text(1), folding, { client, server: server.address, first, last }, { text, notes: [] }), stream };
+  return { ...connectionEventEntry(text(1), folding, { client, server: server.address, first, last }, { text, notes: [] }), stream };
 }
 
 function times(text: string, count: number): string {
@@ -100,16 +100,17 @@ function times(text: string, count: number): string {
 }
 
 function unreadEntries(facts: Connection): NetworkEntry[] {
-  const { first, last, answer, attempts, clientBytes, serverBytes, clientBegins, ended, endedBy, isReset } = facts;
+  const { first, last, answer, attempts, clientBytes, serverBytes, clientFirstBytes, ended, endedBy, isReset } = facts;
   if (answer === 'refused') return [entry(facts, foldings.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
-  if (isIgnored(facts)) return [entry(facts, foldings.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];
+  if (isSynUnanswered(facts))
+    return [entry(facts, foldings.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];
   const isEmpty = clientBytes + serverBytes === 0;
   const closer = `${endedBy === 'network' ? 'something in between' : endedBy} ${isReset ? 'reset' : 'closed'}`;
   if (isEmpty && attempts > 0 && ended !== null) {
     const folding = endedBy === 'client' ? foldings.background : foldings.fault;
     return [entry(facts, folding, first, ended, (count) => `${closer} ${connectionsText(count)} before any data`)];
   }
-  const content = isEmpty ? 'no data' : isTls(clientBegins) ? 'TLS, no readable request' : 'no readable request';
+  const content = isEmpty ? 'no data' : isTls(clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
   const opening = (count: number) => `${attempts > 0 ? 'opened' : 'used'} ${connectionsText(count)} (${content})`;
   const entries =
     isEmpty && (attempts === 0 || answer === null)

@@ -18,7 +18,7 @@ import { compareTimes, elapsed, isAfter, type PacketNames } from '../instants.ts
 import type { Cluster } from '../model/cluster.ts';
 import { stalls } from '../rules/network/shared/paths.ts';
 import { SLOW_MILLIS } from './classify.ts';
-import { hasVanished } from './memberships.ts';
+import { isGoneWithoutLeave } from './memberships.ts';
 import { networkEntries } from './network-steps.ts';
 import type { Step } from './step.ts';
 import { StepMerger } from './step-merger.ts';
@@ -31,7 +31,7 @@ const STORM_REQUESTS = 100;
 const offsetFetchApis = apiKeysOf('OffsetFetch');
 const topologyApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
-type Client = Pick<TracedClient, 'host' | 'clientId' | 'folder'>;
+type Client = Pick<TracedClient, 'host' | 'clientId' | 'merger'>;
 
 /** The steps of all clients in order of time. */
 export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames): StepRow[] {
@@ -49,7 +49,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     const isOverdue = isLong && !lacksPackets(cluster) && apiKey !== JOIN_GROUP && apiKey !== SYNC_GROUP;
     const traceFacts = {
       hasForeignResets: foreign.has(hostOf(client)),
-      lacksLeave: [...(step.members ?? [])].some(([member, closedAt]) => hasVanished(member, closedAt, end, lacksPackets(cluster))),
+      lacksLeave: [...(step.members ?? [])].some(([member, closedAt]) => isGoneWithoutLeave(member, closedAt, end, lacksPackets(cluster))),
       lacksOffsetAgain: offsetFetchApis.has(apiKey ?? -1) && lacksOffsetAgain(step, `${host} ${clientId}`, withoutOffset),
     };
     const text = joined('; ', stepText(step, traceFacts), isLong && `sent ${durationText(waited)} before the end`);
@@ -74,7 +74,7 @@ export function stepRows(tracer: Tracer, cluster: Cluster, packets: PacketNames)
     return withMessages(row, { text: plain(text) });
   };
   return [...tracer.clients.values(), ...networkClients(tracer, cluster, packets)]
-    .flatMap((client) => client.folder.steps.map((step) => ({ client, step })))
+    .flatMap((client) => client.merger.steps.map((step) => ({ client, step })))
     .sort((one, other) => compareTimes(one.step.first, other.step.first))
     .map(({ client, step }) => rowOf(client, step));
 }
@@ -112,7 +112,7 @@ function kindOf(
  */
 function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames): Iterable<Client> {
   const { clientByStream, stoppedAt, scope } = tracer;
-  const chosenHosts = new Set([...tracer.clients.values()].flatMap(({ host, folder }) => (folder.steps.length > 0 ? host : [])));
+  const chosenHosts = new Set([...tracer.clients.values()].flatMap(({ host, merger }) => (merger.steps.length > 0 ? host : [])));
   const clients = new Map<TracedClient | string, Client>();
   for (const entry of networkEntries(
     cluster,
@@ -126,11 +126,11 @@ function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames):
     const [owner, host] = [clientByStream[stream], hostOf(client)];
     if (owner === null || scope.filter?.admitsConnection(connection) === false || !scope.overlaps(first, last)) continue;
     const clientId = owner?.clientId ?? null;
-    const isRelated = owner ? owner.folder.steps.length > 0 : folding.kind === 'error' && chosenHosts.has(host);
+    const isRelated = owner ? owner.merger.steps.length > 0 : folding.kind === 'error' && chosenHosts.has(host);
     if (!isRelated && !tracer.choosesAllOf(connection, clientId)) continue;
-    const known = clients.get(owner ?? host) ?? { host, clientId, folder: new StepMerger() };
+    const known = clients.get(owner ?? host) ?? { host, clientId, merger: new StepMerger() };
     clients.set(owner ?? host, known);
-    known.folder.add(entry);
+    known.merger.add(entry);
   }
   return clients.values();
 }

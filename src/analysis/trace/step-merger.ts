@@ -4,8 +4,8 @@ import { hasRecords } from '../../phrases/transfer-text.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { addAborts } from './aborts.ts';
-import { Pace } from './pace.ts';
 import { type Entry, Reach, type Step } from './step.ts';
+import { StepTiming } from './step-timing.ts';
 
 /** In a loop, this many repetitions get steps of their own. All further repetitions are merged into the last of these steps. */
 const SHOWN_ROUNDS = 3;
@@ -42,7 +42,7 @@ interface OpenStep {
  * Why an entry doesn't continue its step. A number is a pause in milliseconds, and `changed` is a response that differs from the last.
  * `jump` is a jump in offsets or a new connection; such an entry may still be merged as a repetition of a loop.
  */
-export type Break = number | 'changed' | 'jump' | null;
+export type BreakReason = number | 'changed' | 'jump' | null;
 
 /** Folds the entries of one client into steps. */
 export class StepMerger {
@@ -57,21 +57,22 @@ export class StepMerger {
   }
 
   /** Returns an estimate of the additional memory used, in bytes. */
-  add(entry: Entry, reason: Break = null): number {
+  add(entry: Entry, reason: BreakReason = null): number {
     const track = this.#tracks.get(entry.apiKey)?.get(entry.key);
-    const { kind, ends, isHabit } = entry.folding;
+    const { kind, ends, repeatsRoutinely } = entry.folding;
     const isEvent = ends !== Reach.none;
     const isEnded = track === undefined || reason === 'jump' || isInterrupted(track, entry.first);
     // If an event ended the step, that event explains the pause, so it isn't shown. Before an error it is shown, as a possible cause.
     const pauseMillis = typeof reason === 'number' && (!isEnded || kind === 'error') ? reason : 0;
     const gap = (track && elapsed(track.step.last, entry.first)) || 0;
-    const recursAfterQuiet = track && !isHabit && (isEvent || kind === 'error') && gap > Math.max(QUIET_MILLIS, 3 * track.longestGapMillis);
+    const recursAfterQuiet =
+      track && !repeatsRoutinely && (isEvent || kind === 'error') && gap > Math.max(QUIET_MILLIS, 3 * track.longestGapMillis);
     if (track !== undefined && gap > track.longestGapMillis) track.longestGapMillis = gap;
     if (track === undefined || recursAfterQuiet) {
       if (isEvent) this.#newEventCount++;
       return this.#open(entry, track, pauseMillis);
     }
-    const isLoop = track.newEventCount === this.#newEventCount && (isHabit || track.round >= SHOWN_ROUNDS);
+    const isLoop = track.newEventCount === this.#newEventCount && (repeatsRoutinely || track.round >= SHOWN_ROUNDS);
     if (reason === 'changed' || (isEnded ? !isLoop : pauseMillis > 0)) return this.#open(entry, track, pauseMillis);
     track.step.isRecurring ||= isEnded;
     if (gap > track.step.longestGapMillis) track.step.longestGapMillis = gap;
@@ -99,7 +100,7 @@ export class StepMerger {
       longestGapMillis: 0,
       lastRecords: null,
       aborts: null,
-      pace: null,
+      timing: null,
       members: null,
     };
     this.steps.push(step);
@@ -138,18 +139,18 @@ function isInterrupted({ step, interruptions }: OpenStep, now: PacketPosition): 
 }
 
 function fold(step: Step, entry: Entry): number {
-  const { last, latencyMillis, transfer, description, happening } = entry;
+  const { last, latencyMillis, transfer, description, connectionEvent } = entry;
   const before = step.count++ === 0 ? 0 : itemsOf(step);
   if (isAfter(step.first, entry.first)) step.first = entry.first;
   if (isAfter(last, step.last)) step.last = last;
   if (latencyMillis !== null) step.maxLatencyMillis = Math.max(step.maxLatencyMillis ?? latencyMillis, latencyMillis);
   step.servers.add(entry.server);
   if (entry.aborts) step.aborts = addAborts(step.aborts, entry.aborts);
-  if (happening !== null) for (const note of happening.notes) step.notes.add(note);
-  if (happening?.member) step.members = (step.members ?? new Map()).set(happening.member, last);
-  if (happening === null && entry !== step.entry) {
-    step.pace ??= new Pace(step.entry.first, step.entry.latencyMillis);
-    step.pace.add(entry.first, latencyMillis);
+  if (connectionEvent !== null) for (const note of connectionEvent.notes) step.notes.add(note);
+  if (connectionEvent?.member) step.members = (step.members ?? new Map()).set(connectionEvent.member, last);
+  if (connectionEvent === null && entry !== step.entry) {
+    step.timing ??= new StepTiming(step.entry.first, step.entry.latencyMillis);
+    step.timing.add(entry.first, latencyMillis);
   }
   if (transfer !== null && step.entry.transfer !== null) {
     if (entry !== step.entry) addTransfer(step.entry.transfer, transfer);
@@ -166,7 +167,7 @@ function addDescription(step: Step, description: Description): number {
   return earlier === undefined ? 3 * ITEM_BYTES + phraseText(request).length + phraseText(response).length : 0;
 }
 
-function itemsOf({ entry, servers, notes, members, pace }: Step): number {
-  const buckets = pace === null ? 0 : pace.intervals.buckets.size + pace.latencies.buckets.size;
+function itemsOf({ entry, servers, notes, members, timing }: Step): number {
+  const buckets = timing === null ? 0 : timing.intervals.buckets.size + timing.latencies.buckets.size;
   return servers.size + notes.size + (members?.size ?? 0) + buckets + (entry.transfer?.partitions.all.length ?? 0);
 }

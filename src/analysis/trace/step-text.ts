@@ -9,7 +9,7 @@ import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { elapsed } from '../instants.ts';
 import { abortsText } from './aborts.ts';
-import { PAUSE_FACTOR, PAUSE_MILLIS } from './rhythm.ts';
+import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
 import type { Step } from './step.ts';
 
 const SHOWN_REQUESTS = 2;
@@ -28,15 +28,15 @@ export interface TraceFacts {
 /** `Fetch ×3 signups-0 → 5 records @0-4` */
 export function stepText(step: Step, { hasForeignResets, lacksLeave, lacksOffsetAgain }: TraceFacts): string {
   const { entry, count, notes, pauseMillis, isRecurring, maxLatencyMillis } = step;
-  const { happening, transfer, description, apiKey, isLate } = entry;
+  const { connectionEvent, transfer, description, apiKey, isLate } = entry;
   const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${countText(count)}`);
   return joined(
     '; ',
-    happening === null
+    connectionEvent === null
       ? `${head} ${transfer === null ? requestsText(step, lacksOffsetAgain) : runText(step, transfer)}`
-      : clauses(happening.text(count, [...notes], hasForeignResets), lacksLeave && 'without LeaveGroup'),
+      : clauses(connectionEvent.text(count, [...notes], hasForeignResets), lacksLeave && 'without LeaveGroup'),
     step.aborts && abortsText(step.aborts),
-    step.pace?.text(transfer?.kind, isRecurring),
+    step.timing?.text(transfer?.kind, isRecurring),
     isLate && `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`,
     pauseMillis > 0 && `after a pause of ${durationText(pauseMillis)}`,
     entry.remark,

@@ -4,7 +4,7 @@ import type { Transfer } from '../../phrases/transfer.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Aborts } from './aborts.ts';
 import type { Membership } from './memberships.ts';
-import type { Pace } from './pace.ts';
+import type { StepTiming } from './step-timing.ts';
 
 /** Which of a client's other steps an event ends. Each level also ends the steps that the lower levels end. */
 export const Reach = { none: 0, lookups: 1, runs: 2, session: 3 } as const;
@@ -17,7 +17,7 @@ export interface Folding {
   readonly ends: Reach;
   readonly endedBy: Reach;
   /** Repetitions are routine: they are merged from the first on, and also after a long gap. */
-  readonly isHabit?: boolean;
+  readonly repeatsRoutinely?: boolean;
 }
 
 export const foldings = {
@@ -26,7 +26,7 @@ export const foldings = {
   run: { kind: 'routine', ends: Reach.none, endedBy: Reach.runs },
   lookup: { kind: 'routine', ends: Reach.none, endedBy: Reach.lookups },
   anomaly: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs },
-  refetch: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs, isHabit: true },
+  refetch: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs, repeatsRoutinely: true },
   error: { kind: 'error', ends: Reach.lookups, endedBy: Reach.runs },
   change: { kind: 'change', ends: Reach.runs, endedBy: Reach.lookups },
   connect: { kind: 'connection', ends: Reach.none, endedBy: Reach.session },
@@ -67,7 +67,7 @@ export interface Entry {
   readonly transfer: Transfer | null;
   /** Null for a transfer that succeeded. */
   readonly description: Description | null;
-  readonly happening: ConnectionEvent | null;
+  readonly connectionEvent: ConnectionEvent | null;
 }
 
 export interface Step {
@@ -91,16 +91,16 @@ export interface Step {
   lastRecords: PacketPosition | null;
   aborts: Aborts | null;
   /** Null until the step has a second exchange. */
-  pace: Pace | null;
+  timing: StepTiming | null;
   /** For closes: the group members that used the connections, and when each connection was closed. */
   members: Map<Membership, PacketPosition> | null;
 }
 
-export function happeningEntry(
+export function connectionEventEntry(
   key: string,
   folding: Folding,
   { client, server, first, last }: Pick<Entry, 'client' | 'server' | 'first' | 'last'>,
-  happening: ConnectionEvent,
+  connectionEvent: ConnectionEvent,
 ): Entry {
   return {
     key,
@@ -117,6 +117,6 @@ export function happeningEntry(
     isPending: false,
     transfer: null,
     description: null,
-    happening,
+    connectionEvent,
   };
 }

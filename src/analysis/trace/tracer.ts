@@ -25,10 +25,10 @@ import { abortsOf } from './aborts.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
 import { ConnectionHistory, closeEntry, connectEntry, returnEntry } from './connection-steps.ts';
 import { Memberships } from './memberships.ts';
+import { PauseDetector } from './pause-detector.ts';
 import { Presence } from './presence.ts';
-import { Rhythm } from './rhythm.ts';
-import { type Entry, foldings, happeningEntry } from './step.ts';
-import { type Break, StepMerger } from './step-merger.ts';
+import { connectionEventEntry, type Entry, foldings } from './step.ts';
+import { type BreakReason, StepMerger } from './step-merger.ts';
 
 export interface TracerOptions extends DescriberOptions {
   readonly apis?: ReadonlySet<number> | 'all' | undefined;
@@ -40,8 +40,8 @@ export interface TracerOptions extends DescriberOptions {
 export interface TracedClient {
   readonly host: string;
   readonly clientId: string | null;
-  readonly folder: StepMerger;
-  readonly rhythms: Map<number, Rhythm>;
+  readonly merger: StepMerger;
+  readonly pauseDetectors: Map<number, PauseDetector>;
   lastTransfer: PacketPosition | null;
   presence: Presence;
 }
@@ -114,7 +114,12 @@ export class Tracer {
     const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, clientId, first);
     if (!this.#isInWindow(first) || !this.choosesAllOf(connection, client.clientId)) return;
     const text = (count: number) => `${many(count, 'request')} of the unknown API ${apiKey} → ${response ? 'not decoded' : 'no response'}`;
-    const entry = happeningEntry(text(1), foldings.lookup, { ...connection, first, last: response?.last ?? first }, { text, notes: [] });
+    const entry = connectionEventEntry(
+      text(1),
+      foldings.lookup,
+      { ...connection, first, last: response?.last ?? first },
+      { text, notes: [] },
+    );
     this.#add(client, { ...entry, apiKey });
   }
 
@@ -165,7 +170,7 @@ export class Tracer {
     traced.isChosen = true;
     if (!connection.opened || !this.#isInWindow(connection.opened)) return;
     const entry = connectEntry(connection, connection.opened, traced);
-    const before = client.folder.latest(entry);
+    const before = client.merger.latest(entry);
     this.#add(client, entry, before && client.lastTransfer && isAfter(client.lastTransfer, before.last) ? 'jump' : null);
   }
 
@@ -173,8 +178,8 @@ export class Tracer {
     return this.scope.filter?.window?.has(at, this.scope.start) ?? true;
   }
 
-  #add({ folder }: TracedClient, entry: Entry, reason: Break = null): void {
-    this.#countMemory(folder.add(entry, reason), entry.first);
+  #add({ merger }: TracedClient, entry: Entry, reason: BreakReason = null): void {
+    this.#countMemory(merger.add(entry, reason), entry.first);
   }
 
   #countMemory(bytes: number, at: PacketPosition): void {
@@ -200,8 +205,8 @@ export class Tracer {
     const client = this.clients.get(key) ?? {
       host,
       clientId,
-      folder: new StepMerger(),
-      rhythms: new Map(),
+      merger: new StepMerger(),
+      pauseDetectors: new Map(),
       lastTransfer: null,
       presence: new Presence(),
     };
@@ -219,10 +224,10 @@ export class Tracer {
 
   #breakBefore(
     entry: Entry,
-    { host, clientId, rhythms, folder }: TracedClient,
+    { host, clientId, pauseDetectors, merger }: TracedClient,
     { followsGap }: TracedConnection,
     { opened }: KafkaConnection,
-  ): Break {
+  ): BreakReason {
     const { apiKey, transfer, description } = entry;
     if (apiKey === null) return null;
     if (description !== null && !description.isBad && stateApis.has(apiKey)) {
@@ -232,11 +237,11 @@ export class Tracer {
       if (before !== now && before !== undefined) return 'changed';
     }
     if (transfer === null && !heartbeatApis.has(apiKey)) return null;
-    if (!rhythms.has(apiKey)) rhythms.set(apiKey, new Rhythm());
-    const pauseMillis = rhythms.get(apiKey)?.pauseBefore(entry.first, entry.last) ?? 0;
+    if (!pauseDetectors.has(apiKey)) pauseDetectors.set(apiKey, new PauseDetector());
+    const pauseMillis = pauseDetectors.get(apiKey)?.pauseBefore(entry.first, entry.last) ?? 0;
     if (followsGap) return null;
     if (pauseMillis > 0) return pauseMillis;
-    const run = description === null && entry.folding === foldings.run ? folder.latest(entry) : undefined;
+    const run = description === null && entry.folding === foldings.run ? merger.latest(entry) : undefined;
     if (run === undefined) return null;
     // The close of the old connection is reported only once both sides have closed it, so detect a reconnect from the new connection.
     const hasReconnected = opened !== undefined && isAfter(opened, run.last) && run.servers.has(entry.server);

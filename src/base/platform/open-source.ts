@@ -3,7 +3,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import type { CaptureProblem } from '../../diagnostics.ts';
 import { CaptureError } from '../../errors.ts';
-import { spellsBytes } from '../text/byte-text.ts';
+import { looksLikePrintedBytes } from '../text/byte-text.ts';
 import type { ByteSource } from './byte-source.ts';
 import { DescriptorSource } from './descriptor-source.ts';
 import { isPipe } from './is-pipe.ts';
@@ -75,7 +75,7 @@ const REMOTE_ADDRESSES: readonly (readonly [address: RegExp, fetched: string])[]
 
 function openFailure(error: NodeJS.ErrnoException, input: string): string {
   const isNoFile = error.code === 'ENOENT' || error.code === 'ENAMETOOLONG';
-  if (isNoFile && spellsBytes(input) && !/\.\w+$/.test(input))
+  if (isNoFile && looksLikePrintedBytes(input) && !/\.\w+$/.test(input))
     return 'no such file; kafka-dissect decode TEXT prints a frame that is given as text';
   switch (error.code) {
     case 'ENOENT':

@@ -6,6 +6,6 @@ const FORMS = [
 ];
 
 /** Whether a text looks like printed bytes that begin with a zero, as a Kafka frame does: in hex, as a list of numbers, or with escapes. */
-export function spellsBytes(text: string): boolean {
+export function looksLikePrintedBytes(text: string): boolean {
   return FORMS.some((form) => form.test(text));
 }

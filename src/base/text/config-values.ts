@@ -1,4 +1,4 @@
-import { together } from './no-break.ts';
+import { nonBreaking } from './no-break.ts';
 import { durationText, sizeText } from './quantities.ts';
 
 /** Java's `Long.MAX_VALUE`, which Kafka's defaults use for "no limit". */
@@ -28,8 +28,8 @@ const MAX_UNBROKEN_LENGTH = 40;
 /** `retention.ms = 3600000 (1 h)` */
 export function configText(key: string, value: string | null): string {
   const meaning = meaningOf(key, value);
-  const text = `${together(`${key} =`)} ${value === '' ? '""' : (value ?? 'null')}${meaning === '' ? '' : ` ${together(`(${meaning})`)}`}`;
-  return text.length > MAX_UNBROKEN_LENGTH ? text : together(text);
+  const text = `${nonBreaking(`${key} =`)} ${value === '' ? '""' : (value ?? 'null')}${meaning === '' ? '' : ` ${nonBreaking(`(${meaning})`)}`}`;
+  return text.length > MAX_UNBROKEN_LENGTH ? text : nonBreaking(text);
 }
 
 const sources: Readonly<Record<string, string>> = {

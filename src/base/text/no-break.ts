@@ -2,7 +2,7 @@
 const NO_BREAK = '\u00a0';
 
 /** Keeps a short text on one line when the surrounding text is wrapped. */
-export function together(text: string): string {
+export function nonBreaking(text: string): string {
   return text.replaceAll(' ', NO_BREAK);
 }
 

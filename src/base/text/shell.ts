@@ -1,4 +1,4 @@
-import { together } from './no-break.ts';
+import { nonBreaking } from './no-break.ts';
 
 // Suggested commands get copied into tickets and reports, so we can't know which shell will run them. No word may be able to start a
 // command in sh, fish, PowerShell or cmd.exe, and these shells have no escape character in common.
@@ -22,7 +22,7 @@ export function commandText(words: readonly string[]): string {
   let text = '';
   for (const [at, word] of words.entries()) {
     const isValue = /^-[\w-]+$/.test(words[at - 1] ?? '') && !word.startsWith('-');
-    text += isValue ? together(` ${quoted(word)}`) : ` ${together(quoted(word))}`;
+    text += isValue ? nonBreaking(` ${quoted(word)}`) : ` ${nonBreaking(quoted(word))}`;
   }
   return text.slice(1);
 }

@@ -4,7 +4,7 @@ import { Parser } from 'yargs/helpers';
 import { UsageError } from '../usage-error.ts';
 import type { Arguments, Command, Option, OptionTable } from './command.ts';
 import { commandNamed, DEFAULT_COMMAND, OPTIONS } from './commands.ts';
-import { respell } from './spellings.ts';
+import { normalizeOptions } from './spellings.ts';
 import { listed, misplacedFilter, missingValue, misspeltCommand, unknownChoice, unknownOption } from './suggestions.ts';
 
 /** What a command line asks for. */
@@ -25,7 +25,7 @@ const REGEX = /^[^/,]*:?\/.*\/[a-z]*$/s;
 
 /** Parses a command line. Options may appear anywhere, even before the command. Throws a {@link UsageError} that suggests a correction. */
 export function readCommandLine(args: readonly string[]): CommandLine {
-  const words = respell(args);
+  const words = normalizeOptions(args);
   const given = words.flatMap((word) => /^--([^=]+)/.exec(word)?.[1] ?? []).filter((name) => OPTIONS.has(name));
   // The allowed options depend on the command, so a first parse only looks for the command.
   const narg = Object.fromEntries(given.map((name) => [name, 1]));

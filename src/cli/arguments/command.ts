@@ -30,10 +30,10 @@ type CamelCase<Name> = Name extends `${infer Head}-${infer Tail}` ? `${Head}${Ca
 export type Parsed<Table extends OptionTable> = { readonly [Name in keyof Table as CamelCase<Name>]?: InferredOptionType<Table[Name]> };
 
 /** All arguments of a command. */
-export type Arguments<Table extends OptionTable> = Parsed<Table> & Words;
+export type Arguments<Table extends OptionTable> = Parsed<Table> & Positionals;
 
 /** The words of a command line that are not options. */
-export interface Words {
+export interface Positionals {
   /** Empty for a command that takes no operand. */
   readonly operand: string;
   readonly inputs: readonly string[];

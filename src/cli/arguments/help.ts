@@ -23,7 +23,7 @@ export const EXIT_CODES: readonly (readonly [codes: string, meaning: string])[] 
 ];
 
 /** `--help`: usage, examples and every option, in 80 columns. */
-export function wholeHelp(command: Command): string {
+export function fullHelp(command: Command): string {
   const isMain = command === DEFAULT_COMMAND;
   const introduction = `${isMain ? MAIN_USAGE : usageOf(command)}\n\n${command.about}`
     .split('\n')

@@ -10,7 +10,7 @@ const IGNORED_LETTERS = 'nl';
 const ERROR_VALUE = /^(?:(?:-\d+|\w+|[\w.]+\.\w+Exception)(?:,(?!$)|$))+$/;
 
 /** Rewrites the command line with long options only. A value that looks like an option must be attached with `=`. */
-export function respell(args: readonly string[]): string[] {
+export function normalizeOptions(args: readonly string[]): string[] {
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   const long = args.slice(0, end).flatMap((word) => (/^-[^-\d]/.test(word) ? longOptions(word.slice(1)) : word));
   return [...long.flatMap((word, at) => withExplicitValue(word, long[at + 1])), ...args.slice(end)];

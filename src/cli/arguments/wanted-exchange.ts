@@ -13,7 +13,7 @@ export interface WantedExchange {
   readonly isOfAnyApi: boolean;
   matches(decoded: DecodedExchange, redactor: Redactor | null): boolean;
   /** The error message for when none of the `exchanges` exchanges read matched. */
-  absence(exchanges: number): string;
+  notFoundMessage(exchanges: number): string;
 }
 
 const FORMS = [
@@ -42,7 +42,7 @@ function byNumber(wanted: number): WantedExchange {
     isUnique: true,
     isOfAnyApi: false,
     matches: ({ number }) => number === wanted,
-    absence: (exchanges) => `no exchange ${wanted}: ${countText(exchanges)}`,
+    notFoundMessage: (exchanges) => `no exchange ${wanted}: ${countText(exchanges)}`,
   };
 }
 
@@ -51,7 +51,7 @@ function byCorrelation(stream: number, correlationId: number): WantedExchange {
     isUnique: false,
     isOfAnyApi: true,
     matches: ({ exchange }) => exchange.connection.stream === stream && exchange.correlationId === correlationId,
-    absence: (exchanges) => `no exchange with correlation id ${correlationId} on stream ${stream}: ${countText(exchanges)}`,
+    notFoundMessage: (exchanges) => `no exchange with correlation id ${correlationId} on stream ${stream}: ${countText(exchanges)}`,
   };
 }
 
@@ -63,7 +63,7 @@ function byId(id: string): WantedExchange {
     matches: ({ exchange }, redactor) =>
       exchangeId(exchange) === id ||
       (redactor !== null && exchangeId({ ...exchange, connection: redactor.connection(exchange.connection) }) === id),
-    absence: (exchanges) => `no exchange ${id}: ${countText(exchanges)}`,
+    notFoundMessage: (exchanges) => `no exchange ${id}: ${countText(exchanges)}`,
   };
 }
 
@@ -75,7 +75,7 @@ function byPacket(packet: number, name: string | undefined, captures: readonly s
     isUnique: false,
     isOfAnyApi: true,
     matches: ({ exchange: { request, response } }) => isHeldBy(request) || (response !== null && isHeldBy(response)),
-    absence: (exchanges) =>
+    notFoundMessage: (exchanges) =>
       `no request or response begins or ends in packet ${packet}${name === undefined ? '' : ` of ${name}`}: ${countText(exchanges)}`,
   };
 }

@@ -74,7 +74,7 @@ export class OutputFile {
   }
 
   /** Why the output must not be written: nothing could be read, or an incomplete result would replace an existing file. Otherwise null. */
-  refusal({ packets, lost }: SummaryRecord): string | null {
+  reasonNotToWrite({ packets, lost }: SummaryRecord): string | null {
     const isInputMissing = 'capture-unreadable' in lost;
     const isFailed =
       this.#old === null ? isInputMissing && packets === 0 : isInputMissing || (packets === 0 && Object.keys(lost).length > 0);

@@ -70,7 +70,7 @@ export class Pager {
   }
 
   /** Buffers text for stderr. Returns false if paging is off. */
-  hold(text: string): boolean {
+  bufferStderr(text: string): boolean {
     if (this.#command === null) return false;
     this.#stderr += text;
     return true;

@@ -15,7 +15,7 @@ export class ProcessStreams implements Streams {
 
   readonly stderr = (text: string): void => {
     try {
-      if (!this.#pager.hold(text)) writeAll(STDERR, Buffer.from(text));
+      if (!this.#pager.bufferStderr(text)) writeAll(STDERR, Buffer.from(text));
     } catch (error) {
       // If stderr can't be written, there is nowhere to report that.
       if (!(error instanceof OutputError)) throw error;

@@ -55,7 +55,7 @@ export class RowPrinter<Row extends object> {
     const style = timeStyle(parsed, format);
     const { rows: type = null } = parsed;
     if (format === 'ndjson') return new RowPrinter<Row>(type, null, null, run);
-    if (format === 'csv') return new RowPrinter<Row>(type, null, (await import('../../output/sheet.ts')).csvLines, run);
+    if (format === 'csv') return new RowPrinter<Row>(type, null, (await import('../../output/csv.ts')).csvLines, run);
     const [{ TablePrinter }, { MarkdownPrinter }, { RowTimes }] = await Promise.all([
       import('../../output/tables/table.ts'),
       import('../../output/tables/markdown.ts'),
@@ -83,7 +83,7 @@ export class RowPrinter<Row extends object> {
     this.#run = run;
   }
 
-  get isForEyes(): boolean {
+  get isHumanReadable(): boolean {
     return this.#tables !== null;
   }
 

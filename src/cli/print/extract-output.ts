@@ -40,7 +40,7 @@ async function extractTo(file: OutputFile, run: Run, pass: Pass): Promise<void> 
     },
     onWait: () => writer.flush(),
   });
-  const refusal = file.refusal(record);
+  const refusal = file.reasonNotToWrite(record);
   if (refusal !== null) return run.conclude(refusal);
 
   const abort = new AbortController();

@@ -1,4 +1,4 @@
-import { newsRows } from '../../analysis/queries/news.ts';
+import { newestFindingRows } from '../../analysis/queries/newest-findings.ts';
 import { allReaders } from '../../analysis/read/index.ts';
 import type { ReadSettings } from '../../library/settings.ts';
 import { trafficAnswer } from '../../library/traffic.ts';
@@ -26,7 +26,11 @@ export async function liveTraffic(settings: ReadSettings, parsed: AnswerArgument
   const display = new LiveScreen(streams, parsed.interface === undefined, (record, columns, height) => {
     for (const model of answer.scope.models) model.forgetReplacedConnections();
     const query = answer.query(record);
-    const rows = { flows: redacted(query.flows()), groups: [...redacted(query.groups())], news: [...redacted(newsRows(answer.scope))] };
+    const rows = {
+      flows: redacted(query.flows()),
+      groups: [...redacted(query.groups())],
+      recentFindings: [...redacted(newestFindingRows(answer.scope))],
+    };
     const cells = new Cells(theme, new RowTimes(times, record), { captures: [], keyLogs: [], isRedacted: redactor !== null });
     const filter = answer.scope.filter && filterHeading(answer.scope.filter, answer.scope, run);
     return view.lines({ ...rows, filter }, record, new TablePrinter(columns, theme), cells, height);

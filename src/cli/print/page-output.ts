@@ -31,7 +31,7 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
     readAgain: inputs.canReadAgain ? readAgain : null,
   };
   const { record, overview } = await readReport(source, sample);
-  const refusal = file.refusal(record);
+  const refusal = file.reasonNotToWrite(record);
   if (refusal !== null) return run.conclude(refusal);
 
   const caveats = [

@@ -64,9 +64,9 @@ export class ShowOutput {
   }
 
   /** The error message for when nothing was found. */
-  get absence(): string {
+  get notFoundMessage(): string {
     if (this.#matchCount > 0) return `that exchange has no config that matches --key ${this.#filter?.options.key}`;
-    const absence = this.#wanted.absence(this.#exchangeCount);
+    const absence = this.#wanted.notFoundMessage(this.#exchangeCount);
     return this.#isNumberAmbiguous ? `${absence}.\nOnly DescribeConfigs were counted. ${NUMBERING_NOTE}` : absence;
   }
 

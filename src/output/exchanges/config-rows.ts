@@ -1,5 +1,5 @@
 import { meaningOf, sourceText } from '../../base/text/config-values.ts';
-import { together } from '../../base/text/no-break.ts';
+import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
 import type { ShownConfig } from '../shown-configs.ts';
 import { quoteText } from '../text.ts';
@@ -51,7 +51,7 @@ function originText(config: ShownConfig): string {
 function valueText({ key, value, isSensitive }: ShownConfig, full: boolean): string {
   if (value === null) return isSensitive ? '(sensitive)' : '(no value)';
   if (!full && value.length > MAX_VALUE_CHARACTERS) {
-    return `${value.slice(0, MAX_VALUE_CHARACTERS)}… ${together(`(${countText(value.length)} characters; --full shows all)`)}`;
+    return `${value.slice(0, MAX_VALUE_CHARACTERS)}… ${nonBreaking(`(${countText(value.length)} characters; --full shows all)`)}`;
   }
   // Without quotes, white space at either end could not be seen.
   if (/^$|^\s|\s$/.test(value)) return quoteText(value);

@@ -1,8 +1,8 @@
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
-import { answerLines } from './answer.ts';
 import { headingLines } from './heading.ts';
 import { Paragraphs } from './paragraphs.ts';
+import { resultLines } from './result-lines.ts';
 import type { View } from './view.ts';
 
 /** `-f configs` on a terminal: a heading for each exchange, and a table of all configs for each of its resources. */
@@ -16,6 +16,6 @@ export class ConfigTablePrinter {
   }
 
   print(decoded: DecodedExchange): void {
-    this.#paragraphs.add([...headingLines(decoded, this.#view), ...answerLines(decoded, 'all', [], this.#view)]);
+    this.#paragraphs.add([...headingLines(decoded, this.#view), ...resultLines(decoded, 'all', [], this.#view)]);
   }
 }

@@ -1,4 +1,4 @@
-import { together } from '../../base/text/no-break.ts';
+import { nonBreaking } from '../../base/text/no-break.ts';
 import { millisText } from '../../base/text/quantities.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import { statusText } from '../../contract/reasons.ts';
@@ -25,14 +25,14 @@ export function headingLines(decoded: DecodedExchange, view: View): string[] {
   ];
   const client = clientId === null ? 'client without an id' : `client ${clientIdText(clientId, full)}`;
   const parties = [
-    `${together(client)} ${together(`at ${connection.client}`)} ${together(`→ ${connection.server}`)}`,
-    connection.proxiedFor && together(`proxied for ${connection.proxiedFor}`),
+    `${nonBreaking(client)} ${nonBreaking(`at ${connection.client}`)} ${nonBreaking(`→ ${connection.server}`)}`,
+    connection.proxiedFor && nonBreaking(`proxied for ${connection.proxiedFor}`),
     sasl && saslText(sasl),
   ];
   const wait = waitOf(exchange);
   const waitCause = wait?.behind ? `behind an earlier ${wait.behind} of this connection` : 'because of a quota';
   return [
-    ...textLines(title.flatMap((part) => (part === null ? [] : together(part))).join('  '), theme.heading, view, 0, INDENT),
+    ...textLines(title.flatMap((part) => (part === null ? [] : nonBreaking(part))).join('  '), theme.heading, view, 0, INDENT),
     ...textLines(parties.filter(Boolean).join(', '), theme.name, view, INDENT, INDENT),
     ...(wait === null ? [] : textLines(`queued ${millisText(wait.millis)} ${waitCause}`, theme.about, view, INDENT)),
     ...(throttleMs ? textLines(`throttled for ${millisText(throttleMs)} by a quota`, theme.code, view, INDENT) : []),

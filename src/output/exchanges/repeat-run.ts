@@ -1,5 +1,5 @@
 import { many, millisText } from '../../base/text/quantities.ts';
-import { latencyMillis } from '../../contract/envelope.ts';
+import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';

@@ -2,10 +2,10 @@ import type { ExchangeDetail } from '../../contract/exchange-detail.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { type TreeOptions, TreePrinter } from '../tree/tree.ts';
-import { answerLines } from './answer.ts';
 import { packetLines, timingLines, wiresharkLines } from './exchange-detail.ts';
 import { headingLines } from './heading.ts';
 import { Paragraphs } from './paragraphs.ts';
+import { resultLines } from './result-lines.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
 /** The text of `show`: the result, the timing and the Wireshark filter, then every field and byte, and finally the packets. */
@@ -27,7 +27,7 @@ export class ShowPrinter {
       ...headingLines(decoded, view),
       ...(note === null ? [] : textLines(note, view.theme.about, view, INDENT, INDENT)),
     ]);
-    this.#paragraphs.add(answerLines(decoded, 'overrides', [], view));
+    this.#paragraphs.add(resultLines(decoded, 'overrides', [], view));
     this.#paragraphs.add(timingLines(detail, decoded.start, view));
     this.#paragraphs.add(wiresharkLines(detail, view));
     this.#paragraphs.begin();

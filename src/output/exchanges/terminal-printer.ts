@@ -2,11 +2,11 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { hasManyConfigs } from '../tree/folded-configs.ts';
 import { type TreeOptions, TreePrinter } from '../tree/tree.ts';
-import { answerLines } from './answer.ts';
 import { headingLines } from './heading.ts';
 import { Paragraphs } from './paragraphs.ts';
 import { RepeatRun } from './repeat-run.ts';
 import { type Comparison, Repeats } from './repeats.ts';
+import { resultLines } from './result-lines.ts';
 import { type Change, changeOf, sameChangeLines } from './same-change.ts';
 import { INDENT, textLines, type View } from './view.ts';
 
@@ -79,7 +79,7 @@ export class TerminalPrinter {
   #printExchange(decoded: DecodedExchange, comparison: Comparison): void {
     const { kind, differences } = comparison;
     const heading = headingLines(decoded, this.#view);
-    const answer = answerLines(decoded, kind === 'changed' ? 'differences' : 'overrides', differences, this.#view);
+    const answer = resultLines(decoded, kind === 'changed' ? 'differences' : 'overrides', differences, this.#view);
     if (kind === 'same-request') answer.push(...this.#note(`Tree omitted: the same request as #${comparison.firstNumber}.`));
     if (kind === 'same-keys') answer.push(...this.#note(`Tree omitted: the same config keys as #${comparison.firstNumber}.`));
     if (differences.some(({ since }) => since.server === decoded.exchange.connection.server)) answer.push(...this.#note(READER_NOTE));

@@ -1,6 +1,6 @@
 import { exactMillisText, millisText } from '../../base/text/quantities.ts';
 import { utf8Text } from '../../base/wire/text.ts';
-import { latencyMillis } from '../../contract/envelope.ts';
+import { latencyMillis } from '../../contract/exchange-members.ts';
 import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
 import { askedText, type Description, phraseText } from '../../phrases/description.ts';
 import { joined } from '../../phrases/words.ts';

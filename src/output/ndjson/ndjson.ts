@@ -1,5 +1,5 @@
 import { diagnosticRecord } from '../../contract/diagnostic-record.ts';
-import { forwardedHead, recordHead, recordTail } from '../../contract/envelope.ts';
+import { forwardedHead, recordHead, recordTail } from '../../contract/exchange-members.ts';
 import type { RecordOptions } from '../../contract/exchange-record.ts';
 import { frameHead } from '../../contract/frame-line.ts';
 import type { DiagnosticRecord, SummaryRecord } from '../../contract/records.ts';

@@ -1,6 +1,6 @@
 import { utf8Text } from '../../base/wire/text.ts';
-import { latencyMillis } from '../../contract/envelope.ts';
 import { exchangeId } from '../../contract/exchange-id.ts';
+import { latencyMillis } from '../../contract/exchange-members.ts';
 import { isoTime } from '../../contract/time.ts';
 import { type Description, phraseText } from '../../phrases/description.ts';
 import { joined } from '../../phrases/words.ts';

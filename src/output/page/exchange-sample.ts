@@ -1,5 +1,5 @@
 import { bytesText } from '../../base/text/quantities.ts';
-import { latencyMillis } from '../../contract/envelope.ts';
+import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { Claim } from '../../contract/overview.ts';
 import { MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES } from '../../limits.ts';
 import { Describer } from '../../phrases/describer.ts';
@@ -160,7 +160,7 @@ export class ExchangeSample {
 }
 
 function bytesOf({ kept }: Stratum): number {
-  return kept.flatMap(({ frames }) => frames).reduce((sum, { text, users }) => sum + text.length / users, 0);
+  return kept.flatMap(({ frames }) => frames).reduce((sum, { text, refCount }) => sum + text.length / refCount, 0);
 }
 
 function packetsOf({ request, response }: Exchange): PacketPosition[] {

@@ -7,7 +7,7 @@ export interface PooledFrame {
    * copy.
    */
   readonly text: string;
-  users: number;
+  refCount: number;
 }
 
 /** Stores identical frames only once, with reference counts. */
@@ -17,8 +17,8 @@ export class FramePool {
 
   add({ facts, bytes }: VisibleFrame): PooledFrame {
     const text = `${JSON.stringify(facts)}\n${Buffer.from(bytes).toString('latin1')}`;
-    const frame = this.#frames.get(text) ?? { text, users: 0 };
-    if (frame.users++ === 0) {
+    const frame = this.#frames.get(text) ?? { text, refCount: 0 };
+    if (frame.refCount++ === 0) {
       this.#frames.set(text, frame);
       this.bytes += text.length;
     }
@@ -26,7 +26,7 @@ export class FramePool {
   }
 
   release(frame: PooledFrame): void {
-    if (--frame.users > 0) return;
+    if (--frame.refCount > 0) return;
     this.#frames.delete(frame.text);
     this.bytes -= frame.text.length;
   }

@@ -4,7 +4,7 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Frame } from '../../pipeline/kafka/exchange.ts';
 import { decodeFrame } from '../../protocol/decode/decode-frame.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
-import { isHugeDescription } from '../../protocol/decode/folded.ts';
+import { isHugeDescribeConfigs } from '../../protocol/decode/deferred-configs.ts';
 import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../protocol/decode/secrets.ts';
 import { auxAt } from '../../protocol/decode/walk.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
@@ -58,7 +58,7 @@ export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame
  */
 export function withoutHugeResponse(decoded: DecodedExchange): DecodedExchange {
   const { exchange, response } = decoded;
-  if (response === null || exchange.response === null || !isHugeDescription(response.plan, response.bytes)) return decoded;
+  if (response === null || exchange.response === null || !isHugeDescribeConfigs(response.plan, response.bytes)) return decoded;
   const bytes = response.bytes.subarray(0, MAX_PAGE_FRAME_BYTES);
   return {
     ...decoded,

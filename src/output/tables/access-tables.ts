@@ -1,4 +1,4 @@
-import { together } from '../../base/text/no-break.ts';
+import { nonBreaking } from '../../base/text/no-break.ts';
 import type { AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../contract/access-rows.ts';
 import { quotaKeys } from '../../protocol/schema/quotas.ts';
 import type { Cells } from './cells.ts';
@@ -19,7 +19,7 @@ export function accessTable(rows: readonly AccessChangeRow[], cells: Cells): Tab
         const when = `between ${cells.times.clock(notBefore)} and ${cells.times.clock(notAfter)}`;
         return [cells.clock(notAfter), cells.notable(`somebody ${did} ${when}; the request is not in the capture`)];
       }
-      const text = `${actorText(by)} ${did} ${together(`(packet ${cells.packetText(by)})`)}`;
+      const text = `${actorText(by)} ${did} ${nonBreaking(`(packet ${cells.packetText(by)})`)}`;
       return [cells.clock(notBefore), effect === 'none' ? cells.muted(`${text}; nothing changed`) : cells.plain(text)];
     }),
   };

@@ -55,7 +55,7 @@ export function clientTable(rows: readonly ClientRow[], cells: Cells): Table {
     ],
     footers: cells.listFirst(rows),
     rows: rows.map((row) => [
-      cells.known(row.clientId),
+      cells.orUnknown(row.clientId),
       cells.muted(row.software?.map(({ name, version }) => `${name.replace(/^apache-kafka-/, '')} ${version}`).join(', ') ?? '-'),
       cells.plain(row.principals.map((principal) => principal?.replace(/^User:/, '') ?? '?').join(', ')),
       cells.muted(row.addresses.join(', ')),

@@ -83,7 +83,7 @@ export class Cells {
   }
 
   /** Like `command`, for a command that filters by names from the output. Returns no cell if those names are pseudonyms. */
-  next(words: readonly string[], what: string, captures?: readonly string[]): Cell[] {
+  commandUnlessRedacted(words: readonly string[], what: string, captures?: readonly string[]): Cell[] {
     return this.#files.isRedacted ? [] : [this.command(words, what, captures)];
   }
 
@@ -107,7 +107,7 @@ export class Cells {
   listFirst([row]: readonly { readonly apiName?: string; readonly clientId?: string | null }[]): Cell[] {
     if (row === undefined) return [];
     const { apiName, clientId } = row;
-    return this.next(
+    return this.commandUnlessRedacted(
       ['-f', 'line', ...(apiName ? ['--api', apiName] : []), ...(clientId ? ['--client-id', exactPattern(clientId)] : [])],
       'Requests of the first row: ',
     );
@@ -118,7 +118,7 @@ export class Cells {
   }
 
   /** A value that may be unknown. Null is shown as `?`. */
-  known(text: string | null, style: Style = this.theme.name): Cell {
+  orUnknown(text: string | null, style: Style = this.theme.name): Cell {
     return text === null ? this.muted('?') : { text, style };
   }
 

@@ -51,7 +51,7 @@ function differencesText(rows: readonly DifferenceRow[], printer: TablePrinter, 
 /** The command that shows how a config came to differ. */
 function timelineOf({ resourceTypeName, resourceName, key, topics = [resourceName] }: DifferenceRow, cells: Cells): Cell[] {
   const resource = [...new Set(topics)].map((name) => `${resourceTypeName.toLowerCase()}:${name && exactPattern(name)}`).join();
-  return cells.next(['timeline', '--resource', resource, '--key', exactPattern(key)], 'How the first came about: ');
+  return cells.commandUnlessRedacted(['timeline', '--resource', resource, '--key', exactPattern(key)], 'How the first came about: ');
 }
 
 function nameOf({ resourceTypeName, resourceName, topics = [resourceName] }: DifferenceRow): string {

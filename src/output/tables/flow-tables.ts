@@ -155,10 +155,10 @@ function largestFlows(flows: readonly FlowRow[], topics: readonly TopicRow[]): F
   return flows.filter((flow) => shown.has(flow));
 }
 
-const count = (value: number | null, cells: Cells) => cells.known(value === null ? null : countText(value));
+const count = (value: number | null, cells: Cells) => cells.orUnknown(value === null ? null : countText(value));
 const aborted = ({ recordsAborted }: Pick<FlowRow, 'recordsAborted'>, cells: Cells) =>
   recordsAborted ? cells.notable(countText(recordsAborted)) : null;
-const size = (value: number | null, cells: Cells) => cells.known(value === null ? null : bytesText(value));
+const size = (value: number | null, cells: Cells) => cells.orUnknown(value === null ? null : bytesText(value));
 
 const cluster = ({ clusterId }: TopicMembers, cells: Cells) => (clusterId ? cells.muted(clusterId) : null);
 const topicText = ({ topic, clusterId }: TopicMembers) => (clusterId ? `${topic} (cluster ${clusterId})` : topic);

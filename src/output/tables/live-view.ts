@@ -19,7 +19,7 @@ const FINDINGS_SHARE = 0.35;
 export interface LiveRows {
   readonly flows: Iterable<FlowRow>;
   readonly groups: readonly GroupRow[];
-  readonly news: readonly FindingRow[];
+  readonly recentFindings: readonly FindingRow[];
   /** The heading that describes the active filter. */
   readonly filter?: string | null;
 }
@@ -39,7 +39,13 @@ export class LiveView {
   #histories = new Map<string, History>();
 
   /** At most `height` lines. */
-  lines({ flows, groups, news, filter }: LiveRows, record: SummaryRecord, printer: TablePrinter, cells: Cells, height: number): string[] {
+  lines(
+    { flows, groups, recentFindings, filter }: LiveRows,
+    record: SummaryRecord,
+    printer: TablePrinter,
+    cells: Cells,
+    height: number,
+  ): string[] {
     this.#sample(flows, record);
     const fitted = <Row>(rows: readonly Row[], room: number, make: (rows: readonly Row[], cells: Cells) => Table) => {
       let lines: string[] = [];
@@ -62,7 +68,7 @@ export class LiveView {
         : []),
     ].flatMap((cell) => linesOf(printer.text(cell)));
     // Sort problems first, so that they are the last to be dropped if room is short.
-    const ranked = news.toSorted((one, other) => Number(other.severity === 'problem') - Number(one.severity === 'problem'));
+    const ranked = recentFindings.toSorted((one, other) => Number(other.severity === 'problem') - Number(one.severity === 'problem'));
     const below = [...fitted(groups, height * GROUPS_SHARE, groupTable), ...fitted(ranked, height * FINDINGS_SHARE, recentFindingsTable)];
     const isFailing = ({ errors }: History) => Number(this.#rate(errors) > 0);
     const busiest = [...this.#histories.values()].sort(

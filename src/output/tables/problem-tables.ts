@@ -68,7 +68,7 @@ export function belowKafka4Table(rows: readonly BelowKafka4Row[], cells: Cells):
     footers: cells.listFirst(rows),
     rows: rows.map(({ requests, clientId, apiName, apiVersion, minimum }) => [
       cells.plain(countText(requests)),
-      cells.known(clientId),
+      cells.orUnknown(clientId),
       cells.subject(`${apiName} v${apiVersion}`),
       cells.notable(minimum === null ? 'another API: this one was removed' : `v${minimum} or later`),
     ]),

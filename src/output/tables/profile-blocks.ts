@@ -52,7 +52,9 @@ export function unusualProfiles(sample: ProfileSample, printer: TablePrinter, ce
   const blocks = blocksThatFit(candidates, printer, cells);
   const [first] = candidates;
   const choice = first && (first.clientId ? ['--client-id', exactPattern(first.clientId)] : ['--client', first.client]);
-  const [trace = cells.command(['trace'], 'Step by step: ')] = choice ? cells.next(['trace', ...choice], 'Step by step: ') : [];
+  const [trace = cells.command(['trace'], 'Step by step: ')] = choice
+    ? cells.commandUnlessRedacted(['trace', ...choice], 'Step by step: ')
+    : [];
   const rest = restText(sample.clients - blocks.length, Math.max(0, sample.unusualClients - blocks.length), blocks.length > 0);
   const footers = [cells.command(['summary', '--rows', 'profile'], `${rest}: `), trace].map((cell) => printer.text(cell));
   const heading = blocks.length > 0 ? printer.text(cells.heading(headingOf('Clients, unusual ones first', cells))) : '';

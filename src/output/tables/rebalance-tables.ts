@@ -28,7 +28,7 @@ export function rebalanceTable(rows: readonly RebalanceRow[], cells: Cells): Tab
 }
 
 /** One line for each member of a rebalance. */
-export function accountTable(row: RebalanceRow, cells: Cells): Table {
+export function rebalanceMembersTable(row: RebalanceRow, cells: Cells): Table {
   const text = (value: string | null | undefined) => (value ? cells.plain(value) : null);
   const generation = `${row.protocol === 'classic' ? 'generation' : 'epoch'} ${row.generation ?? 'pending'}`;
   const table = tableOf(

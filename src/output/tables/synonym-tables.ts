@@ -1,7 +1,7 @@
 import { meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { resourceText } from '../../contract/resource-text.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
-import { configKey, isForeignDefault } from '../../protocol/schema/config-keys.ts';
+import { configKey, isMislabelledDefault } from '../../protocol/schema/config-keys.ts';
 import type { Cells } from './cells.ts';
 import type { ResourceLister } from './row-words.ts';
 import type { Table } from './table.ts';
@@ -35,7 +35,7 @@ export class SynonymChains {
         rows: [
           ...synonyms.map(({ key: name, value, source, sourceName }, rank) => {
             const meaning = meaningOf(name, value);
-            const origin = isForeignDefault(resourceType, name, value, source) ? "the broker's default" : sourceText(sourceName);
+            const origin = isMislabelledDefault(resourceType, name, value, source) ? "the broker's default" : sourceText(sourceName);
             const texts = [rank === 0 ? 'in effect' : 'overridden', name, (value || '""') + (meaning && ` (${meaning})`), origin];
             return texts.map((text) => (rank === 0 ? cells.good(text) : cells.plain(text)));
           }),

@@ -1,6 +1,6 @@
 import { grouped, type NonEmpty, unique } from '../../base/collections.ts';
 import { configText, meaningOf, sourceText } from '../../base/text/config-values.ts';
-import { together } from '../../base/text/no-break.ts';
+import { nonBreaking } from '../../base/text/no-break.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
 import { resourceText } from '../../contract/resource-text.ts';
@@ -111,7 +111,7 @@ function newTopicTable(histories: readonly ConfigHistory[], namesOf: NamesOf, ce
 }
 
 function requestText(cause: CauseMembers, did: string, cells: Cells): string {
-  return `${actorText(cause)} ${did} ${together(`(packet ${cells.packetText(cause)})`)}`;
+  return `${actorText(cause)} ${did} ${nonBreaking(`(packet ${cells.packetText(cause)})`)}`;
 }
 
 function lineTable(title: string, lines: readonly NonEmpty<HistoryRow>[], namesOf: NamesOf, cells: Cells): Table {

@@ -1,6 +1,6 @@
 import { indexed, unique } from '../../base/collections.ts';
 import { configText } from '../../base/text/config-values.ts';
-import { together } from '../../base/text/no-break.ts';
+import { nonBreaking } from '../../base/text/no-break.ts';
 import { many } from '../../base/text/quantities.ts';
 import { hostOf } from '../../contract/address.ts';
 import { resourceText } from '../../contract/resource-text.ts';
@@ -45,7 +45,7 @@ function changesText(line: readonly AlterationRow[]): string {
 
 /** `client ops deleted the topic at 10:27:03 (packet 812)` */
 export function deletionText(deleted: TopicDeletion, cells: Cells): string {
-  const packet = together(`(packet ${cells.packetText(deleted)})`);
+  const packet = nonBreaking(`(packet ${cells.packetText(deleted)})`);
   return `${actorText(deleted)} deleted the topic at ${cells.times.clock(deleted.time)} ${packet}`;
 }
 

@@ -1,4 +1,4 @@
-import { together } from '../../base/text/no-break.ts';
+import { nonBreaking } from '../../base/text/no-break.ts';
 import { addressOf } from '../../contract/address.ts';
 import { statusText } from '../../contract/reasons.ts';
 import type { DecodedExchange, SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -53,7 +53,7 @@ export function headlines({ exchange, start, status, reason, sasl }: DecodedExch
 function wrappedParts(parts: readonly string[], { theme, width }: HeadlineOptions): string[] {
   const whole = parts.join('  ');
   if (width === null || columnsOf(whole) <= width) return [paint(theme.heading, whole)];
-  const lines = wrapText(parts.map(together).join('  '), width - HEADLINE_INDENT.length);
+  const lines = wrapText(parts.map(nonBreaking).join('  '), width - HEADLINE_INDENT.length);
   return lines.map((line, index) => (index === 0 ? '' : HEADLINE_INDENT) + paint(theme.heading, line.trim()));
 }
 

@@ -110,7 +110,7 @@ class TapeWalk {
     const isWhole = decoded.error === null && decoded.trailingBytes === 0;
     for (let index = ENTRY_WORDS; this.#foldDepth > 0 && index < tapeLength; index = nextAt(decoded, index)) {
       const walk = () => this.#entry(index, 1, isWhole && nextAt(decoded, index) >= tapeLength, 0);
-      if (sink.body && isSelfContained && decoded.lasting === tape && index === bodyEntry(decoded)) sink.body(decoded, walk);
+      if (sink.body && isSelfContained && decoded.stableTape === tape && index === bodyEntry(decoded)) sink.body(decoded, walk);
       else walk();
     }
     if (!isWhole) sink.row(this.#remainder(facts));

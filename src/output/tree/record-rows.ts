@@ -1,7 +1,7 @@
 import { counted } from '../../base/text/quantities.ts';
 import { type Decoded, ENTRY_WORDS, Word } from '../../protocol/decode/decoded.ts';
 import type { MessageContext } from '../../protocol/decode/message-context.ts';
-import type { Meaning } from '../../protocol/decode/records/own-records.ts';
+import type { Meaning } from '../../protocol/decode/records/internal-records.ts';
 import type { RecordBatch } from '../../protocol/decode/records/record-batch.ts';
 import type { RecordsShown } from '../../protocol/decode/records/record-values.ts';
 import type { RecordsField } from '../../protocol/decode/records/records-field.ts';

@@ -9,7 +9,7 @@ const DOTS = '...';
 export interface Piece {
   readonly bytes: Uint8Array;
   /** The number of bytes that are escape codes, and so take no column. */
-  readonly hidden: number;
+  readonly escapeBytes: number;
 }
 
 /** The precomputed parts that all lines of one field share. */
@@ -39,11 +39,11 @@ const encoder = new TextEncoder();
 /** Encodes ASCII text that may contain escape codes. `columns` is its visible width. */
 export function piece(text: string, columns: number): Piece {
   const bytes = encoder.encode(text);
-  return { bytes, hidden: bytes.length - columns };
+  return { bytes, escapeBytes: bytes.length - columns };
 }
 
 /** Truncates a field's description to `columns` columns, ending in three dots. */
-export function cutMeaning(text: string, columns: number): string {
+export function cutDescription(text: string, columns: number): string {
   return text.length <= columns ? text : text.slice(0, columns - DOTS.length) + DOTS;
 }
 
@@ -66,7 +66,7 @@ function typed(text: string, columns: number, { type, hasValue }: TreeField, the
 }
 
 function tailOf(meaning: string, theme: Theme): Pick<Label, 'tail' | 'about'> {
-  const about = cutMeaning(meaning, MAX_DESCRIPTION_COLUMNS);
+  const about = cutDescription(meaning, MAX_DESCRIPTION_COLUMNS);
   const shown = about === '' ? '' : ` ${paint(theme.about, about)}`;
   const columns = about === '' ? 0 : about.length + 1;
   return { about, tail: piece(`B]${theme.span.close}${shown}\n`, 2 + columns) };

@@ -1,6 +1,6 @@
 import { MAX_MEMO_BYTES } from '../../limits.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
-import { isRememberedSize, WireMemo } from '../../protocol/decode/wire-memo.ts';
+import { isCacheableSize, WireMemo } from '../../protocol/decode/wire-memo.ts';
 import type { PlanNode } from '../../protocol/schema/plan.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { offsetDigits, type TreeLine, writeOffset } from './tree-line.ts';
@@ -50,7 +50,7 @@ export class TreeMemo {
     const { tape, bytes, origin, plan, error } = decoded;
     const start = tape[index + Word.start] as number;
     const end = tape[index + Word.end] as number;
-    if (this.#index !== NONE || !isRememberedSize(end - start) || depth > MAX_DEPTH) return false;
+    if (this.#index !== NONE || !isCacheableSize(end - start) || depth > MAX_DEPTH) return false;
     const digits = offsetDigits(start);
     if (digits !== offsetDigits(end)) return false;
     const memo = this.#memo;
@@ -60,11 +60,11 @@ export class TreeMemo {
       this.#write(known, start, digits, this.#line.guidesBelow(depth));
       return true;
     }
-    if (memo.isMetAgain && error === null) {
+    if (memo.wasSeenBefore && error === null) {
       this.#index = index;
       this.#from = this.#out.length;
       this.#clears = this.#out.clears;
-      this.#line.notes = [];
+      this.#line.spanPositions = [];
     }
     return false;
   }
@@ -73,9 +73,9 @@ export class TreeMemo {
   printed(decoded: Decoded, index: number, depth: number): void {
     if (this.#index !== index) return;
     const out = this.#out;
-    const notes = Int32Array.from(this.#line.notes ?? []);
+    const notes = Int32Array.from(this.#line.spanPositions ?? []);
     this.#index = NONE;
-    this.#line.notes = null;
+    this.#line.spanPositions = null;
     if (out.clears !== this.#clears) return;
     const { tape, bytes, origin, plan } = decoded;
     const start = tape[index + Word.start] as number;

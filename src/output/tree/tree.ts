@@ -124,7 +124,7 @@ export class TreePrinter {
     if (!this.options.hex) return;
     const { bytes, origin, length } = decoded ?? { bytes: frame.bytes, origin: 0, length: frame.bytes.length };
     // Records of Kafka's own topics may hold passwords.
-    const isShown = showRecords && (showSecrets || (decoded !== null && context?.holdsOwnRecords(decoded) === false));
+    const isShown = showRecords && (showSecrets || (decoded !== null && context?.holdsInternalRecords(decoded) === false));
     const hideRecords = recordApis.has(exchange.apiKey) && !isShown;
     const hasToken = decoded === null ? findToken(bytes) >= 0 : mayLeaveTokenUndecoded(decoded);
     const hideUndecoded = mayHoldSecrets(exchange.apiKey, showSecrets) || hideRecords || hasToken;

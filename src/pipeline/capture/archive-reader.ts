@@ -1,11 +1,11 @@
 import { type ByteSource, SourceError } from '../../base/platform/byte-source.ts';
 import type { Diagnostic, DiagnosticCode, DiagnosticSink } from '../../diagnostics.ts';
 import { CaptureError } from '../../errors.ts';
-import { quoted } from './debris.ts';
+import { KeyLogFound } from './archived-key-log.ts';
 import { withoutAdvice } from './foreign-format.ts';
-import { KeyLogFound } from './packed-key-log.ts';
 import { type Packet, Step } from './packet.ts';
 import type { CaptureReader } from './record-reader.ts';
+import { quoted } from './skipped-bytes.ts';
 
 /** One file of an archive. Its bytes can be read until the next file is requested. */
 export interface ArchivedFile {
@@ -44,7 +44,7 @@ const SILENTLY_SKIPPED = /(^|\/)(\._[^/]*|\.DS_Store)?$/;
 /** Reads the captures in an archive one after the other, in archive order. Packet numbers continue from one capture to the next. */
 export class ArchiveReader implements CaptureReader {
   readonly packet: Packet;
-  readonly goesBack = true;
+  readonly mayGoBackInTime = true;
   readonly #archive: Archive;
   readonly #openFile: FileOpener;
   /** Files seen so far, captures or not. */

@@ -66,7 +66,7 @@ export abstract class DecompressedSource implements ByteSource {
    * Stops producing output, and moves the input past the bytes of this source: to input offset `end`, or, if `end` is null, to the end of
    * the compressed data.
    */
-  async leave(end: number | null): Promise<void> {
+  async skipRest(end: number | null): Promise<void> {
     const { input } = this;
     this.#isAbandoned = true;
     await this.#readAhead;
@@ -85,16 +85,16 @@ export abstract class DecompressedSource implements ByteSource {
   protected abstract release(): void;
 
   /** Adds decompressed bytes to the queue, and takes ownership of them. */
-  protected readonly give = (bytes: Uint8Array): void => {
+  protected readonly enqueue = (bytes: Uint8Array): void => {
     if (bytes.length > 0) this.#output.push(bytes);
   };
 
   protected async skip(bytes: number): Promise<void> {
-    if (!(await this.input.skip(bytes))) throw this.cut();
+    if (!(await this.input.skip(bytes))) throw this.truncationError();
   }
 
   /** The error for an input that ended too early. */
-  protected cut(): SourceError {
+  protected truncationError(): SourceError {
     const kind = this.format === 'zip' || this.format === 'tar' ? 'archive' : 'stream';
     return this.input.failure ?? new SourceError('capture-truncated', `the ${this.format} ${kind} is cut short`);
   }

@@ -1,7 +1,7 @@
 import { counted } from '../../base/text/quantities.ts';
 import { int32 } from '../../base/wire/bytes.ts';
-import { isTextByte } from './debris.ts';
 import { describeText, WITH_DECODE, WITH_W } from './foreign-text.ts';
+import { isTextByte } from './skipped-bytes.ts';
 
 /** Bytes that {@link describeForeign} looks at; fewer where the file is shorter. */
 export const DESCRIBED_BYTES = 4_096;

@@ -1,7 +1,7 @@
-import { spellsBytes } from '../../base/text/byte-text.ts';
+import { looksLikePrintedBytes } from '../../base/text/byte-text.ts';
 import { uint16 } from '../../base/wire/bytes.ts';
-import { isTextByte, quoted } from './debris.ts';
 import { formatOfMagic } from './file-header.ts';
+import { isTextByte, quoted } from './skipped-bytes.ts';
 
 /** Advice for a user who gave a text file instead of a capture. */
 export const WITH_W = 'tcpdump, tshark and dumpcap write a capture with -w FILE';
@@ -50,7 +50,7 @@ export function describeText(bytes: Uint8Array): string | null {
   const known = TEXTS.find(([pattern]) => pattern.test(text));
   if (known !== undefined) return `this is ${known[1]}`;
   if (isBase64(text)) return 'this is a capture in base64; base64 -d FILE | kafka-dissect - reads it';
-  if (spellsBytes(text)) return `this is a text that spells out bytes; ${WITH_DECODE}`;
+  if (looksLikePrintedBytes(text)) return `this is a text that spells out bytes; ${WITH_DECODE}`;
   return `this is a text file, which begins with ${quoted(Buffer.from(text))}; ${WITH_W}`;
 }
 

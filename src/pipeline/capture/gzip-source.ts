@@ -35,7 +35,7 @@ export class GzipSource extends InflatingSource {
         return;
       }
       await this.#skipHeader();
-      this.#member = new DeflateStream(this.give);
+      this.#member = new DeflateStream(this.enqueue);
       this.#members++;
     }
     const member = this.#member;
@@ -55,14 +55,14 @@ export class GzipSource extends InflatingSource {
 
   async #skipHeader(): Promise<void> {
     const { input } = this;
-    if (!(await input.require(HEADER_BYTES))) throw this.cut();
+    if (!(await input.require(HEADER_BYTES))) throw this.truncationError();
     const flags = input.bytes[input.start + 3] as number;
     if (input.bytes[input.start + 2] !== 8 || (flags & RESERVED) !== 0) {
       throw new SourceError('capture-corrupt', 'the gzip stream is damaged (invalid member header); what follows is lost');
     }
     input.start += HEADER_BYTES;
     if ((flags & EXTRA) !== 0) {
-      if (!(await input.require(2))) throw this.cut();
+      if (!(await input.require(2))) throw this.truncationError();
       const extraBytes = (input.bytes[input.start] as number) | ((input.bytes[input.start + 1] as number) << 8);
       await this.skip(2 + extraBytes);
     }
@@ -75,14 +75,14 @@ export class GzipSource extends InflatingSource {
   async #skipText(): Promise<void> {
     const { input } = this;
     for (;;) {
-      if (!(await input.require(1))) throw this.cut();
+      if (!(await input.require(1))) throw this.truncationError();
       if (input.bytes[input.start++] === 0) return;
     }
   }
 
   async #checkTrailer(member: DeflateStream): Promise<void> {
     const { input } = this;
-    if (!(await input.require(TRAILER_BYTES))) throw this.cut();
+    if (!(await input.require(TRAILER_BYTES))) throw this.truncationError();
     const trailer = new DataView(input.bytes.buffer, input.bytes.byteOffset + input.start, TRAILER_BYTES);
     input.start += TRAILER_BYTES;
     if (trailer.getUint32(0, true) === member.checksum && trailer.getUint32(4, true) === member.lengthBytes % 2 ** 32) return;

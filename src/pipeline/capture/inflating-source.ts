@@ -18,7 +18,7 @@ export abstract class InflatingSource extends DecompressedSource {
   /** Inflates the next piece of input, up to the end of the deflate stream. */
   protected async inflate(stream: DeflateStream): Promise<void> {
     const { input } = this;
-    if (!(await input.require(1))) throw this.cut();
+    if (!(await input.require(1))) throw this.truncationError();
     const before = stream.lengthBytes;
     const piece = input.bytes.subarray(input.start, Math.min(input.end, input.start + this.#pieceBytes));
     const taken = await stream.inflate(piece).catch((error: Error) => {

@@ -3,7 +3,7 @@ import type { DiagnosticSink } from '../../diagnostics.ts';
 import { parseClassicHeader } from './classic-header.ts';
 import { ClassicReader } from './classic-reader.ts';
 import { FILE_HEADER_BYTES, formatOfMagic } from './file-header.ts';
-import { type Packet, packetNamed, Step } from './packet.ts';
+import { type Packet, packetDiagnosticFields, Step } from './packet.ts';
 import { PcapngReader, type SecretsSink } from './pcapng-reader.ts';
 import type { CaptureReader, RecordReader } from './record-reader.ts';
 import type { SlidingWindow } from './sliding-window.ts';
@@ -50,7 +50,7 @@ export class JoinedReader implements CaptureReader {
   }
 
   async fill(): Promise<void> {
-    if (!this.#reader.joined) {
+    if (!this.#reader.isAtNextCapture) {
       await this.#reader.fill();
       return;
     }
@@ -66,7 +66,7 @@ export class JoinedReader implements CaptureReader {
       code: 'record-suspicious',
       message:
         'the capture that begins here is older than the one before it: exchanges that span both may be lost; give them as separate files, or their archive by name instead of a pipe, and they are merged by time',
-      ...packetNamed(this.packet),
+      ...packetDiagnosticFields(this.packet),
       fileOffset: this.packet.fileOffset,
     });
   }

@@ -10,7 +10,7 @@ export class MergedCapture {
   /** The reader holds a packet that has not been returned yet. */
   ready = false;
   /** See {@link CaptureReader.mayGoBackInTime}. */
-  goesBack = false;
+  mayGoBackInTime = false;
   /** See `Packet.tap`; null before its first packet. */
   tap: number | null = null;
   /** Time of the next packet if known, else of the previous one. -Infinity before the first packet with a time, so that it sorts first. */
@@ -23,7 +23,7 @@ export class MergedCapture {
 
   /** Reads up to the first packet to learn its time. Returns whether there is a packet. */
   async begin(reader: CaptureReader): Promise<boolean> {
-    this.goesBack = reader.goesBack ?? false;
+    this.mayGoBackInTime = reader.mayGoBackInTime ?? false;
     let step = reader.next();
     for (; step === Step.starved; step = reader.next()) await reader.fill();
     if (step === Step.packet) this.setTime(reader.packet);

@@ -13,7 +13,7 @@ export type CaptureOpener = (one: MergedCapture) => Promise<CaptureReader | null
 export class MergedReader implements CaptureReader {
   readonly packet: Packet;
   readonly inputBytes: number | undefined;
-  readonly goesBack: boolean;
+  readonly mayGoBackInTime: boolean;
   readonly #open: CaptureOpener;
   /** The capture that is being read; null while none is chosen. */
   #current: MergedCapture | null = null;
@@ -29,7 +29,7 @@ export class MergedReader implements CaptureReader {
 
   constructor(merged: readonly MergedCapture[], inputBytes: number | undefined, open: CaptureOpener) {
     this.inputBytes = inputBytes;
-    this.goesBack = merged.some((one) => one.goesBack);
+    this.mayGoBackInTime = merged.some((one) => one.mayGoBackInTime);
     this.#open = open;
     for (const one of merged) this.#enqueue(one);
     this.packet = emptyPacket();

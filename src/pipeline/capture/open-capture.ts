@@ -1,22 +1,22 @@
 import { type ByteSource, SourceError, type SourceWarning } from '../../base/platform/byte-source.ts';
 import { type CaptureInput, inputName, isFile, openSource } from '../../base/platform/open-source.ts';
-import { SummedBuffer } from '../../base/wire/summed-buffer.ts';
+import { ChecksumBuffer } from '../../base/wire/checksum-buffer.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { CaptureError } from '../../errors.ts';
 import { MAX_NESTED_FORMATS, MERGED_READ_BYTES, READ_BYTES } from '../../limits.ts';
-import { quoted } from './debris.ts';
+import { KeyLogFound, readKeyLog } from './archived-key-log.ts';
 import type { CaptureFormat } from './file-header.ts';
 import { DESCRIBED_BYTES, describeForeign } from './foreign-format.ts';
 import { isKeyLog } from './foreign-text.ts';
 import { JoinedReader } from './joined-reader.ts';
 import { findCapture } from './leading-text.ts';
-import { KeyLogFound, readKeyLog } from './packed-key-log.ts';
 import { emptyPacket, type Packet } from './packet.ts';
 import type { SecretsSink } from './pcapng-reader.ts';
 import type { CaptureReader } from './record-reader.ts';
+import { quoted } from './skipped-bytes.ts';
 import { SlidingWindow, windowBuffer } from './sliding-window.ts';
 import { type ReadFormat, SNIFF_BYTES, sniff } from './sniff.ts';
-import { isPackedPrinted, isPrinted } from './terminal.ts';
+import { compressedHasTerminalLineEnds, hasTerminalLineEnds } from './terminal.ts';
 import { TerminalSource } from './terminal-source.ts';
 
 /** The smallest read size, also for smaller files: a file may still grow, or be compressed. */
@@ -65,7 +65,7 @@ function windowOn(source: ByteSource, { readBytes }: OpenOptions): SlidingWindow
   const { inputBytes = Number.POSITIVE_INFINITY } = source;
   if (readBytes === undefined || inputBytes >= readBytes) return new SlidingWindow(source, readBytes ?? READ_BYTES);
   const smallReadBytes = Math.min(readBytes, Math.max(MIN_READ_BYTES, inputBytes));
-  return new SlidingWindow(source, smallReadBytes, new SummedBuffer(new Uint8Array(2 * smallReadBytes)));
+  return new SlidingWindow(source, smallReadBytes, new ChecksumBuffer(new Uint8Array(2 * smallReadBytes)));
 }
 
 /** Opens the same bytes again, from their start. */
@@ -91,7 +91,7 @@ async function recognize(window: SlidingWindow, opening: OpenContext): Promise<C
   const format = sniff(window.buffer.view, window.start, window.end);
   if (format === 'zip') return unpack(format, window, opening);
   if (format === 'gzip' || format === 'zstd')
-    return isPackedPrinted(window)
+    return compressedHasTerminalLineEnds(window)
       ? unpack(format, undoTerminal(window, opening), { ...opening, reopen: through(opening.reopen, (input) => new TerminalSource(input)) })
       : unpack(format, window, opening);
   if (format === null) {
@@ -100,7 +100,7 @@ async function recognize(window: SlidingWindow, opening: OpenContext): Promise<C
     if (before === null) throw await notCapture(window, opening);
     skipLeadingText(window, before, opening);
   }
-  const read = (await isPrinted(window)) ? undoTerminal(window, opening) : window;
+  const read = (await hasTerminalLineEnds(window)) ? undoTerminal(window, opening) : window;
   return JoinedReader.open(read, opening.packet, opening).catch((error: unknown) => {
     throw error instanceof SourceError ? new CaptureError(opening.name, error.message, { cause: error, problem: error.problem }) : error;
   });
@@ -176,7 +176,7 @@ async function openArchive(
   const archiveIn = (input: SlidingWindow, warning: SourceWarning) => ({ input: input.source, files: filesIn(input, warning) });
   if (reopen === null) {
     // A key log may follow its capture.
-    opening.secrets?.mayCome(capture);
+    opening.secrets?.expectSecretsIn(capture);
     const { readBytes } = window;
     // The files are read one after the other, so they share one buffer.
     const buffer = windowBuffer(readBytes);

@@ -1,4 +1,4 @@
-import { SummedBuffer } from '../../base/wire/summed-buffer.ts';
+import { ChecksumBuffer } from '../../base/wire/checksum-buffer.ts';
 import type { Diagnostic } from '../../diagnostics.ts';
 import type { ExtractNote } from './extract-note.ts';
 
@@ -24,7 +24,7 @@ export interface Packet extends PacketPosition {
   /** The captured bytes are `bytes[start, end)`. */
   bytes: Uint8Array;
   /** Wraps `bytes`. */
-  buffer: SummedBuffer;
+  buffer: ChecksumBuffer;
   start: number;
   end: number;
   /** Length on the wire. May be more than was captured, and in broken files less. */
@@ -45,7 +45,7 @@ export interface Packet extends PacketPosition {
 
 /** An empty packet, for a reader to fill. */
 export function emptyPacket(): Packet {
-  const buffer = new SummedBuffer(new Uint8Array());
+  const buffer = new ChecksumBuffer(new Uint8Array());
   return {
     ...noPosition(),
     bytes: buffer.bytes,
@@ -104,7 +104,13 @@ export function assignPosition(to: PacketPosition, from: PacketPosition): void {
 }
 
 /** The fields by which a diagnostic refers to a packet. */
-export function packetNamed({ capture, number, seconds, nanos, fine }: PacketPosition): Pick<Diagnostic, 'capture' | 'packet' | 'time'> {
+export function packetDiagnosticFields({
+  capture,
+  number,
+  seconds,
+  nanos,
+  fine,
+}: PacketPosition): Pick<Diagnostic, 'capture' | 'packet' | 'time'> {
   return { capture, packet: number, ...(Number.isNaN(seconds) ? {} : { time: { seconds, nanos, fine } }) };
 }
 

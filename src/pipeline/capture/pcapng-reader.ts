@@ -4,7 +4,7 @@ import { EXTRACT_MARK, NOTHING_LEFT_OUT, parseExtractComment } from './extract-n
 import { type Packet, Step } from './packet.ts';
 import { type PcapngInterface, parseInterface } from './pcapng-interface.ts';
 import { commentsIn, droppedPackets, PACKET_DROPS, STATISTICS_DROPS } from './pcapng-option.ts';
-import { UnitSplitter } from './pcapng-time.ts';
+import { TimestampSplitter } from './pcapng-time.ts';
 import { Chain, type DAMAGED, RecordReader } from './record-reader.ts';
 import type { SlidingWindow } from './sliding-window.ts';
 
@@ -46,7 +46,7 @@ const SECRETS_DATA_OFFSET = 16;
 /** Receives the TLS secrets that are embedded in captures or stored in their archives. */
 export interface SecretsSink {
   /** The capture with this index may hold secrets, before or after the packets that need them. */
-  mayCome(capture: number): void;
+  expectSecretsIn(capture: number): void;
   /** Bytes of a TLS key log, borrowed until the call returns. */
   keyLog(bytes: Uint8Array): void;
   /** Processes the bytes given so far, so that a long key log need not stay in memory. Only called between packets. */
@@ -68,13 +68,13 @@ export class PcapngReader extends RecordReader {
   #interfaces: (PcapngInterface | undefined)[] = [];
   /** Drops already reported, by interface. Statistics blocks count the drops that packet blocks reported, so only the excess is new. */
   #dropped = new Map<number, number>();
-  readonly #time = new UnitSplitter();
+  readonly #time = new TimestampSplitter();
   readonly #secrets: SecretsSink | null;
 
   constructor(window: SlidingWindow, packet: Packet, diagnostics: DiagnosticSink, secrets: SecretsSink | null = null) {
     super(window, packet, diagnostics);
     this.#secrets = secrets;
-    secrets?.mayCome(packet.capture);
+    secrets?.expectSecretsIn(packet.capture);
   }
 
   protected override walk(): Step | typeof DAMAGED {

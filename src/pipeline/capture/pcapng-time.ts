@@ -5,7 +5,7 @@ const MAX_EXACT_UNITS = 2 ** 36;
  * Splits a 64-bit pcapng timestamp into seconds and nanoseconds. For all usual resolutions it avoids BigInt, by long division with 16-bit
  * digits. Units finer than a nanosecond are truncated. If the unit is not a whole number of nanoseconds, the result may be off by one.
  */
-export class UnitSplitter {
+export class TimestampSplitter {
   seconds = 0;
   nanos = 0;
 

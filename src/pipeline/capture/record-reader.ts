@@ -1,7 +1,7 @@
 import type { DiagnosticCode, DiagnosticSink } from '../../diagnostics.ts';
-import { Debris } from './debris.ts';
 import { type CaptureFormat, FILE_HEADER_BYTES, fileHeaderAt } from './file-header.ts';
 import { type Packet, type PacketReader, Step } from './packet.ts';
+import { SkippedBytes } from './skipped-bytes.ts';
 import type { SlidingWindow } from './sliding-window.ts';
 
 /** A reader of one or more captures that reports its progress. */
@@ -13,7 +13,7 @@ export interface CaptureReader extends PacketReader {
   /** Total size of the files; undefined if unknown. */
   readonly inputBytes: number | undefined;
   /** Later packets may be older by any amount: an archive that is read in its own order may hold captures of the same period. */
-  readonly goesBack?: boolean;
+  readonly mayGoBackInTime?: boolean;
 }
 
 /** Results of {@link RecordReader.chainAt}. A positive result is the number of bytes that it needs to decide. */
@@ -35,12 +35,12 @@ const MAX_LEADING_ZEROS = 3;
 export abstract class RecordReader implements CaptureReader {
   readonly packet: Packet;
   /** The file header of another capture was found in place of the next record. A new reader has to take over. */
-  joined = false;
+  isAtNextCapture = false;
   /** The format whose file header is an ordinary record for this reader, and not the start of another capture. */
   protected readonly ownHeader: CaptureFormat | null = null;
   protected readonly window: SlidingWindow;
   /** The bytes skipped so far in the search for a good record; null while there is no search. */
-  #skipped: Debris | null = null;
+  #skipped: SkippedBytes | null = null;
   readonly #diagnostics: DiagnosticSink;
   /** The damaged record: what is wrong with it, its file offset, and the code to report if no good record follows. */
   #damage = '';
@@ -121,8 +121,8 @@ export abstract class RecordReader implements CaptureReader {
     const { buffer, start, end, ended } = this.window;
     const format = fileHeaderAt(buffer.view, start, end);
     if (format === 'cut') return !ended;
-    this.joined = format !== null && format !== this.ownHeader;
-    return this.joined;
+    this.isAtNextCapture = format !== null && format !== this.ownHeader;
+    return this.isAtNextCapture;
   }
 
   /** Sets the packet's timestamp. An invalid one is reported and stored as unknown. */
@@ -167,8 +167,8 @@ export abstract class RecordReader implements CaptureReader {
 
   #beginSearch(code: DiagnosticCode, damage: string): typeof DAMAGED {
     const { window } = this;
-    this.#skipped = new Debris();
-    this.#skipped.pass(window.bytes[window.start] as number);
+    this.#skipped = new SkippedBytes();
+    this.#skipped.add(window.bytes[window.start] as number);
     this.#damage = damage;
     this.#damageCode = code;
     this.#damageOffset = window.offsetOf(window.start);
@@ -179,22 +179,22 @@ export abstract class RecordReader implements CaptureReader {
   /**
    * Skips bytes until a chain of good records begins, and then returns {@link Step.packet}. Also stops at the header of another capture.
    */
-  #search(skipped: Debris): Step {
+  #search(skipped: SkippedBytes): Step {
     const { window } = this;
     while (window.start < window.end) {
       const zeros = countZeros(window.bytes, window.start, window.end) - MAX_LEADING_ZEROS;
       if (zeros > 0) {
-        skipped.passZeros(zeros);
+        skipped.addZeros(zeros);
         window.start += zeros;
       }
       const chain = this.#goodAt(window.start);
       if (chain === Chain.found) {
         this.#skipped = null;
         this.#reportSkipped(skipped);
-        return this.joined ? Step.starved : Step.packet;
+        return this.isAtNextCapture ? Step.starved : Step.packet;
       }
       if (chain !== Chain.none) return Step.starved;
-      skipped.pass(window.bytes[window.start] as number);
+      skipped.add(window.bytes[window.start] as number);
       window.start++;
     }
     if (!window.ended) return Step.starved;
@@ -206,17 +206,17 @@ export abstract class RecordReader implements CaptureReader {
   /** Like {@link chainAt}, but the file header of another capture also counts as found. */
   #goodAt(offset: number): number {
     if (!this.atFileHeader()) return this.chainAt(offset);
-    return this.joined ? Chain.found : FILE_HEADER_BYTES;
+    return this.isAtNextCapture ? Chain.found : FILE_HEADER_BYTES;
   }
 
-  #reportSkipped(skipped: Debris): void {
+  #reportSkipped(skipped: SkippedBytes): void {
     if (this.#reportTextOrZeros(skipped)) return;
     this.packet.number++;
     this.report('capture-corrupt', `${this.#damage}; skipped to the next plausible record`, this.#damageOffset, skipped.length);
   }
 
   /** No good record follows the damaged one. If the record is truncated because the source failed, reports that failure as the reason. */
-  #reportLostRest(skipped: Debris): void {
+  #reportLostRest(skipped: SkippedBytes): void {
     if (this.#reportTextOrZeros(skipped)) return;
     const { failure } = this.window;
     this.packet.number++;
@@ -232,7 +232,7 @@ export abstract class RecordReader implements CaptureReader {
    * Reports skipped bytes that are text or zeros, and returns whether they were. These were never a record and get no packet number. Other
    * skipped bytes count as one damaged record.
    */
-  #reportTextOrZeros(skipped: Debris): boolean {
+  #reportTextOrZeros(skipped: SkippedBytes): boolean {
     if (skipped.isText) {
       this.report('record-suspicious', `text after the packet is ignored: ${skipped.beginning}`, this.#damageOffset, skipped.length);
       return true;

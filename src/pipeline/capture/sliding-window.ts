@@ -1,5 +1,5 @@
 import { type ByteSource, SourceError } from '../../base/platform/byte-source.ts';
-import { SummedBuffer } from '../../base/wire/summed-buffer.ts';
+import { ChecksumBuffer } from '../../base/wire/checksum-buffer.ts';
 
 /**
  * The part of a source that is in memory: `bytes[start, end)`. Readers move `start` past the bytes they have consumed, and {@link fill}
@@ -10,7 +10,7 @@ import { SummedBuffer } from '../../base/wire/summed-buffer.ts';
  */
 export class SlidingWindow {
   /** Wraps `bytes`. */
-  buffer: SummedBuffer;
+  buffer: ChecksumBuffer;
   bytes: Uint8Array;
   start = 0;
   end = 0;
@@ -86,7 +86,7 @@ export class SlidingWindow {
     const left = end - start;
     if (left + this.readBytes <= bytes.length) bytes.copyWithin(0, start, end);
     else {
-      this.buffer = SummedBuffer.allocate(2 * bytes.length);
+      this.buffer = ChecksumBuffer.allocate(2 * bytes.length);
       this.bytes = this.buffer.bytes;
       this.bytes.set(bytes.subarray(start, end));
     }
@@ -97,6 +97,6 @@ export class SlidingWindow {
 }
 
 /** Allocates the buffer for a window with that read size. */
-export function windowBuffer(readBytes: number): SummedBuffer {
-  return SummedBuffer.allocate(readBytes + Math.ceil(readBytes / 4));
+export function windowBuffer(readBytes: number): ChecksumBuffer {
+  return ChecksumBuffer.allocate(readBytes + Math.ceil(readBytes / 4));
 }

@@ -16,9 +16,9 @@ export class StoredSource extends DecompressedSource {
 
   protected override async step(): Promise<void> {
     const { input } = this;
-    if (this.#left > 0 && !(await input.require(1))) throw this.cut();
+    if (this.#left > 0 && !(await input.require(1))) throw this.truncationError();
     const end = Math.min(input.end, input.start + this.#left);
-    this.give(input.bytes.slice(input.start, end));
+    this.enqueue(input.bytes.slice(input.start, end));
     this.#left -= end - input.start;
     input.start = end;
     this.ended = this.#left === 0;

@@ -44,7 +44,7 @@ export async function* tarredFiles(input: SlidingWindow, warn: SourceWarning): A
       const source = new StoredSource('tar', input, warn, size);
       const problem = type === SPARSE ? 'it is a sparse file; tar -xOf FILE | kafka-dissect - reads it' : null;
       yield { name: extended.name ?? nameOf(header), source, problem };
-      await source.leave(end);
+      await source.skipRest(end);
       if (source.hasFailed) return;
     } else await input.skip(end - input.offsetOf(input.start));
     extended = {};

@@ -12,12 +12,12 @@ const LEAST_LFS = 4;
 const SECTION_HEADER: readonly number[] = [CR, LF, CR, CR, CR, LF];
 
 /** Whether a pcapng capture that went through a terminal begins at `offset`. Its first six bytes are enough to tell. */
-export function isPrintedSection(bytes: Uint8Array, offset: number): boolean {
+export function isTerminalSectionHeader(bytes: Uint8Array, offset: number): boolean {
   return SECTION_HEADER.every((byte, index) => bytes[offset + index] === byte);
 }
 
 /** Whether the compressed file at the window's start went through a terminal. Looks only at the bytes already in the window. */
-export function isPackedPrinted({ bytes, start, end }: SlidingWindow): boolean {
+export function compressedHasTerminalLineEnds({ bytes, start, end }: SlidingWindow): boolean {
   let lines = 0;
   for (let at = bytes.indexOf(LF, start); at >= 0 && at < end; at = bytes.indexOf(LF, at + 1)) {
     if (bytes[at - 1] !== CR) return false;
@@ -30,9 +30,9 @@ export function isPackedPrinted({ bytes, start, end }: SlidingWindow): boolean {
  * Whether the capture at the window's start went through a terminal: every LF follows a CR, and more packets can be read without those CRs.
  * Looks only at the bytes already in the window. For a normal capture the test fails at the first LF or two.
  */
-export async function isPrinted(window: SlidingWindow): Promise<boolean> {
+export async function hasTerminalLineEnds(window: SlidingWindow): Promise<boolean> {
   const bytes = window.bytes.subarray(window.start, window.end);
-  if (isPrintedSection(bytes, 0)) return true;
+  if (isTerminalSectionHeader(bytes, 0)) return true;
   const first = bytes.indexOf(LF);
   for (let at = first; at >= 0; at = bytes.indexOf(LF, at + 1)) {
     if (bytes[at - 1] !== CR) return false;

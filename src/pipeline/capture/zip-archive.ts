@@ -39,7 +39,7 @@ export async function* zippedFiles(input: SlidingWindow, warn: SourceWarning): A
     const isInflated = problem === null && method === DEFLATED;
     const source = isInflated ? new DeflatedSource(input, warn) : new StoredSource('zip', input, warn, isSized ? size : 0);
     yield { name, source, problem };
-    await source.leave(end);
+    await source.skipRest(end);
     if (source.hasFailed && input.ended) return;
     const expected = hasDescriptor ? await skipDescriptor(input) : checksum;
     if (source instanceof DeflatedSource) source.verify(expected);
@@ -104,7 +104,7 @@ async function require(input: SlidingWindow, bytes: number): Promise<void> {
 
 /** A file compressed with deflate, as nearly all are. */
 class DeflatedSource extends InflatingSource {
-  readonly #stream = new DeflateStream(this.give);
+  readonly #stream = new DeflateStream(this.enqueue);
 
   constructor(input: SlidingWindow, warn: SourceWarning) {
     super('zip', input, warn);

@@ -44,7 +44,7 @@ export class ZstdSource extends DecompressedSource {
         return true;
       }
       if ((magic & 0xfffffff0) !== SKIPPABLE_MAGIC) break;
-      if (!(await input.require(8))) throw this.cut();
+      if (!(await input.require(8))) throw this.truncationError();
       await this.skip(8 + uint32(input.bytes, input.start + 4));
     }
     await skipTrailer(input, 'zstd', this.warn);
@@ -54,27 +54,27 @@ export class ZstdSource extends DecompressedSource {
   /** Checks the frame header (RFC 8878, section 3.1.1.1) and passes it to the decoder. */
   async #openFrame(): Promise<void> {
     const { input } = this;
-    if (!(await input.require(6))) throw this.cut();
+    if (!(await input.require(6))) throw this.truncationError();
     const descriptor = input.bytes[input.start + DESCRIPTOR_OFFSET] as number;
     const singleSegment = (descriptor & 0x20) !== 0;
     const sizeFlag = descriptor >> 6;
     const sizeBytes = sizeFlag === 0 ? Number(singleSegment) : 1 << sizeFlag;
     if ((descriptor & 0x03) !== 0) throw unsupported('needs a dictionary');
     const headerBytes = 5 + (singleSegment ? 0 : 1) + sizeBytes;
-    if (!(await input.require(headerBytes))) throw this.cut();
+    if (!(await input.require(headerBytes))) throw this.truncationError();
     const header = input.bytes.subarray(input.start, input.start + headerBytes);
     const windowBytes = singleSegment ? contentBytes(header, sizeBytes) : windowOf(header[5] as number);
     if (windowBytes > MAX_ZSTD_WINDOW_BYTES) {
       throw unsupported(`needs a window of ${windowBytes} bytes, more than the limit of ${MAX_ZSTD_WINDOW_BYTES}`);
     }
     this.#hasChecksum = (descriptor & CHECKSUM_FLAG) !== 0;
-    this.#frame = await openZstdFrame(header, this.give).catch(rethrowDamage);
+    this.#frame = await openZstdFrame(header, this.enqueue).catch(rethrowDamage);
     input.start += headerBytes;
   }
 
   async #nextBlock(frame: ZstdFrame): Promise<void> {
     const { input } = this;
-    if (!(await input.require(3))) throw this.cut();
+    if (!(await input.require(3))) throw this.truncationError();
     const header =
       (input.bytes[input.start] as number) |
       ((input.bytes[input.start + 1] as number) << 8) |
@@ -84,7 +84,7 @@ export class ZstdSource extends DecompressedSource {
     const size = header >> 3;
     if (type === RESERVED_BLOCK || size > MAX_BLOCK_BYTES) throw damaged('invalid block header');
     const blockBytes = 3 + (type === RLE_BLOCK ? 1 : size);
-    if (!(await input.require(blockBytes))) throw this.cut();
+    if (!(await input.require(blockBytes))) throw this.truncationError();
     await frame.push(input.bytes.subarray(input.start, input.start + blockBytes), last).catch(rethrowDamage);
     input.start += blockBytes;
     if (last) await this.#endFrame(frame);
@@ -95,7 +95,7 @@ export class ZstdSource extends DecompressedSource {
     this.#frame = null;
     try {
       if (!this.#hasChecksum) return;
-      if (!(await input.require(CHECKSUM_BYTES))) throw this.cut();
+      if (!(await input.require(CHECKSUM_BYTES))) throw this.truncationError();
       const matches = await frame.matches(input.bytes.subarray(input.start, input.start + CHECKSUM_BYTES));
       input.start += CHECKSUM_BYTES;
       if (matches === false) this.warnOfChecksum(frame.lengthBytes);

@@ -7,7 +7,7 @@ import type { Frame, Reason } from './exchange.ts';
 import type { FrameFacts, FrameUse } from './frame-splitter.ts';
 import type { FramedDirection, FramedDirectionConsumer } from './framed-direction.ts';
 import type { PendingRequest } from './pending.ts';
-import type { ScanOrder } from './record-scan.ts';
+import type { ScanSpec } from './record-scan.ts';
 
 /** Up to this size, copying a frame whole is faster than scanning it (`record-scan.ts`). */
 const UNSCANNED_BYTES = 2048;
@@ -20,18 +20,18 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
   framed: FramedDirection | null = null;
   protected readonly conversation: Conversation;
   /** A larger size prefix is not taken for a frame. A frame between `maxFrameBytes` and this size is skipped, but framing continues. */
-  protected readonly mostBytes: number;
+  protected readonly maxPlausibleBytes: number;
   readonly #side: Side;
 
   constructor(conversation: Conversation, side: Side) {
     this.conversation = conversation;
-    this.mostBytes = Math.max(MAX_FRAME_BYTES, conversation.options.maxFrameBytes);
+    this.maxPlausibleBytes = Math.max(MAX_FRAME_BYTES, conversation.options.maxFrameBytes);
     this.#side = side;
   }
 
   abstract headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
   abstract onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
-  abstract scanOrder(): ScanOrder | null;
+  abstract scanSpec(): ScanSpec | null;
   abstract onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
   abstract onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
   abstract onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
@@ -42,7 +42,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
       message: 'a frame size that no Kafka client or broker sends: looking for the next frame',
       streamOffset: frame.offset,
     });
-    this.framed?.lose(bytes, start, end, frame.first);
+    this.framed?.beginResync(bytes, start, end, frame.first);
   }
 
   skipped(length: number, from: number, position: PacketPosition): void {
@@ -51,7 +51,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
       message: `${counted(length, 'byte')} skipped to find the next frame`,
       streamOffset: from,
       bytes: length,
-      atEdge: from === 0 && length <= this.mostBytes && !this.conversation.connection.fromStart,
+      atEdge: from === 0 && length <= this.maxPlausibleBytes && !this.conversation.connection.fromStart,
     });
   }
 
@@ -60,11 +60,11 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
   }
 
   /** How to scan this side's frame of an exchange; null if the frame is needed whole, or not at all. */
-  protected scanOrderOf(request: PendingRequest | null): ScanOrder | null {
-    if (!request?.isAsked) return null;
+  protected scanSpecOf(request: PendingRequest | null): ScanSpec | null {
+    if (!request?.isWanted) return null;
     const { options, connection } = this.conversation;
     const steps = options.scanSteps?.(request, this.#side === 'client' ? 'request' : 'response', connection);
-    return steps ? { steps, maxBytes: this.mostBytes } : null;
+    return steps ? { steps, maxBytes: this.maxPlausibleBytes } : null;
   }
 
   /** Whether the frame is larger than `maxFrameBytes`, and so too large to collect. */
@@ -82,7 +82,7 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
   }
 
   /** Reports a frame that ends early, as with its connection or the capture. A gap inside a frame has its own diagnostic. */
-  protected reportCut(frame: FrameFacts, cause: Reason): void {
+  protected reportTruncated(frame: FrameFacts, cause: Reason): void {
     if (cause === 'gap' || cause === 'snaplen') return;
     const there = frame.streamOffset - frame.offset;
     if (frame.size >>> 16 === TLS_ALERT) {

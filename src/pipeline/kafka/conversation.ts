@@ -2,22 +2,22 @@ import type { Diagnostic, DiagnosticSink, Side } from '../../diagnostics.ts';
 import { MAX_KEPT_BYTES, MAX_PENDING_BYTES, MAX_PENDING_REQUESTS } from '../../limits.ts';
 import type { ScanStep } from '../../protocol/schema/scan-steps.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
-import { copyPosition, nanosBetween, type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { copyPosition, nanosBetween, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import { type CloseCause, type Direction, opposite, type StreamSinkFactory, type TcpConnection } from '../tcp/stream-sink.ts';
 import type { Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
 import type { FrameOracle } from './frame-finder.ts';
 import type { FrameFacts } from './frame-splitter.ts';
 import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
-import { COUNTED_BYTES } from './memory-budget.ts';
+import { BUDGET_STEP_BYTES } from './memory-budget.ts';
 import { type PendingRequest, PendingRequests } from './pending.ts';
 import { QueueDelay } from './queue-delay.ts';
 
 /** The settings and sinks of the Kafka stage, shared by all connections of a run. */
 export interface KafkaOptions {
   /** Whether the exchanges of an API are wanted. Only their frames are collected and passed to `exchanges`. */
-  asksFor(apiKey: number): boolean;
+  wantsApi(apiKey: number): boolean;
   /** Further APIs that are wanted on some connections only. */
-  readonly asksOn?: (connection: KafkaConnection, apiKey: number) => boolean;
+  readonly wantsApiOn?: (connection: KafkaConnection, apiKey: number) => boolean;
   /** How to scan a frame whose records aren't needed; null, or absent, for a frame that is needed whole. */
   readonly scanSteps?: (request: PendingRequest, side: MessageSide, connection: KafkaConnection) => readonly ScanStep[] | null;
   /** Whether frames may be absent without a gap, as SASL tokens are from an extract. */
@@ -106,7 +106,7 @@ export class Conversation implements BufferOwner {
   report(side: Side | null, position: PacketPosition, diagnostic: Diagnostic): void {
     const { stream, client, server } = this.connection;
     this.#diagnostics.report({
-      ...(position.number === 0 ? {} : packetNamed(position)),
+      ...(position.number === 0 ? {} : packetDiagnosticFields(position)),
       stream,
       connection: side === 'server' ? `${server} → ${client}` : `${client} → ${server}`,
       ...(side === null ? {} : { side }),
@@ -124,7 +124,7 @@ export class Conversation implements BufferOwner {
 
   #makeRoom(): void {
     for (let dropped = this.pending.takeExcess(); dropped !== null; dropped = this.pending.takeExcess()) {
-      if (dropped.isAsked) {
+      if (dropped.isWanted) {
         this.report('client', dropped.first, {
           code: 'pending-dropped',
           message: `more than ${MAX_PENDING_REQUESTS} requests or ${MAX_PENDING_BYTES} bytes of them await a response: the oldest is dropped`,
@@ -163,7 +163,7 @@ export class Conversation implements BufferOwner {
   /** Drops the pending requests as unanswered, except a wanted one whose frame is still arriving. */
   evict(): void {
     const all = this.pending.drain();
-    const asked = all.filter(({ isAsked }) => isAsked);
+    const asked = all.filter(({ isWanted }) => isWanted);
     const [first] = asked;
     if (first !== undefined) {
       this.report('client', first.first, {
@@ -173,7 +173,7 @@ export class Conversation implements BufferOwner {
       });
     }
     for (const request of all) {
-      if (request.frame === null && request.last === null && request.isAsked) this.pending.add(request);
+      if (request.frame === null && request.last === null && request.isWanted) this.pending.add(request);
       else if (!request.isToken) this.unanswered(request, 'evicted');
     }
   }
@@ -185,7 +185,7 @@ export class Conversation implements BufferOwner {
 
   #updateBudget(): void {
     const { keptBytes } = this.pending;
-    if (Math.abs(keptBytes - this.#counted) < COUNTED_BYTES) return;
+    if (Math.abs(keptBytes - this.#counted) < BUDGET_STEP_BYTES) return;
     this.#counted = keptBytes;
     this.#budget.update(this);
   }
@@ -256,7 +256,7 @@ export class Conversation implements BufferOwner {
   }
 
   /** Whether, at `until`, the oldest pending request has waited so long that its client may have timed out. */
-  hasWaited(until: PacketPosition): boolean {
+  hasTimedOut(until: PacketPosition): boolean {
     const { next } = this.pending;
     return next !== null && nanosBetween(next.first, until) >= CLIENT_TIMEOUT_NANOS;
   }
@@ -272,7 +272,7 @@ export class Conversation implements BufferOwner {
   #whyUnanswered(request: PendingRequest, cause: CloseCause, serverSeen: boolean): Reason {
     if (!serverSeen) return 'no-server-packets';
     if (this.mayBeLost(request)) return this.#responseGapCause;
-    if (this.pending.isPassedOver(request)) return 'not-answered-in-order';
+    if (this.pending.isOvertaken(request)) return 'not-answered-in-order';
     return closeReason(cause);
   }
 }
@@ -303,7 +303,7 @@ export function connectionOf(tcp: TcpConnection, client: Direction): KafkaConnec
   if (proxiedFor !== undefined) connection.proxiedFor = proxiedFor;
   if (headerBytes !== undefined) connection.headerBytes = headerBytes;
   if (original)
-    connection.twin = { stream: original.stream, client: original.endpoint(client), server: original.endpoint(opposite(client)) };
+    connection.duplicateOf = { stream: original.stream, client: original.endpoint(client), server: original.endpoint(opposite(client)) };
   if (tls !== undefined) connection.tls = tls;
   if (certificateName !== undefined) connection.certificateName = certificateName;
   if (serverName !== undefined) connection.serverName = serverName;

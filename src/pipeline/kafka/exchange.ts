@@ -17,7 +17,7 @@ export interface KafkaConnection extends ConnectionName {
   /** The length of that PROXY protocol header. */
   readonly headerBytes?: number;
   /** If the capture has this connection twice, on both sides of a NAT or a TCP proxy: the first copy. Set only on the second. */
-  twin?: ConnectionName;
+  duplicateOf?: ConnectionName;
   /** The capture holds the connection's beginning (SYN). */
   readonly fromStart: boolean;
   /** The first packet of that handshake. */

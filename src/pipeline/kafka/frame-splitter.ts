@@ -1,12 +1,12 @@
 import { copyBytes, int32 } from '../../base/wire/bytes.ts';
 import { assignPosition, isLater, noPosition, type PacketPosition } from '../capture/packet.ts';
+import type { BufferPool } from './buffer-pool.ts';
 import type { Reason } from './exchange.ts';
-import { RecordScan, type ScanOrder } from './record-scan.ts';
-import type { SpareBuffers } from './spare-buffers.ts';
+import { RecordScan, type ScanSpec } from './record-scan.ts';
 
 /** What to do with a frame once its head has arrived: skip its body, collect it, or scan it (see `record-scan.ts`). */
 export const FrameUse = { skip: 0, collect: 1 } as const;
-export type FrameUse = (typeof FrameUse)[keyof typeof FrameUse] | ScanOrder;
+export type FrameUse = (typeof FrameUse)[keyof typeof FrameUse] | ScanSpec;
 
 /** The state of the current frame. */
 export interface FrameFacts {
@@ -34,7 +34,7 @@ export interface FrameConsumer {
   /** The head has arrived. Returns what to do with the rest of the frame. */
   onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
   /** How to scan the frame that is being collected, now that bytes of it are missing; null if a scan is of no use. */
-  scanOrder?(): ScanOrder | null;
+  scanSpec?(): ScanSpec | null;
   /** A frame ended. `bytes[start, end)` is the whole frame if it was collected, the reduced copy if it was scanned, and otherwise empty. */
   onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
   /** Bytes are missing after the head of the current frame. `bytes[start, end)` is the part before them, if the frame was collected. */
@@ -73,9 +73,9 @@ export class FrameSplitter implements FrameFacts {
   #collected: Uint8Array | null = null;
   #collectedLength = 0;
   readonly #consumer: FrameConsumer;
-  readonly #pool: SpareBuffers;
+  readonly #pool: BufferPool;
 
-  constructor(consumer: FrameConsumer, pool: SpareBuffers) {
+  constructor(consumer: FrameConsumer, pool: BufferPool) {
     this.#consumer = consumer;
     this.#pool = pool;
   }
@@ -86,8 +86,8 @@ export class FrameSplitter implements FrameFacts {
   }
 
   /** How many of the next bytes will only be counted, not read. */
-  get unwanted(): number {
-    if (this.#scan !== null) return this.#scan.unwanted;
+  get bytesToSkip(): number {
+    if (this.#scan !== null) return this.#scan.bytesToSkip;
     return this.#collected === null ? this.#remaining : 0;
   }
 
@@ -270,7 +270,7 @@ export class FrameSplitter implements FrameFacts {
   /** Switches from collecting the frame to scanning it. A scan can continue after a gap inside records, and counts a truncated batch. */
   #scanCollected(): void {
     const collected = this.#collected;
-    const spec = collected && this.#consumer.scanOrder?.();
+    const spec = collected && this.#consumer.scanSpec?.();
     if (!spec) return;
     this.#scan = new RecordScan(spec, 4 + this.size, this.#pool);
     this.#scan.data(collected, 0, this.#collectedLength);

@@ -5,7 +5,7 @@ import type { Reason } from './exchange.ts';
 import type { FrameFinder } from './frame-finder.ts';
 import { type FrameConsumer, FrameSplitter } from './frame-splitter.ts';
 import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
-import { COUNTED_BYTES } from './memory-budget.ts';
+import { BUDGET_STEP_BYTES } from './memory-budget.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 import type { UnframedBytes } from './undecided.ts';
 
@@ -35,7 +35,7 @@ export class FramedDirection implements BufferOwner {
 
   /** `unframed` has the bytes so far, which {@link search} will search. It is null if the direction's next byte begins a frame. */
   constructor(consumer: FramedDirectionConsumer, finder: FrameFinder, budget: MemoryBudget, unframed: UnframedBytes | null) {
-    this.splitter = new FrameSplitter(consumer, budget.spare);
+    this.splitter = new FrameSplitter(consumer, budget.pool);
     this.#consumer = consumer;
     this.#finder = finder;
     this.#budget = budget;
@@ -48,7 +48,7 @@ export class FramedDirection implements BufferOwner {
 
   /** Whether any of the next `length` bytes will be read. */
   wants(length: number): boolean {
-    return this.#unframed !== null || this.splitter.unwanted < length;
+    return this.#unframed !== null || this.splitter.bytesToSkip < length;
   }
 
   /** Whether a frame that began in a packet that `matches` is incomplete, or may still be found. */
@@ -73,7 +73,7 @@ export class FramedDirection implements BufferOwner {
   data(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     const at = this.#unframed === null ? this.splitter.data(bytes, start, end, position) : start;
     if (this.#unframed !== null) this.#seek(this.#unframed, bytes, at, end, position);
-    else if (Math.abs(this.splitter.keptBytes - this.#frameBytes) > COUNTED_BYTES) this.#updateBudget();
+    else if (Math.abs(this.splitter.keptBytes - this.#frameBytes) > BUDGET_STEP_BYTES) this.#updateBudget();
   }
 
   #seek(unframed: SeekBuffer, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
@@ -91,7 +91,7 @@ export class FramedDirection implements BufferOwner {
   gap(length: number, cause: Reason): void {
     this.#search(true);
     if (this.#unframed === null) {
-      if (!this.splitter.gap(length, cause)) this.#unframed = new SeekBuffer(this.#budget.spare);
+      if (!this.splitter.gap(length, cause)) this.#unframed = new SeekBuffer(this.#budget.pool);
     } else {
       this.#skipUnframed();
       this.splitter.streamOffset += length;
@@ -111,11 +111,11 @@ export class FramedDirection implements BufferOwner {
   }
 
   /** The splitter met an invalid size prefix. Starts a search, beginning with `bytes[start, end)`, which the splitter had buffered. */
-  lose(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
+  beginResync(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     this.#isDesynced = true;
     this.#desyncedHeadBytes = end - start;
     if (this.#unframed !== null) return;
-    this.#unframed = new SeekBuffer(this.#budget.spare);
+    this.#unframed = new SeekBuffer(this.#budget.pool);
     if (end > start) this.#unframed.append(bytes, start, end, position);
   }
 
@@ -135,7 +135,7 @@ export class FramedDirection implements BufferOwner {
     if (this.#unframed === null) return;
     this.#skip(this.#unframed.length);
     // Not released: eviction can happen while the splitter still reads this buffer.
-    this.#unframed = new SeekBuffer(this.#budget.spare);
+    this.#unframed = new SeekBuffer(this.#budget.pool);
   }
 
   /** The search buffer is full. Forces a decision on undecided candidates, and if that frees too little, skips the older half. */

@@ -1,16 +1,16 @@
 import { counted } from '../../base/text/quantities.ts';
 import type { DiagnosticCode, Side } from '../../diagnostics.ts';
 import { SEEK_BYTES } from '../../limits.ts';
-import { assignPosition, noPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { assignPosition, noPosition, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import {
   type CloseCause,
   type Direction,
   type GapCause,
   opposite,
   type PositionTest,
+  type SegmentAnomaly,
   type StreamSink,
   type Suspension,
-  type Suspicion,
   type TcpConnection,
 } from '../tcp/stream-sink.ts';
 import { Conversation, closeReason, connectionOf, type FrameCounts, type KafkaOptions } from './conversation.ts';
@@ -32,7 +32,7 @@ export interface KafkaCounts extends FrameCounts {
   tls: number;
 }
 
-const reports: Record<Suspicion | GapCause, { code: DiagnosticCode; message: (bytes: number) => string }> = {
+const reports: Record<SegmentAnomaly | GapCause, { code: DiagnosticCode; message: (bytes: number) => string }> = {
   gap: { code: 'tcp-gap', message: (bytes) => `${counted(bytes, 'byte')} missing` },
   snaplen: { code: 'tcp-snaplen', message: (bytes) => `${counted(bytes, 'byte')} cut by the snapshot length` },
   'not-decrypted': { code: 'tls-not-decrypted', message: (bytes) => `${counted(bytes, 'byte')} can't be decrypted with the given secrets` },
@@ -132,8 +132,8 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   }
 
   /** An empty search buffer for a direction, or null if its next byte is known to begin a frame. */
-  #beginning(direction: Direction, beginsFrame = this.#tcp.beginsWhole(direction)): UnframedBytes | null {
-    return beginsFrame ? null : { buffer: new SeekBuffer(this.#budget.spare), streamOffset: 0, skippedBytes: 0, skippedFrom: 0 };
+  #beginning(direction: Direction, beginsFrame = this.#tcp.hasKnownStart(direction)): UnframedBytes | null {
+    return beginsFrame ? null : { buffer: new SeekBuffer(this.#budget.pool), streamOffset: 0, skippedBytes: 0, skippedFrom: 0 };
   }
 
   #makeSides(client: Direction, requests: UnframedBytes | null, responses: UnframedBytes | null, connection?: KafkaConnection): Sides {
@@ -201,7 +201,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (direction !== sides.client) conversation.queueDelay.forget();
   }
 
-  suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
+  anomaly(direction: Direction, suspicion: SegmentAnomaly, length: number, position: PacketPosition): void {
     if (!this.ignoring) this.#report(suspicion, direction, length, position);
   }
 
@@ -215,7 +215,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     const sides = this.#sides;
     if (this.ignoring || sides === null) return;
     framedOf(sides, direction).end('connection-closed');
-    const isOver = direction !== sides.client || (unacknowledged !== undefined && sides.conversation.hasWaited(unacknowledged));
+    const isOver = direction !== sides.client || (unacknowledged !== undefined && sides.conversation.hasTimedOut(unacknowledged));
     if (isOver) sides.conversation.failPending('closed', this.#tcp.hasPackets(opposite(sides.client)));
   }
 
@@ -231,7 +231,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       this.#options.diagnostics.report({
         code: 'not-kafka',
         message,
-        ...packetNamed(this.#lastPosition),
+        ...packetDiagnosticFields(this.#lastPosition),
         stream: this.#tcp.stream,
         atEdge: true,
       });
@@ -316,7 +316,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     this.#options.diagnostics.report({
       code: 'not-kafka',
       message: foreign.name === 'unknown' ? `not Kafka: ${foreign.detail}` : `${foreign.detail}, not Kafka in plain text: can't be decoded`,
-      ...packetNamed(position),
+      ...packetDiagnosticFields(position),
       stream: this.#tcp.stream,
       connection: `${connection.client} → ${connection.server}`,
     });
@@ -352,14 +352,14 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     return sides === null ? (this.#undecided?.streamOffset(direction) ?? 0) : framedOf(sides, direction).splitter.streamOffset;
   }
 
-  #report(what: Suspicion | GapCause, direction: Direction, bytes: number, position: PacketPosition): void {
+  #report(what: SegmentAnomaly | GapCause, direction: Direction, bytes: number, position: PacketPosition): void {
     const { code, message } = reports[what];
     const client = this.#sides?.client ?? null;
     const side: Side | null = client === null ? null : direction === client ? 'client' : 'server';
     this.#diagnostics.report({
       code,
       message: message(bytes),
-      ...packetNamed(position),
+      ...packetDiagnosticFields(position),
       stream: this.#tcp.stream,
       connection: `${this.#tcp.endpoint(direction)} → ${this.#tcp.endpoint(opposite(direction))}`,
       ...(side === null ? {} : { side }),

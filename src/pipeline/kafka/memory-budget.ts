@@ -1,7 +1,7 @@
-import { SpareBuffers } from './spare-buffers.ts';
+import { BufferPool } from './buffer-pool.ts';
 
 /** Owners don't report smaller changes of their memory to the budget, to save time. */
-export const COUNTED_BYTES = 2048;
+export const BUDGET_STEP_BYTES = 2048;
 
 /** An object that buffers bytes, or other state, within the memory budget. */
 export interface BufferOwner {
@@ -14,7 +14,7 @@ export interface BufferOwner {
 /** Keeps the memory of all owners within a limit. Beyond it, the least recently updated owners are evicted, but never the current one. */
 export class MemoryBudget {
   /** The buffer pool that all owners share. */
-  readonly spare = new SpareBuffers();
+  readonly pool = new BufferPool();
   readonly #limit: number;
   /** The memory of each owner, the least recently updated first. */
   readonly #taken = new Map<BufferOwner, number>();

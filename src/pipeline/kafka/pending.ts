@@ -15,7 +15,7 @@ export interface PendingRequest {
   keptBytes: number;
   readonly apiKey: number;
   /** The exchanges of this API are wanted, so the frames are collected. */
-  readonly isAsked: boolean;
+  readonly isWanted: boolean;
   /** The number of earlier requests on the connection. */
   readonly ordinal: number;
   /** The number of gaps in the response direction when the request was sent. If there are more by now, its response may be lost. */
@@ -92,7 +92,7 @@ export class PendingRequests {
   /** Whether a wanted request is pending that began in a packet that `matches`. */
   hasOpen(matches: PositionTest): boolean {
     let request = this.#oldest;
-    while (request !== null && !(request.isAsked && matches(request.first))) request = request.after;
+    while (request !== null && !(request.isWanted && matches(request.first))) request = request.after;
     return request !== null;
   }
 
@@ -174,7 +174,7 @@ export class PendingRequests {
   }
 
   /** Whether a later request was answered before this one. */
-  isPassedOver(request: PendingRequest): boolean {
+  isOvertaken(request: PendingRequest): boolean {
     return request.ordinal < this.#lastAnswered;
   }
 

@@ -9,7 +9,7 @@ import {
   MISSING_LENGTH,
 } from '../../protocol/schema/batch-layout.ts';
 import { Follows, type ScanStep, VARINT } from '../../protocol/schema/scan-steps.ts';
-import type { SpareBuffers } from './spare-buffers.ts';
+import type { BufferPool } from './buffer-pool.ts';
 
 /** The part of the frame that is being copied. */
 const Part = { step: 0, batchStart: 1, batchHeader: 2, rest: 3 } as const;
@@ -20,7 +20,7 @@ const FIRST_BYTES = 1024;
 const MAX_VARINT_BYTES = 5;
 
 /** How to scan a frame. */
-export interface ScanOrder {
+export interface ScanSpec {
   readonly steps: readonly ScanStep[];
   /** The scan is abandoned if its copy grows larger than this. */
   readonly maxBytes: number;
@@ -43,7 +43,7 @@ export class RecordScan {
   /** Bytes of the frame that were left out, including those still to be skipped. */
   omittedBytes = 0;
   /** How many of the next bytes are skipped, before `#wanted` bytes are copied. */
-  unwanted = 0;
+  bytesToSkip = 0;
   #wanted = 0;
   #part: Part = Part.step;
   #index = 0;
@@ -55,12 +55,12 @@ export class RecordScan {
   #batchAt = 0;
   /** The offset in the frame just after the records field. */
   #fieldEnd = 0;
-  readonly #spec: ScanOrder;
+  readonly #spec: ScanSpec;
   readonly #frameBytes: number;
-  readonly #pool: SpareBuffers;
+  readonly #pool: BufferPool;
 
   /** `frameBytes` counts the size prefix too. */
-  constructor(spec: ScanOrder, frameBytes: number, pool: SpareBuffers) {
+  constructor(spec: ScanSpec, frameBytes: number, pool: BufferPool) {
     this.#spec = spec;
     this.#frameBytes = frameBytes;
     this.#pool = pool;
@@ -75,16 +75,16 @@ export class RecordScan {
   /** Processes the frame's next bytes, and keeps no reference to them. */
   data(bytes: Uint8Array, start: number, end: number): void {
     let at = start;
-    while (this.unwanted < end - at) {
-      at += this.unwanted;
-      this.unwanted = 0;
+    while (this.bytesToSkip < end - at) {
+      at += this.bytesToSkip;
+      this.bytesToSkip = 0;
       const until = Math.min(end, at + this.#wanted);
       this.#copy(bytes, at, until);
       this.#wanted -= until - at;
       at = until;
       while (this.#wanted === 0) this.#partCopied();
     }
-    this.unwanted -= end - at;
+    this.bytesToSkip -= end - at;
   }
 
   /**
@@ -92,11 +92,11 @@ export class RecordScan {
    * the gap covers a batch header, the field's later batches are lost too.
    */
   gap(length: number): boolean {
-    if (length > this.unwanted) {
-      if (!this.#isInField || length > this.unwanted + this.#fieldLeft) return false;
+    if (length > this.bytesToSkip) {
+      if (!this.#isInField || length > this.bytesToSkip + this.#fieldLeft) return false;
       this.#loseField();
     }
-    this.unwanted -= length;
+    this.bytesToSkip -= length;
     return true;
   }
 
@@ -192,7 +192,7 @@ export class RecordScan {
     const lacking = Math.max(0, this.#batchAt + BATCH_START.length - this.length);
     if (lacking <= this.#fieldLeft) {
       this.#copy(BATCH_START, 0, lacking);
-      this.unwanted += lacking;
+      this.bytesToSkip += lacking;
       this.#writeInt32(this.#batchAt + LENGTH_OFFSET, MISSING_LENGTH);
     }
     this.#endField();
@@ -218,7 +218,7 @@ export class RecordScan {
   }
 
   #omit(bytes: number): void {
-    this.unwanted += bytes;
+    this.bytesToSkip += bytes;
     this.omittedBytes += bytes;
   }
 

@@ -7,7 +7,7 @@ import type { Reason } from './exchange.ts';
 import type { RequestFinder } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { notWaiting, type PendingRequest } from './pending.ts';
-import type { ScanOrder } from './record-scan.ts';
+import type { ScanSpec } from './record-scan.ts';
 import {
   expectsNoResponse,
   FIXED_HEAD_BYTES,
@@ -55,7 +55,7 @@ export class RequestSide extends ConversationSide {
 
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
     const { tokensFollow, isTokenNext } = this.conversation;
-    if (size > this.mostBytes || size < 0 || (size === 0 && !tokensFollow)) return -1;
+    if (size > this.maxPlausibleBytes || size < 0 || (size === 0 && !tokensFollow)) return -1;
     return isTokenNext ? 4 : requestHeadBytes(bytes, start, available, size);
   }
 
@@ -65,16 +65,16 @@ export class RequestSide extends ConversationSide {
     if (!this.#isKafka && !this.#isFirstRequest(bytes, start, available, frame)) return FrameUse.skip;
     if (this.#isToken(bytes, start, available, frame.size)) return this.#token(frame);
     const request = this.#begin(bytes, start, available, frame);
-    if (!request?.isAsked) return FrameUse.skip;
-    const scan = this.isWorthScanning(frame) ? this.scanOrder() : null;
+    if (!request?.isWanted) return FrameUse.skip;
+    const scan = this.isWorthScanning(frame) ? this.scanSpec() : null;
     if (scan !== null || !this.isTooLarge(frame)) return scan ?? FrameUse.collect;
     this.reportTooLarge(frame);
     this.conversation.requestFrame(request, this.frameOf(bytes, start, start + available, frame, null, 'frame-too-large'));
     return FrameUse.skip;
   }
 
-  scanOrder(): ScanOrder | null {
-    return this.scanOrderOf(this.#request);
+  scanSpec(): ScanSpec | null {
+    return this.scanSpecOf(this.#request);
   }
 
   #isFirstRequest(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): boolean {
@@ -141,7 +141,7 @@ export class RequestSide extends ConversationSide {
       after: null,
       keptBytes: 0,
       apiKey,
-      isAsked: conversation.options.asksFor(apiKey) || conversation.options.asksOn?.(conversation.connection, apiKey) === true,
+      isWanted: conversation.options.wantsApi(apiKey) || conversation.options.wantsApiOn?.(conversation.connection, apiKey) === true,
       ordinal: this.#requests++,
       gapsBefore: conversation.responseGaps,
       last: null,
@@ -186,11 +186,11 @@ export class RequestSide extends ConversationSide {
   }
 
   onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
-    this.reportCut(frame, cause);
+    this.reportTruncated(frame, cause);
     const request = this.#request;
     this.#request = null;
     if (request === null) return;
-    if (request.isAsked && request.frame === null) {
+    if (request.isWanted && request.frame === null) {
       this.conversation.requestFrame(request, this.frameOf(bytes, start, end, frame, null, cause));
     }
     this.#settleUnanswered(request);
@@ -233,7 +233,7 @@ const tokenRequest = {
   last: null,
   frame: null,
   response: null,
-  isAsked: false,
+  isWanted: false,
   expectsNoResponse: false,
   ...notWaiting,
 } as const;

@@ -9,7 +9,7 @@ import type { Frame, Reason } from './exchange.ts';
 import { Fit } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { NO_REQUESTS, type PendingRequest } from './pending.ts';
-import type { ScanOrder } from './record-scan.ts';
+import type { ScanSpec } from './record-scan.ts';
 
 /** Size prefix and correlation id. */
 const HEAD_BYTES = 8;
@@ -37,9 +37,9 @@ export class ResponseSide extends ConversationSide {
     // Only the reply to a SASL token can be too short for a correlation id.
     if (size < 4) return size >= 0 && pending.token !== null ? 4 : -1;
     const { next } = pending;
-    if (next?.isToken === true && !conversation.mayBeLost(next)) return size > this.mostBytes ? -1 : 4;
+    if (next?.isToken === true && !conversation.mayBeLost(next)) return size > this.maxPlausibleBytes ? -1 : 4;
     // A response may exceed the broker's size limit for requests. Accept a huge frame if it has the id of a pending request.
-    const isHuge = size > this.mostBytes && available >= HEAD_BYTES && !pending.hasId(int32(bytes, start + 4));
+    const isHuge = size > this.maxPlausibleBytes && available >= HEAD_BYTES && !pending.hasId(int32(bytes, start + 4));
     return isHuge ? -1 : HEAD_BYTES;
   }
 
@@ -88,21 +88,21 @@ export class ResponseSide extends ConversationSide {
     const { conversation } = this;
     const all = conversation.pending.withId(correlationId);
     if (all.length < 2) return all;
-    const next = all.findIndex((request) => !conversation.pending.isPassedOver(request));
+    const next = all.findIndex((request) => !conversation.pending.isOvertaken(request));
     if (next < 0) return all.slice(0, MAX_CANDIDATES);
     if (!conversation.idsAmbiguous) return all.slice(Math.max(next, all.length - MAX_CANDIDATES));
     const overtaken = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.mayBeLost(request));
     return [...all.slice(next, next + MAX_CANDIDATES), ...overtaken];
   }
 
-  scanOrder(): ScanOrder | null {
-    return this.#candidates.length > 1 ? null : this.scanOrderOf(this.#answered);
+  scanSpec(): ScanSpec | null {
+    return this.#candidates.length > 1 ? null : this.scanSpecOf(this.#answered);
   }
 
   #use(request: PendingRequest, bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
-    const scan = this.isWorthScanning(frame) ? this.scanOrder() : null;
+    const scan = this.isWorthScanning(frame) ? this.scanSpec() : null;
     if (scan !== null) return scan;
-    const isAsked = request.isAsked || this.#candidates.some((each) => each.isAsked);
+    const isAsked = request.isWanted || this.#candidates.some((each) => each.isWanted);
     if (isAsked && this.isTooLarge(frame)) {
       this.onDamagedFrame(bytes, start, start + available, frame, 'frame-too-large');
       return FrameUse.skip;
@@ -123,7 +123,7 @@ export class ResponseSide extends ConversationSide {
     if (request.last !== null && nanosBetween(request.last, position) < 0) {
       conversation.report('server', position, { code: 'response-before-request', message: 'a response was recorded before its request' });
     }
-    const kept = request.isAsked ? this.#wholeFrame(request, bytes, start, end, frame, copyPosition(position)) : null;
+    const kept = request.isWanted ? this.#wholeFrame(request, bytes, start, end, frame, copyPosition(position)) : null;
     conversation.answered(request, frame, position, kept, null);
   }
 
@@ -138,17 +138,17 @@ export class ResponseSide extends ConversationSide {
     this.#answered = null;
     this.#candidates = NO_REQUESTS;
     if (cause === 'frame-too-large') this.reportTooLarge(frame);
-    else this.reportCut(frame, cause);
+    else this.reportTruncated(frame, cause);
     if (request === null) return;
     const { conversation } = this;
     this.#noteOrder(request, frame);
-    const kept = request.isAsked ? this.frameOf(bytes, start, end, frame, null, cause) : null;
+    const kept = request.isWanted ? this.frameOf(bytes, start, end, frame, null, cause) : null;
     conversation.answered(request, frame, null, kept, cause);
   }
 
   onDamagedHeader(_bytes: Uint8Array, _start: number, _end: number, frame: FrameFacts, cause: Reason): void {
     this.#answered = null;
-    this.reportCut(frame, cause);
+    this.reportTruncated(frame, cause);
   }
 
   override onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
@@ -189,7 +189,7 @@ export class ResponseSide extends ConversationSide {
 
   #noteOrder(request: PendingRequest, frame: FrameFacts): void {
     const { conversation } = this;
-    if (!conversation.pending.isPassedOver(request) || conversation.mayBeLost(request)) return;
+    if (!conversation.pending.isOvertaken(request) || conversation.mayBeLost(request)) return;
     conversation.report('server', frame.first, {
       code: 'responses-reordered',
       message: `the response with correlation id ${request.correlationId} came after that of a later request`,

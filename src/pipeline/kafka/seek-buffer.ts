@@ -1,6 +1,6 @@
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import type { PositionTest } from '../tcp/stream-sink.ts';
-import type { SpareBuffers } from './spare-buffers.ts';
+import type { BufferPool } from './buffer-pool.ts';
 
 /** The start of a segment in the buffer. */
 interface Mark {
@@ -28,9 +28,9 @@ export class SeekBuffer {
   scanned = 0;
   /** The marks before this index have no request header. `roles.ts` runs after each segment, and need not check them again. */
   marksRuledOut = 0;
-  readonly #pool: SpareBuffers;
+  readonly #pool: BufferPool;
 
-  constructor(pool: SpareBuffers) {
+  constructor(pool: BufferPool) {
     this.#pool = pool;
   }
 

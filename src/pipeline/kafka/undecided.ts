@@ -78,7 +78,7 @@ class UndecidedSide implements BufferOwner {
 
   constructor(budget: MemoryBudget) {
     this.#budget = budget;
-    this.buffer = new SeekBuffer(budget.spare);
+    this.buffer = new SeekBuffer(budget.pool);
   }
 
   get keptBytes(): number {
@@ -95,7 +95,7 @@ class UndecidedSide implements BufferOwner {
     if (this.buffer.length === 0) return;
     this.#skip(this.buffer.length);
     this.buffer.release();
-    this.buffer = new SeekBuffer(this.#budget.spare);
+    this.buffer = new SeekBuffer(this.#budget.pool);
   }
 
   skip(length: number): void {
@@ -122,7 +122,7 @@ class UndecidedSide implements BufferOwner {
       skippedBytes: this.#skippedBytes,
       skippedFrom: this.#skippedFrom,
     };
-    this.buffer = new SeekBuffer(this.#budget.spare);
+    this.buffer = new SeekBuffer(this.#budget.pool);
     this.#budget.update(this);
     return taken;
   }

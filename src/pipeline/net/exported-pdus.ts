@@ -35,10 +35,10 @@ export class ExportedPdus {
     let info = -1;
     let isTcp = false;
     for (;;) {
-      if (!segment.has(4)) return segment.short('exported PDU', 4);
+      if (!segment.has(4)) return segment.truncated('exported PDU', 4);
       const tag = uint16(bytes, segment.start);
       const length = uint16(bytes, segment.start + 2);
-      if (!segment.has(4 + length)) return segment.short('exported PDU', 4 + length);
+      if (!segment.has(4 + length)) return segment.truncated('exported PDU', 4 + length);
       const value = segment.start + 4;
       // A tag's length includes its padding.
       segment.peel(4 + length);

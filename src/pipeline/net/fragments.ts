@@ -1,7 +1,7 @@
 import { uint16 } from '../../base/wire/bytes.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { MAX_FRAGMENT_BYTES, MAX_FRAGMENT_SECONDS, MAX_FRAGMENTED_DATAGRAMS } from '../../limits.ts';
-import { packetNamed } from '../capture/packet.ts';
+import { packetDiagnosticFields } from '../capture/packet.ts';
 import { Datagram } from './datagram.ts';
 import { Layer, layerOfIpProtocol, layerOfNextHeader } from './layer.ts';
 import type { PeeledSegment } from './peeled-segment.ts';
@@ -110,7 +110,7 @@ export class Fragments {
     this.#diagnostics.report({
       code: 'fragments-incomplete',
       message: `${datagram.name}: ${datagram.receivedBytes} bytes in ${what}`,
-      ...packetNamed(datagram.position),
+      ...packetDiagnosticFields(datagram.position),
       fileOffset: datagram.fileOffset,
       bytes: datagram.receivedBytes,
     });

@@ -6,7 +6,7 @@ import type { PeeledSegment } from './peeled-segment.ts';
 
 /** IPv4 or IPv6, as the first nibble says. */
 export function ip(segment: PeeledSegment): Layer {
-  if (!segment.has(1)) return segment.short('IP header', 1);
+  if (!segment.has(1)) return segment.truncated('IP header', 1);
   const version = (segment.bytes[segment.start] as number) >> 4;
   if (version === 4) return Layer.ipv4;
   if (version === 6) return Layer.ipv6;
@@ -19,7 +19,7 @@ export function ip(segment: PeeledSegment): Layer {
  * total length is damaged. A total length of 0 comes from segmentation offloading, and the frame's length is used instead.
  */
 export function ipv4(segment: PeeledSegment): Layer {
-  if (!segment.has(20)) return segment.short('IPv4 header', 20);
+  if (!segment.has(20)) return segment.truncated('IPv4 header', 20);
   const { bytes, start } = segment;
   const { view } = segment.buffer;
   const first = bytes[start] as number;
@@ -35,7 +35,7 @@ export function ipv4(segment: PeeledSegment): Layer {
     }
     segment.resize(totalLength);
   }
-  if (!segment.has(headerBytes)) return segment.short('IPv4 header', headerBytes);
+  if (!segment.has(headerBytes)) return segment.truncated('IPv4 header', headerBytes);
   segment.ipVersion = 4;
   segment.ipStart = start;
   segment.source0 = 0;
@@ -61,7 +61,7 @@ export function ipv4(segment: PeeledSegment): Layer {
  * hop-by-hop option, and in offloaded packets of more than 65,535 bytes (BIG TCP).
  */
 export function ipv6(segment: PeeledSegment): Layer {
-  if (!segment.has(40)) return segment.short('IPv6 header', 40);
+  if (!segment.has(40)) return segment.truncated('IPv6 header', 40);
   const { bytes, start } = segment;
   const { view } = segment.buffer;
   const version = (bytes[start] as number) >> 4;
@@ -115,7 +115,7 @@ export function authentication(segment: PeeledSegment): Layer {
 
 /** An IPv6 fragment header (RFC 8200, section 4.5). An atomic fragment (RFC 6946) is skipped like any other extension header. */
 export function ipv6Fragment(segment: PeeledSegment): Layer {
-  if (!segment.has(8)) return segment.short('IPv6 fragment header', 8);
+  if (!segment.has(8)) return segment.truncated('IPv6 fragment header', 8);
   const start = segment.start;
   const protocol = segment.bytes[start] as number;
   const place = uint16(segment.bytes, start + 2);
@@ -144,10 +144,10 @@ function options(segment: PeeledSegment, name: string): Layer {
 
 /** Removes an extension header. Its second byte is its length in units of `unitBytes`, not counting the first `uncountedUnits`. */
 function extension(segment: PeeledSegment, name: string, unitBytes: number, uncountedUnits: number): Layer {
-  if (!segment.has(2)) return segment.short(name, unitBytes * uncountedUnits);
+  if (!segment.has(2)) return segment.truncated(name, unitBytes * uncountedUnits);
   const protocol = segment.bytes[segment.start] as number;
   const headerBytes = ((segment.bytes[segment.start + 1] as number) + uncountedUnits) * unitBytes;
-  if (!segment.has(headerBytes)) return segment.short(name, headerBytes);
+  if (!segment.has(headerBytes)) return segment.truncated(name, headerBytes);
   segment.peel(headerBytes);
   return segment.ipVersion === 6 ? segment.layerOfNextHeader(protocol) : segment.layerOfIpProtocol(protocol);
 }

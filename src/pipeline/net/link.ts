@@ -57,7 +57,7 @@ export function layerOfLinkType(linkType: number): Layer {
 
 /** IEEE 802.3: two addresses, then an EtherType or the length of an LLC frame. */
 export function ethernet(segment: PeeledSegment): Layer {
-  if (!segment.has(14)) return segment.short('Ethernet header', 14);
+  if (!segment.has(14)) return segment.truncated('Ethernet header', 14);
   const type = segment.buffer.view.getUint16(segment.start + 12);
   segment.peel(14);
   return type === 0x0800 ? Layer.ipv4 : etherTypeOrLength(segment, type);
@@ -65,7 +65,7 @@ export function ethernet(segment: PeeledSegment): Layer {
 
 /** The rest of an 802.1Q or 802.1ad tag: tag control information, then an EtherType or a length, as in {@link ethernet}. */
 export function vlan(segment: PeeledSegment): Layer {
-  if (!segment.has(4)) return segment.short('VLAN tag', 4);
+  if (!segment.has(4)) return segment.truncated('VLAN tag', 4);
   const type = uint16(segment.bytes, segment.start + 2);
   segment.peel(4);
   return etherTypeOrLength(segment, type);
@@ -79,7 +79,7 @@ function etherTypeOrLength(segment: PeeledSegment, type: number): Layer {
 
 /** IEEE 802.2: IP by its own service access point, or by EtherType after a SNAP header (RFC 1042, 802.1H). */
 export function llc(segment: PeeledSegment): Layer {
-  if (!segment.has(3)) return segment.short('LLC header', 3);
+  if (!segment.has(3)) return segment.truncated('LLC header', 3);
   const accessPoints = uint16(segment.bytes, segment.start);
   if (segment.bytes[segment.start + 2] !== 3) return Layer.ignored;
   if (accessPoints === 0x0606) {
@@ -87,7 +87,7 @@ export function llc(segment: PeeledSegment): Layer {
     return Layer.ipv4;
   }
   if (accessPoints !== 0xaaaa) return Layer.ignored;
-  if (!segment.has(8)) return segment.short('SNAP header', 8);
+  if (!segment.has(8)) return segment.truncated('SNAP header', 8);
   const organization = int32(segment.bytes, segment.start + 2) & 0xffffff;
   const type = uint16(segment.bytes, segment.start + 6);
   segment.peel(8);
@@ -96,7 +96,7 @@ export function llc(segment: PeeledSegment): Layer {
 
 /** LINKTYPE_LINUX_SLL: 16 bytes that end with an EtherType, or with a small Linux-specific protocol number. */
 export function linuxCooked1(segment: PeeledSegment): Layer {
-  if (!segment.has(16)) return segment.short('Linux cooked header', 16);
+  if (!segment.has(16)) return segment.truncated('Linux cooked header', 16);
   const type = uint16(segment.bytes, segment.start + 14);
   segment.peel(16);
   return layerOfCookedProtocol(segment, type);
@@ -104,7 +104,7 @@ export function linuxCooked1(segment: PeeledSegment): Layer {
 
 /** LINKTYPE_LINUX_SLL2: 20 bytes that begin with the protocol. */
 export function linuxCooked2(segment: PeeledSegment): Layer {
-  if (!segment.has(20)) return segment.short('Linux cooked header v2', 20);
+  if (!segment.has(20)) return segment.truncated('Linux cooked header v2', 20);
   const type = uint16(segment.bytes, segment.start);
   segment.peel(20);
   return layerOfCookedProtocol(segment, type);
@@ -118,7 +118,7 @@ function layerOfCookedProtocol(segment: PeeledSegment, type: number): Layer {
  * LINKTYPE_NULL: an address family in the byte order of the capturing machine. Families are small numbers, which reveals the byte order.
  */
 export function bsdNull(segment: PeeledSegment): Layer {
-  if (!segment.has(4)) return segment.short('BSD loopback header', 4);
+  if (!segment.has(4)) return segment.truncated('BSD loopback header', 4);
   const bytes = segment.bytes;
   const low = uint16(bytes, segment.start + 2);
   const high = uint16(bytes, segment.start);
@@ -128,7 +128,7 @@ export function bsdNull(segment: PeeledSegment): Layer {
 
 /** LINKTYPE_LOOP: an address family in network byte order. */
 export function bsdLoop(segment: PeeledSegment): Layer {
-  if (!segment.has(4)) return segment.short('BSD loopback header', 4);
+  if (!segment.has(4)) return segment.truncated('BSD loopback header', 4);
   const family = int32(segment.bytes, segment.start);
   segment.peel(4);
   return layerOfFamily(family);
@@ -150,7 +150,7 @@ function layerOfFamily(family: number): Layer {
 
 /** PPPoE (RFC 2516), session stage. The discovery stage carries no IP. */
 export function pppoe(segment: PeeledSegment): Layer {
-  if (!segment.has(6)) return segment.short('PPPoE header', 6);
+  if (!segment.has(6)) return segment.truncated('PPPoE header', 6);
   if (uint16(segment.bytes, segment.start) !== 0x1100) return Layer.ignored;
   const length = uint16(segment.bytes, segment.start + 4);
   segment.peel(6);
@@ -160,15 +160,15 @@ export function pppoe(segment: PeeledSegment): Layer {
 
 /** PPP (RFC 1661) with or without address and control bytes; an odd first byte is a protocol compressed to one byte. */
 export function ppp(segment: PeeledSegment): Layer {
-  if (!segment.has(1)) return segment.short('PPP header', 1);
+  if (!segment.has(1)) return segment.truncated('PPP header', 1);
   if (segment.bytes[segment.start] === 0xff) {
-    if (!segment.has(3)) return segment.short('PPP header', 3);
+    if (!segment.has(3)) return segment.truncated('PPP header', 3);
     if (segment.bytes[segment.start + 1] !== 3) return Layer.ignored;
     segment.peel(2);
   }
   const first = segment.bytes[segment.start] as number;
   const protocolBytes = first & 1 ? 1 : 2;
-  if (!segment.has(protocolBytes)) return segment.short('PPP header', protocolBytes);
+  if (!segment.has(protocolBytes)) return segment.truncated('PPP header', protocolBytes);
   const protocol = protocolBytes === 1 ? first : uint16(segment.bytes, segment.start);
   segment.peel(protocolBytes);
   switch (protocol) {
@@ -186,21 +186,21 @@ export function ppp(segment: PeeledSegment): Layer {
 
 /** LINKTYPE_PPP_WITH_DIR: a byte that says sent or received, then PPP. */
 export function pppWithDirection(segment: PeeledSegment): Layer {
-  if (!segment.has(1)) return segment.short('PPP direction', 1);
+  if (!segment.has(1)) return segment.truncated('PPP direction', 1);
   segment.peel(1);
   return Layer.ppp;
 }
 
 /** LINKTYPE_PPP_HDLC: PPP in HDLC-like framing (RFC 1662), or Cisco's framing, told apart by the address byte. */
 export function hdlc(segment: PeeledSegment): Layer {
-  if (!segment.has(1)) return segment.short('HDLC address', 1);
+  if (!segment.has(1)) return segment.truncated('HDLC address', 1);
   const address = segment.bytes[segment.start];
   return address === 0x0f || address === 0x8f ? Layer.ciscoHdlc : Layer.ppp;
 }
 
 /** Cisco HDLC: address and control bytes, then an EtherType. */
 export function ciscoHdlc(segment: PeeledSegment): Layer {
-  if (!segment.has(4)) return segment.short('Cisco HDLC header', 4);
+  if (!segment.has(4)) return segment.truncated('Cisco HDLC header', 4);
   const type = uint16(segment.bytes, segment.start + 2);
   segment.peel(4);
   return segment.layerOfEtherType(type);
@@ -213,11 +213,11 @@ export function ciscoHdlc(segment: PeeledSegment): Layer {
  * recognized by the position of the EtherType.
  */
 export function mpls(segment: PeeledSegment): Layer {
-  if (!segment.has(4)) return segment.short('MPLS label', 4);
+  if (!segment.has(4)) return segment.truncated('MPLS label', 4);
   const bottom = (segment.bytes[segment.start + 2] as number) & 1;
   segment.peel(4);
   if (bottom === 0) return Layer.mpls;
-  if (!segment.has(4)) return segment.short('MPLS payload', 4);
+  if (!segment.has(4)) return segment.truncated('MPLS payload', 4);
   switch ((segment.bytes[segment.start] as number) >> 4) {
     case 4:
       return Layer.ipv4;

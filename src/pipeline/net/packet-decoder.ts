@@ -9,7 +9,7 @@
 import { uint16 } from '../../base/wire/bytes.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { MAX_HEADERS } from '../../limits.ts';
-import { type Packet, type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { type Packet, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import { addressText } from './address.ts';
 import { ExportedPdus } from './exported-pdus.ts';
 import { Fragments } from './fragments.ts';
@@ -123,7 +123,7 @@ export class PacketDecoder {
     this.#diagnostics.report({
       code: 'packet-malformed',
       message: this.#segment.problem,
-      ...packetNamed(packet),
+      ...packetDiagnosticFields(packet),
       fileOffset: packet.fileOffset,
       bytes: packet.end - packet.start,
     });

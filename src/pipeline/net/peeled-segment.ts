@@ -1,6 +1,6 @@
 import { uint16 } from '../../base/wire/bytes.ts';
 import { foldInternetSum } from '../../base/wire/checksum.ts';
-import { SummedBuffer } from '../../base/wire/summed-buffer.ts';
+import { ChecksumBuffer } from '../../base/wire/checksum-buffer.ts';
 import { MAX_RECORD_BYTES } from '../../limits.ts';
 import { emptyPacket, type Packet, type PacketPosition } from '../capture/packet.ts';
 import type { HeaderDetails } from './header-details.ts';
@@ -115,7 +115,7 @@ export class PeeledSegment implements Segment {
   replace(bytes: Uint8Array, end: number, wireBytes: number, fragments: readonly PacketPosition[]): void {
     this.fragments = fragments;
     this.bytes = bytes;
-    this.buffer = new SummedBuffer(bytes);
+    this.buffer = new ChecksumBuffer(bytes);
     this.start = 0;
     this.end = end;
     this.payloadLength = wireBytes;
@@ -146,7 +146,7 @@ export class PeeledSegment implements Segment {
   }
 
   /** The result for a parser whose header is incomplete. */
-  short(header: string, neededBytes: number): Layer {
+  truncated(header: string, neededBytes: number): Layer {
     const captured = this.end - this.start;
     if (this.payloadLength > captured) return this.malformed(`${header} needs ${neededBytes} bytes, ${captured} were captured`);
     return this.malformed(`${header} needs ${neededBytes} bytes, ${captured} are left in the packet`);

@@ -9,12 +9,12 @@ import type { PeeledSegment } from './peeled-segment.ts';
 
 /** PKTAP of macOS, little-endian: the header's length, a record type, and the link type of the packet that follows. */
 export function pktap(segment: PeeledSegment): Layer {
-  if (!segment.has(12)) return segment.short('PKTAP header', 12);
+  if (!segment.has(12)) return segment.truncated('PKTAP header', 12);
   const { view } = segment.buffer;
   const headerBytes = view.getUint32(segment.start, true);
   const linkType = view.getUint32(segment.start + 8, true);
   if (headerBytes < 12) return segment.malformed(`PKTAP header of ${headerBytes} bytes`);
-  if (!segment.has(headerBytes)) return segment.short('PKTAP header', headerBytes);
+  if (!segment.has(headerBytes)) return segment.truncated('PKTAP header', headerBytes);
   segment.peel(headerBytes);
   return layerOfLinkType(linkType);
 }
@@ -38,12 +38,12 @@ export function nflog(segment: PeeledSegment): Layer {
     }
     headerBytes += (length + 3) & ~3;
   }
-  return segment.short('NFLOG header', headerBytes + 4);
+  return segment.truncated('NFLOG header', headerBytes + 4);
 }
 
 /** PFLOG of the BSDs' packet filter: its length without the padding to a multiple of four, then IP. */
 export function pflog(segment: PeeledSegment): Layer {
-  if (!segment.has(1)) return segment.short('PFLOG header', 1);
+  if (!segment.has(1)) return segment.truncated('PFLOG header', 1);
   return beforeIp(segment, 'PFLOG header', ((segment.bytes[segment.start] as number) + 3) & ~3);
 }
 
@@ -58,7 +58,7 @@ export function ipnet(segment: PeeledSegment): Layer {
 }
 
 function beforeIp(segment: PeeledSegment, name: string, headerBytes: number): Layer {
-  if (!segment.has(headerBytes)) return segment.short(name, headerBytes);
+  if (!segment.has(headerBytes)) return segment.truncated(name, headerBytes);
   segment.peel(headerBytes);
   return Layer.ip;
 }

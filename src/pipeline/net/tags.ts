@@ -6,7 +6,7 @@ import type { PeeledSegment } from './peeled-segment.ts';
 
 /** The service tag of provider backbone bridging (IEEE 802.1ah). The customer's whole Ethernet frame follows. */
 export function backboneTag(segment: PeeledSegment): Layer {
-  if (!segment.has(4)) return segment.short('802.1ah tag', 4);
+  if (!segment.has(4)) return segment.truncated('802.1ah tag', 4);
   segment.peel(4);
   return Layer.ethernet;
 }
@@ -28,7 +28,7 @@ export function redundancyTag(segment: PeeledSegment): Layer {
 
 /** Cisco metadata, which carries the TrustSec security group: a version, then the length of its options in 4-byte words. */
 export function ciscoMetadata(segment: PeeledSegment): Layer {
-  if (!segment.has(2)) return segment.short('Cisco metadata', 2);
+  if (!segment.has(2)) return segment.truncated('Cisco metadata', 2);
   return tag(segment, 'Cisco metadata', 2 + ((segment.bytes[segment.start + 1] as number) << 2));
 }
 
@@ -37,13 +37,13 @@ const shortTimestamp = 0x20;
 
 /** Arista's timestamp: a subtype and a version, then 8 bytes, or in version 2 only 6 (tcpdump, print-arista.c). */
 export function aristaTimestamp(segment: PeeledSegment): Layer {
-  if (!segment.has(4)) return segment.short('Arista timestamp', 4);
+  if (!segment.has(4)) return segment.truncated('Arista timestamp', 4);
   if (uint16(segment.bytes, segment.start) !== timestampSubtype) return Layer.ignored;
   return tag(segment, 'Arista timestamp', uint16(segment.bytes, segment.start + 2) === shortTimestamp ? 10 : 12);
 }
 
 function tag(segment: PeeledSegment, name: string, tagBytes: number): Layer {
-  if (!segment.has(tagBytes + 2)) return segment.short(name, tagBytes + 2);
+  if (!segment.has(tagBytes + 2)) return segment.truncated(name, tagBytes + 2);
   const type = uint16(segment.bytes, segment.start + tagBytes);
   segment.peel(tagBytes + 2);
   return segment.layerOfEtherType(type);

@@ -6,7 +6,7 @@ import type { PeeledSegment } from './peeled-segment.ts';
  * offset that points into the fixed header or past the segment's end makes the packet malformed.
  */
 export function tcp(segment: PeeledSegment): Layer {
-  if (!segment.has(20)) return segment.short('TCP header', 20);
+  if (!segment.has(20)) return segment.truncated('TCP header', 20);
   const { start } = segment;
   const { view } = segment.buffer;
   const headerBytes = (view.getUint8(start + 12) >> 4) << 2;

@@ -49,7 +49,7 @@ function isVxlan(segment: PeeledSegment, at: number): boolean {
 
 /** VXLAN (RFC 7348) carries an Ethernet frame. Without the "valid network identifier" flag, the packet is another protocol on that port. */
 export function vxlan(segment: PeeledSegment): Layer {
-  if (!segment.has(8)) return segment.short('VXLAN header', 8);
+  if (!segment.has(8)) return segment.truncated('VXLAN header', 8);
   const flags = segment.bytes[segment.start] as number;
   if ((flags & 0x08) === 0) return Layer.ignored;
   segment.peel(8);
@@ -58,12 +58,12 @@ export function vxlan(segment: PeeledSegment): Layer {
 
 /** Geneve (RFC 8926), version 0. Control packets are ignored. */
 export function geneve(segment: PeeledSegment): Layer {
-  if (!segment.has(8)) return segment.short('Geneve header', 8);
+  if (!segment.has(8)) return segment.truncated('Geneve header', 8);
   const first = segment.bytes[segment.start] as number;
   const control = ((segment.bytes[segment.start + 1] as number) & 0x80) !== 0;
   if (first >> 6 !== 0 || control) return Layer.ignored;
   const headerBytes = 8 + ((first & 0x3f) << 2);
-  if (!segment.has(headerBytes)) return segment.short('Geneve header', headerBytes);
+  if (!segment.has(headerBytes)) return segment.truncated('Geneve header', headerBytes);
   const type = uint16(segment.bytes, segment.start + 2);
   segment.peel(headerBytes);
   return segment.layerOfEtherType(type);
@@ -73,21 +73,21 @@ const userData = 0xff;
 
 /** GTP-U version 1 (3GPP TS 29.281). User data carries IP packets; signalling is ignored. */
 export function gtp(segment: PeeledSegment): Layer {
-  if (!segment.has(8)) return segment.short('GTP-U header', 8);
+  if (!segment.has(8)) return segment.truncated('GTP-U header', 8);
   const bytes = segment.bytes;
   const flags = bytes[segment.start] as number;
   if (flags >> 4 !== 3 || bytes[segment.start + 1] !== userData) return Layer.ignored;
   let headerBytes = 8;
   if ((flags & 0x07) !== 0) {
     headerBytes = 12;
-    if (!segment.has(headerBytes)) return segment.short('GTP-U header', headerBytes);
+    if (!segment.has(headerBytes)) return segment.truncated('GTP-U header', headerBytes);
     let moreExtensions = (flags & 0x04) !== 0 && bytes[segment.start + 11] !== 0;
     while (moreExtensions) {
-      if (!segment.has(headerBytes + 4)) return segment.short('GTP-U extension header', headerBytes + 4);
+      if (!segment.has(headerBytes + 4)) return segment.truncated('GTP-U extension header', headerBytes + 4);
       const extensionBytes = (bytes[segment.start + headerBytes] as number) << 2;
       if (extensionBytes === 0) return segment.malformed('GTP-U extension header of 0 bytes');
       headerBytes += extensionBytes;
-      if (!segment.has(headerBytes)) return segment.short('GTP-U extension header', headerBytes);
+      if (!segment.has(headerBytes)) return segment.truncated('GTP-U extension header', headerBytes);
       moreExtensions = bytes[segment.start + headerBytes - 1] !== 0;
     }
   }
@@ -104,7 +104,7 @@ const acknowledgmentPresent = 0x0080;
 
 /** GRE (RFC 2784, with key and sequence number by RFC 2890) and its version 1 for PPTP (RFC 2637). */
 export function gre(segment: PeeledSegment): Layer {
-  if (!segment.has(4)) return segment.short('GRE header', 4);
+  if (!segment.has(4)) return segment.truncated('GRE header', 4);
   const flags = uint16(segment.bytes, segment.start);
   const type = uint16(segment.bytes, segment.start + 2);
   const version = flags & 0x07;
@@ -115,7 +115,7 @@ export function gre(segment: PeeledSegment): Layer {
   if ((flags & keyPresent) !== 0) headerBytes += 4;
   if ((flags & sequencePresent) !== 0) headerBytes += 4;
   if (version === 1 && (flags & acknowledgmentPresent) !== 0) headerBytes += 4;
-  if (!segment.has(headerBytes)) return segment.short('GRE header', headerBytes);
+  if (!segment.has(headerBytes)) return segment.truncated('GRE header', headerBytes);
   segment.peel(headerBytes);
   const layer = segment.layerOfEtherType(type);
   const hasSequence = (flags & sequencePresent) !== 0;
@@ -126,23 +126,23 @@ export function gre(segment: PeeledSegment): Layer {
 
 /** ERSPAN type II (draft-foschiano-erspan): a mirrored Ethernet frame after 8 bytes. */
 export function erspan2(segment: PeeledSegment): Layer {
-  if (!segment.has(8)) return segment.short('ERSPAN header', 8);
+  if (!segment.has(8)) return segment.truncated('ERSPAN header', 8);
   segment.peel(8);
   return Layer.ethernet;
 }
 
 /** ERSPAN type III: a mirrored Ethernet frame after 12 bytes, or after 20 if the last bit of the header is set. */
 export function erspan3(segment: PeeledSegment): Layer {
-  if (!segment.has(12)) return segment.short('ERSPAN header', 12);
+  if (!segment.has(12)) return segment.truncated('ERSPAN header', 12);
   const headerBytes = 12 + (((segment.bytes[segment.start + 11] as number) & 1) << 3);
-  if (!segment.has(headerBytes)) return segment.short('ERSPAN header', headerBytes);
+  if (!segment.has(headerBytes)) return segment.truncated('ERSPAN header', headerBytes);
   segment.peel(headerBytes);
   return Layer.ethernet;
 }
 
 /** VXLAN-GPE (draft-ietf-nvo3-vxlan-gpe): VXLAN with a "next protocol" field. */
 export function vxlanGpe(segment: PeeledSegment): Layer {
-  if (!segment.has(8)) return segment.short('VXLAN-GPE header', 8);
+  if (!segment.has(8)) return segment.truncated('VXLAN-GPE header', 8);
   const protocol = segment.bytes[segment.start + 3] as number;
   segment.peel(8);
   return layerOfTunneled(protocol);
@@ -150,11 +150,11 @@ export function vxlanGpe(segment: PeeledSegment): Layer {
 
 /** Network Service Header (RFC 8300). It states its length in 4-byte words, and the next protocol. */
 export function serviceHeader(segment: PeeledSegment): Layer {
-  if (!segment.has(8)) return segment.short('Network Service Header', 8);
+  if (!segment.has(8)) return segment.truncated('Network Service Header', 8);
   const headerBytes = ((segment.bytes[segment.start + 1] as number) & 0x3f) << 2;
   const protocol = segment.bytes[segment.start + 3] as number;
   if (headerBytes < 8) return segment.malformed(`Network Service Header of ${headerBytes} bytes`);
-  if (!segment.has(headerBytes)) return segment.short('Network Service Header', headerBytes);
+  if (!segment.has(headerBytes)) return segment.truncated('Network Service Header', headerBytes);
   segment.peel(headerBytes);
   return layerOfTunneled(protocol);
 }
@@ -183,7 +183,7 @@ const tzspEthernet = 1;
 
 /** TZSP, in which MikroTik routers send sniffed packets: version, type, encapsulated protocol, then a list of tags with an end tag. */
 export function tzsp(segment: PeeledSegment): Layer {
-  if (!segment.has(5)) return segment.short('TZSP header', 5);
+  if (!segment.has(5)) return segment.truncated('TZSP header', 5);
   const { bytes, start, end } = segment;
   if (bytes[start] !== 1 || uint16(bytes, start + 2) !== tzspEthernet) return Layer.ignored;
   let at = start + 4;
@@ -195,7 +195,7 @@ export function tzsp(segment: PeeledSegment): Layer {
 
 /** EtherIP (RFC 3378): version 3, then an Ethernet frame. */
 export function etherIp(segment: PeeledSegment): Layer {
-  if (!segment.has(2)) return segment.short('EtherIP header', 2);
+  if (!segment.has(2)) return segment.truncated('EtherIP header', 2);
   segment.peel(2);
   return Layer.ethernet;
 }

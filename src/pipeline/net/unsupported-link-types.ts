@@ -1,5 +1,5 @@
 import type { DiagnosticSink } from '../../diagnostics.ts';
-import { type Packet, packetNamed } from '../capture/packet.ts';
+import { type Packet, packetDiagnosticFields } from '../capture/packet.ts';
 import { linkTypeText } from './link-type-names.ts';
 
 /** Counts the packets of one link type in one capture, except the first. */
@@ -32,7 +32,7 @@ export class UnsupportedLinkTypes {
     this.#diagnostics.report({
       code: 'link-type-unsupported',
       message: `link type ${linkTypeText(linkType)} is not supported, its packets are skipped`,
-      ...packetNamed(packet),
+      ...packetDiagnosticFields(packet),
       fileOffset: packet.fileOffset,
       bytes,
     });

@@ -9,9 +9,9 @@ import type {
   Direction,
   GapCause,
   PositionTest,
+  SegmentAnomaly,
   StreamSink,
   StreamSinkFactory,
-  Suspicion,
   TcpConnection,
 } from '../tcp/stream-sink.ts';
 import { type ProxyHeader, readProxyHeader } from './proxy-header.ts';
@@ -98,8 +98,8 @@ class HeaderDetector implements StreamSink {
     this.#withoutHeader().gap(direction, length, cause, position);
   }
 
-  suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
-    this.#withoutHeader().suspect(direction, suspicion, length, position);
+  anomaly(direction: Direction, suspicion: SegmentAnomaly, length: number, position: PacketPosition): void {
+    this.#withoutHeader().anomaly(direction, suspicion, length, position);
   }
 
   hasOpen(isOfInterest: PositionTest): boolean {
@@ -126,7 +126,7 @@ function connectionAfterHeader(tcp: TcpConnection, client: Direction, { length, 
     headerBytes: length,
     ...(source === null ? {} : { proxiedFor: source }),
     endpoint: (direction) => tcp.endpoint(direction),
-    beginsWhole: (direction) => direction === client || tcp.beginsWhole(direction),
+    hasKnownStart: (direction) => direction === client || tcp.hasKnownStart(direction),
     seqAt: (direction, offset) => tcp.seqAt(direction, offset),
     hasPackets: (direction) => tcp.hasPackets(direction),
     replaceSink: (sink) => tcp.replaceSink?.(sink),

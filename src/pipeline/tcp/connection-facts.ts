@@ -22,8 +22,8 @@ export interface ConnectionFacts {
   readonly clientBytes: number;
   readonly serverBytes: number;
   /** The first bytes that each side sent; empty if the capture lacks the connection's beginning. */
-  readonly clientBegins: Uint8Array;
-  readonly serverBegins: Uint8Array;
+  readonly clientFirstBytes: Uint8Array;
+  readonly serverFirstBytes: Uint8Array;
   /** How often the server sent data after data from the client: an estimate of the number of responses. */
   readonly responses: number;
   /** Who sent the first FIN or RST, captured or not. `network` means a reset whose TTL differs from that of its alleged sender. */
@@ -182,7 +182,7 @@ export interface PathFacts {
 }
 
 /** The network's part of the time from a request to its response, as far as it is known so far; 0 if unknown. */
-export interface Travel {
+export interface TransitTime {
   /**
    * With several capture points, a segment gets its time from the one that recorded it first. This is how much longer that makes the
    * measured time than it is at the capture point nearest the server.
@@ -208,7 +208,7 @@ export interface WatchedConnections {
   paths(): PathFacts[];
   stalls(): Stall[];
   /** The transit time of a connection's path. The returned object is updated as further packets are read. */
-  travel(client: string, server: string): Travel | null;
+  transitTime(client: string, server: string): TransitTime | null;
   clockOffsets(): ClockOffset[];
   /** A caller that wants bytes over time sets this before the first packet. */
   openMeter: (() => ByteMeter) | null;

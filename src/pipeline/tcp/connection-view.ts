@@ -33,15 +33,15 @@ class ConnectionView implements TcpConnection {
   }
 
   get natDuplicateOf(): FlowEntry | null {
-    return this.#entry.openedBefore === null ? repeatedRivalOf(this.#entry) : natOriginalOf(this.#entry);
+    return this.#entry.natCandidate === null ? repeatedRivalOf(this.#entry) : natOriginalOf(this.#entry);
   }
 
   endpoint(direction: Direction): string {
     return this.#entry.endpoint(direction);
   }
 
-  beginsWhole(direction: Direction): boolean {
-    return this.#entry.connection.half(direction).beginsWhole;
+  hasKnownStart(direction: Direction): boolean {
+    return this.#entry.connection.half(direction).hasKnownStart;
   }
 
   seqAt(direction: Direction, streamOffset: number): number {

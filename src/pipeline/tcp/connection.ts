@@ -6,7 +6,7 @@ import { type HeldKind, HeldSegment } from './held-segment.ts';
 import { isForeignAck } from './identity.ts';
 import type { Lifetime } from './lifetime.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt, seqMin } from './seq.ts';
-import { type CloseCause, type Direction, opposite, type Suspicion } from './stream-sink.ts';
+import { type CloseCause, type Direction, opposite, type SegmentAnomaly } from './stream-sink.ts';
 
 const CONTROL_FLAGS = TcpFlag.syn | TcpFlag.fin | TcpFlag.rst;
 
@@ -178,9 +178,9 @@ export class Connection {
   #beginAt(direction: Direction, first: number): void {
     const half = this.half(direction);
     if (!half.hasNextSeq) half.startAt(first, true);
-    else if (seqGt(half.base, first) && !half.beginsWhole && half.isNearBeginning) {
+    else if (seqGt(half.base, first) && !half.hasKnownStart && half.isNearBeginning) {
       this.#beginEarlier(direction, first, half.base, this.#lastPosition);
-      half.beginsWhole = true;
+      half.hasKnownStart = true;
     }
   }
 
@@ -252,8 +252,8 @@ export class Connection {
     if (conflicts) this.#report(direction, 'conflict', seqDiff(segment.end, segment.seq), segment.position);
   }
 
-  #report(direction: Direction, suspicion: Suspicion, bytes: number, position: PacketPosition): void {
-    this.delivery.openSink().suspect(direction, suspicion, bytes, position);
+  #report(direction: Direction, suspicion: SegmentAnomaly, bytes: number, position: PacketPosition): void {
+    this.delivery.openSink().anomaly(direction, suspicion, bytes, position);
   }
 }
 

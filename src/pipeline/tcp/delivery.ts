@@ -179,7 +179,7 @@ export class Delivery {
     const half = this.half(direction);
     for (let consumed = half.dropConsumed(); consumed !== null; consumed = half.dropConsumed()) {
       if (consumed.damaged && !consumed.isUsed)
-        this.openSink().suspect(direction, 'damaged-copy', consumed.bytes.length, consumed.position);
+        this.openSink().anomaly(direction, 'damaged-copy', consumed.bytes.length, consumed.position);
     }
   }
 
@@ -350,7 +350,7 @@ export class Delivery {
     if (until !== half.next) this.#declareGap(direction, until, 'gap', head.position);
     else {
       half.discard(head);
-      this.openSink().suspect(direction, head.damaged ? 'damaged-copy' : 'stray', head.bytes.length, head.position);
+      this.openSink().anomaly(direction, head.damaged ? 'damaged-copy' : 'stray', head.bytes.length, head.position);
     }
   }
 
@@ -381,7 +381,7 @@ export class Delivery {
     const ahead = half.firstIntactAhead;
     const until = ahead !== null && seqLt(ahead.seq, segment.end) ? ahead.seq : segment.end;
     segment.isUsed = true;
-    this.openSink().suspect(direction, 'damaged', seqDiff(until, half.next), segment.position);
+    this.openSink().anomaly(direction, 'damaged', seqDiff(until, half.next), segment.position);
     this.#deliverSegment(segment, direction, until);
   }
 

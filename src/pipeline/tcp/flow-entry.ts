@@ -24,7 +24,7 @@ export class FlowEntry implements DeliveryOwner {
   /** The reverse of {@link partOf}. */
   otherHalf: FlowEntry | null = null;
   /** An earlier connection between other endpoints that began with the same segment: probably this connection before NAT. */
-  openedBefore: FlowEntry | null = null;
+  natCandidate: FlowEntry | null = null;
   /** Another connection between the same endpoints at the same time, with other sequence numbers: see `rivals.ts`. */
   rival: FlowEntry | null = null;
   /** The packet that opened the rival. Reset to null when this connection sends new data, which shows that it is still alive. */

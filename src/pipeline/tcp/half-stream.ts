@@ -31,7 +31,7 @@ export class HalfStream {
   /** The lowest sequence number known to be part of the stream. In a long stream it trails `next`: see {@link isNearBeginning}. */
   base = 0;
   /** `base` is the real start of the stream, not only the point where the capture joined it. */
-  beginsWhole = false;
+  hasKnownStart = false;
   /** These two are allocated on first use. */
   recentSums: RecentSums | null = null;
   gaps: RecentGaps | null = null;
@@ -110,7 +110,7 @@ export class HalfStream {
   isOutside(seq: number, maxMissed: number, isOver: boolean): boolean {
     if (!this.hasNextSeq && !this.ackSeen) return this.seen && this.distanceTo(seq) > maxMissed;
     if (!this.hasNextSeq) return seqDiff(seq, this.lowestAck) < -MAX_HELD_BYTES || seqDiff(seq, this.acked) > maxMissed;
-    if (seqDiff(seq, this.base) < (this.beginsWhole ? -1 : -MAX_HELD_BYTES)) return true;
+    if (seqDiff(seq, this.base) < (this.hasKnownStart ? -1 : -MAX_HELD_BYTES)) return true;
     return seqDiff(seq, this.next) > (isOver ? 0 : maxMissed);
   }
 
@@ -169,12 +169,12 @@ export class HalfStream {
     return this.ackSeen && seqGt(this.acked, this.next);
   }
 
-  startAt(seq: number, beginsWhole: boolean): void {
+  startAt(seq: number, hasKnownStart: boolean): void {
     this.hasNextSeq = true;
     this.first = seq;
     this.base = seq;
     this.next = seq;
-    this.beginsWhole = beginsWhole;
+    this.hasKnownStart = hasKnownStart;
   }
 
   /** Records that all bytes before `seq` were delivered or reported as missing. */
@@ -202,7 +202,7 @@ export class HalfStream {
   /** Whether a number shows that the stream begins before the first delivered byte. One byte before may be a keep-alive. */
   isBeforeBeginning(seq: number): boolean {
     const bytes = seqDiff(this.base, seq);
-    return bytes > 1 && this.hasNextSeq && !this.beginsWhole && bytes <= MAX_HELD_BYTES && this.isNearBeginning;
+    return bytes > 1 && this.hasNextSeq && !this.hasKnownStart && bytes <= MAX_HELD_BYTES && this.isNearBeginning;
   }
 
   /** Remembers the Internet sum of the `length` bytes that are delivered next. */

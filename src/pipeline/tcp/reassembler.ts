@@ -21,11 +21,11 @@ import {
   MAX_HELD_BYTES_TOTAL,
   MAX_HELD_SEGMENTS,
 } from '../../limits.ts';
-import { copyPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import { type Segment, type SegmentSink, TcpFlag } from '../net/segment.ts';
 import type { TcpAnalyzer } from './analyzer/tcp-analyzer.ts';
 import { sinkOpener } from './connection-view.ts';
-import { Copies } from './copies.ts';
+import { DuplicatePackets } from './duplicate-packets.ts';
 import { EndedConnections } from './ended-connections.ts';
 import { EvictedConnections, resume, suspend } from './evicted-connections.ts';
 import { FlowEntry, type SinkOpener } from './flow-entry.ts';
@@ -72,7 +72,7 @@ export class Reassembler implements SegmentSink {
   readonly #ended = new EndedConnections();
   readonly #evicted: EvictedConnections;
   readonly #waiting = new Set<FlowEntry>();
-  readonly #duplicates = new Copies();
+  readonly #duplicates = new DuplicatePackets();
   readonly #redirects = new Redirects();
   /** The number of table entries that only hold the second address of a redirected connection. */
   #otherHalves = 0;
@@ -183,7 +183,7 @@ export class Reassembler implements SegmentSink {
     this.connections++;
     const entry = new FlowEntry(stream, new FlowKey(segment), this.#openSink);
     const before = this.#redirects.openedBy(segment);
-    entry.openedBefore = before?.openedBefore ?? before;
+    entry.natCandidate = before?.natCandidate ?? before;
     this.#table.add(entry);
     this.#redirects.add(entry, segment.seq);
     this.#direction = 0;
@@ -235,7 +235,7 @@ export class Reassembler implements SegmentSink {
     this.#diagnostics.report({
       code: 'tcp-dropped',
       message: `${counted(bytes, 'byte')} came after the connection's end`,
-      ...packetNamed(position),
+      ...packetDiagnosticFields(position),
       stream: entry.stream,
       connection: `${entry.endpoint(direction)} → ${entry.endpoint(opposite(direction))}`,
       bytes,
@@ -247,7 +247,7 @@ export class Reassembler implements SegmentSink {
     this.#diagnostics.report({
       code: 'tcp-gap',
       message: 'the sequence numbers jump: bytes are missing, or this is another connection between the same endpoints',
-      ...packetNamed(position),
+      ...packetDiagnosticFields(position),
       stream: entry.stream,
       connection: `${entry.endpoint(0)} → ${entry.endpoint(1)}`,
     });

@@ -72,9 +72,9 @@ function repeatsFirstSegment(segment: Segment, { key, connection }: FlowEntry): 
  * The same connection before NAT, if the capture has both. Some programs use the same initial sequence number for all connections, so the
  * data must match too.
  */
-export function natOriginalOf({ openedBefore, connection }: FlowEntry): FlowEntry | null {
+export function natOriginalOf({ natCandidate, connection }: FlowEntry): FlowEntry | null {
   const sent = connection.half(0);
-  return !sent.synSeen || openedBefore?.connection.half(0).recentSums?.hasOneOf(sent.recentSums) ? openedBefore : null;
+  return !sent.synSeen || natCandidate?.connection.half(0).recentSums?.hasOneOf(sent.recentSums) ? natCandidate : null;
 }
 
 /** The server's two addresses, once both halves of a redirected connection were seen. */

@@ -57,7 +57,7 @@ export interface TcpConnection {
   /** A guess at the opener, for use when neither the handshake nor the protocol shows it. */
   readonly likelyClient?: Direction;
   /** Whether the first bytes or gap delivered in this direction are known to be the start of the stream. */
-  beginsWhole(direction: Direction): boolean;
+  hasKnownStart(direction: Direction): boolean;
   /** The TCP sequence number, as int32, of the byte at a stream offset; null if the input has no sequence numbers for it. */
   seqAt(direction: Direction, streamOffset: number): number | null;
   /** The capture holds a packet that this endpoint sent. */
@@ -88,7 +88,7 @@ export type GapCause = 'gap' | 'snaplen' | 'not-decrypted';
 export type CloseCause = 'closed' | 'reset' | 'capture-ended' | 'evicted';
 
 /** What is wrong with a segment. */
-export type Suspicion =
+export type SegmentAnomaly =
   /** It differs from another copy of the same bytes. */
   | 'conflict'
   /** Its checksum is wrong, though the direction's others are right. It is delivered, since no intact copy arrived. */
@@ -115,7 +115,7 @@ export interface StreamSink {
   /** The next `length` bytes of a direction are missing. `position` is the packet that shows it. */
   gap(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void;
   /** Something is wrong with `length` bytes of a segment. */
-  suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void;
+  anomaly(direction: Direction, suspicion: SegmentAnomaly, length: number, position: PacketPosition): void;
   /** Whether the sink will read the next `length` bytes of a direction. If not, their checksums needn't be verified. */
   wants(direction: Direction, length: number): boolean;
   /**

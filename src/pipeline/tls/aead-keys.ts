@@ -2,7 +2,7 @@ import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } fro
 import { uint32 } from '../../base/wire/bytes.ts';
 import type { CipherSuite } from './cipher-suites.ts';
 import { expandLabel } from './key-derivation.ts';
-import { HEAD_BYTES, type RecordKeys, triesOf } from './record-keys.ts';
+import { maxAttempts, RECORD_HEADER_BYTES, type RecordKeys } from './record-keys.ts';
 
 const TAG_BYTES = 16;
 const NONCE_BYTES = 12;
@@ -18,14 +18,14 @@ type AeadCipher = 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305';
 
 /** Keys for AES-GCM and ChaCha20-Poly1305 in TLS 1.2 (RFC 5288, RFC 7905). */
 export class AeadKeys implements RecordKeys {
-  number = 0;
+  sequenceNumber = 0;
   readonly overhead: number;
   readonly contentOffset: number;
   readonly #cipher: AeadCipher;
   readonly #key: KeyObject;
   readonly #iv: Uint8Array;
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
-  readonly #aad = Buffer.alloc(8 + HEAD_BYTES);
+  readonly #aad = Buffer.alloc(8 + RECORD_HEADER_BYTES);
   readonly #explicitBytes: number;
   /** The low 32 bits of the last record's explicit nonce; -1 before the first record. */
   #lastExplicit = -1;
@@ -35,27 +35,27 @@ export class AeadKeys implements RecordKeys {
     this.#key = createSecretKey(key);
     this.#iv = iv;
     this.#explicitBytes = cipher === 'chacha20-poly1305' ? 0 : EXPLICIT_BYTES;
-    this.overhead = HEAD_BYTES + this.#explicitBytes + TAG_BYTES;
-    this.contentOffset = HEAD_BYTES + this.#explicitBytes;
+    this.overhead = RECORD_HEADER_BYTES + this.#explicitBytes + TAG_BYTES;
+    this.contentOffset = RECORD_HEADER_BYTES + this.#explicitBytes;
   }
 
-  open(record: Uint8Array): Buffer | null {
+  decrypt(record: Uint8Array): Buffer | null {
     const length = record.length - this.overhead;
     if (length < 0) return null;
-    if (this.#explicitBytes === 0) makeNonce(this.#nonce, this.#iv, this.number);
+    if (this.#explicitBytes === 0) makeNonce(this.#nonce, this.#iv, this.sequenceNumber);
     else {
       this.#nonce.set(this.#iv);
-      this.#nonce.set(record.subarray(HEAD_BYTES, HEAD_BYTES + EXPLICIT_BYTES), this.#iv.length);
+      this.#nonce.set(record.subarray(RECORD_HEADER_BYTES, RECORD_HEADER_BYTES + EXPLICIT_BYTES), this.#iv.length);
     }
     const aad = this.#aad;
-    aad.writeUInt32BE(Math.floor(this.number / TWO_32), 0);
-    aad.writeUInt32BE(this.number % TWO_32, 4);
+    aad.writeUInt32BE(Math.floor(this.sequenceNumber / TWO_32), 0);
+    aad.writeUInt32BE(this.sequenceNumber % TWO_32, 4);
     aad.set(record.subarray(0, 3), 8);
     aad.writeUInt16BE(length, 11);
     const content = decrypt(this.#cipher, this.#key, this.#nonce, aad, record, this.contentOffset);
     if (content === null) return null;
-    this.number++;
-    if (this.#explicitBytes > 0) this.#lastExplicit = uint32(record, HEAD_BYTES + 4);
+    this.sequenceNumber++;
+    if (this.#explicitBytes > 0) this.#lastExplicit = uint32(record, RECORD_HEADER_BYTES + 4);
     return content;
   }
 
@@ -63,29 +63,29 @@ export class AeadKeys implements RecordKeys {
    * Implementations increment the explicit nonce with each record, some from a random start. So it suggests how many records are missing.
    */
   seek(record: Uint8Array, count: number): boolean {
-    const from = this.number;
+    const from = this.sequenceNumber;
     if (this.#lastExplicit >= 0 && record.length >= this.overhead) {
-      const missingRecords = (uint32(record, HEAD_BYTES + 4) - this.#lastExplicit - 1) >>> 0;
+      const missingRecords = (uint32(record, RECORD_HEADER_BYTES + 4) - this.#lastExplicit - 1) >>> 0;
       if (missingRecords < count && this.#fits(record, from + missingRecords)) return true;
     }
-    for (let tried = 0; tried < triesOf(record, count); tried++) if (this.#fits(record, from + tried)) return true;
-    this.number = from;
+    for (let tried = 0; tried < maxAttempts(record, count); tried++) if (this.#fits(record, from + tried)) return true;
+    this.sequenceNumber = from;
     return false;
   }
 
   #fits(record: Uint8Array, number: number): boolean {
-    this.number = number;
-    const fits = this.open(record) !== null;
-    this.number = number;
+    this.sequenceNumber = number;
+    const fits = this.decrypt(record) !== null;
+    this.sequenceNumber = number;
     return fits;
   }
 }
 
 /** Keys of TLS 1.3 (RFC 8446, sections 5.2, 5.3 and 7.3). */
 export class TrafficKeys implements RecordKeys {
-  number = 0;
-  readonly overhead = HEAD_BYTES + TYPE_BYTES + TAG_BYTES;
-  readonly contentOffset = HEAD_BYTES;
+  sequenceNumber = 0;
+  readonly overhead = RECORD_HEADER_BYTES + TYPE_BYTES + TAG_BYTES;
+  readonly contentOffset = RECORD_HEADER_BYTES;
   readonly suite: CipherSuite;
   readonly #secret: Uint8Array;
   readonly #key: Buffer;
@@ -106,26 +106,26 @@ export class TrafficKeys implements RecordKeys {
     return new TrafficKeys(this.suite, expandLabel(this.suite.hash, this.#secret, 'traffic upd', this.#secret.length));
   }
 
-  open(record: Uint8Array): Buffer | null {
+  decrypt(record: Uint8Array): Buffer | null {
     if (record.length < this.overhead) return null;
-    makeNonce(this.#nonce, this.#iv, this.number);
+    makeNonce(this.#nonce, this.#iv, this.sequenceNumber);
     const cipher = this.suite.cipher as AeadCipher;
-    const content = decrypt(cipher, this.#keyObject, this.#nonce, record.subarray(0, HEAD_BYTES), record, HEAD_BYTES);
-    if (content !== null) this.number++;
+    const content = decrypt(cipher, this.#keyObject, this.#nonce, record.subarray(0, RECORD_HEADER_BYTES), record, RECORD_HEADER_BYTES);
+    if (content !== null) this.sequenceNumber++;
     return content;
   }
 
   seek(record: Uint8Array, count: number): boolean {
     if (record.length < this.overhead) return false;
     if (this.suite.cipher !== 'chacha20-poly1305') return this.#seekByTag(record, count);
-    const from = this.number;
-    for (this.number = from; this.number < from + triesOf(record, count); this.number++) {
-      if (this.open(record) !== null) {
-        this.number--;
+    const from = this.sequenceNumber;
+    for (this.sequenceNumber = from; this.sequenceNumber < from + maxAttempts(record, count); this.sequenceNumber++) {
+      if (this.decrypt(record) !== null) {
+        this.sequenceNumber--;
         return true;
       }
     }
-    this.number = from;
+    this.sequenceNumber = from;
     return false;
   }
 
@@ -134,7 +134,7 @@ export class TrafficKeys implements RecordKeys {
    * In TLS 1.3 only the mask depends on the sequence number. So the hash is computed once, and each candidate number costs one AES block.
    */
   #seekByTag(record: Uint8Array, count: number): boolean {
-    const from = this.number;
+    const from = this.sequenceNumber;
     const mask = this.#maskOf(record, from);
     const blocks = Buffer.alloc(BLOCK_BYTES * Math.min(count, BATCH_NUMBERS));
     const low = this.#iv.readUInt32BE(8);
@@ -154,14 +154,14 @@ export class TrafficKeys implements RecordKeys {
       const masks = this.#encryptBlocks(blocks.subarray(0, size * BLOCK_BYTES));
       for (let i = 0; i < size; i++) {
         if (masks.readUInt32BE(i * BLOCK_BYTES) !== wanted) continue;
-        this.number = first + i;
-        if (this.open(record) !== null) {
-          this.number--;
+        this.sequenceNumber = first + i;
+        if (this.decrypt(record) !== null) {
+          this.sequenceNumber--;
           return true;
         }
       }
     }
-    this.number = from;
+    this.sequenceNumber = from;
     return false;
   }
 
@@ -173,8 +173,8 @@ export class TrafficKeys implements RecordKeys {
     makeNonce(this.#nonce, this.#iv, number);
     const cipher = this.suite.cipher as 'aes-128-gcm';
     const end = record.length - TAG_BYTES;
-    const content = createDecipheriv(cipher, this.#keyObject, this.#nonce).update(record.subarray(HEAD_BYTES, end));
-    const again = createCipheriv(cipher, this.#keyObject, this.#nonce).setAAD(record.subarray(0, HEAD_BYTES));
+    const content = createDecipheriv(cipher, this.#keyObject, this.#nonce).update(record.subarray(RECORD_HEADER_BYTES, end));
+    const again = createCipheriv(cipher, this.#keyObject, this.#nonce).setAAD(record.subarray(0, RECORD_HEADER_BYTES));
     again.update(content);
     again.final();
     const tag = again.getAuthTag();

@@ -1,6 +1,6 @@
 import { createDecipheriv, createHmac, createSecretKey, type KeyObject } from '../../base/platform/ciphers.ts';
 import type { CipherSuite } from './cipher-suites.ts';
-import { HEAD_BYTES, type RecordKeys, triesOf } from './record-keys.ts';
+import { maxAttempts, RECORD_HEADER_BYTES, type RecordKeys } from './record-keys.ts';
 
 const macBytes = { sha1: 20, sha256: 32, sha384: 48 } as const;
 const TWO_32 = 2 ** 32;
@@ -15,7 +15,7 @@ export function macKeyBytes({ mac }: CipherSuite): number {
  * 7366), the ciphertext.
  */
 export class CbcKeys implements RecordKeys {
-  number = 0;
+  sequenceNumber = 0;
   readonly overhead: number;
   readonly contentOffset: number;
   readonly #suite: CipherSuite;
@@ -24,7 +24,7 @@ export class CbcKeys implements RecordKeys {
   readonly #encryptThenMac: boolean;
   readonly #blockBytes: number;
   readonly #macBytes: number;
-  readonly #head = Buffer.alloc(8 + HEAD_BYTES);
+  readonly #head = Buffer.alloc(8 + RECORD_HEADER_BYTES);
 
   constructor(suite: CipherSuite, key: Uint8Array, macKey: Uint8Array, encryptThenMac: boolean) {
     this.#suite = suite;
@@ -33,24 +33,25 @@ export class CbcKeys implements RecordKeys {
     this.#encryptThenMac = encryptThenMac;
     this.#blockBytes = suite.cipher === 'des-ede3-cbc' ? 8 : 16;
     this.#macBytes = macKeyBytes(suite);
-    this.contentOffset = HEAD_BYTES + this.#blockBytes;
+    this.contentOffset = RECORD_HEADER_BYTES + this.#blockBytes;
     // At least one byte of padding, on average half a block.
     this.overhead = this.contentOffset + this.#macBytes + this.#blockBytes / 2;
   }
 
-  open(record: Uint8Array): Buffer | null {
+  decrypt(record: Uint8Array): Buffer | null {
     const content = this.#content(record);
     if (content === null || !this.#macMatches(record, content)) return null;
-    this.number++;
+    this.sequenceNumber++;
     return content;
   }
 
   seek(record: Uint8Array, count: number): boolean {
-    const from = this.number;
+    const from = this.sequenceNumber;
     const content = this.#content(record);
     if (content === null) return false;
-    for (this.number = from; this.number < from + triesOf(record, count); this.number++) if (this.#macMatches(record, content)) return true;
-    this.number = from;
+    for (this.sequenceNumber = from; this.sequenceNumber < from + maxAttempts(record, count); this.sequenceNumber++)
+      if (this.#macMatches(record, content)) return true;
+    this.sequenceNumber = from;
     return false;
   }
 
@@ -59,7 +60,7 @@ export class CbcKeys implements RecordKeys {
     const end = record.length - (this.#encryptThenMac ? this.#macBytes : 0);
     const length = end - this.contentOffset;
     if (length < this.#blockBytes || length % this.#blockBytes !== 0) return null;
-    const iv = record.subarray(HEAD_BYTES, this.contentOffset);
+    const iv = record.subarray(RECORD_HEADER_BYTES, this.contentOffset);
     const decipher = createDecipheriv(this.#suite.cipher, this.#key, iv).setAutoPadding(false);
     const padded = decipher.update(record.subarray(this.contentOffset, end));
     const padding = (padded.at(-1) as number) + 1;
@@ -69,10 +70,10 @@ export class CbcKeys implements RecordKeys {
 
   /** Whether the MAC matches with the current sequence number. */
   #macMatches(record: Uint8Array, content: Buffer): boolean {
-    const authenticated = this.#encryptThenMac ? record.subarray(HEAD_BYTES, record.length - this.#macBytes) : content;
+    const authenticated = this.#encryptThenMac ? record.subarray(RECORD_HEADER_BYTES, record.length - this.#macBytes) : content;
     const head = this.#head;
-    head.writeUInt32BE(Math.floor(this.number / TWO_32), 0);
-    head.writeUInt32BE(this.number % TWO_32, 4);
+    head.writeUInt32BE(Math.floor(this.sequenceNumber / TWO_32), 0);
+    head.writeUInt32BE(this.sequenceNumber % TWO_32, 4);
     head.set(record.subarray(0, 3), 8);
     head.writeUInt16BE(authenticated.length, 11);
     const mac = createHmac(this.#suite.mac ?? 'sha1', this.#macKey)

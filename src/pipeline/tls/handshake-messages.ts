@@ -33,7 +33,7 @@ export class HandshakeMessages {
   }
 
   /** Call after a gap. The next content is assumed to begin a new message. */
-  forget(): void {
+  reset(): void {
     this.#rest = Buffer.alloc(0);
     this.#bytesToSkip = 0;
   }

@@ -1,5 +1,5 @@
 import { MAX_TLS_RECORDS_BYTES } from '../../limits.ts';
-import { HEAD_BYTES, MAX_BODY_BYTES } from './record-keys.ts';
+import { MAX_BODY_BYTES, RECORD_HEADER_BYTES } from './record-keys.ts';
 
 const FIRST_BYTES = 2048;
 /** Most full-size buffers that are pooled for reuse, over all connections. */
@@ -20,18 +20,19 @@ export class RecordBuffers {
   grown(old: Buffer | null, held: number, needed: number): Buffer | null {
     if (old !== null && old.length >= needed) return old;
     if (this.#used + needed > MAX_TLS_RECORDS_BYTES) return null;
-    const buffer = this.#spare.pop() ?? Buffer.allocUnsafeSlow(Math.min(HEAD_BYTES + MAX_BODY_BYTES, Math.max(FIRST_BYTES, 4 * needed)));
+    const buffer =
+      this.#spare.pop() ?? Buffer.allocUnsafeSlow(Math.min(RECORD_HEADER_BYTES + MAX_BODY_BYTES, Math.max(FIRST_BYTES, 4 * needed)));
     this.#used += buffer.length;
     if (old !== null) {
       old.copy(buffer, 0, 0, held);
-      this.giveBack(old);
+      this.release(old);
     }
     return buffer;
   }
 
   /** Returns a buffer that is no longer in use. */
-  giveBack(buffer: Buffer): void {
+  release(buffer: Buffer): void {
     this.#used -= buffer.length;
-    if (buffer.length === HEAD_BYTES + MAX_BODY_BYTES && this.#spare.length < MAX_SPARE) this.#spare.push(buffer);
+    if (buffer.length === RECORD_HEADER_BYTES + MAX_BODY_BYTES && this.#spare.length < MAX_SPARE) this.#spare.push(buffer);
   }
 }

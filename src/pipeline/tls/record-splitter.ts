@@ -1,9 +1,9 @@
 import { uint16 } from '../../base/wire/bytes.ts';
 import type { PacketPosition } from '../capture/packet.ts';
 import type { GapCause, PositionTest } from '../tcp/stream-sink.ts';
-import { CarrierList, type Carriers, OneCarrier } from './carriers.ts';
 import type { RecordBuffers } from './record-buffers.ts';
-import { HEAD_BYTES, MAX_BODY_BYTES } from './record-keys.ts';
+import { MAX_BODY_BYTES, RECORD_HEADER_BYTES } from './record-keys.ts';
+import { RecordPacketList, type RecordPackets, SingleRecordPacket } from './record-packets.ts';
 
 /** Content types of records (RFC 8446, section 5.1). */
 export const ContentType = { changeCipherSpec: 20, alert: 21, handshake: 22, applicationData: 23 } as const;
@@ -14,7 +14,7 @@ const RECORD_VERSION = 0x0303;
 /** Receives the records of one direction. */
 export interface RecordSink {
   /** A complete record, with its header. Both arguments are borrowed until the call returns. */
-  record(record: Uint8Array, packets: Carriers): void;
+  record(record: Uint8Array, packets: RecordPackets): void;
   /** `length` bytes yield no record: they were lost, or were skipped to reach the next record. */
   missing(length: number, cause: GapCause, position: PacketPosition): void;
 }
@@ -26,7 +26,7 @@ export class RecordSplitter {
   /** Holds the first `#held` bytes of an incomplete record. */
   #buffer: Buffer | null = null;
   #held = 0;
-  #packets = new CarrierList(0);
+  #packets = new RecordPacketList(0);
   /** Stream offset of the next byte to arrive. */
   #streamOffset: number;
   /** The remaining bytes of a record that has a gap. */
@@ -56,13 +56,13 @@ export class RecordSplitter {
       if (this.#held > 0) at = this.#continueRecord(bytes, at, end, position);
       else {
         if (this.#isDesynced) at = this.#resync(bytes, at, end, position);
-        const length = at + HEAD_BYTES <= end ? HEAD_BYTES + uint16(bytes, at + 3) : 0;
+        const length = at + RECORD_HEADER_BYTES <= end ? RECORD_HEADER_BYTES + uint16(bytes, at + 3) : 0;
         if (length > 0 && !isRecordHeader(bytes, at)) this.#isDesynced = true;
         else if (length > 0 && at + length <= end) {
-          this.#sink.record(bytes.subarray(at, at + length), new OneCarrier(position, origin + at));
+          this.#sink.record(bytes.subarray(at, at + length), new SingleRecordPacket(position, origin + at));
           at += length;
         } else if (at < end) {
-          this.#packets = new CarrierList(origin + at);
+          this.#packets = new RecordPacketList(origin + at);
           this.#hold(bytes, at, end, position);
           return;
         }
@@ -74,7 +74,7 @@ export class RecordSplitter {
     let left = this.#bytesToSkip;
     if (this.#held > 0) {
       // If the record's header is complete, its length shows where the next record begins.
-      left = this.#held >= HEAD_BYTES ? this.#recordBytes - this.#held : 0;
+      left = this.#held >= RECORD_HEADER_BYTES ? this.#recordBytes - this.#held : 0;
       this.#sink.missing(this.#held, cause, position);
       this.#drop();
     }
@@ -97,15 +97,15 @@ export class RecordSplitter {
 
   /** Total length of the buffered record. Its header must be complete. */
   get #recordBytes(): number {
-    return HEAD_BYTES + uint16(this.#buffer as Buffer, 3);
+    return RECORD_HEADER_BYTES + uint16(this.#buffer as Buffer, 3);
   }
 
   /** Appends bytes to the buffered record, and returns the offset of the first byte that it didn't consume. */
   #continueRecord(bytes: Uint8Array, start: number, end: number, position: PacketPosition): number {
     let at = start;
-    if (this.#held < HEAD_BYTES) {
-      at = Math.min(end, start + HEAD_BYTES - this.#held);
-      if (!this.#hold(bytes, start, at, position) || this.#held < HEAD_BYTES) return at;
+    if (this.#held < RECORD_HEADER_BYTES) {
+      at = Math.min(end, start + RECORD_HEADER_BYTES - this.#held);
+      if (!this.#hold(bytes, start, at, position) || this.#held < RECORD_HEADER_BYTES) return at;
       if (!isRecordHeader(this.#buffer as Buffer, 0)) {
         this.#sink.missing(this.#held, 'gap', position);
         this.#drop();
@@ -138,7 +138,7 @@ export class RecordSplitter {
   }
 
   #drop(): void {
-    if (this.#buffer !== null) this.#buffers.giveBack(this.#buffer);
+    if (this.#buffer !== null) this.#buffers.release(this.#buffer);
     this.#held = 0;
     this.#buffer = null;
   }
@@ -166,6 +166,6 @@ function isRecordHeader(bytes: Uint8Array, at: number): boolean {
 /** Whether the bytes at `at` look like the header of an application data record, or its beginning. */
 function mayBeApplicationData(bytes: Uint8Array, at: number, end: number): boolean {
   if (bytes[at] !== ContentType.applicationData) return false;
-  if (at + HEAD_BYTES > end) return at + 1 === end || (bytes[at + 1] === 3 && (at + 2 === end || bytes[at + 2] === 3));
+  if (at + RECORD_HEADER_BYTES > end) return at + 1 === end || (bytes[at + 1] === 3 && (at + 2 === end || bytes[at + 2] === 3));
   return uint16(bytes, at + 1) === RECORD_VERSION && uint16(bytes, at + 3) <= MAX_BODY_BYTES;
 }

@@ -34,7 +34,7 @@ export class Session {
     return this.server?.version ?? (this.suite === null ? null : TLS_1_3);
   }
 
-  greeted(server: ServerHello): void {
+  setServerHello(server: ServerHello): void {
     this.server = server;
     this.suite = cipherSuite(server.suite);
   }
@@ -90,7 +90,7 @@ export class Session {
   }
 
   /** Records the client random and suite of the candidate from {@link possibleKeys} that decrypted a record. */
-  found(random: string, suite: CipherSuite): void {
+  setMatchedKeys(random: string, suite: CipherSuite): void {
     this.client ??= { random, serverName: null };
     this.suite = suite;
   }

@@ -88,10 +88,10 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
   }
 
   mayWait(stream: TlsStream): boolean {
-    return this.canReadAhead || (this.mayBringSecrets && stream.names.length > 0);
+    return this.canReadAhead || (this.mayBringSecrets && stream.secretIds.length > 0);
   }
 
-  keeps(stream: TlsStream, bytes: number): void {
+  trackWaiting(stream: TlsStream, bytes: number): void {
     const buffered = this.#waiting.get(stream) ?? 0;
     if (bytes === 0) {
       this.#waiting.delete(stream);
@@ -123,7 +123,7 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
   /** Resumes the streams whose secrets have arrived. Call only between packets. */
   resumeArrived(): void {
     if (this.#arrived.size === 0) return;
-    const ready = [...this.#waiting.keys()].filter((stream) => stream.names.some((id) => this.#arrived.has(id)));
+    const ready = [...this.#waiting.keys()].filter((stream) => stream.secretIds.some((id) => this.#arrived.has(id)));
     this.#arrived.clear();
     for (const stream of ready) stream.resume();
   }
@@ -137,7 +137,7 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
     }
   }
 
-  #rememberExpired({ identity, names }: TlsStream): void {
+  #rememberExpired({ identity, secretIds: names }: TlsStream): void {
     for (const id of names) this.#expired.set(id, { identity, names });
     for (const oldest of this.#expired.keys()) {
       if (this.#expired.size <= MAX_EXPIRED_IDS) return;

@@ -5,21 +5,21 @@ import {
   type GapCause,
   opposite,
   type PositionTest,
+  type SegmentAnomaly,
   type StreamSink,
-  type Suspicion,
   type TcpConnection,
 } from '../tcp/stream-sink.ts';
 import { TrafficKeys } from './aead-keys.ts';
 import { alertMeaning } from './alerts.ts';
-import { CarrierList, type Carriers } from './carriers.ts';
 import { distinguishedName, readCertificate } from './certificate.ts';
 import { cipherSuiteName } from './cipher-suites.ts';
+import { DecryptionState } from './decryption-state.ts';
 import { HandshakeMessages } from './handshake-messages.ts';
 import { readClientHello, readServerHello } from './hellos.ts';
 import type { RecordBuffers } from './record-buffers.ts';
-import { HEAD_BYTES, type RecordKeys } from './record-keys.ts';
+import { RECORD_HEADER_BYTES, type RecordKeys } from './record-keys.ts';
+import { RecordPacketList, type RecordPackets } from './record-packets.ts';
 import { ContentType, RecordSplitter } from './record-splitter.ts';
-import { SealedSide } from './sealed-side.ts';
 import { type Epoch, type Sender, type Session, TLS_1_2, TLS_1_3 } from './session.ts';
 import type { CertificateFacts, TlsAlert, TlsFacts, TlsIdentity, TlsReason } from './tls-facts.ts';
 
@@ -55,7 +55,7 @@ export interface TlsContext {
    * Whether a stream may buffer its records until its secrets arrive. It reports each addition to `trackWaiting`, and 0 when it resumes.
    */
   mayWait(stream: TlsStream): boolean;
-  keeps(stream: TlsStream, bytes: number): void;
+  trackWaiting(stream: TlsStream, bytes: number): void;
 }
 
 /** Estimated memory of a buffered record apart from its bytes, and of a buffered gap. */
@@ -71,7 +71,7 @@ export class TlsStream implements StreamSink {
   readonly #session: Session;
   readonly #splitters: readonly [RecordSplitter, RecordSplitter];
   readonly #messages = [new HandshakeMessages(), new HandshakeMessages()] as const;
-  readonly #sides = [new SealedSide(), new SealedSide()] as const;
+  readonly #sides = [new DecryptionState(), new DecryptionState()] as const;
   #client: Direction | null;
   #inner: StreamSink | null = null;
   /** Events that are deferred until the secrets arrive; null while the stream is not waiting. */
@@ -102,13 +102,13 @@ export class TlsStream implements StreamSink {
         missing: (length, cause, position) => this.#onMissing(direction, length, cause, position),
       },
       this.#context.buffers,
-      !this.#tcp.beginsWhole(direction),
+      !this.#tcp.hasKnownStart(direction),
       direction === this.#tcp.opener ? this.#tcp.headerBytes : 0,
     );
   }
 
   /** The ids under which this connection's secrets may be stored: client random and session id, in hex. Empty before the first hello. */
-  get names(): readonly string[] {
+  get secretIds(): readonly string[] {
     const { client, server } = this.#session;
     return [client?.random ?? '', server?.sessionId ?? ''].filter((name) => name !== '');
   }
@@ -133,8 +133,8 @@ export class TlsStream implements StreamSink {
     if (!this.ignoring) this.#splitters[direction].gap(length, cause, position);
   }
 
-  suspect(direction: Direction, suspicion: Suspicion, length: number, position: PacketPosition): void {
-    this.#inner?.suspect(direction, suspicion, length, position);
+  anomaly(direction: Direction, suspicion: SegmentAnomaly, length: number, position: PacketPosition): void {
+    this.#inner?.anomaly(direction, suspicion, length, position);
   }
 
   hasOpen(isOfInterest: PositionTest): boolean {
@@ -165,7 +165,7 @@ export class TlsStream implements StreamSink {
     const deferred = this.#deferred;
     if (deferred === null) return;
     this.#deferred = null;
-    this.#context.keeps(this, 0);
+    this.#context.trackWaiting(this, 0);
     for (const action of deferred) action();
   }
 
@@ -185,14 +185,14 @@ export class TlsStream implements StreamSink {
     if (this.#deferred !== null) {
       const at = copyPosition(position);
       this.#deferred.push(() => this.#onMissing(direction, length, cause, at));
-      this.#context.keeps(this, WAITING_RECORD_BYTES);
+      this.#context.trackWaiting(this, WAITING_RECORD_BYTES);
       return;
     }
-    this.#messages[direction].forget();
+    this.#messages[direction].reset();
     this.#sides[direction].skip(length, cause, position);
   }
 
-  #onRecord(direction: Direction, record: Uint8Array, packets: Carriers): void {
+  #onRecord(direction: Direction, record: Uint8Array, packets: RecordPackets): void {
     if (this.ignoring) return;
     if (this.#deferred !== null) {
       this.#deferRecord(this.#deferred, direction, record, packets);
@@ -203,21 +203,21 @@ export class TlsStream implements StreamSink {
     if (type === ContentType.changeCipherSpec) {
       // TLS 1.3 sends ChangeCipherSpec only for middlebox compatibility (RFC 8446, appendix D.4).
       if (this.#session.version === TLS_1_3) return;
-      side.isSealed = true;
+      side.isEncrypted = true;
       side.epoch = 'application';
       side.keys = null;
-    } else if (side.isSealed || type === ContentType.applicationData) this.#onEncryptedRecord(direction, record, packets);
-    else this.#onContent(direction, type, record.subarray(HEAD_BYTES), HEAD_BYTES, packets);
+    } else if (side.isEncrypted || type === ContentType.applicationData) this.#onEncryptedRecord(direction, record, packets);
+    else this.#onContent(direction, type, record.subarray(RECORD_HEADER_BYTES), RECORD_HEADER_BYTES, packets);
   }
 
-  #deferRecord(deferred: (() => void)[], direction: Direction, record: Uint8Array, packets: Carriers): void {
+  #deferRecord(deferred: (() => void)[], direction: Direction, record: Uint8Array, packets: RecordPackets): void {
     const copy = new Uint8Array(record);
-    const packetsCopy = CarrierList.copyOf(packets);
+    const packetsCopy = RecordPacketList.copyOf(packets);
     deferred.push(() => this.#onRecord(direction, copy, packetsCopy));
-    this.#context.keeps(this, WAITING_RECORD_BYTES + copy.length);
+    this.#context.trackWaiting(this, WAITING_RECORD_BYTES + copy.length);
   }
 
-  #onEncryptedRecord(direction: Direction, record: Uint8Array, packets: Carriers): void {
+  #onEncryptedRecord(direction: Direction, record: Uint8Array, packets: RecordPackets): void {
     const side = this.#sides[direction];
     const content = side.failures > MAX_FAILURES ? null : this.#decrypt(direction, record);
     if (content !== null) {
@@ -226,7 +226,7 @@ export class TlsStream implements StreamSink {
     }
     if (this.#lacksSecret(direction) && this.#context.mayWait(this)) {
       this.#deferred = [];
-      this.#context.keeps(this, WAITING_STREAM_BYTES);
+      this.#context.trackWaiting(this, WAITING_STREAM_BYTES);
       this.#deferRecord(this.#deferred, direction, record, packets);
       return;
     }
@@ -246,7 +246,7 @@ export class TlsStream implements StreamSink {
     return session.keys(sender, epoch) === null && session.keys(sender, 'application') === null;
   }
 
-  #onDecryptedRecord(direction: Direction, type: number, content: Buffer, packets: Carriers): void {
+  #onDecryptedRecord(direction: Direction, type: number, content: Buffer, packets: RecordPackets): void {
     const { contentOffset } = this.#sides[direction].keys as RecordKeys;
     if (this.#session.version !== TLS_1_3) {
       this.#onContent(direction, type, content, contentOffset, packets);
@@ -261,27 +261,27 @@ export class TlsStream implements StreamSink {
   /** Decrypts a record; null if no key fits. */
   #decrypt(direction: Direction, record: Uint8Array): Buffer | null {
     const side = this.#sides[direction];
-    if (side.keys !== null && side.unread === 0) {
-      const content = side.keys.open(record);
+    if (side.keys !== null && side.skippedBytes === 0) {
+      const content = side.keys.decrypt(record);
       if (content !== null) return content;
     }
     if (this.#session.suite === null && this.#session.server === null) return this.#tryAllSecrets(direction, record);
     const sender = this.#sender(direction);
-    const numbers = this.#session.server === null && !side.hasOpened ? this.#context.numbersToTry() : side.possibleNumbers;
+    const numbers = this.#session.server === null && !side.hasDecrypted ? this.#context.numbersToTry() : side.possibleNumbers;
     for (const epoch of ['handshake', 'application'] as const) {
       for (const keys of this.#possibleKeys(side, sender, epoch)) {
-        const { number } = keys;
+        const { sequenceNumber: number } = keys;
         if (!keys.seek(record, numbers)) continue;
         side.epoch = epoch;
-        side.opened(keys, keys.number - number);
-        return keys.open(record);
+        side.onDecrypted(keys, keys.sequenceNumber - number);
+        return keys.decrypt(record);
       }
     }
     return null;
   }
 
   /** The keys to try when the current ones fail or records are missing: the current keys, those after a KeyUpdate, or the epoch's first. */
-  *#possibleKeys(side: SealedSide, sender: Sender, epoch: Epoch): Generator<RecordKeys> {
+  *#possibleKeys(side: DecryptionState, sender: Sender, epoch: Epoch): Generator<RecordKeys> {
     const { keys } = side;
     if (side.epoch === epoch && keys !== null) {
       yield keys;
@@ -301,11 +301,11 @@ export class TlsStream implements StreamSink {
       const numbers = this.#session.client === null ? this.#context.numbersToTry() : side.possibleNumbers;
       if (numbers === 0) return null;
       if (!keys.seek(record, numbers)) continue;
-      this.#session.found(random, keys.suite);
+      this.#session.setMatchedKeys(random, keys.suite);
       this.#client = sender === 'client' ? direction : opposite(direction);
       side.epoch = epoch;
-      side.opened(keys, 0);
-      return keys.open(record);
+      side.onDecrypted(keys, 0);
+      return keys.decrypt(record);
     }
     return null;
   }
@@ -315,7 +315,7 @@ export class TlsStream implements StreamSink {
   }
 
   /** `offset` is where the content began in the record. */
-  #onContent(direction: Direction, type: number, content: Uint8Array, offset: number, packets: Carriers): void {
+  #onContent(direction: Direction, type: number, content: Uint8Array, offset: number, packets: RecordPackets): void {
     if (type === ContentType.applicationData) this.#deliver(direction, content, offset, packets);
     else if (type === ContentType.alert) this.#onAlert(direction, content, packets.position(0));
     else if (type === ContentType.handshake) {
@@ -324,14 +324,14 @@ export class TlsStream implements StreamSink {
   }
 
   /** Passes plaintext to the next stage, each part with the packet that carried its ciphertext. */
-  #deliver(direction: Direction, content: Uint8Array, offset: number, packets: Carriers): void {
+  #deliver(direction: Direction, content: Uint8Array, offset: number, packets: RecordPackets): void {
     const side = this.#sides[direction];
     this.#inner ??= this.#context.open(this.#plaintextConnection());
     const inner = this.#inner;
-    if (side.missing > 0) inner.gap(direction, side.missing, side.unreadCause, side.unreadAt);
-    side.places.contentOffset += side.missing;
-    side.missing = 0;
-    side.places.add(content.length, packets.streamOffset + offset);
+    if (side.missingPlaintextBytes > 0) inner.gap(direction, side.missingPlaintextBytes, side.skippedCause, side.skippedAt);
+    side.offsets.contentOffset += side.missingPlaintextBytes;
+    side.missingPlaintextBytes = 0;
+    side.offsets.add(content.length, packets.streamOffset + offset);
     let at = 0;
     for (let i = 0; at < content.length && i < packets.count; i++) {
       const until = Math.min(content.length, packets.end(i) - offset);
@@ -369,11 +369,11 @@ export class TlsStream implements StreamSink {
       ...(serverName ? { serverName } : {}),
       ...(tcp.proxiedFor === undefined ? {} : { proxiedFor: tcp.proxiedFor }),
       seqAt: (direction, offset) => {
-        const streamOffset = this.#sides[direction].places.streamOffset(offset);
+        const streamOffset = this.#sides[direction].offsets.streamOffset(offset);
         return streamOffset === null ? null : tcp.seqAt(direction, streamOffset);
       },
       endpoint: (direction) => tcp.endpoint(direction),
-      beginsWhole: (direction) => isWhole && tcp.beginsWhole(direction),
+      hasKnownStart: (direction) => isWhole && tcp.hasKnownStart(direction),
       hasPackets: (direction) => tcp.hasPackets(direction),
     };
   }
@@ -381,9 +381,9 @@ export class TlsStream implements StreamSink {
   /** At the end of a direction, reports its last undecrypted bytes as a gap. */
   #reportMissing(direction: Direction): void {
     const side = this.#sides[direction];
-    this.#splitters[direction].end(side.unreadAt);
-    if (side.unread > 0) this.#inner?.gap(direction, side.unread, side.unreadCause, side.unreadAt);
-    side.unread = 0;
+    this.#splitters[direction].end(side.skippedAt);
+    if (side.skippedBytes > 0) this.#inner?.gap(direction, side.skippedBytes, side.skippedCause, side.skippedAt);
+    side.skippedBytes = 0;
   }
 
   #onHandshakeMessage(direction: Direction, type: number, body: Buffer): void {
@@ -394,7 +394,7 @@ export class TlsStream implements StreamSink {
       session.client = readClientHello(body) ?? session.client;
     } else if (type === Message.serverHello) {
       const hello = readServerHello(body);
-      if (hello !== null) session.greeted(hello);
+      if (hello !== null) session.setServerHello(hello);
     } else if (type === Message.certificate) {
       const certificate = readCertificate(body, session.version === TLS_1_3);
       if (direction === this.#client) this.#lacksCertificate = body.every((byte) => byte === 0);
@@ -416,10 +416,10 @@ export class TlsStream implements StreamSink {
   /** No record has been decrypted, and there is no point in trying further ones. */
   get #isUndecryptable(): boolean {
     const [first, second] = this.#sides;
-    if (first.hasOpened || second.hasOpened) return false;
+    if (first.hasDecrypted || second.hasDecrypted) return false;
     const { client, server, suite, hasSecrets } = this.#session;
     // Before TLS 1.3, a side's alerts are unencrypted until its own ChangeCipherSpec (RFC 5246, section 7.1), so keep reading.
-    if (server !== null && first.isSealed !== second.isSealed && first.failures + second.failures <= MAX_FAILURES) return false;
+    if (server !== null && first.isEncrypted !== second.isEncrypted && first.failures + second.failures <= MAX_FAILURES) return false;
     // In TLS 1.3 too, OpenSSL rejects a certificate with an unencrypted alert, before its first encrypted record.
     const isClientInClear = this.#client !== null && this.#sides[this.#client].failures === 0;
     if (server !== null && isClientInClear && this.#alert === null && first.failures + second.failures <= MAX_FAILURES) return false;
@@ -431,7 +431,7 @@ export class TlsStream implements StreamSink {
 
   #stopDecrypting(): void {
     this.ignoring = true;
-    for (const splitter of this.#splitters) splitter.end(this.#sides[0].unreadAt);
+    for (const splitter of this.#splitters) splitter.end(this.#sides[0].skippedAt);
     this.#report(this.#reason());
   }
 
@@ -440,8 +440,8 @@ export class TlsStream implements StreamSink {
     if (this.#inner?.ignoring) return 'not-kafka';
     if (this.#inner === null && this.#alert !== null) return 'handshake-failed';
     const [first, second] = this.#sides;
-    if (first.hasOpened && second.hasOpened) return null;
-    if (first.hasOpened || second.hasOpened) return first.failures + second.failures === 0 ? null : 'one-side-only';
+    if (first.hasDecrypted && second.hasDecrypted) return null;
+    if (first.hasDecrypted || second.hasDecrypted) return first.failures + second.failures === 0 ? null : 'one-side-only';
     if (server !== null && version !== null && version < TLS_1_2) return 'version-unsupported';
     if (server !== null && suite === null) return 'cipher-unsupported';
     if (first.failures + second.failures === 0 && !this.#hasGap)
@@ -457,7 +457,7 @@ export class TlsStream implements StreamSink {
     const { client, server, suite, version } = this.#session;
     this.#context.report({
       ...this.identity,
-      first: this.#first ?? this.#sides[0].unreadAt,
+      first: this.#first ?? this.#sides[0].skippedAt,
       serverName: client?.serverName ?? null,
       version: version === null ? null : (versionNames.get(version) ?? `0x${version.toString(16)}`),
       cipher: server === null ? (suite?.name ?? null) : cipherSuiteName(server.suite),

@@ -52,7 +52,7 @@ export class FrameDecoder {
       hasErrorCode,
       unknownTags,
       trailingBytes,
-      lasting: null,
+      stableTape: null,
       sensitive: null,
     };
   }

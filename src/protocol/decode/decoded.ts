@@ -88,7 +88,7 @@ export interface Decoded {
    * can be the cache key for anything derived from the body. Null if the next message will overwrite the tape. A copy of this object whose
    * `tape` differs from `stableTape` is a different message.
    */
-  readonly lasting: Tape | null;
+  readonly stableTape: Tape | null;
   /** Caches the result of `secretEntries` for responses whose configs have an `isSensitive` field; null before the first call. */
   sensitive: { readonly entries: ReadonlySet<number> | null } | null;
 }

@@ -43,11 +43,11 @@ export class FrameMemo {
     const cached = this.#memo.get(plan.root, plan.version, bytes, id + ID_BYTES, length);
     if (cached !== null) {
       cached.decoded.tape[cached.idEntry + Word.aux] = int32(bytes, id);
-      return copyOf(cached.decoded, bytes, cached.decoded.tape, cached.decoded.lasting);
+      return copyOf(cached.decoded, bytes, cached.decoded.tape, cached.decoded.stableTape);
     }
-    const { isMetAgain } = this.#memo;
+    const { wasSeenBefore } = this.#memo;
     const decoded = this.#decoder.decode(plan, bytes, 0, length);
-    if (isMetAgain && decoded.error === null) this.#keep(decoded, id + ID_BYTES);
+    if (wasSeenBefore && decoded.error === null) this.#keep(decoded, id + ID_BYTES);
     return decoded;
   }
 
@@ -65,7 +65,7 @@ export class FrameMemo {
 }
 
 /** Lists the members one by one so that the copy has the same V8 shape as the decoder's result, and its readers stay monomorphic. */
-function copyOf(decoded: Decoded, bytes: Uint8Array, tape: Tape, lasting: Tape | null): Decoded {
+function copyOf(decoded: Decoded, bytes: Uint8Array, tape: Tape, stableTape: Tape | null): Decoded {
   const { plan, origin, length, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, sensitive } = decoded;
-  return { plan, bytes, origin, length, tape, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, lasting, sensitive };
+  return { plan, bytes, origin, length, tape, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, stableTape, sensitive };
 }

@@ -4,7 +4,7 @@ import { contentBuffer, int64At, textAt, uuidAt } from './content.ts';
 import { DataDecoder } from './data-decoder.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { BatchMemo } from './records/batch-memo.ts';
-import { ConsumerProtocol, type Meaning, OwnRecords, ownSecrets, type RecordMeaning } from './records/own-records.ts';
+import { ConsumerProtocol, InternalRecords, internalRecordSecrets, type Meaning, type RecordMeaning } from './records/internal-records.ts';
 import type { BatchDecoders, BatchRecord, RecordBatch } from './records/record-batch.ts';
 import { batchValue, meaningValue, type RecordsShown, recordValue, showsBytes } from './records/record-values.ts';
 import { RecordsField } from './records/records-field.ts';
@@ -44,7 +44,7 @@ export class MessageContext {
   readonly topics = new TopicNames();
   /** Called for unreadable records, each time they are read. */
   report: ((message: Decoded, problem: string, offset: number | null) => void) | null = null;
-  readonly #internal = new OwnRecords();
+  readonly #internal = new InternalRecords();
   readonly #consumers = new ConsumerProtocol();
   readonly #headers = new DataDecoder();
   readonly #records = new DataDecoder();
@@ -67,7 +67,7 @@ export class MessageContext {
     if (!decoded.plan.nodes.some(({ kind }) => kind === Kind.records)) return;
     for (let index = 0; index < tapeLength; index += ENTRY_WORDS) {
       if (nodeAt(decoded, index).kind !== Kind.records || !this.holdsMetadata(decoded, index)) continue;
-      for (const { meaning } of this.ownRecords(decoded, index)) {
+      for (const { meaning } of this.internalRecords(decoded, index)) {
         if (meaning.value?.type === 'TOPIC_RECORD' && meaning.value.data !== null) this.topics.learn(meaning.value.data);
       }
     }
@@ -107,13 +107,14 @@ export class MessageContext {
 
   /** Whether Kafka itself wrote a batch: control records, or those of an internal topic. */
   isInternal({ topic }: RecordsField, batch: RecordBatch): boolean {
-    return batch.isControl || (topic !== null && OwnRecords.topics.has(topic));
+    return batch.isControl || (topic !== null && InternalRecords.topics.has(topic));
   }
 
   /** Whether a message holds records of Kafka's internal topics. */
-  holdsOwnRecords(decoded: Decoded): boolean {
+  holdsInternalRecords(decoded: Decoded): boolean {
     for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {
-      if (nodeAt(decoded, index).kind === Kind.records && OwnRecords.topics.has(this.#scanUpTo(decoded, index).topic ?? '')) return true;
+      if (nodeAt(decoded, index).kind === Kind.records && InternalRecords.topics.has(this.#scanUpTo(decoded, index).topic ?? ''))
+        return true;
     }
     return false;
   }
@@ -125,7 +126,7 @@ export class MessageContext {
 
   /** The tape entries of a decoded key or value that must not be shown. */
   secretsOf({ data }: Meaning, { showSecrets }: RecordsShown): ReadonlySet<number> | null {
-    return data === null || showSecrets ? null : ownSecrets(data);
+    return data === null || showSecrets ? null : internalRecordSecrets(data);
   }
 
   /** The JSON members of a batch, without its records. */
@@ -139,7 +140,7 @@ export class MessageContext {
   }
 
   /** Extra JSON members that explain the entry at `index`: `recordBatches`, `…Name` or `…Decoded`. Null if there are none. */
-  membersBeside(decoded: Decoded, index: number, shown: RecordsShown): StructValue | null {
+  derivedMembers(decoded: Decoded, index: number, shown: RecordsShown): StructValue | null {
     const { kind, jsonName } = nodeAt(decoded, index);
     if (kind === Kind.records) return this.#recordsValue(decoded, index, shown);
     if (kind === Kind.uuid) {
@@ -167,7 +168,7 @@ export class MessageContext {
   }
 
   /** The records at `index` that Kafka itself wrote. Each is valid until the next is read. */
-  *ownRecords(decoded: Decoded, index: number): Generator<{ readonly record: BatchRecord; readonly meaning: RecordMeaning }, void> {
+  *internalRecords(decoded: Decoded, index: number): Generator<{ readonly record: BatchRecord; readonly meaning: RecordMeaning }, void> {
     const field = this.records(decoded, index);
     if (field === null) return;
     for (const batch of field.batches()) {

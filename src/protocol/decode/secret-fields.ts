@@ -1,4 +1,4 @@
-import { isPlainOtherConfig } from '../schema/broker-configs.ts';
+import { isNonSecretOtherConfig } from '../schema/broker-configs.ts';
 import { Kind } from '../schema/plan.ts';
 import { contentBytes, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS } from './decoded.ts';
@@ -26,7 +26,7 @@ export function secretFields(decoded: Decoded, limit = Number.POSITIVE_INFINITY)
       const isConfig = nodeAt(decoded, index).jsonName === 'value';
       const key = isConfig ? textAt(decoded, memberEntry(decoded, parent, 'name')) : null;
       // A topic config that is set on a broker is hidden in the output, as brokers hide it too, but it is not reported as a secret.
-      if (key === null || decoded.plan.side === 'response' || !isPlainOtherConfig(key)) found.push({ path, key });
+      if (key === null || decoded.plan.side === 'response' || !isNonSecretOtherConfig(key)) found.push({ path, key });
       return;
     }
     const isArray = nodeAt(decoded, index).kind === Kind.array;

@@ -1,4 +1,4 @@
-import { isPlainBrokerConfig } from '../schema/broker-configs.ts';
+import { isNonSecretBrokerConfig } from '../schema/broker-configs.ts';
 import { BROKER, codeName, configTypes } from '../schema/enums.ts';
 
 /**
@@ -46,5 +46,5 @@ export function isSecretKey(key: string): boolean {
  * (`KafkaConfig.maybeSensitive`), since plugins keep passwords under arbitrary keys, and we do the same.
  */
 export function isSecretConfig(resourceType: number, key: string): boolean {
-  return isSecretKey(key) || (resourceType === BROKER && !isPlainBrokerConfig(key));
+  return isSecretKey(key) || (resourceType === BROKER && !isNonSecretBrokerConfig(key));
 }

@@ -14,13 +14,13 @@ export interface StructValue {
 /** A set of tape indexes; null if it is empty. */
 type Entries = ReadonlySet<number> | null;
 /** Returns extra JSON members that explain a tape entry, such as the name for a topic id; null if there are none. */
-export type MembersBeside = (decoded: Decoded, index: number) => StructValue | null;
+export type DerivedMembers = (decoded: Decoded, index: number) => StructValue | null;
 
 /** The options of {@link bodyValue}. */
 interface BodyOptions {
   readonly hidden: Entries;
   readonly leftOut: Entries;
-  readonly derived: MembersBeside | null;
+  readonly derived: DerivedMembers | null;
 }
 
 /**
@@ -34,7 +34,7 @@ export function bodyValue(
   decoded: Decoded,
   hidden: Entries,
   leftOut: Entries = null,
-  derived: MembersBeside | null = null,
+  derived: DerivedMembers | null = null,
 ): StructValue | null {
   const index = bodyEntry(decoded);
   return index === NO_ENTRY ? null : structValue(decoded, index, { hidden, leftOut, derived });

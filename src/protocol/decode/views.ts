@@ -28,14 +28,14 @@ export function viewOf<Name extends keyof Bodies>(message: Decoded | null): Bodi
 }
 
 /** A body in which any field may be missing. */
-export type Cut<Body> = Body extends Buffer
+export type PartialBody<Body> = Body extends Buffer
   ? Body
   : Body extends (infer Item)[]
-    ? Cut<Item>[]
-    : { [Field in keyof Body]?: Cut<Body[Field]> };
+    ? PartialBody<Item>[]
+    : { [Field in keyof Body]?: PartialBody<Body[Field]> };
 
 /** Like {@link viewOf}, for as much of the body as was decoded. */
-export function partialViewOf<Name extends keyof Bodies>(message: Decoded): Cut<Bodies[Name]> {
+export function partialViewOf<Name extends keyof Bodies>(message: Decoded): PartialBody<Bodies[Name]> {
   const { body } = message.plan;
   let read = bodyReaders.get(body);
   if (read === undefined) {
@@ -43,7 +43,7 @@ export function partialViewOf<Name extends keyof Bodies>(message: Decoded): Cut<
     bodyReaders.set(body, read);
   }
   const entry = bodyEntry(message);
-  return (entry === NO_ENTRY ? {} : read(message, entry)) as Cut<Bodies[Name]>;
+  return (entry === NO_ENTRY ? {} : read(message, entry)) as PartialBody<Bodies[Name]>;
 }
 
 /** The tape entry of a view, or of one of its fields. */

@@ -18,7 +18,7 @@ const MIN_ELEMENT_BYTES = 48;
 const MAX_ELEMENT_BYTES = 4096;
 
 /** Whether it is worth caching the printed form of an array element of this size. */
-export function isRememberedSize(bytes: number): boolean {
+export function isCacheableSize(bytes: number): boolean {
   return bytes >= MIN_ELEMENT_BYTES && bytes <= MAX_ELEMENT_BYTES;
 }
 
@@ -46,7 +46,7 @@ export class WireMemo<Value> {
   #hitBytes = 0;
   #isEnabled = true;
   /** After a miss of {@link get}: whether the field was seen before, in which case the caller should {@link keep} its value. */
-  isMetAgain = false;
+  wasSeenBefore = false;
 
   /** The cache is cleared whenever it would exceed `maxBytes` of memory. */
   constructor(maxBytes: number) {
@@ -58,7 +58,7 @@ export class WireMemo<Value> {
    * or distinguishes nodes that have the same id.
    */
   get(node: PlanNode, context: number, bytes: Uint8Array, start: number, end: number): Value | null {
-    this.isMetAgain = false;
+    this.wasSeenBefore = false;
     if (!this.#isEnabled) return null;
     const hash = hashOf(node, context, bytes, start, end);
     const cached = this.#entries.get(hash);
@@ -70,7 +70,7 @@ export class WireMemo<Value> {
       }
     }
     const slot = hash & (SLOTS - 1);
-    this.isMetAgain = this.#seenHashes[slot] === hash;
+    this.wasSeenBefore = this.#seenHashes[slot] === hash;
     this.#seenHashes[slot] = hash;
     return null;
   }

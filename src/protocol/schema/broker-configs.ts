@@ -19,12 +19,12 @@ export function listenerConfig(key: string): string | null {
 }
 
 /** Whether Kafka defines this key as a broker config that is not sensitive. */
-export function isPlainBrokerConfig(key: string): boolean {
+export function isNonSecretBrokerConfig(key: string): boolean {
   plainConfigs ??= new Set(brokerKeyNames.trim().split('\n'));
   return plainConfigs.has(listenerConfig(key) ?? key);
 }
 
 /** Whether Kafka defines this key only for topics, groups or clients, and it is not sensitive. */
-export function isPlainOtherConfig(key: string): boolean {
+export function isNonSecretOtherConfig(key: string): boolean {
   return otherKeyNames.includes(`\n${key}\n`);
 }

@@ -88,7 +88,7 @@ export function isClientKey({ owner }: ConfigKey): boolean {
  * Whether a value has the source DEFAULT_CONFIG although no release has it as the default. Brokers report a topic's retention.ms like this
  * if it comes from their log.retention.hours (`ConfigHelper.configSynonyms`).
  */
-export function isForeignDefault(resourceType: number, name: string, value: string | null, source: number | null): boolean {
+export function isMislabelledDefault(resourceType: number, name: string, value: string | null, source: number | null): boolean {
   const key = source === DEFAULT_CONFIG ? configKey(resourceType, name) : undefined;
   return key?.default ? [key, ...key.earlier].every((revision) => revision.default !== value) : false;
 }

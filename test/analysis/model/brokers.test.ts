@@ -57,7 +57,7 @@ test("a server that describes broker N on N's port is N", (t) => {
   const servers = Object.entries({ '10.0.0.1:9093': '1', '10.0.0.2:9092': '2', '10.0.0.1:9092': '1' }).map(
     ([address, nodeId]) => [new Server(address), nodeId] as const,
   );
-  for (const [server, nodeId] of servers) brokers.answersFor(server, nodeId);
+  for (const [server, nodeId] of servers) brokers.noteDescribedConfigs(server, nodeId);
   t.deepEqual(
     servers.map(([server]) => brokers.of(server).nodeId),
     [null, null, 1],

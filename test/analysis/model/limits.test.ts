@@ -46,7 +46,7 @@ const stores: readonly (readonly [what: string, limit: number, add: (cluster: Cl
   ['clients', MAX_STORE_TEXT / 10_000, ({ clients }, n) => clients.of(`${n}`.padEnd(9998), 'h')],
   ['listeners', MAX_BROKER_ADDRESSES, ({ brokers }, port) => brokers.advertised({ clusterId: 'a', nodeId: 1, host: '10.0.0.1', port })],
   ['clusters', MAX_BROKER_ADDRESSES, ({ brokers }, n) => brokers.advertised({ clusterId: `${n}`, nodeId: 1, host: '10.0.0.1', port: 1 })],
-  ['states of partitions', MAX_PARTITION_STATES, ({ topics }, n) => topics.stated('t', n, state, 'broker')],
+  ['states of partitions', MAX_PARTITION_STATES, ({ topics }, n) => topics.noteState('t', n, state, 'broker')],
   ['errors', MAX_SUMMARY_ROWS, ({ errors }, n) => errors.failed(origin, 29, { typeName: 'TOPIC', name: `${n}` }, [], details)],
   [
     'requests in unsupported versions',

@@ -35,7 +35,7 @@ test('the configs of the chosen topic are kept after others have filled the stor
   const scope = new Scope(new Filter({ topic: 'orders' }));
   const { configs } = scope.cluster;
   const isKept = (name: string) => {
-    configs.turnTo({ type: TOPIC, name }, originIn(scope));
+    configs.setCurrentResource({ type: TOPIC, name }, originIn(scope));
     return (
       configs.sets.of([{ key: 'k', value: name.padEnd(MAX_CONFIG_TEXT / 3), source: 5, isSensitive: false, type: 0, fallbacks: [] }]) !==
       null

@@ -1,7 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { MAX_INTERFACES } from '../../../src/limits.ts';
-import { UnitSplitter } from '../../../src/pipeline/capture/pcapng-time.ts';
+import { TimestampSplitter } from '../../../src/pipeline/capture/pcapng-time.ts';
 import { brief, readBytes } from '../../helpers/capture-bytes.ts';
 import { concat } from '../../helpers/packets.ts';
 import { PcapngWriter } from '../../helpers/pcapng.ts';
@@ -224,7 +224,7 @@ for (const [count, known] of [
 }
 
 test('splits times exactly in every resolution that counts whole nanoseconds', (t) => {
-  const splitter = new UnitSplitter();
+  const splitter = new TimestampSplitter();
   const resolutions = Array.from({ length: 10 }, (_, exponent) => 10 ** exponent);
   fc.assert(
     fc.property(fc.bigInt(0n, 2n ** 64n - 1n), fc.constantFrom(...resolutions), (units, perSecond) => {
@@ -237,7 +237,7 @@ test('splits times exactly in every resolution that counts whole nanoseconds', (
 });
 
 test('splits times to the nanosecond in every other resolution', (t) => {
-  const splitter = new UnitSplitter();
+  const splitter = new TimestampSplitter();
   const resolutions = [
     ...Array.from({ length: 118 }, (_, exponent) => 10 ** (exponent + 10)),
     ...Array.from({ length: 128 }, (_, exponent) => 2 ** exponent),

@@ -367,5 +367,5 @@ const repeatedIds: readonly (readonly [title: string, steps: readonly Step[], ex
   ],
 ];
 for (const [title, steps, exchanges] of repeatedIds) {
-  test(`a response with a repeated id belongs ${title}`, (t) => t.deepEqual(play(steps, { asksFor: () => true }).exchanges, exchanges));
+  test(`a response with a repeated id belongs ${title}`, (t) => t.deepEqual(play(steps, { wantsApi: () => true }).exchanges, exchanges));
 }

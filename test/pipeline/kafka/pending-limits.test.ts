@@ -20,7 +20,7 @@ function requestOf(correlationId: number, clientId: Uint8Array | null = null): P
     response: null,
     gapsBefore: 0,
     ordinal: correlationId,
-    isAsked: true,
+    isWanted: true,
     expectsNoResponse: false,
     ...notWaiting,
   };

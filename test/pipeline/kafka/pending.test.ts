@@ -16,7 +16,7 @@ function requestOf(correlationId: number, isToken: boolean, ordinal: number): Pe
     response: null,
     gapsBefore: 0,
     ordinal,
-    isAsked: true,
+    isWanted: true,
     expectsNoResponse: false,
     ...notWaiting,
   };

@@ -1,7 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
+import { BufferPool } from '../../../src/pipeline/kafka/buffer-pool.ts';
 import { RecordScan } from '../../../src/pipeline/kafka/record-scan.ts';
-import { SpareBuffers } from '../../../src/pipeline/kafka/spare-buffers.ts';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import { ENTRY_WORDS, Word } from '../../../src/protocol/decode/decoded.ts';
 import { BatchHeaders } from '../../../src/protocol/decode/records/batch-headers.ts';
@@ -21,7 +21,7 @@ schemas.add(messages);
 const header = { correlationId: 7, clientId: 'app' };
 
 const scanOf = (plan: MessagePlan, frame: Uint8Array) =>
-  new RecordScan({ steps: scanSteps(plan) ?? [], maxBytes: 1 << 20 }, frame.length, new SpareBuffers());
+  new RecordScan({ steps: scanSteps(plan) ?? [], maxBytes: 1 << 20 }, frame.length, new BufferPool());
 
 /** All that a reader can learn from a frame. */
 function read(plan: MessagePlan, bytes: Uint8Array, omittedBytes = 0) {

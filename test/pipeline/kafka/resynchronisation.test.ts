@@ -301,7 +301,7 @@ const rows: Row[] = [
     ],
     exchanges: ['0 unanswered gap 1-1/'],
     told: ['client tcp-gap 2 20', 'server tcp-gap 3 30', 'server frames-skipped 4 43'],
-    options: { asksFor: () => true },
+    options: { wantsApi: () => true },
   },
 ];
 

@@ -1,8 +1,8 @@
 import test from 'ava';
 import { SchemaOracle } from '../../../src/dissection/frame-oracle.ts';
+import { BufferPool } from '../../../src/pipeline/kafka/buffer-pool.ts';
 import { clientByContent } from '../../../src/pipeline/kafka/roles.ts';
 import { SeekBuffer } from '../../../src/pipeline/kafka/seek-buffer.ts';
-import { SpareBuffers } from '../../../src/pipeline/kafka/spare-buffers.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { describe, described, request, response } from '../../helpers/kafka-script.ts';
 import { concat } from '../../helpers/packets.ts';
@@ -12,7 +12,7 @@ const position = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
 
 /** What a direction brought, a segment each. */
 function bufferOf(segments: readonly Uint8Array[]): SeekBuffer {
-  const buffer = new SeekBuffer(new SpareBuffers());
+  const buffer = new SeekBuffer(new BufferPool());
   for (const bytes of segments) buffer.append(bytes, 0, bytes.length, position);
   return buffer;
 }

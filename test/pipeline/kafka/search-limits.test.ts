@@ -24,7 +24,7 @@ function play(opener: Direction | null): Play {
   const diagnostics: Diagnostic[] = [];
   const ids: number[] = [];
   const stage = new KafkaStage({
-    asksFor: (apiKey) => apiKey === 32,
+    wantsApi: (apiKey) => apiKey === 32,
     maxFrameBytes: 1e8,
     oracle: new SchemaOracle(new Schemas()),
     exchanges: { exchange: ({ correlationId }) => ids.push(correlationId) },
@@ -32,7 +32,7 @@ function play(opener: Direction | null): Play {
     diagnostics: { report: (diagnostic) => diagnostics.push(diagnostic) },
   });
   const endpoint = (direction: Direction) => `192.0.2.${direction + 1}:9092`;
-  const sink = stage.open({ stream: 0, opener, endpoint, beginsWhole: () => opener !== null, seqAt: () => null, hasPackets: () => true });
+  const sink = stage.open({ stream: 0, opener, endpoint, hasKnownStart: () => opener !== null, seqAt: () => null, hasPackets: () => true });
   return { sink, diagnostics, ids };
 }
 

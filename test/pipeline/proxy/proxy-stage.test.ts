@@ -75,7 +75,7 @@ function pass(pieces: readonly Uint8Array[], opener: Direction | null = 0) {
       said[direction] = concat(said[direction], bytes.subarray(start, end));
     },
     gap() {},
-    suspect() {},
+    anomaly() {},
     hasOpen: () => false,
     end() {},
     close() {},
@@ -104,7 +104,7 @@ class Wire {
       stream: 0,
       opener,
       endpoint: (direction) => ['192.0.2.1:40000', '192.0.2.2:9092'][direction] as string,
-      beginsWhole: () => opener !== null,
+      hasKnownStart: () => opener !== null,
       seqAt: (_, offset) => offset,
       hasPackets: () => true,
       replaceSink: (sink) => {
@@ -188,7 +188,7 @@ test('behind a header TLS is decrypted', async (t) => {
   const exchanges: Exchange[] = [];
   const diagnostics = { report: () => t.fail('nothing is wrong') };
   const options: KafkaOptions = {
-    asksFor: () => true,
+    wantsApi: () => true,
     maxFrameBytes: MAX_FRAME_BYTES,
     oracle: new SchemaOracle(new Schemas()),
     exchanges: { exchange: (exchange) => exchanges.push(exchange) },

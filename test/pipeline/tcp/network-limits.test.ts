@@ -13,7 +13,7 @@ const ignoring: StreamSink = {
   ignoring: true,
   data: no,
   gap: no,
-  suspect: no,
+  anomaly: no,
   wants: no,
   end: no,
   close: no,

@@ -30,7 +30,7 @@ function waitingStage(): { stage: TlsStage; secrets: SecretStore; passed: () => 
       ignoring: false,
       wants: () => true,
       gap: nothing,
-      suspect: nothing,
+      anomaly: nothing,
       hasOpen: () => false,
       end: nothing,
       close: nothing,
@@ -95,7 +95,7 @@ test('records in parts take no more memory than they may, and give it back', (t)
   for (let buffer = buffers.grown(null, 0, 16_000); buffer !== null; buffer = buffers.grown(null, 0, 16_000)) taken.push(buffer);
   const bytes = taken.reduce((sum, { length }) => sum + length, 0);
   t.true(bytes > 0.99 * MAX_TLS_RECORDS_BYTES && bytes < 1.01 * MAX_TLS_RECORDS_BYTES);
-  for (const buffer of taken) buffers.giveBack(buffer);
+  for (const buffer of taken) buffers.release(buffer);
   t.not(buffers.grown(null, 0, 16_000), null);
 });
 

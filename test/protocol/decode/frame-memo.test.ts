@@ -29,7 +29,7 @@ function facts(decoded: Decoded) {
   const { tape, tapeLength, bytes } = decoded;
   const texts = [bytes, new Uint8Array(tape.slice(0, tapeLength).buffer)].map((some) => Buffer.from(some).toString('latin1'));
   const secrets = [secretEntries(decoded, false), secretEntries(decoded, true)];
-  return { ...decoded, bytes: null, tape: null, texts, secrets, sensitive: null, lasting: null };
+  return { ...decoded, bytes: null, tape: null, texts, secrets, sensitive: null, stableTape: null };
 }
 
 test('frames that come again, with other ids, or all but the same, are decoded as if they were new', (t) => {

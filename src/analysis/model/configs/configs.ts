@@ -43,7 +43,7 @@ export class Configs {
   }
 
   /** Sets the resource of the facts and sets that are stored next. A full store still admits those that match the filter. */
-  turnTo(resource: Resource, origin: Origin): void {
+  setCurrentResource(resource: Resource, origin: Origin): void {
     this.#priority = this.#limits.priorityOf({ resource, origin });
   }
 

@@ -12,7 +12,7 @@ import { Defaults } from './defaults.ts';
 import type { ConfigChange, ConfigResource } from './facts.ts';
 import { replay } from './replay.ts';
 import { Secrecy } from './secrecy.ts';
-import { Servers } from './servers.ts';
+import { ConfigServers } from './servers.ts';
 import { agree, type ConfigValue, completed, isClusterDefault, isSameValue, UNSET } from './values.ts';
 
 /** A known value, with the packet and the server that show it. */
@@ -27,7 +27,7 @@ type Place = Pick<ConfigChange, 'resource' | 'key' | 'server' | 'by'> & { readon
 
 /** The changes of all configs. */
 export class ConfigHistory {
-  readonly servers: Servers;
+  readonly servers: ConfigServers;
   readonly causes: Causes;
   readonly secrecy: Secrecy;
   /** The name of the broker resource that each server described. */
@@ -44,7 +44,7 @@ export class ConfigHistory {
     this.#hasDefaultWrites = resources.some((resource) => isClusterDefault(resource) && resource.writes.some(isAccepted));
     for (const { type, name, descriptions } of resources)
       if (type === BROKER && name !== '') for (const { server } of descriptions) this.describedBrokers.set(server, name);
-    this.servers = new Servers(resources, brokers);
+    this.servers = new ConfigServers(resources, brokers);
     this.causes = new Causes(resources, brokers);
     this.secrecy = new Secrecy(resources);
   }

@@ -6,7 +6,7 @@ import { PROPAGATION_MILLIS } from '../../timings.ts';
 import type { Server } from '../server.ts';
 import { type Causes, isCreation, type ValueTransition } from './causes.ts';
 import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, type LogRecord, MAX_LAG_MILLIS } from './facts.ts';
-import type { Servers } from './servers.ts';
+import type { ConfigServers } from './servers.ts';
 import { afterEdit, agree, type ConfigValue, completed, isSameValue, mayResultFrom, stored, UNKNOWN } from './values.ts';
 
 /** A config's value as one server reported it. */
@@ -34,14 +34,14 @@ export class KeyHistory {
   current: ReportedValue | null = null;
   readonly #resource: ConfigResource;
   readonly #key: string;
-  readonly #servers: Servers;
+  readonly #servers: ConfigServers;
   readonly #causes: Causes;
   /** By broker: what it last reported, and how many of the changes it is known to have applied. */
   readonly #views = new Map<string, { readonly report: ReportedValue; readonly applied: number }>();
   /** The last request whose outcome is unknown, and which may therefore have changed this config. */
   #unconfirmed: Cause | null = null;
 
-  constructor(resource: ConfigResource, key: string, servers: Servers, causes: Causes) {
+  constructor(resource: ConfigResource, key: string, servers: ConfigServers, causes: Causes) {
     this.#resource = resource;
     this.#key = key;
     this.#servers = servers;

@@ -7,14 +7,14 @@ import { type ConfigEntry, type ConfigSet, inMillis } from './config-set.ts';
 import type { ConfigChange, ConfigResource, ConfigWrite, Description, LogRecord } from './facts.ts';
 import { KeyHistory } from './key-history.ts';
 import { type Observation, observationsOf, varyingKeys } from './series.ts';
-import type { Servers } from './servers.ts';
+import type { ConfigServers } from './servers.ts';
 import { isClusterDefault, ownSource, reported, UNKNOWN, UNSET } from './values.ts';
 
 /** The controller may have applied a request even though its response is this error. */
 const REQUEST_TIMED_OUT = 7;
 
 /** The changes of each config of one resource in one cluster. */
-export function replay(resource: ConfigResource, servers: Servers, causes: Causes): ConfigChange[][] {
+export function replay(resource: ConfigResource, servers: ConfigServers, causes: Causes): ConfigChange[][] {
   const keys = changingKeys(resource);
   if (keys.size === 0) return [];
   const replayer = new Replayer(resource, keys, servers, causes);
@@ -82,7 +82,7 @@ class Replayer {
   /** Initializes the history of a key that hasn't appeared yet, from the last fact which showed that it has no override. */
   #initHistory: ((history: KeyHistory, key: string) => void) | null = null;
 
-  constructor(resource: ConfigResource, keys: ReadonlySet<string>, servers: Servers, causes: Causes) {
+  constructor(resource: ConfigResource, keys: ReadonlySet<string>, servers: ConfigServers, causes: Causes) {
     this.#resource = resource;
     this.#keys = keys;
     this.#create = (key) => new KeyHistory(resource, key, servers, causes);

@@ -16,7 +16,7 @@ export interface Run {
   readonly entry: ConfigEntry;
   readonly first: PacketPosition;
   last: PacketPosition;
-  readonly sights: Observation[];
+  readonly observations: Observation[];
 }
 
 /** In order of time. */
@@ -62,9 +62,10 @@ export function runsOf(
       const run = runs?.at(-1);
       if (run !== undefined && isSameEntry(run.entry, entry) && !splits(run, observation)) {
         run.last = observation.at;
-        run.sights.push(observation);
-      } else if (runs === undefined) all.set(entry.key, [{ entry, first: observation.at, last: observation.at, sights: [observation] }]);
-      else runs.push({ entry, first: observation.at, last: observation.at, sights: [observation] });
+        run.observations.push(observation);
+      } else if (runs === undefined)
+        all.set(entry.key, [{ entry, first: observation.at, last: observation.at, observations: [observation] }]);
+      else runs.push({ entry, first: observation.at, last: observation.at, observations: [observation] });
     }
   }
   return all;

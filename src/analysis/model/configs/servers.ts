@@ -9,7 +9,7 @@ import { runsOf, varyingKeys } from './series.ts';
  * Decides which servers share their configs. It uses the broker and cluster that {@link Brokers} gives, unless the configs prove that
  * wrong.
  */
-export class Servers {
+export class ConfigServers {
   readonly #brokers: Brokers;
   readonly #clusterIds: readonly string[];
   /**

@@ -3,7 +3,7 @@ import type { Stage } from '../../../contract/profile-row.ts';
 import { METADATA, SYNC_GROUP } from '../../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../../protocol/schema/error-table.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
-import { flowsOf, groupOfFlow, lagsOf } from '../../entities/traffic.ts';
+import { committedOffsetsOf, flowsOf, groupOfFlow } from '../../entities/traffic.ts';
 import { wouldShow } from '../../findings/coverage.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { type Failure, THROTTLED } from '../../model/errors.ts';
@@ -51,7 +51,9 @@ const positionsByClient = derived((cluster) => indexed(positionsOf(cluster), ({ 
 /** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
 const committingHosts = derived(
   (cluster) =>
-    new Set(lagsOf(cluster).flatMap(({ committer, group, topic }) => (committer ? `${committer.client.host} ${topic} ${group}` : []))),
+    new Set(
+      committedOffsetsOf(cluster).flatMap(({ committer, group, topic }) => (committer ? `${committer.client.host} ${topic} ${group}` : [])),
+    ),
 );
 
 export function factsOf(cluster: Cluster, profile: Profile): ClientFacts {

@@ -37,7 +37,7 @@ export function* profileRows({ cluster, filter, matches }: Scope, packets: Packe
 export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNames): ProfileRow {
   const facts = factsOf(cluster, profile);
   const { writes, reads, stages } = facts;
-  const { client, runs, principals, software, paces } = profile;
+  const { client, runs, principals, software, timeBreakdowns } = profile;
   const found = [...workLines(cluster, facts), ...timeLines(profile), ...progressLines(cluster, facts)];
   const lines = found.map(({ text, traits }) => ({ text: sentence(text), isUnusual: traits.length > 0 }));
   const text = say.joined(' ', ...lines.map((each) => each.text));
@@ -56,7 +56,7 @@ export function profileRow(cluster: Cluster, profile: Profile, packets: PacketNa
       group: read.group,
       commits: read.commits && read.commits.sent - read.commits.refused,
     })),
-    timing: Array.from(paces, ([apiKey, pace]) => timingOf(apiKey, pace)),
+    timing: Array.from(timeBreakdowns, ([apiKey, breakdown]) => timingOf(apiKey, breakdown)),
     stages,
     starts: runs.starts,
     endedBy: end?.by ?? null,

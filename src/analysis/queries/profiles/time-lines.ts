@@ -5,8 +5,8 @@ import type { RequestTiming } from '../../../contract/profile-row.ts';
 import { apiNames, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
 import * as say from '../../findings/say.ts';
-import type { Pace } from '../../model/pace.ts';
 import type { Profile } from '../../model/profiles.ts';
+import type { RequestTimeBreakdown } from '../../model/time-breakdown.ts';
 import { type Line, line } from './line.ts';
 
 // The sentences of a profile on where the time of each request cycle goes: to the broker, to a wait that the client asked for, or to the
@@ -21,25 +21,25 @@ const SLOW_BROKER_MILLIS = 500;
 /** Client libraries fetch again at once, unless the application hasn't consumed the previous records yet. */
 const LONG_PAUSE_MILLIS = 1000;
 
-export function timingOf(apiKey: number, pace: Pace): RequestTiming {
+export function timingOf(apiKey: number, breakdown: RequestTimeBreakdown): RequestTiming {
   const mean = (sum: number, count: number) => (count === 0 ? null : Number((sum / count).toFixed(3)));
   return {
     apiName: codeName(apiNames, apiKey),
-    brokerMs: mean(pace.brokerMillis, pace.responses),
-    askedWaitMs: mean(pace.askedMillis, pace.responses),
-    transitMs: mean(pace.transitMillis, pace.responses),
-    pauseMs: mean(pace.pauseMillis, pace.successors),
-    throttledMs: mean(pace.throttledMillis, pace.successors),
+    brokerMs: mean(breakdown.brokerMillis, breakdown.responses),
+    askedWaitMs: mean(breakdown.askedMillis, breakdown.responses),
+    transitMs: mean(breakdown.transitMillis, breakdown.responses),
+    pauseMs: mean(breakdown.pauseMillis, breakdown.successors),
+    throttledMs: mean(breakdown.throttledMillis, breakdown.successors),
   };
 }
 
-export function timeLines({ paces }: Profile): Line[] {
-  return [...paces].flatMap(([apiKey, pace]) => (pace.connections === 0 ? [] : timeLine(apiKey, pace)));
+export function timeLines({ timeBreakdowns }: Profile): Line[] {
+  return [...timeBreakdowns].flatMap(([apiKey, breakdown]) => (breakdown.connections === 0 ? [] : timeLine(apiKey, breakdown)));
 }
 
 /** `One Produce every 1.0 s (mean): 16 ms at the broker, 1.0 s in the client` */
-function timeLine(apiKey: number, pace: Pace): Line | [] {
-  const { brokerMs, askedWaitMs, transitMs, pauseMs, throttledMs } = timingOf(apiKey, pace);
+function timeLine(apiKey: number, breakdown: RequestTimeBreakdown): Line | [] {
+  const { brokerMs, askedWaitMs, transitMs, pauseMs, throttledMs } = timingOf(apiKey, breakdown);
   const isFetch = apiKey !== PRODUCE;
   const cycle = sumOf([brokerMs, askedWaitMs, transitMs, pauseMs, throttledMs], (millis) => millis ?? 0);
   const ifNotable = (millis: number | null) => (millis !== null && millis > cycle * NOTABLE_SHARE ? millis : null);
@@ -54,11 +54,11 @@ function timeLine(apiKey: number, pace: Pace): Line | [] {
   ];
   const shown = parts.flatMap(([millis, what]) => (millis === null ? [] : [message`${duration(millis)} ${plain(what)}`]));
   if (shown.length === 0) return [];
-  const where = pace.connections > 1 ? ' per connection' : '';
+  const where = breakdown.connections > 1 ? ' per connection' : '';
   const subject = pauseMs === null ? message`Each ${say.api(apiKey)}` : message`One ${say.api(apiKey)} every ${duration(cycle)}${where}`;
-  const pipelined = pace.pipelined > pace.successors / 2 && plain('most are sent before the previous response');
-  const isEnough = pace.responses >= MIN_REQUESTS;
-  const isHeld = pace.heldWithRecords > pace.withRecords / 2;
+  const pipelined = breakdown.pipelined > breakdown.successors / 2 && plain('most are sent before the previous response');
+  const isEnough = breakdown.responses >= MIN_REQUESTS;
+  const isHeld = breakdown.heldWithRecords > breakdown.withRecords / 2;
   const held = isHeld && plain('records come only when the wait is over, since they stay below fetch.min.bytes');
   return line(
     message`${subject} (mean): ${say.joined('; ', say.joined(', ', ...shown), pipelined, held)}`,

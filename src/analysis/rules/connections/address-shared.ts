@@ -8,7 +8,7 @@ import { blockedDuring } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';
-import type { Sightings } from '../../model/bootstraps.ts';
+import type { SeenIds } from '../../model/bootstraps.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Server } from '../../model/server.ts';
@@ -56,7 +56,7 @@ function advertisedBySeveral(cluster: Cluster, address: string, nodeIds: readonl
   };
 }
 
-function leadsToSeveral(cluster: Cluster, server: Server, kind: 'broker' | 'cluster', { ids }: Sightings): Finding {
+function leadsToSeveral(cluster: Cluster, server: Server, kind: 'broker' | 'cluster', { ids }: SeenIds): Finding {
   const brokers = kind === 'broker' ? ids.map(({ id }) => brokerWithId(cluster, Number(id), server)) : [];
   const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.listed(ids.map(({ id }) => typed('cluster', id)))}`;
   return {

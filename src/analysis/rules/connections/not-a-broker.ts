@@ -33,7 +33,7 @@ export const notABroker: Rule = {
 function otherProtocols(cluster: Cluster): Finding[] {
   return GREETINGS.flatMap(([protocol, greeting]) => {
     const wrong = tcpConnections(cluster).filter(
-      ({ clientBegins, serverBegins }) => beginsWith(serverBegins, greeting) && isKafkaRequest(clientBegins),
+      ({ clientFirstBytes, serverFirstBytes }) => beginsWith(serverFirstBytes, greeting) && isKafkaRequest(clientFirstBytes),
     );
     return perServer(cluster, wrong, ({ clients, connections }, [{ server }]) => ({
       title: message`server ${say.server(server)} replied to Kafka requests in ${protocol}`,

@@ -16,8 +16,8 @@ export const plainToTls: Rule = {
   },
   find(cluster) {
     const wrong = tcpConnections(cluster).filter(
-      ({ clientBegins, serverBegins }) =>
-        isTls(serverBegins) && clientBegins.length > 0 && !isTls(clientBegins) && !isProxyHeader(clientBegins),
+      ({ clientFirstBytes, serverFirstBytes }) =>
+        isTls(serverFirstBytes) && clientFirstBytes.length > 0 && !isTls(clientFirstBytes) && !isProxyHeader(clientFirstBytes),
     );
     return perServer(cluster, wrong, ({ clients, briefHosts, connections }, [{ server }]) => ({
       title: message`${briefHosts} sent plaintext to the TLS listener ${say.server(server)}`,

@@ -1,6 +1,6 @@
 import { unique } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import { closedAt, isProxyHeader, peerHost, tcpConnections } from '../../entities/connections.ts';
+import { isProxyHeader, peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { perServer } from './shared/per-server.ts';
@@ -16,7 +16,7 @@ export const proxyHeader: Rule = {
   find(cluster) {
     // The sender of the header is at fault, not the client that the header names.
     const closed = tcpConnections(cluster)
-      .filter((each) => closedAt(isProxyHeader, each))
+      .filter((each) => serverClosedAfter(isProxyHeader, each))
       .map((each) => ({ ...each, host: peerHost(each) }));
     return perServer(cluster, closed, ({ server, briefServer, connections }, group) => {
       const senders = unique(group, ({ host }) => host);

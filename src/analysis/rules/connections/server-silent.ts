@@ -1,7 +1,7 @@
 import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
-import { isForKafka, isIgnored, tcpConnections } from '../../entities/connections.ts';
+import { isForKafka, isSynUnanswered, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { outageConnections } from '../brokers/shared/outages.ts';
@@ -20,7 +20,7 @@ export const serverSilent: Rule = {
   causedBy: ['never-acknowledged'],
   find(cluster) {
     const ignored = tcpConnections(cluster).filter(
-      (each) => isIgnored(each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
+      (each) => isSynUnanswered(each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each),
     );
     return perServer(cluster, ignored, ({ server, briefServer, clients, briefHosts, connections }, group) => {
       const [{ server: silent }] = group;

@@ -1,6 +1,6 @@
 import { message, plain } from '../../../contract/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { carriesKafka, closedAt, hasForeignPort, isTls, resolved, tcpConnections } from '../../entities/connections.ts';
+import { carriesKafka, hasForeignPort, isTls, resolved, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -21,7 +21,7 @@ export const tlsRefused: Rule = {
 
 function* readableAlerts(cluster: Cluster): Generator<Finding> {
   // A client also sends an alert when a server closes the connection at its ClientHello.
-  const closing = new Set(tcpConnections(cluster).flatMap((each) => (closedAt(isTls, each) ? each.server : [])));
+  const closing = new Set(tcpConnections(cluster).flatMap((each) => (serverClosedAfter(isTls, each) ? each.server : [])));
   for (const { facts, connections: count, last, hasOtherHosts } of cluster.connections.tls.values()) {
     const { host, server, version, alert, first, stream } = resolved(cluster, facts);
     if (alert === null || (version === null && alert.from === 'client' && closing.has(server))) continue;

@@ -93,7 +93,7 @@ function countLastingCommits(cluster: Cluster, lag: CommittedOffset): number {
   const points = lag.committed.points();
   return points.filter(({ time, value }, at) => {
     if (at === 0 || log?.highWatermark.at(time) !== value + 1) return false;
-    return points[at + 1]?.value === value + 1 || (log.highWatermark.passed(value + 1) ?? end) - time > COMMIT_SECONDS;
+    return points[at + 1]?.value === value + 1 || (log.highWatermark.roseAboveAt(value + 1) ?? end) - time > COMMIT_SECONDS;
   }).length;
 }
 

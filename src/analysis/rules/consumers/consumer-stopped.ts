@@ -10,7 +10,7 @@ import { type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Wait } from '../../model/fetch-position.ts';
+import type { StableOffsetWait } from '../../model/fetch-position.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/groups.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
@@ -95,7 +95,7 @@ function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
 function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
   const since = Math.max(knownSince(cluster, lag) ?? 0, secondsAt(owner?.origin.first));
-  const drainedAt = Math.max(since, lag.committed.passed((logOf(cluster, lag)?.highWatermark.at(since) ?? 0) - 1) ?? 0);
+  const drainedAt = Math.max(since, lag.committed.roseAboveAt((logOf(cluster, lag)?.highWatermark.at(since) ?? 0) - 1) ?? 0);
   const hasJustStarted = owner !== null && membersOf(cluster, groupOfMember(cluster, owner))[0]?.isNew === true;
   const isService = !hasJustStarted && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
   return !isService && goneAt - from < RESTART_SECONDS;
@@ -105,7 +105,8 @@ function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | 
  * Whether the group waited at the last stable offset for most of the stall. The rule `transaction-open` judges whether that is a problem.
  */
 function isHeldBack(cluster: Cluster, stall: CommitStall): boolean {
-  const overlapWith = ({ first, until }: Wait) => Math.min(stall.to, secondsAt(until.last)) - Math.max(stall.from, secondsAt(first));
+  const overlapWith = ({ first, until }: StableOffsetWait) =>
+    Math.min(stall.to, secondsAt(until.last)) - Math.max(stall.from, secondsAt(first));
   return positionsOfGroup(cluster, stall.lag)
     .flatMap(({ wait, longestWait }) => [wait, longestWait])
     .some((wait) => wait !== null && overlapWith(wait) > lengthOf(stall) / 2);

@@ -4,7 +4,7 @@ import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, spanOf } from '../../instants.ts';
-import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type Tally } from '../../model/fetchers.ts';
+import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type OccurrenceCount } from '../../model/fetchers.ts';
 import { clientOrCount } from './shared/wording.ts';
 
 const MIN_SPINS = 100;
@@ -12,7 +12,7 @@ const MIN_SPINS = 100;
 const MOMENT_MILLIS = 5000;
 
 /** The empty responses of one connection, and the settings of its latest Fetch. */
-interface Loop extends Tally, FetchRound {
+interface Loop extends OccurrenceCount, FetchRound {
   /** The name of the config that sets `maxWaitMs` in the client's library. */
   readonly waitKey: string;
 }
@@ -34,8 +34,10 @@ export const fetchBusyLoop: Rule = {
   },
 };
 
-function loopOf({ spins, rounds, latest, isLibrdkafka }: Fetcher): Loop | null {
-  return spins && spins.count >= Math.max(MIN_SPINS, rounds / 2) ? { ...spins, ...latest, waitKey: waitKeyOf(isLibrdkafka) } : null;
+function loopOf({ busyLoopResponses, rounds, latest, isLibrdkafka }: Fetcher): Loop | null {
+  return busyLoopResponses && busyLoopResponses.count >= Math.max(MIN_SPINS, rounds / 2)
+    ? { ...busyLoopResponses, ...latest, waitKey: waitKeyOf(isLibrdkafka) }
+    : null;
 }
 
 /** The setting that keeps the broker from waiting for records, if there is one. */

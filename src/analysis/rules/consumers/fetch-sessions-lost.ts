@@ -7,7 +7,7 @@ import * as say from '../../findings/say.ts';
 import { spanOf } from '../../instants.ts';
 import type { Client, Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH, type Tally } from '../../model/fetchers.ts';
+import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH, type OccurrenceCount } from '../../model/fetchers.ts';
 import { clientOrCount } from './shared/wording.ts';
 
 /** A connection loses a session or two when a broker restarts or its consumer pauses. */
@@ -16,7 +16,7 @@ const MIN_LOSSES = 3;
 const MIN_LEAKED = 10;
 
 /** How often one connection lost its session. */
-interface Losses extends Tally {
+interface Losses extends OccurrenceCount {
   readonly origin: Origin;
 }
 

@@ -54,7 +54,7 @@ function stopOf(cluster: Cluster, position: FetchPosition): Stop | null {
   if (end === undefined || secondsAt(end.seen) - secondsAt(lastRead) < allowedSeconds) return null;
   const closed = connectionOf(cluster, origin)?.ended ?? null;
   const to = Math.min(secondsAt(end.seen), secondsAt(closed ?? end.seen));
-  const from = Math.max(secondsAt(lastRead), end.passed(Math.max(deliveredTo, position.offset)) ?? to);
+  const from = Math.max(secondsAt(lastRead), end.roseAboveAt(Math.max(deliveredTo, position.offset)) ?? to);
   if (to - from < allowedSeconds || !wouldShow(cluster, origin, lastRead, closed) || !grewAt(cluster, position, from, to)) return null;
 
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.

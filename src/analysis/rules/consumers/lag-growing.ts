@@ -4,7 +4,7 @@ import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { likelyName, topicAt } from '../../entities/topics.ts';
-import { knownSince, lagAt, lagsOf, logOf, partitionOf } from '../../entities/traffic.ts';
+import { committedOffsetsOf, knownSince, lagAt, logOf, partitionOf } from '../../entities/traffic.ts';
 import { countClients } from '../../findings/harm.ts';
 import { type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -101,7 +101,7 @@ function endAt(log: PartitionLog | undefined, time: number): number {
 
 /** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
 function* byCommits(cluster: Cluster): Generator<TopicLag> {
-  const lags = lagsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(cluster, lag) !== null);
+  const lags = committedOffsetsOf(cluster).filter((lag) => lag.commits > 0 && knownSince(cluster, lag) !== null);
   for (const same of groupedWithin(
     lags,
     ({ topic }) => topic,

@@ -8,7 +8,7 @@ import { type Finding, type Rule, type Sentences, sentBy } from '../../findings/
 import * as say from '../../findings/say.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { FetchPosition, Reset } from '../../model/fetch-position.ts';
+import type { FetchPosition, OffsetReset } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { partitionAt, positionsOf, readerKey } from './shared/consumers.ts';
@@ -16,7 +16,7 @@ import { positionsOfReader } from './shared/readers.ts';
 import { aboutConsumers, consumerOf, fullNames, shortName } from './shared/wording.ts';
 
 /** An offset reset, completed with information from other connections. Offsets that the capture doesn't show are -1. */
-interface Jump extends Reset {
+interface Jump extends OffsetReset {
   readonly topic: string;
   readonly partition: number;
   /**

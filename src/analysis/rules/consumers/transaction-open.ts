@@ -9,7 +9,7 @@ import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
-import { type FetchPosition, type Wait, waitMillis } from '../../model/fetch-position.ts';
+import { type FetchPosition, type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
 import type { TransactionalWriter } from '../../model/transactions.ts';
 import { STALL_FACTOR } from './shared/commit-rhythm.ts';
 import { partitionAt, positionsOf, RESTART_SECONDS } from './shared/consumers.ts';
@@ -22,7 +22,7 @@ const CHECKPOINT_MILLIS = 120_000;
 
 interface Blocked {
   readonly position: FetchPosition;
-  readonly wait: Wait;
+  readonly wait: StableOffsetWait;
   /** The producer that began a transaction at the last stable offset. */
   readonly owner: TransactionalWriter | undefined;
   /** True if every producer that may own the transaction has stopped writing. Null if the capture would not show their requests. */
@@ -86,13 +86,13 @@ function writerAt(cluster: Cluster, position: FetchPosition, offset: number): Tr
 }
 
 /** Null if the writers seem to have stopped, but the capture would not show their requests. */
-function haveStoppedWriting(cluster: Cluster, writers: readonly TransactionalWriter[], { until }: Wait): boolean | null {
+function haveStoppedWriting(cluster: Cluster, writers: readonly TransactionalWriter[], { until }: StableOffsetWait): boolean | null {
   if (!writers.every(({ origin }) => elapsed(origin.last, until.last) >= MIN_MILLIS)) return false;
   return writers.length > 0 && writers.every(({ origin }) => wouldShow(cluster, origin, origin.last, until.last)) ? true : null;
 }
 
 /** Whether another transaction in the partition took about as long, so that this duration is normal. */
-function isRegular(wait: Wait): boolean {
+function isRegular(wait: StableOffsetWait): boolean {
   return waitMillis(wait) <= STALL_FACTOR * wait.otherMillis;
 }
 

@@ -47,8 +47,8 @@ export const groupUnsettled: Rule = {
 };
 
 /** Whether the consumer restarts each time, and each new process commits all available records. */
-function keepsUp({ drains, rejoins }: Loop): boolean {
-  return drains === true && !rejoins.some(({ isSameProcess }) => isSameProcess);
+function keepsUp({ commitsAllRecords, rejoins }: Loop): boolean {
+  return commitsAllRecords === true && !rejoins.some(({ isSameProcess }) => isSameProcess);
 }
 
 function latestClient({ rejoins }: Loop): Client {

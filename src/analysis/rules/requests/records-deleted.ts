@@ -7,7 +7,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Operation } from '../../model/operations.ts';
 import { blamedChanges } from './shared/blame.ts';
 import { operationFindings } from './shared/operation-findings.ts';
-import { adminOperations, earlierUsers, isTemporaryTopic, neighbours } from './shared/operations.ts';
+import { adjacentOperations, adminOperations, earlierUsers, isTemporaryTopic } from './shared/operations.ts';
 
 /** A test creates, uses and deletes its topic within this time. */
 const TEMPORARY_TOPIC_MILLIS = 60_000;
@@ -38,7 +38,7 @@ export const recordsDeleted: Rule = {
  */
 function losesRecords(cluster: Cluster, operation: Operation): boolean {
   if (operation.kind !== 'topic-deleted') return operation.kind === 'records-deleted' || operation.kind === 'unclean-election';
-  const isReportedElsewhere = blamedChanges(cluster).has(operation) || neighbours(cluster).get(operation)?.next !== undefined;
+  const isReportedElsewhere = blamedChanges(cluster).has(operation) || adjacentOperations(cluster).get(operation)?.next !== undefined;
   return !isReportedElsewhere && !isTemporaryTopic(cluster, operation);
 }
 
@@ -48,7 +48,7 @@ function losesRecords(cluster: Cluster, operation: Operation): boolean {
  */
 function mayBeTemporaryTopic(cluster: Cluster, operation: Operation): boolean {
   const { origin } = operation;
-  if (operation.kind !== 'topic-deleted' || neighbours(cluster).get(operation)?.previous !== undefined) return false;
+  if (operation.kind !== 'topic-deleted' || adjacentOperations(cluster).get(operation)?.previous !== undefined) return false;
   const isEarly = elapsed(cluster.capture.start, origin.first) < TEMPORARY_TOPIC_MILLIS && connectionOf(cluster, origin)?.attempts === 0;
   return isEarly && earlierUsers(cluster, operation).every((client) => client === origin.client);
 }

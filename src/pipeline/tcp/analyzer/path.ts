@@ -1,5 +1,5 @@
 import { assignPosition, copyPosition, nanosBetween, noPosition, type PacketPosition } from '../../capture/packet.ts';
-import type { ByteMeter, DirectionFacts, Episode, EpisodeEvent, PathFacts, Side, Travel } from '../connection-facts.ts';
+import type { ByteMeter, DirectionFacts, Episode, EpisodeEvent, PathFacts, Side, TransitTime } from '../connection-facts.ts';
 import { Watchers } from './watchers.ts';
 
 /** The MSS of Ethernet, assumed for connections whose SYN wasn't captured. */
@@ -34,7 +34,7 @@ export class Listener {
 }
 
 /** The statistics of one direction of a path at one tap (capture point). Times are milliseconds. */
-export class DirectionSums {
+export class DirectionStats {
   readonly sender: Side;
   segments = 0;
   lost = 0;
@@ -74,7 +74,7 @@ export class DirectionSums {
 export interface SenderState {
   readonly connection: Pick<EpisodeEvent, 'stream' | 'client'>;
   readonly view: PathView;
-  readonly sums: DirectionSums;
+  readonly sums: DirectionStats;
   readonly peer: SenderState;
   readonly next: number;
   readonly sentAt: number;
@@ -86,8 +86,8 @@ export interface SenderState {
 /** A path as one tap saw it. Taps never share statistics: the same segment at a second tap would look like a retransmission. */
 export class PathView {
   readonly path: Path;
-  readonly toServer = new DirectionSums('client');
-  readonly toClient = new DirectionSums('server');
+  readonly toServer = new DirectionStats('client');
+  readonly toClient = new DirectionStats('server');
   /** The number of events in all episodes. */
   events = 0;
   #episodes: Map<string, OpenEpisode> | null = null;
@@ -105,7 +105,7 @@ export class PathView {
   }
 
   /** Adds a delay from `first` to `last` to the current episode of its kind. `chances` is a running total: see `Episode.chances`. */
-  note(
+  addEvent(
     kind: Episode['kind'],
     { sums, connection }: SenderState,
     first: PacketPosition,
@@ -143,13 +143,13 @@ export class PathView {
       ];
     }
     this.events++;
-    if (++episode.events === MIN_EPISODE_EVENTS) this.path.keep(episode);
+    if (++episode.events === MIN_EPISODE_EVENTS) this.path.onEpisode(episode);
     return episode;
   }
 }
 
 /** All connections between a client host and a server. */
-export class Path implements Travel {
+export class Path implements TransitTime {
   /** The endpoints of its first connection. */
   readonly client: string;
   readonly server: string;
@@ -157,7 +157,7 @@ export class Path implements Travel {
   readonly hosts: HostWatchers;
   /** By sender: the smallest MTU that routers reported by ICMP, and their latest report. */
   readonly tooBig: Record<Side, { readonly mtu: number; readonly last: PacketPosition } | null> = { client: null, server: null };
-  readonly keep: (episode: OpenEpisode) => void;
+  readonly onEpisode: (episode: OpenEpisode) => void;
   connections = 0;
   resets = 0;
   /** Payload bytes sent by the client, and by the server. */
@@ -169,16 +169,16 @@ export class Path implements Travel {
   /** By tap. */
   readonly #views = new Map<number, PathView>();
 
-  constructor(client: string, server: string, listener: Listener, hosts: HostWatchers, keep: Path['keep']) {
+  constructor(client: string, server: string, listener: Listener, hosts: HostWatchers, keep: Path['onEpisode']) {
     this.client = client;
     this.server = server;
     this.listener = listener;
     this.hosts = hosts;
-    this.keep = keep;
+    this.onEpisode = keep;
   }
 
   get toServerMillis(): number {
-    let nearest: DirectionSums | null = null;
+    let nearest: DirectionStats | null = null;
     for (const view of this.#views.values()) if (nearest === null || view.toServer.ackMillis < nearest.ackMillis) nearest = view.toServer;
     // The delay of an ACK with data includes the server's processing time.
     return nearest?.isAckBare && nearest.samples >= MIN_RTT_SAMPLES ? nearest.ackMillis : 0;

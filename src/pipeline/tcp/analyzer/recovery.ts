@@ -9,7 +9,7 @@ import type { Watcher } from './watchers.ts';
 /** An ACK may be delayed for up to this long (`TCP_DELACK_MAX` on Linux). */
 const DELAYED_ACK_MILLIS = 200;
 /** This many retransmissions in a row indicate an outage, even in a capture that has no ACKs. */
-export const HOPELESS_RETRANSMISSIONS = 3;
+export const OUTAGE_RETRANSMISSIONS = 3;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** How the wait for a byte began. */
@@ -136,7 +136,7 @@ export class Recovery implements Watcher {
     // time waited so far (RFC 6298, rule 5.5).
     const presumedMillis = retransmissions === 0 && !isRecovered ? untilEnd : Math.min(untilEnd, 2 * proven);
     const isHoleLasting = holeAt !== null && since + presumedMillis - holeAt >= STALL_MILLIS;
-    const isOutage = !isRecovered && retransmissions >= HOPELESS_RETRANSMISSIONS && proven >= STALL_MILLIS / 3;
+    const isOutage = !isRecovered && retransmissions >= OUTAGE_RETRANSMISSIONS && proven >= STALL_MILLIS / 3;
     if (!(isOutage || isHoleLasting || (retransmissions > 1 && presumedMillis >= STALL_MILLIS))) return null;
     const reachesEnd = end !== null && presumedMillis === untilEnd;
     return {

@@ -2,7 +2,7 @@ import { nanosBetween } from '../../capture/packet.ts';
 import { MAX_WINDOW_BYTES, type Segment } from '../../net/segment.ts';
 import { STALL_MILLIS } from '../connection-facts.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLt } from '../seq.ts';
-import { type DirectionSums, MIN_MSS, type OpenEpisode, type SenderState } from './path.ts';
+import { type DirectionStats, MIN_MSS, type OpenEpisode, type SenderState } from './path.ts';
 import type { Recovery } from './recovery.ts';
 import type { Tap } from './tap.ts';
 
@@ -103,7 +103,7 @@ function judge(covered: readonly Retransmission[], { packet }: Segment, sender: 
     each.verdict = isNeeded(each, isLossSignalled, sums, tap) ? 'lost' : 'spurious';
     sums[each.verdict] += each.segments;
     if (each.verdict === 'spurious' || isOutage) continue;
-    episode ??= view.note('loss', sender, recovery?.first ?? packet, packet, view.segments);
+    episode ??= view.addEvent('loss', sender, recovery?.first ?? packet, packet, view.segments);
     addLoss(episode, each);
   }
   if (episode !== null && hasHole) episode.confirmed++;
@@ -122,7 +122,7 @@ function addLoss(episode: OpenEpisode, retransmission: Retransmission): void {
   retransmission.episode = episode;
 }
 
-function isNeeded({ tsValue, sentAt }: Retransmission, isLossSignalled: boolean, sums: DirectionSums, { details, now }: Tap): boolean {
+function isNeeded({ tsValue, sentAt }: Retransmission, isLossSignalled: boolean, sums: DirectionStats, { details, now }: Tap): boolean {
   if (details.hasTimestamps) {
     // The receiver echoes the timestamp of the copy that filled its hole (RFC 3522).
     const echo = seqDiff(details.tsEcho, tsValue);

@@ -32,7 +32,7 @@ const FULL_WINDOW = 0.75;
  */
 export class RttSampler {
   /** The peer sent data in this round. The sender may be reacting to that data, so the round says nothing about blocking. */
-  isAnswered = false;
+  hasPeerData = false;
   #state: 'none' | 'sent' | 'acknowledged' = 'none';
   #seq = 0;
   #end = 0;
@@ -66,7 +66,7 @@ export class RttSampler {
       if (now - sender.sentAt > this.#longestPause) this.#longestPause = now - sender.sentAt;
       if (this.#state === 'sent') return;
       const { samples, ackMillis } = sender.peer.sums;
-      if (!this.isAnswered && samples > 0) {
+      if (!this.hasPeerData && samples > 0) {
         // The ACK has to travel from the tap to the sender, and the data back.
         const earlyMillis = 0.95 * ackMillis - (now - this.#ackedAt);
         if (earlyMillis <= ACK_WORK_MILLIS) this.#judgeNagle(segment, sender, now);
@@ -81,7 +81,7 @@ export class RttSampler {
     this.#tsValue = tap.details.tsValue;
     this.#startedAt = now;
     this.#longestPause = 0;
-    this.isAnswered = false;
+    this.hasPeerData = false;
     this.#ranOutOfData = false;
     assignPosition(this.#first, segment.packet);
   }
@@ -120,7 +120,7 @@ export class RttSampler {
     if (seq !== next || seqDiff(seq, this.#seq) >= SMALL_FLIGHT_BYTES) return;
     sums.delayedAcks++;
     if (this.#reactionMillis(sender, now) >= 1 + peer.sums.ackMillis / 10) return;
-    const episode = view.note('nagle', sender, this.#first, packet, sums.delayedAcks);
+    const episode = view.addEvent('nagle', sender, this.#first, packet, sums.delayedAcks);
     // Wherever the capture lacks an ACK, a few segments seem to violate Nagle's algorithm, so compare the counts.
     if (this.#nagleViolations > ++this.#nagleWaits) episode.contradicted++;
   }
@@ -142,7 +142,7 @@ export class RttSampler {
     // A sender that paces its segments never pauses. A guessed window scale may fit by chance, so then the sender must also have had data
     // left.
     if (!hasPaused && !(fillsWindow && (isScaleKnown || !this.#ranOutOfData))) return;
-    const episode = view.note('window', sender, this.#first, packet, 0);
+    const episode = view.addEvent('window', sender, this.#first, packet, 0);
     episode.amount += flight;
     if (isScaleKnown) episode[fillsWindow ? 'confirmed' : 'contradicted']++;
   }

@@ -2,7 +2,7 @@ import { assignPosition, copyPosition, nanosBetween, noPosition, type PacketPosi
 import { MAX_WINDOW_BYTES, type Segment, TcpFlag } from '../../net/segment.ts';
 import { type Side, STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt } from '../seq.ts';
-import { type DirectionSums, MIN_MSS, type PathView, type SenderState } from './path.ts';
+import { type DirectionStats, MIN_MSS, type PathView, type SenderState } from './path.ts';
 import { Recovery } from './recovery.ts';
 import { Retransmissions } from './retransmissions.ts';
 import { RttSampler } from './rtt-sampler.ts';
@@ -29,7 +29,7 @@ export interface StallSink extends Readonly<SenderState['connection']> {
  */
 export class Sender {
   readonly view: PathView;
-  readonly sums: DirectionSums;
+  readonly sums: DirectionStats;
   readonly peer: Sender;
   readonly tap: Tap;
   /** The sequence number after the highest byte known to be sent, and when that byte was sent. */
@@ -178,7 +178,7 @@ export class Sender {
     if (payloadLength > 0) {
       this.#sizes.add(seq, payloadLength);
       sums.segments += sums.wireSegments(payloadLength);
-      this.peer.#rttSampler.isAnswered = true;
+      this.peer.#rttSampler.hasPeerData = true;
       if (this.peer.#blocked !== null && sums.sender === 'server') this.peer.#restartZeroWindowWait(packet);
     }
     if (isSyn) this.#isAtFirstByte = true;
@@ -300,7 +300,7 @@ export class Sender {
     else if (ack !== this.next) {
       // The ACK covers data that the tap did not record. The data arrived, and only the capture lacks it.
       this.next = ack;
-      this.peer.#rttSampler.isAnswered = true;
+      this.peer.#rttSampler.hasPeerData = true;
     }
   }
 

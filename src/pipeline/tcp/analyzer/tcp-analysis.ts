@@ -7,7 +7,7 @@ import { seqAdd, seqDiff } from '../seq.ts';
 import type { ConnectionEnd, Direction } from '../stream-sink.ts';
 import { ClockProbes } from './clocks.ts';
 import type { Path } from './path.ts';
-import { HOPELESS_RETRANSMISSIONS } from './recovery.ts';
+import { OUTAGE_RETRANSMISSIONS } from './recovery.ts';
 import { MAX_JUMP_BYTES, Sender, type StallSink, TIMEOUT_MILLIS } from './sender.ts';
 import { ServerWait } from './server-wait.ts';
 import type { Tap } from './tap.ts';
@@ -127,7 +127,7 @@ export class TcpAnalysis implements StallSink {
   }
 
   /** The analyzer drops the lowest first. 0: served, and then closed, but not by the server. 1: being served. 2: may have failed. */
-  get interest(): number {
+  get retentionPriority(): number {
     if (this.#byServer.bytes === 0 || this.#endedBy === 'server' || this.#hasStalled) return 2;
     return this.#endedBy === null ? 1 : 0;
   }
@@ -294,7 +294,7 @@ export class TcpAnalysis implements StallSink {
     if (stall === null) return;
     // The tap may see one direction only.
     const isOneWay = sender.peer.sums.maxTtl === 0;
-    if (isOneWay && (receiver.isHeard || (stall.retransmissions ?? 0) < HOPELESS_RETRANSMISSIONS)) return;
+    if (isOneWay && (receiver.isHeard || (stall.retransmissions ?? 0) < OUTAGE_RETRANSMISSIONS)) return;
     // Data that is sent after the close keeps no application waiting.
     if (this.#end !== null && nanosBetween(this.#end.at, stall.first) >= 0) return;
     stalls.push({ stall, sender: sender.sums.sender, tap: sender.tap, analysis: this });
@@ -336,8 +336,8 @@ export class TcpAnalysis implements StallSink {
       answer: this.#answer,
       clientBytes: this.#byClient.bytes,
       serverBytes: this.#byServer.bytes,
-      clientBegins: this.#byClient.begins,
-      serverBegins: this.#byServer.begins,
+      clientFirstBytes: this.#byClient.begins,
+      serverFirstBytes: this.#byServer.begins,
       responses: this.serverWait.responses,
       endedBy: this.#endedBy,
       ended: this.#end?.at ?? null,

@@ -28,7 +28,7 @@ import type { DiagnosticSink } from '../../../diagnostics.ts';
 import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_WATCHED_CONNECTIONS } from '../../../limits.ts';
 import type { PacketPosition } from '../../capture/packet.ts';
 import { type IcmpSink, type PacketTooBig, type Segment, TcpFlag } from '../../net/segment.ts';
-import type { ClockOffset, ConnectionFacts, PathFacts, Stall, StallCore, Travel, WatchedConnections } from '../connection-facts.ts';
+import type { ClockOffset, ConnectionFacts, PathFacts, Stall, StallCore, TransitTime, WatchedConnections } from '../connection-facts.ts';
 import type { FlowEntry } from '../flow-entry.ts';
 import { FlowTable } from '../flow-table.ts';
 import type { Direction } from '../stream-sink.ts';
@@ -63,7 +63,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
    * endpoints. Returns null for the second copy of a connection whose addresses or sequence numbers a host translates.
    */
   open(entry: FlowEntry, segment: Segment, before: TcpAnalysis | null): TcpAnalysis | null {
-    const { key, openedBefore } = entry;
+    const { key, natCandidate } = entry;
     const { flags, packet, seq } = segment;
     const isSyn = (flags & TcpFlag.syn) !== 0;
     const isOpening = isSyn && (flags & TcpFlag.ack) === 0;
@@ -76,8 +76,8 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
       return known;
     }
     // Programs that generate captures begin all connections with the same small sequence number, which is no sign of NAT.
-    const isTranslated = openedBefore !== null && (openedBefore.key.sourcePort === key.sourcePort || Math.abs(seq) > 0xffff);
-    if ((isTranslated ? openedBefore.analysis : before)?.isOpeningAt(packet)) return null;
+    const isTranslated = natCandidate !== null && (natCandidate.key.sourcePort === key.sourcePort || Math.abs(seq) > 0xffff);
+    if ((isTranslated ? natCandidate.analysis : before)?.isOpeningAt(packet)) return null;
     if (this.#analyses.length >= MAX_WATCHED_CONNECTIONS) this.#makeRoom();
     const ends = [key.endpoint(0), key.endpoint(1)] as const;
     const direction = isSyn ? (isOpening ? 0 : 1) : (this.#clientOf(ends) ?? key.likelyClient);
@@ -93,7 +93,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
   }
 
   #makeRoom(): void {
-    const [kept, dropped] = withoutQuarter(this.#analyses, ({ interest }) => interest);
+    const [kept, dropped] = withoutQuarter(this.#analyses, ({ retentionPriority }) => retentionPriority);
     for (const analysis of dropped) {
       analysis.isKept = false;
       this.#evicted.remove(analysis);
@@ -230,7 +230,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
       }));
   }
 
-  travel(client: string, server: string): Travel | null {
+  transitTime(client: string, server: string): TransitTime | null {
     return this.#paths.get(pathKey(client, server)) ?? null;
   }
 

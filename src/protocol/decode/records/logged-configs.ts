@@ -27,7 +27,7 @@ export function* loggedConfigs(message: Decoded, context: MessageContext): Gener
 
 /** The config changes in the records field at `index`, which must belong to the metadata log. */
 function* configsIn(message: Decoded, index: number, context: MessageContext): Generator<LoggedConfig> {
-  for (const { record, meaning } of context.ownRecords(message, index)) {
+  for (const { record, meaning } of context.internalRecords(message, index)) {
     const data = meaning.value?.data;
     if (!data) continue;
     const member = (name: string) => memberEntry(data, bodyEntry(data), name);

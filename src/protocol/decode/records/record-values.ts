@@ -3,7 +3,7 @@ import { contentBuffer, redactedText } from '../content.ts';
 import type { Decoded } from '../decoded.ts';
 import { bodyValue, type StructValue } from '../values.ts';
 import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../walk.ts';
-import { type Meaning, OwnRecords, ownSecrets, type RecordMeaning } from './own-records.ts';
+import { InternalRecords, internalRecordSecrets, type Meaning, type RecordMeaning } from './internal-records.ts';
 import type { BatchRecord, RecordBatch } from './record-batch.ts';
 
 /** What may be shown of records. */
@@ -45,7 +45,7 @@ export function batchValue(batch: RecordBatch): StructValue {
  * `showSecrets`.
  */
 export function showsBytes(topic: string | null, { showRecords, showSecrets }: RecordsShown): boolean {
-  return showRecords && (showSecrets || topic === null || !OwnRecords.topics.has(topic));
+  return showRecords && (showSecrets || topic === null || !InternalRecords.topics.has(topic));
 }
 
 /** The JSON members of a record, with the decoded key and value if it is an internal record. `topic` is null if it isn't known. */
@@ -74,7 +74,7 @@ export function meaningValue({ type, version, data }: Meaning, { showSecrets }: 
   return {
     ...(type === null ? {} : { type }),
     version,
-    ...(data === null ? {} : { data: bodyValue(data, showSecrets ? null : ownSecrets(data)) ?? {} }),
+    ...(data === null ? {} : { data: bodyValue(data, showSecrets ? null : internalRecordSecrets(data)) ?? {} }),
   };
 }
 

@@ -18,7 +18,7 @@ export interface SkippedBatches {
   readonly markers: Marker[];
   abortedRecords: number;
   /** The offset from which all remaining batches are markers or aborted; -1 if the last batch is neither. */
-  tail: number;
+  skippedFromOffset: number;
 }
 
 /** `isScanned`: the frame has `omittedBytes`, so its records fields hold only batch headers. */
@@ -32,15 +32,15 @@ export function skippedBatchesOf(
   const upcoming = abortedTransactions === NO_ENTRY ? [] : latestFirst(response, abortedTransactions);
   /** The first offset of each aborted transaction whose marker is still to come, by producer id. */
   const aborting = upcoming.length === 0 ? null : new Map<number, number>();
-  const skipped: SkippedBatches = { markers: [], abortedRecords: 0, tail: -1 };
+  const skipped: SkippedBatches = { markers: [], abortedRecords: 0, skippedFromOffset: -1 };
   while (batch.next()) {
     for (let next = upcoming.at(-1); next && next.firstOffset <= batch.lastOffset; next = upcoming.at(-1)) {
       aborting?.set(next.producerId, next.firstOffset);
       upcoming.pop();
     }
     const abortedFrom = aborting?.get(batch.producerId) ?? null;
-    if (!batch.isControl && abortedFrom === null) skipped.tail = -1;
-    else if (skipped.tail < 0) skipped.tail = batch.baseOffset;
+    if (!batch.isControl && abortedFrom === null) skipped.skippedFromOffset = -1;
+    else if (skipped.skippedFromOffset < 0) skipped.skippedFromOffset = batch.baseOffset;
     if (batch.isControl) {
       skipped.markers.push({ producerId: batch.producerId, producerEpoch: batch.producerEpoch, offset: batch.baseOffset, abortedFrom });
       aborting?.delete(batch.producerId);

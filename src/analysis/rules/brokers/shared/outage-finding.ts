@@ -2,7 +2,7 @@ import { unique } from '../../../../base/collections.ts';
 import { message } from '../../../../contract/message.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { topicAt } from '../../../entities/topics.ts';
-import { lagsOf } from '../../../entities/traffic.ts';
+import { committedOffsetsOf } from '../../../entities/traffic.ts';
 import { capturedUntil } from '../../../findings/coverage.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { latestRequest } from '../../../findings/rule.ts';
@@ -13,7 +13,7 @@ import { SILENCE_MILLIS } from '../../../model/servers.ts';
 import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from './outages.ts';
 import { describeWaits } from './wait-finding.ts';
 
-const consumedTopics = derived((cluster) => unique(lagsOf(cluster), ({ topic }) => topic));
+const consumedTopics = derived((cluster) => unique(committedOffsetsOf(cluster), ({ topic }) => topic));
 
 /** Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. */
 export function describeOutage(cluster: Cluster, outage: Outage) {

@@ -29,7 +29,7 @@ export const serverSilences = derived((cluster): NonEmpty<Stall>[] => {
     const connection = connections.get(stream);
     return (
       connection !== undefined &&
-      (connection.responses >= MIN_RESPONSES || (connection.serverBytes === 0 && isTls(connection.clientBegins)))
+      (connection.responses >= MIN_RESPONSES || (connection.serverBytes === 0 && isTls(connection.clientFirstBytes)))
     );
   };
   // A response that the network dropped looks like one that was never sent, so exclude the stalls that a network fault explains.

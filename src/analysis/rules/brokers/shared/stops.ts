@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { recordApis } from '../../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../../entities/brokers.ts';
 import type { Connection } from '../../../entities/connections.ts';
-import { connectionOf, isForKafka, isIgnored, tcpConnections } from '../../../entities/connections.ts';
+import { connectionOf, isForKafka, isSynUnanswered, tcpConnections } from '../../../entities/connections.ts';
 import { lacksPackets, wouldShow } from '../../../findings/coverage.ts';
 import { interval } from '../../../findings/intervals.ts';
 import { compareTimes, elapsed, inOrder, isAfter } from '../../../instants.ts';
@@ -74,7 +74,7 @@ export const stops = derived((cluster): Stop[] => {
  * Whether a connection may have been ended by a stop that the capture can't prove because it lacks packets: the server fell silent while
  * the connection was open.
  */
-export function mayBeOfStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
+export function mayBeEndedByStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
   return lacksPackets(cluster) && elapsed(first, silenceAt(cluster, server, ended ?? last)?.from ?? null) > -STOP_MILLIS;
 }
 
@@ -173,7 +173,7 @@ function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[
 }
 
 export function isNotAccepted(connection: Connection): boolean {
-  return connection.answer === 'refused' || isIgnored(connection);
+  return connection.answer === 'refused' || isSynUnanswered(connection);
 }
 
 /** A proxy that routes by the TLS server name accepts the connection, and closes it when it cannot reach that broker. */

@@ -3,7 +3,7 @@ import { sourceText } from '../../../../base/text/config-values.ts';
 import { type Message, message, messageText, plain } from '../../../../contract/message.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../../protocol/decode/resources.ts';
-import { configKey, configKeys, isClientKey, isForeignDefault } from '../../../../protocol/schema/config-keys.ts';
+import { configKey, configKeys, isClientKey, isMislabelledDefault } from '../../../../protocol/schema/config-keys.ts';
 import { BROKER, codeName, configSources, TOPIC } from '../../../../protocol/schema/enums.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -26,7 +26,7 @@ export function sourcedMessage(
   remark: Message | null = null,
   rival: string | null = null,
 ): Message {
-  const isForeign = isForeignDefault(type, key, value, source);
+  const isForeign = isMislabelledDefault(type, key, value, source);
   const origin = isForeign ? "the broker's default" : sourceText(source ? codeName(configSources, source) : null);
   return message`${valueMessage(key, value ?? '', rival)} (${say.joined(', ', plain(origin), remark)})`;
 }

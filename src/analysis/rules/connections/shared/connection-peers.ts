@@ -26,10 +26,10 @@ const working = derived((cluster) => {
 });
 
 /** Whether the server accepted the client. Without TLS keys, the only evidence is that it sent more responses than a login needs. */
-function isWorking(cluster: Cluster, { stream, server, responses, clientBegins, attempts }: Connection): boolean {
+function isWorking(cluster: Cluster, { stream, server, responses, clientFirstBytes, attempts }: Connection): boolean {
   const client = cluster.network.byStream.get(stream)?.client;
   if (client !== undefined) return responses > 0 && cluster.profiles.of(client)?.served?.has(server) === true;
-  return responses > MAX_LOGIN_RESPONSES && (attempts === 0 || isTls(clientBegins)) && carriesKafka(cluster, server);
+  return responses > MAX_LOGIN_RESPONSES && (attempts === 0 || isTls(clientFirstBytes)) && carriesKafka(cluster, server);
 }
 
 function connectionAttempt(cluster: Cluster, { stream, host, server, first, last }: Failed): Attempt {

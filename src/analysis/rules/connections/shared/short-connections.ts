@@ -82,23 +82,23 @@ function mergeRefusedLogins(endings: Map<Ending | null, NonEmpty<Connection>>): 
 
 /** `older` is the earlier connection of the same peer that the server kept open longest. */
 function endingOf(cluster: Cluster, connection: Connection, older: Connection | null): Ending | null {
-  const { attempts, answer, first, ended, endedBy, serverBytes, clientBegins, serverBegins } = connection;
+  const { attempts, answer, first, ended, endedBy, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
   const millis = elapsed(first, ended);
   const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
   if (!isShort) return null;
   if (serverBytes === 0)
     return older !== null && isRejected(connection, older) && beginsValidly(cluster, connection, older) ? 'rejected' : null;
   if (cluster.network.byStream.has(connection.stream)) return endedBy === 'client' ? 'done' : null;
-  return isTls(clientBegins) && isTls(serverBegins) ? encryptedEnding(connection) : null;
+  return isTls(clientFirstBytes) && isTls(serverFirstBytes) ? encryptedEnding(connection) : null;
 }
 
-function bytesAfterHello({ clientBytes, clientBegins }: Connection): number {
-  return clientBytes - TLS_RECORD_HEADER_BYTES - uint16(clientBegins, 3);
+function bytesAfterHello({ clientBytes, clientFirstBytes }: Connection): number {
+  return clientBytes - TLS_RECORD_HEADER_BYTES - uint16(clientFirstBytes, 3);
 }
 
 /** Whether the client began a TLS handshake, and sent too little to have finished it. */
 export function isHandshakeUnfinished(connection: Connection): boolean {
-  return isTls(connection.clientBegins) && bytesAfterHello(connection) < FINISHED_BYTES;
+  return isTls(connection.clientFirstBytes) && bytesAfterHello(connection) < FINISHED_BYTES;
 }
 
 function encryptedEnding(connection: Connection): Ending | null {
@@ -118,12 +118,12 @@ function isRejected({ first, ended, endedBy }: Connection, older: Connection): b
 }
 
 /** Whether the client gave the server no reason to close. */
-function beginsValidly(cluster: Cluster, { clientBegins, clientBytes, server }: Connection, older: Connection): boolean {
+function beginsValidly(cluster: Cluster, { clientFirstBytes, clientBytes, server }: Connection, older: Connection): boolean {
   if (clientBytes === 0) return true;
-  if (!speaksPlaintextKafka(cluster, server)) return isTls(clientBegins);
+  if (!speaksPlaintextKafka(cluster, server)) return isTls(clientFirstBytes);
   // A broker before Kafka 0.10 closes the connection when it receives ApiVersions.
   const acceptsApiVersions = older.attempts === 0 || cluster.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
-  return acceptsApiVersions && uint16(clientBegins, 0) === 0 && uint16(clientBegins, 4) === API_VERSIONS;
+  return acceptsApiVersions && uint16(clientFirstBytes, 0) === 0 && uint16(clientFirstBytes, 4) === API_VERSIONS;
 }
 
 /** The connections of {@link shortConnections}, except groups in which a TLS alert could be read. */

@@ -1,6 +1,13 @@
 import { indexed } from '../../../../base/collections.ts';
 import type { TlsReason } from '../../../../pipeline/tls/tls-facts.ts';
-import { type Connection, closedAt, isForKafka, isTls, speaksPlaintextKafka, tcpConnections } from '../../../entities/connections.ts';
+import {
+  type Connection,
+  isForKafka,
+  isTls,
+  serverClosedAfter,
+  speaksPlaintextKafka,
+  tcpConnections,
+} from '../../../entities/connections.ts';
 import { derived } from '../../../model/cluster.ts';
 import { outageConnections } from '../../brokers/shared/outages.ts';
 import { shortConnections } from './short-connections.ts';
@@ -23,7 +30,7 @@ export const unansweredHellos = derived((cluster) => {
   const limited = new Set(shortConnections(cluster, 'rejected').map(([{ server }]) => server));
   const isPlaintext = ({ server }: Connection) => speaksPlaintextKafka(cluster, server);
   const closed = tcpConnections(cluster)
-    .filter((each) => closedAt(isTls, each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each))
+    .filter((each) => serverClosedAfter(isTls, each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each))
     .filter((each) => isPlaintext(each) || !limited.has(each.server));
   const usesTls = indexed(closed, (each) => !isPlaintext(each) && tlsAddresses(cluster).has(each.server.address));
   return { atTlsListeners: usesTls.get(true) ?? [], others: usesTls.get(false) ?? [] };

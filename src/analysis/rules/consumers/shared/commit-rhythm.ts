@@ -40,7 +40,7 @@ export function longestWait(cluster: Cluster, lag: CommittedOffset, except: Span
     const { time, value } = before ?? move;
     const isExcepted = except !== null && time < except.to && move.time > except.from;
     if (move.time - time > longest && !isExcepted)
-      longest = Math.max(longest, move.time - Math.max(time, highWatermark?.passed(value) ?? 0));
+      longest = Math.max(longest, move.time - Math.max(time, highWatermark?.roseAboveAt(value) ?? 0));
     before = move;
   }
   return longest;

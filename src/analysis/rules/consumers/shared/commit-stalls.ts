@@ -1,7 +1,7 @@
 import { indexed, maxOf, type NonEmpty, sumOf } from '../../../../base/collections.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
 import { isGone, memberships } from '../../../entities/memberships.ts';
-import { type CommittedOffset, firstWaiting, knownSince, logOf } from '../../../entities/traffic.ts';
+import { type CommittedOffset, firstUncommittedOffset, knownSince, logOf } from '../../../entities/traffic.ts';
 import { wouldShow } from '../../../findings/coverage.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { Member } from '../../../model/members.ts';
@@ -110,7 +110,7 @@ export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
 /** A cheap first check: at the end of the capture, the offset has not moved for an unusually long time. */
 function mayStillBeStalled(cluster: Cluster, lag: CommittedOffset): boolean {
   if (lag.unsettledCommits > 0) return false;
-  const span = whileWaiting(cluster, lag, firstWaiting(cluster, lag), movedAt(lag), secondsAt(cluster.capture.end));
+  const span = whileWaiting(cluster, lag, firstUncommittedOffset(cluster, lag), movedAt(lag), secondsAt(cluster.capture.end));
   return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(cluster, lag, null);
 }
 
@@ -120,7 +120,7 @@ function mayStillBeStalled(cluster: Cluster, lag: CommittedOffset): boolean {
 function whileWaiting(cluster: Cluster, lag: CommittedOffset, offset: number, since: number, to: number): Span | null {
   const end = logOf(cluster, lag)?.highWatermark;
   if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MARKERS) return null;
-  const from = Math.max(since, end.passed(offset + MARKERS) ?? knownSince(cluster, lag) ?? to);
+  const from = Math.max(since, end.roseAboveAt(offset + MARKERS) ?? knownSince(cluster, lag) ?? to);
   return to - from >= MIN_STALL_SECONDS ? { from, to } : null;
 }
 
@@ -142,7 +142,7 @@ function stateOfGroup(cluster: Cluster, lags: NonEmpty<CommittedOffset>): GroupS
 
 function progressOf(cluster: Cluster, lags: readonly CommittedOffset[]): Pick<ConsumerState, 'advancedAt' | 'newestWrittenAt'> {
   const moved = lags.filter(({ committed }) => committed.first?.value !== committed.value);
-  const writtenAt = (lag: CommittedOffset) => logOf(cluster, lag)?.highWatermark.passed((lag.committed.value ?? 0) - 1) ?? 0;
+  const writtenAt = (lag: CommittedOffset) => logOf(cluster, lag)?.highWatermark.roseAboveAt((lag.committed.value ?? 0) - 1) ?? 0;
   return { advancedAt: maxOf(moved, movedAt), newestWrittenAt: maxOf(moved, writtenAt) };
 }
 
@@ -152,7 +152,7 @@ function currentStall(cluster: Cluster, lag: CommittedOffset, consumer: Consumer
   if (!mayStillBeStalled(cluster, lag)) return null;
   if (owner === null && lag.commits <= MIN_INTERVALS && !group.mayRead(lag.topic)) return null;
 
-  const offset = firstWaiting(cluster, lag);
+  const offset = firstUncommittedOffset(cluster, lag);
   const confirmed = confirmedUntil(cluster, lag, owner);
   const idleSince = Math.max(movedAt(lag), consumer.advancedAt);
   const lastRequestAt = secondsAt((owner?.latest ?? lag.committer)?.last);

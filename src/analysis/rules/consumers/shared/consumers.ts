@@ -4,7 +4,7 @@ import { type Group, groupAt } from '../../../entities/groups.ts';
 import { interned } from '../../../entities/interned.ts';
 import { memberships, membersOf } from '../../../entities/memberships.ts';
 import { likelyTopicAt, logsByServer, type Partition, topicAt } from '../../../entities/topics.ts';
-import { type CommittedOffset, lagsOf } from '../../../entities/traffic.ts';
+import { type CommittedOffset, committedOffsetsOf } from '../../../entities/traffic.ts';
 import * as say from '../../../findings/say.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { FetchPosition } from '../../../model/fetch-position.ts';
@@ -41,7 +41,9 @@ export function readerKey(cluster: Cluster, { origin, topic, partition }: Partit
   return `${origin.client.serial} ${partition} ${likelyTopicAt(cluster, topic, origin.server)}`;
 }
 
-export const lagsByGroup = derived((cluster) => indexed(lagsOf(cluster), ({ group, server }) => groupAt(cluster, group, server)));
+export const lagsByGroup = derived((cluster) =>
+  indexed(committedOffsetsOf(cluster), ({ group, server }) => groupAt(cluster, group, server)),
+);
 
 const assigneesByGroup = derived(() => new Map<Group, Map<Partition, Member>>());
 

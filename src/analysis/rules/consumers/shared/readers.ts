@@ -1,7 +1,7 @@
 import { indexed, maxOf } from '../../../../base/collections.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { likelyName } from '../../../entities/topics.ts';
-import { type CommittedOffset, lagsOf } from '../../../entities/traffic.ts';
+import { type CommittedOffset, committedOffsetsOf } from '../../../entities/traffic.ts';
 import type { Client } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { FetchPosition } from '../../../model/fetch-position.ts';
@@ -18,7 +18,7 @@ import { positionsOf } from './consumers.ts';
 type Place = CommittedOffset | PartitionEvent;
 
 const positionsByTopic = derived((cluster) => indexed(positionsOf(cluster), ({ topic }) => likelyName(cluster, topic)));
-const lagsByTopic = derived((cluster) => indexed(lagsOf(cluster), ({ topic }) => likelyName(cluster, topic)));
+const lagsByTopic = derived((cluster) => indexed(committedOffsetsOf(cluster), ({ topic }) => likelyName(cluster, topic)));
 
 const positionsIn = lookup(positionsByTopic);
 const positionsOfClientIn = lookup(positionsByTopic, ({ origin }) => origin.client.serial);
@@ -58,7 +58,7 @@ const groupClients = derived((cluster) => {
   const add = (group: string, client: Client) => pairs.set(`${client.serial} ${group}`, { group, client });
   // A static member may have moved to another host.
   for (const { groupId, origin, latest } of cluster.groups.members()) for (const { client } of [origin, latest]) add(groupId, client);
-  for (const { group, committer } of lagsOf(cluster)) if (committer !== null) add(group, committer.client);
+  for (const { group, committer } of committedOffsetsOf(cluster)) if (committer !== null) add(group, committer.client);
   return { byGroup: indexed(pairs.values(), ({ group }) => group), byClient: indexed(pairs.values(), ({ client }) => client) };
 });
 

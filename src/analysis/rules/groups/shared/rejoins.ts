@@ -33,7 +33,7 @@ export interface Loop {
    * During its last complete membership, no long-lived member shared the group, and the consumer committed all available records. Null if
    * the offsets are unknown.
    */
-  readonly drains: boolean | null;
+  readonly commitsAllRecords: boolean | null;
   /** The consumer finishes its work and then stays away for a while, like a scheduled job. */
   readonly isJob: boolean;
 }
@@ -48,13 +48,15 @@ export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => bo
   return rejoins.filter(holds).length * 2 >= rejoins.length;
 }
 
-function loopOf(rejoins: readonly Rejoin[], drains: boolean | null): Loop {
+function loopOf(rejoins: readonly Rejoin[], commitsAllRecords: boolean | null): Loop {
   const isRun = ({ before, after, isSameProcess }: Rejoin) => {
     const [present, away] = [elapsed(before.origin.first, endOf(before).last), elapsed(endOf(before).last, after.origin.first)];
     if (isSameProcess) return false;
-    return drains === null ? before.end?.how === 'left' && away > Math.max(present, RESPAWN_MILLIS) : drains && away > RESPAWN_MILLIS;
+    return commitsAllRecords === null
+      ? before.end?.how === 'left' && away > Math.max(present, RESPAWN_MILLIS)
+      : commitsAllRecords && away > RESPAWN_MILLIS;
   };
-  return { rejoins, drains, isJob: mostly(rejoins, isRun) };
+  return { rejoins, commitsAllRecords, isJob: mostly(rejoins, isRun) };
 }
 
 function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {

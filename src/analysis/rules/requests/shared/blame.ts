@@ -15,7 +15,7 @@ import type { Server } from '../../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
 import { aclEffect } from './acl-decisions.ts';
 import { flowsBefore } from './earlier-use.ts';
-import { neighbours } from './operations.ts';
+import { adjacentOperations } from './operations.ts';
 import { loweredQuota, sentFarLessThan } from './quota-decisions.ts';
 
 /** Errors must begin within this time after a change to count as immediate. A quota is measured over 11 s (`quota.window.num`). */
@@ -195,7 +195,7 @@ function suspectsOf(cluster: Cluster): CausingChange[] {
       causes: (failure) => configCauses(cluster, change, key, failure),
     });
   }
-  for (const change of neighbours(cluster).keys())
+  for (const change of adjacentOperations(cluster).keys())
     all.set(change, {
       change,
       origin: change.origin,
@@ -204,7 +204,7 @@ function suspectsOf(cluster: Cluster): CausingChange[] {
       causes: (failure) => operationCauses(cluster, change, failure),
     });
   for (const each of all.values())
-    each.next = all.get('resource' in each.change ? each.change.next : neighbours(cluster).get(each.change)?.next);
+    each.next = all.get('resource' in each.change ? each.change.next : adjacentOperations(cluster).get(each.change)?.next);
   return [...all.values()].sort((one, other) => compareTimes(one.at, other.at));
 }
 

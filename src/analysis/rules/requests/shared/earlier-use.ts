@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import type { Access } from '../../../../protocol/schema/acls.ts';
 import { BROKER, GROUP, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { mayBeOneCluster } from '../../../entities/brokers.ts';
-import { flowsOf, groupOfFlow, lagsOf } from '../../../entities/traffic.ts';
+import { committedOffsetsOf, flowsOf, groupOfFlow } from '../../../entities/traffic.ts';
 import { isAfter } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
@@ -11,7 +11,7 @@ import { secondsOf } from '../../../model/series.ts';
 
 const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
 const writersById = derived(({ transactions }) => indexed(transactions.writers.values(), ({ transactionalId }) => transactionalId));
-const commitsByClient = derived((cluster) => indexed(lagsOf(cluster), ({ committer }) => committer?.client));
+const commitsByClient = derived((cluster) => indexed(committedOffsetsOf(cluster), ({ committer }) => committer?.client));
 
 /** The flows that the sender of a request had started in the same cluster before the given time. */
 export function flowsBefore(cluster: Cluster, { client, server }: Origin, before: PacketPosition) {

@@ -16,7 +16,7 @@ import type { Failure } from '../../../model/errors.ts';
 import type { Server } from '../../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
 import { assignorOf } from '../../groups/shared/assignors.ts';
-import { creations, neighbours } from './operations.ts';
+import { adjacentOperations, creations } from './operations.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
 const [INCONSISTENT_GROUP_PROTOCOL] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL');
@@ -73,7 +73,7 @@ function unknownTopicHint(cluster: Cluster, topic: Topic, last: PacketPosition):
       sentence: message`the topic did not exist yet, and was created later`,
       ofRefusalRow: message`the topic did not exist yet: it was created later`,
     };
-  if (creation && elapsed(creation.origin.last, last) < PROPAGATION_MILLIS && neighbours(cluster).get(creation)?.next === undefined)
+  if (creation && elapsed(creation.origin.last, last) < PROPAGATION_MILLIS && adjacentOperations(cluster).get(creation)?.next === undefined)
     return inBothPlaces(message`the topic had just been created, and this broker did not know it yet`);
   return {
     sentence: message`the broker has no topic of this name, so the topic is misspelt, was deleted or is in another cluster`,

@@ -8,7 +8,7 @@ import * as say from '../../../findings/say.ts';
 import { spanOf } from '../../../instants.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { NamedResource } from '../../../model/errors.ts';
-import type { Move } from '../../../model/offsets.ts';
+import type { OffsetMove } from '../../../model/offsets.ts';
 import type { Operation } from '../../../model/operations.ts';
 import { grantMessage, patternMessage } from './acl-sentences.ts';
 import { resourcesAt } from './names.ts';
@@ -124,7 +124,7 @@ function operationSentences(cluster: Cluster, operations: NonEmpty<Operation>): 
 }
 
 /** Offsets also count transaction markers and compacted records, so the numbers of records are upper bounds. */
-function moveSentence({ partitions, from, to, forward, back }: Move): Message {
+function moveSentence({ partitions, from, to, forward, back }: OffsetMove): Message {
   const moved = partitions === 1 ? message`the offset moved from ${from} to ${to}` : message`that applied to ${partitions} partitions`;
   const effect = say.joined(
     ' and ',

@@ -55,7 +55,7 @@ export const creations = derived((cluster) =>
  * For each operation that creates, changes or deletes a topic, ACL, quota or password: the previous and the next operation on the same
  * target.
  */
-export const neighbours = derived((cluster) => {
+export const adjacentOperations = derived((cluster) => {
   const series = grouped(
     adminOperations(cluster).filter((each) => targetOf(each) !== null),
     (each) => [clusterIdOf(cluster, each.origin.server), targetOf(each)],
@@ -82,7 +82,7 @@ export function earlierUsers(cluster: Cluster, operation: Operation): Origin['cl
 /** Whether a client deleted a topic that it had created in the capture itself and that no other host had used, as tests do. */
 export function isTemporaryTopic(cluster: Cluster, deletion: Operation): boolean {
   const { client } = deletion.origin;
-  const previous = neighbours(cluster).get(deletion)?.previous;
+  const previous = adjacentOperations(cluster).get(deletion)?.previous;
   if (previous?.kind !== 'topic-created' || previous.origin.client !== client) return false;
   return earlierUsers(cluster, deletion).every(({ host }) => host === client.host);
 }

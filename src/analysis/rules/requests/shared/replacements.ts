@@ -11,7 +11,7 @@ import type { ConfigChange } from '../../../model/configs/facts.ts';
 import type { Operation } from '../../../model/operations.ts';
 import { valuesMessage } from '../../configs/shared/config-changes.ts';
 import { operationFinding } from './operation-findings.ts';
-import { isTemporaryTopic, neighbours } from './operations.ts';
+import { adjacentOperations, isTemporaryTopic } from './operations.ts';
 
 /** At most this many changed configs get a sentence of their own. */
 const MAX_DESCRIBED = 3;
@@ -32,7 +32,7 @@ export interface Replacement {
 export const replacements = derived((cluster): Replacement[] => {
   const changesByCreation = cluster.configs.changes().filter(({ op, effect }) => op === 'CREATE' && effect !== 'none');
   const byTopic = indexed(changesByCreation, ({ resource }) => resource.name);
-  return [...neighbours(cluster)].flatMap(([deletion, { next: creation }]) => {
+  return [...adjacentOperations(cluster)].flatMap(([deletion, { next: creation }]) => {
     if (deletion.kind !== 'topic-deleted' || creation?.kind !== 'topic-created') return [];
     return {
       topic: topicAt(cluster, deletion.topic, deletion.origin.server),

@@ -1,7 +1,7 @@
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 
 /** The packets that carried a TLS record, in order, and which bytes of the record each one carried. */
-export interface Carriers {
+export interface RecordPackets {
   readonly count: number;
   /** Offset of the record in its direction of the TCP stream. */
   readonly streamOffset: number;
@@ -11,7 +11,7 @@ export interface Carriers {
 }
 
 /** A record that arrived in one packet, as most do. Borrowed, like the packet's position. */
-export class OneCarrier implements Carriers {
+export class SingleRecordPacket implements RecordPackets {
   readonly count = 1;
   readonly at: PacketPosition;
   readonly streamOffset: number;
@@ -31,7 +31,7 @@ export class OneCarrier implements Carriers {
 }
 
 /** A list of packets that owns copies of their positions. */
-export class CarrierList implements Carriers {
+export class RecordPacketList implements RecordPackets {
   readonly #ends: number[] = [];
   readonly #positions: PacketPosition[] = [];
 
@@ -41,8 +41,8 @@ export class CarrierList implements Carriers {
     this.streamOffset = streamOffset;
   }
 
-  static copyOf(packets: Carriers): CarrierList {
-    const list = new CarrierList(packets.streamOffset);
+  static copyOf(packets: RecordPackets): RecordPacketList {
+    const list = new RecordPacketList(packets.streamOffset);
     for (let i = 0; i < packets.count; i++) list.add(packets.end(i), packets.position(i));
     return list;
   }

@@ -44,7 +44,7 @@ export interface RecordMeaning {
 const data = new Map(messages.filter(({ type }) => type === 'data').map((definition) => [definition.name, definition]));
 
 /** Decodes the records that Kafka itself writes: control records, and the records of internal topics. */
-export class OwnRecords {
+export class InternalRecords {
   /** The internal topics whose records have a schema. */
   static readonly topics: ReadonlySet<string> = new Set(Object.keys(ownRecords));
   readonly #keys = new DataDecoder();
@@ -141,7 +141,7 @@ export class ConsumerProtocol {
 }
 
 /** The tape entries of the secrets in an internal record: secret config values and SCRAM credentials. */
-export function ownSecrets(decoded: Decoded): ReadonlySet<number> | null {
+export function internalRecordSecrets(decoded: Decoded): ReadonlySet<number> | null {
   const body = bodyEntry(decoded);
   const entriesOf = (...names: string[]) =>
     new Set(names.map((name) => memberEntry(decoded, body, name)).filter((entry) => entry !== NO_ENTRY));

@@ -13,7 +13,7 @@ import { auxAt, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 /** About 6,000 topics. */
 const HUGE_BYTES = 8 << 20;
 
-export function isHugeDescription({ apiKey, side }: MessagePlan, bytes: Uint8Array): boolean {
+export function isHugeDescribeConfigs({ apiKey, side }: MessagePlan, bytes: Uint8Array): boolean {
   return bytes.length > HUGE_BYTES && apiKey === DESCRIBE_CONFIGS && side === 'response';
 }
 
@@ -41,7 +41,7 @@ class DeferringInterpreter extends Interpreter {
  * Decodes a DescribeConfigs response, and leaves the elements of its config lists off the tape unless a list holds a secret. Borrows
  * `bytes`.
  */
-export function decodeFolded(plan: MessagePlan, bytes: Uint8Array): Decoded {
+export function decodeDeferringConfigs(plan: MessagePlan, bytes: Uint8Array): Decoded {
   const frame = { ...new FrameDecoder().decode(plan, bytes, 0, 0), length: bytes.length };
   const interpreter = new DeferringInterpreter(frame);
   const bodyEnd = interpreter.message(plan, bytes, 0, 0, bytes.length);
@@ -55,8 +55,8 @@ function isDeferred(decoded: Decoded, list: number): boolean {
 }
 
 /** Whether a message has configs that aren't on its tape. Such a message may contain any config key. */
-export function isFoldedResponse(message: Decoded): boolean {
-  if (!isHugeDescription(message.plan, message.bytes)) return false;
+export function hasDeferredConfigs(message: Decoded): boolean {
+  if (!isHugeDescribeConfigs(message.plan, message.bytes)) return false;
   return (
     partialViewOf<'DescribeConfigsResponse'>(message).results?.some((result) => isDeferred(message, entryOf(result, 'configs'))) ?? false
   );
@@ -65,7 +65,7 @@ export function isFoldedResponse(message: Decoded): boolean {
 const decoder = new FrameDecoder();
 
 /** The view of a DescribeConfigs result with its deferred configs decoded. Valid until the next call. */
-export function unfolded<Result extends { readonly configs: unknown }>(response: Decoded, result: Result): Result {
+export function withDeferredConfigs<Result extends { readonly configs: unknown }>(response: Decoded, result: Result): Result {
   if (!isDeferred(response, entryOf(result, 'configs'))) return result;
   const { plan, bytes, tape } = response;
   const entry = entryOf(result);

@@ -1,11 +1,11 @@
 import type { Diagnostic, DiagnosticSink } from '../diagnostics.ts';
 import { LATE_NANOS, LATE_PACKETS } from '../limits.ts';
 import type { Packet, PacketPosition, PacketTime } from '../pipeline/capture/packet.ts';
-import type { AskedTime, Totals } from './interfaces.ts';
+import type { RequestedTimeRange, Totals } from './interfaces.ts';
 
 /** Follows the packets through the requested time range: counts what lies in it, and detects when the captures are past its end. */
-export class Window {
-  readonly #range: AskedTime;
+export class WindowTracker {
+  readonly #range: RequestedTimeRange;
   /** Returns the run's frame counts so far. */
   readonly #frames: () => Totals['frames'];
   #start: PacketPosition | null = null;
@@ -18,7 +18,7 @@ export class Window {
   /** The number of consecutive packets well after the range. One is not enough to stop, since its time may be wrong. */
   #late = 0;
 
-  constructor(range: AskedTime, frames: () => Totals['frames']) {
+  constructor(range: RequestedTimeRange, frames: () => Totals['frames']) {
     this.#range = range;
     this.#frames = frames;
   }
@@ -26,7 +26,7 @@ export class Window {
   /** Call this for each packet before the stages see it. Returns whether it lies in the range. `start` is the first packet with a time. */
   packet(packet: Packet, start: PacketPosition | null): boolean {
     this.#start = start;
-    this.#late = this.#range.nanosBehind(packet, start) >= LATE_NANOS ? this.#late + 1 : 0;
+    this.#late = this.#range.nanosAfterEnd(packet, start) >= LATE_NANOS ? this.#late + 1 : 0;
     const isInside = this.has(packet);
     if (isInside !== this.#isInside) {
       const { requests, responses } = this.#frames();

@@ -4,20 +4,20 @@ const SHOWN_BYTES = 60;
 const LEAST_TEXT_BYTES = 8;
 
 /** Classifies bytes between records, or after the last one, that are not a record. Only the beginning of a text is stored. */
-export class Debris {
+export class SkippedBytes {
   length = 0;
   #zeros = true;
   #text = true;
   #beginning: number[] = [];
 
-  pass(byte: number): void {
+  add(byte: number): void {
     this.length++;
     this.#zeros &&= byte === 0;
     this.#text &&= byte < 0x80 && isTextByte(byte);
     if (this.#text && this.length <= SHOWN_BYTES) this.#beginning.push(byte);
   }
 
-  passZeros(count: number): void {
+  addZeros(count: number): void {
     this.length += count;
     this.#text = false;
   }

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { SpareBuffers } from '../../../src/pipeline/kafka/spare-buffers.ts';
+import { BufferPool } from '../../../src/pipeline/kafka/buffer-pool.ts';
 
 test('memory that was given is taken again where it fits, and is at most twice what is asked for', (t) => {
   const given = new Uint8Array(10_000);
@@ -9,7 +9,7 @@ test('memory that was given is taken again where it fits, and is at most twice w
     [10_000, true],
     [10_001, false],
   ] as const) {
-    const spare = new SpareBuffers();
+    const spare = new BufferPool();
     spare.give(given);
     const taken = spare.take(asked);
     t.is(taken === given, isAgain, `${asked}`);
@@ -25,7 +25,7 @@ test('small pieces and huge ones are left to the garbage collection', (t) => {
     [4 << 20, true],
     [(4 << 20) + 1, false],
   ] as const) {
-    const spare = new SpareBuffers();
+    const spare = new BufferPool();
     const given = new Uint8Array(length);
     spare.give(given);
     t.is(spare.take(length) === given, isKept, `${length}`);
@@ -33,7 +33,7 @@ test('small pieces and huge ones are left to the garbage collection', (t) => {
 });
 
 test('beyond four mebibytes the ones given first are let go', (t) => {
-  const spare = new SpareBuffers();
+  const spare = new BufferPool();
   const given = [1, 2, 3].map(() => new Uint8Array(2 << 20));
   for (const buffer of given) spare.give(buffer);
   const taken = [1, 2, 3].map(() => spare.take(2 << 20));

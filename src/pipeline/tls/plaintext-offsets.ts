@@ -2,7 +2,7 @@
 const MAX_RECORDS = 256;
 
 /** Maps recent plaintext offsets of one direction to offsets in the encrypted TCP stream. */
-export class ContentPlaces {
+export class PlaintextOffsets {
   /** Plaintext bytes so far, including missing ones. */
   contentOffset = 0;
   /** One pair of numbers per record: its plaintext offset, then its offset in the encrypted stream. */

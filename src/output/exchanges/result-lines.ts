@@ -24,7 +24,7 @@ const NO_SCHEMA = 'not decoded: no schema for this version';
 export type Listing = 'overrides' | 'all' | 'differences';
 
 /** The result of an exchange. For DescribeConfigs, the resources with their configs or errors. For other APIs, a short description. */
-export function answerLines(decoded: DecodedExchange, listing: Listing, differences: readonly ConfigDifference[], view: View): string[] {
+export function resultLines(decoded: DecodedExchange, listing: Listing, differences: readonly ConfigDifference[], view: View): string[] {
   const resources = decoded.exchange.apiKey === DESCRIBE_CONFIGS ? [...shownResources(decoded, view.showSecrets)] : [];
   const asked = askedKeys(decoded);
   const differencesOf = indexed(differences, ({ resource }) => resource);

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
 import { MAX_SHEET_COLUMNS } from '../../src/limits.ts';
-import { csvLines } from '../../src/output/sheet.ts';
+import { csvLines } from '../../src/output/csv.ts';
 import { MarkdownPrinter } from '../../src/output/tables/markdown.ts';
 import { createTheme } from '../../src/output/theme.ts';
 

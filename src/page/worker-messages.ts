@@ -2,10 +2,10 @@ import type { MessageChoice, MessageView } from '../output/page/message-view.ts'
 import type { PageData } from '../output/page/report.ts';
 
 /** A request from the page to its worker. */
-export type Question = { readonly kind: 'read'; readonly files: readonly File[] } | ({ readonly kind: 'message' } & MessageChoice);
+export type WorkerRequest = { readonly kind: 'read'; readonly files: readonly File[] } | ({ readonly kind: 'message' } & MessageChoice);
 
 /** The worker's result for each kind of request. */
-export interface Answers {
+export interface WorkerResults {
   readonly read: PageData;
   readonly message: MessageView;
 }
@@ -13,5 +13,5 @@ export interface Answers {
 /** A message from the worker: progress, a result, or an error. */
 export type Reply =
   | { readonly share: number }
-  | { readonly id: number; readonly answer: Answers[keyof Answers] }
+  | { readonly id: number; readonly answer: WorkerResults[keyof WorkerResults] }
   | { readonly id: number; readonly failure: string };

@@ -1,5 +1,5 @@
 import type { DiagnosticSink } from '../diagnostics.ts';
-import { copyPosition, type PacketPosition, packetNamed } from '../pipeline/capture/packet.ts';
+import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../pipeline/capture/packet.ts';
 import type { Exchange, KafkaConnection, TrafficSink } from '../pipeline/kafka/exchange.ts';
 import type { DissectOptions } from './interfaces.ts';
 import { ProxyLegs } from './proxy-legs.ts';
@@ -8,7 +8,7 @@ import { ProxyLegs } from './proxy-legs.ts';
  * Handles connections that a capture has twice: before and after NAT, or on both sides of a proxy. Without an observer, both copies are
  * printed. An observer gets only one: the first, or the second if the filter rejects the first.
  */
-export class Twins {
+export class DuplicateConnections {
   readonly #options: Pick<DissectOptions, 'filter' | 'observer'>;
   readonly #legs = new ProxyLegs();
   #exchanges = 0;
@@ -21,10 +21,10 @@ export class Twins {
   }
 
   /** Whether the connection is a duplicate that the observer must not see, because it sees the original. */
-  isTold(connection: KafkaConnection): boolean {
-    const original = connection.twin;
+  isSuppressed(connection: KafkaConnection): boolean {
+    const original = connection.duplicateOf;
     const { observer, filter } = this.#options;
-    if (original === undefined || observer === undefined || observer.tellsTwinsApart) return false;
+    if (original === undefined || observer === undefined || observer.wantsDuplicates) return false;
     return filter?.admitsConnection?.({ ...connection, ...original }) ?? true;
   }
 
@@ -32,10 +32,10 @@ export class Twins {
   get traffic(): TrafficSink | null {
     const { observer } = this.#options;
     if (observer === undefined) return null;
-    const isNew = (connection: KafkaConnection) => !this.isTold(connection);
+    const isNew = (connection: KafkaConnection) => !this.isSuppressed(connection);
     return {
       request: (connection, head, first) => {
-        if (!observer.tellsTwinsApart) this.#legs.began(connection, head);
+        if (!observer.wantsDuplicates) this.#legs.began(connection, head);
         if (isNew(connection)) observer.request(connection, head, first);
         else if (this.#legs.has(connection)) observer.forwarded?.(connection);
       },
@@ -53,7 +53,7 @@ export class Twins {
   /** Counts an exchange that passed the filter, if it is a duplicate. */
   add({ connection, request }: Exchange): void {
     const { client, server } = connection;
-    const original = connection.twin;
+    const original = connection.duplicateOf;
     if (original === undefined || this.#exchanges++ > 0) return;
     this.#first = copyPosition(request.first);
     if (this.#legs.has(connection)) {
@@ -74,7 +74,7 @@ export class Twins {
     diagnostics.report({
       code: 'exchanges-translated',
       message: `${this.#exchanges} exchanges are there twice, ${this.#reason}`,
-      ...packetNamed(this.#first),
+      ...packetDiagnosticFields(this.#first),
     });
   }
 }

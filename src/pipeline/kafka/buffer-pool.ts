@@ -7,7 +7,7 @@ const MAX_BUFFERS = 64;
  * A pool of freed buffers. Without it, garbage of several times the live memory piles up before it is collected
  * (`test/hostile/worst-captures.ts`, cases undecided-long and frames).
  */
-export class SpareBuffers {
+export class BufferPool {
   readonly #free: Uint8Array[] = [];
   #bytes = 0;
 

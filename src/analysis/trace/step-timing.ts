@@ -18,7 +18,7 @@ const LONG_POLL_MILLIS = 1000;
 const NOTABLE_MILLIS = 100;
 
 /** The intervals between the requests of a step, and the latencies of their responses. */
-export class Pace {
+export class StepTiming {
   readonly intervals = new Median();
   readonly latencies = new Median();
   readonly #firstRequest: PacketPosition;

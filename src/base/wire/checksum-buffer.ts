@@ -20,7 +20,7 @@ export const INTERNET_SUM =
  * loop (`internet-sum.wat`) verifies TCP checksums about ten times as fast as JavaScript: 24 GB/s against 2 (Node 20; `npm run bench --
  * --only mix-64k small` verifies every segment). Without such memory, {@link internetSum} does the work in JavaScript.
  */
-export class SummedBuffer {
+export class ChecksumBuffer {
   readonly bytes: Uint8Array;
   /** A view of the same bytes. It reads multi-byte numbers with half as many instructions. */
   readonly view: DataView;
@@ -33,11 +33,11 @@ export class SummedBuffer {
     this.#sum = sum;
   }
 
-  static allocate(length: number): SummedBuffer {
+  static allocate(length: number): ChecksumBuffer {
     const memory = allocateWasmMemory(length);
     return memory === null
-      ? new SummedBuffer(new Uint8Array(length))
-      : new SummedBuffer(new Uint8Array(memory.buffer, 0, length), memory.sum);
+      ? new ChecksumBuffer(new Uint8Array(length))
+      : new ChecksumBuffer(new Uint8Array(memory.buffer, 0, length), memory.sum);
   }
 
   /** The Internet checksum of `bytes[start, end)`, as {@link internetSum} computes it. */

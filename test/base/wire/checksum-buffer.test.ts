@@ -3,7 +3,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import assembler from 'wabt';
 import { internetSum } from '../../../src/base/wire/checksum.ts';
-import { INTERNET_SUM, SummedBuffer } from '../../../src/base/wire/summed-buffer.ts';
+import { ChecksumBuffer, INTERNET_SUM } from '../../../src/base/wire/checksum-buffer.ts';
 
 test('what runs is what internet-sum.wat says', async (t) => {
   const text = readFileSync('src/base/wire/internet-sum.wat', 'utf8');
@@ -12,7 +12,7 @@ test('what runs is what internet-sum.wat says', async (t) => {
 });
 
 test('the sum by words is that by bytes, of any range', (t) => {
-  const buffer = SummedBuffer.allocate(400);
+  const buffer = ChecksumBuffer.allocate(400);
   const fill = fc.oneof(
     fc.uint8Array({ minLength: 200, maxLength: 400 }),
     fc.constantFrom(0, 0xff).map((byte) => new Uint8Array(300).fill(byte)),
@@ -28,14 +28,14 @@ test('the sum by words is that by bytes, of any range', (t) => {
 });
 
 test('long sums stay exact', (t) => {
-  const buffer = SummedBuffer.allocate(16 << 20);
+  const buffer = ChecksumBuffer.allocate(16 << 20);
   buffer.bytes.fill(0xff);
   buffer.bytes[12345] = 0xfe;
   t.is(buffer.sum(1, 16 << 20), internetSum(buffer.bytes, 1, 16 << 20));
 });
 
 test('a carry that comes of adding a carry is added too', (t) => {
-  const buffer = SummedBuffer.allocate(6);
+  const buffer = ChecksumBuffer.allocate(6);
   buffer.bytes.set([0xff, 0xff, 0, 1, 0xff, 0xff]);
   t.is(internetSum(buffer.bytes, 0, 6), 1);
   t.is(buffer.sum(0, 6), 1);

@@ -4,7 +4,7 @@ import type { Scope } from '../scope/scope.ts';
 import { findingRows } from './findings.ts';
 
 /** The findings, including config changes, sorted by their start: the newest first. */
-export function newsRows(scope: Scope): FindingRow[] {
+export function newestFindingRows(scope: Scope): FindingRow[] {
   const timeOf = ({ firstTime }: FindingRow) => Date.parse(firstTime ?? '') || 0;
   return findingRows(scope, new PacketNames(['-'])).sort((one, other) => timeOf(other) - timeOf(one));
 }

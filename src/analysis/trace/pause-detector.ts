@@ -6,7 +6,7 @@ export const PAUSE_MILLIS = 6000;
 export const PAUSE_FACTOR = 3;
 
 /** Distinguishes pauses in a client's requests of one API from its usual intervals. An interval that has occurred twice counts as usual. */
-export class Rhythm {
+export class PauseDetector {
   #last: PacketPosition | null = null;
   #longest = -1;
   #secondLongest = -1;

@@ -1,8 +1,8 @@
 import type { DiagnosticSink } from '../../diagnostics.ts';
-import { copyPosition, type PacketPosition, packetNamed } from '../capture/packet.ts';
+import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 
 /** Counts packets that repeat a connection after it has ended. They come from a second capture point whose clock is behind. */
-export class Copies {
+export class DuplicatePackets {
   #packets = 0;
   #first: PacketPosition | null = null;
 
@@ -17,7 +17,7 @@ export class Copies {
     diagnostics.report({
       code: 'packets-copied',
       message: `${this.#packets} duplicate packets of finished connections are ignored: most likely copies from another tap`,
-      ...packetNamed(this.#first),
+      ...packetDiagnosticFields(this.#first),
       count: this.#packets,
     });
   }

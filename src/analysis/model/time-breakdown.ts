@@ -3,7 +3,7 @@ import { elapsed } from '../instants.ts';
 import type { Origin } from './clients.ts';
 
 /** Where the time of a client's Produce or Fetch requests went: sums of milliseconds over all its connections. The sums don't overlap. */
-export class Pace {
+export class RequestTimeBreakdown {
   /** Requests with a response. */
   responses = 0;
   /** Time in which the broker had the whole request and no reason to wait. */
@@ -45,13 +45,13 @@ export interface ExchangeTimes {
  * Splits the time of one connection into the sums of a {@link RequestTimeBreakdown}. Responses come in order, so each exchange accounts for
  * the time from the previous response to its own.
  */
-export class ConnectionPace {
+export class ConnectionTimer {
   #previous: PacketPosition | null = null;
   #throttleMillis = 0;
   #isCounted = false;
 
   /** Returns how long the broker held the request, not counting its wait behind the previous one. */
-  add(breakdown: Pace, { first, last }: Origin, times: ExchangeTimes): number {
+  add(breakdown: RequestTimeBreakdown, { first, last }: Origin, times: ExchangeTimes): number {
     const previous = this.#previous;
     const sincePrevious = elapsed(previous, first);
     const pause = previous === null ? 0 : Math.max(0, sincePrevious);
