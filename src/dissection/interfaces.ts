@@ -78,7 +78,7 @@ export interface TrafficObserver extends TrafficSink, DnsSink, Pick<ExchangeSink
   readonly apis: ReadonlySet<number>;
   /** Whether it also receives the exchanges that fetch KRaft's metadata log. */
   readonly followsMetadataLog?: boolean;
-  /** Whether it accepts huge DescribeConfigs responses in the reduced form of `protocol/decode/deferred-configs.ts`, which must not be printed. */
+  /** Whether it accepts huge DescribeConfigs responses in the unprintable, reduced form of `protocol/decode/deferred-configs.ts`. */
   readonly foldsConfigs?: boolean;
   /** Whether it wants both copies of a connection that the capture has twice, before and after NAT or a proxy. */
   readonly wantsDuplicates?: boolean;

@@ -1,0 +1,95 @@
+// Checks the imports of src/ against the layers of ARCHITECTURE.md. `npm run lint` runs it.
+import { readdirSync, readFileSync } from 'node:fs';
+import { posix, sep } from 'node:path';
+
+/** These import nothing, and every folder but the lowest may import them. */
+const LOOSE = ['diagnostics.ts', 'errors.ts', 'limits.ts'];
+const BASE = ['base/collections.ts', 'base/text/', 'base/wire/', ...LOOSE];
+const PLATFORM = 'base/platform/';
+const DECODING = [...BASE, 'protocol/schema/', 'protocol/decode/'];
+
+// What one stage of the pipeline hands on to the next.
+const PACKET = 'pipeline/capture/packet.ts';
+const ADDRESS = 'pipeline/net/address.ts';
+const SEGMENT = ['pipeline/net/segment.ts', 'pipeline/net/header-details.ts', ADDRESS];
+const STREAM = 'pipeline/tcp/stream-sink.ts';
+const EXCHANGE = [PACKET, 'pipeline/kafka/exchange.ts', 'pipeline/kafka/decoded-exchange.ts', 'pipeline/kafka/foreign-protocol.ts'];
+const FACTS = ['pipeline/tcp/connection-facts.ts', 'pipeline/tls/tls-facts.ts'];
+
+const RECORDS = [...DECODING, ...EXCHANGE, PLATFORM, 'contract/'];
+const MODEL = [...RECORDS, ...FACTS, 'analysis/instants.ts', 'analysis/timings.ts', 'analysis/model/'];
+const FINDINGS = [...MODEL, 'analysis/entities/', 'analysis/findings/'];
+/** Only readers know the fields of messages. */
+const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
+/** Rules get brokers and hosts from entities/. They share code through the `shared/` folders, and never import each other. */
+const RULE = [...FINDINGS, ...NO_FIELDS, '!contract/address.ts', '!analysis/model/brokers.ts', 'analysis/rules/*/shared/'];
+const ANSWERS = [...RECORDS, 'analysis/', 'dissection/', 'filters/', 'redact/', 'library/'];
+
+/**
+ * What the files under each path may import, besides packages and the files under the same path. The first path that matches a file
+ * applies. `*` stands for one name, and `!` excludes a path.
+ */
+const LAYERS = {
+  'base/platform/': [...BASE, 'node:'],
+  'base/*/': [],
+  'protocol/schema/': [],
+  'protocol/decode/': [...DECODING, 'base/platform/node.ts', 'base/platform/zlib.ts'],
+  'protocol/encode/': [...BASE, 'protocol/schema/', 'protocol/decode/values.ts'],
+  'pipeline/capture/': [...BASE, PLATFORM],
+  'pipeline/net/': [...BASE, PACKET],
+  'pipeline/tcp/': [...BASE, PACKET, ...SEGMENT],
+  'pipeline/proxy/': [...BASE, PACKET, STREAM, ADDRESS],
+  'pipeline/tls/': [...BASE, PACKET, STREAM, PLATFORM],
+  'pipeline/kafka/': [
+    ...BASE,
+    PACKET,
+    STREAM,
+    'protocol/schema/',
+    ...['decoded', 'forwarded', 'message-context'].map((name) => `protocol/decode/${name}.ts`),
+  ],
+  'paste/': [...DECODING, 'pipeline/capture/'],
+  'contract/': [...RECORDS, ...FACTS, ADDRESS, 'paste/pasted-frame.ts'],
+  'dissection/': [...RECORDS, 'pipeline/'],
+  'extract/': [...RECORDS, 'pipeline/capture/', 'pipeline/net/'],
+  'filters/': [...DECODING, ...EXCHANGE, 'dissection/interfaces.ts'],
+  'redact/': [...DECODING, ...EXCHANGE, PLATFORM, 'contract/message.ts'],
+  'phrases/': [...DECODING, ...EXCHANGE, 'contract/'],
+  'output/': [...RECORDS, 'phrases/', 'protocol/encode/', 'paste/pasted-frame.ts'],
+  'analysis/model/': [...MODEL, ...NO_FIELDS],
+  'analysis/entities/': [...MODEL, ...NO_FIELDS],
+  'analysis/findings/': [...FINDINGS, ...NO_FIELDS],
+  'analysis/rules/index.ts': [...FINDINGS, 'analysis/rules/'],
+  'analysis/rules/*/shared/': RULE,
+  'analysis/rules/*/*.ts': RULE,
+  'analysis/scope/': [...FINDINGS, 'filters/'],
+  'analysis/trace/': [...FINDINGS, 'analysis/rules/*/shared/', 'analysis/scope/', 'phrases/'],
+  'analysis/queries/': [...FINDINGS, ...NO_FIELDS, 'analysis/rules/', 'analysis/scope/', 'filters/'],
+  'analysis/read/': [...MODEL, 'analysis/scope/', 'analysis/trace/', 'filters/', 'dissection/interfaces.ts'],
+  'analysis/*.ts': [...MODEL, '!analysis/model/'],
+  'library/': ANSWERS,
+  'page/': [...DECODING, PLATFORM, 'contract/', 'library/', 'output/'],
+  'cli/': [...ANSWERS, 'extract/', 'output/', 'paste/', 'node:'],
+  'index.ts': [...ANSWERS, ...FACTS, STREAM],
+};
+
+/** The start of `path` that matches a path of the table, or undefined. */
+const matchOf = (pattern, path) => new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll('*', '[^/]+')}`).exec(path)?.[0];
+
+function mayImport(file, target) {
+  const layer = Object.keys(LAYERS).find((pattern) => matchOf(pattern, file));
+  if (layer === undefined) return false;
+  if (target.startsWith(matchOf(layer, file))) return true;
+  const matching = LAYERS[layer].filter((pattern) => matchOf(pattern.replace('!', ''), target));
+  return matching.length > 0 && !matching.some((pattern) => pattern.startsWith('!'));
+}
+
+for (const name of readdirSync('src', { recursive: true })) {
+  if (!/\.tsx?$/.test(name)) continue;
+  const file = name.replaceAll(sep, '/');
+  for (const [, specifier] of readFileSync(`src/${file}`, 'utf8').matchAll(/(?:from |import[ (]\s*)'((?:\.|node:)[^']+)'/g)) {
+    const target = specifier.startsWith('.') ? posix.join(posix.dirname(file), specifier) : specifier;
+    if (mayImport(file, target)) continue;
+    console.error(`src/${file} may not import ${target}: see the table in tools/check-layers.js`);
+    process.exitCode = 1;
+  }
+}
