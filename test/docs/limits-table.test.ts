@@ -10,8 +10,9 @@ test('docs/limits.md has the limits as they are; npm run golden writes them', (t
 test('the table of limits is put between its marks alone', (t) => {
   const marks = ['<!-- limits: from src/limits.ts, by npm run golden -->', '<!-- end of limits -->'];
   const written = withLimitsTable(`before\n${marks[0]}\nWhat stood here.\n${marks[1]}\nafter\n`);
-  t.regex(written, /^before\n<!-- limits.+?-->\n\n\| limit \|/);
-  t.regex(written, /\| `MAX_FRAME_BYTES` \| 100 MiB \| Default of `--max-frame`/);
+  t.regex(written, /^before\n<!-- limits.+?-->\n\n\| what \| limit \|/);
+  t.regex(written, /\| Size of a request or response \| 100 MiB \| .+`--max-frame`/);
+  t.regex(written, /\| Connections tracked at once \| 8,192 \|/);
   t.true(written.endsWith('\n<!-- end of limits -->\nafter\n'));
   t.false(written.includes('What stood here'));
   t.throws(() => withLimitsTable('no marks'), { message: /no place/ });

@@ -1,38 +1,41 @@
-import { readFileSync } from 'node:fs';
 import * as limits from '../../src/limits.ts';
 
-const DECLARATION = /^(?:\/\*\* (?<about>.+) \*\/\n)?export const (?<name>[A-Z_]+) =/gm;
 const MARKED = /(?<=^<!-- limits: from src\/limits\.ts, by npm run golden -->\n)(.*?)(?=^<!-- end of limits -->$)/ms;
-/** Buffers, caches, waits and bounds of the protocols, which a user doesn't meet as limits. */
-const TUNING =
-  /^\| `(\w*READ_BYTES|OUTPUT_\w+|\w+_MEMO_BYTES|INFLATE_BYTES|WAIT_\w+|LATE_PACKETS|SEEK_BYTES|UNDECIDED_BYTES|MAX_MEASURED_APIS|MAX_PROXY_HEADER_BYTES)`/;
 
-/** The constants of src/limits.ts as a Markdown table, with what their comments say. */
-export function limitsTable(): string {
-  const source = readFileSync('src/limits.ts', 'utf8');
-  const rows = [...source.matchAll(DECLARATION)].map(({ groups = {} }) => {
-    const { name = '', about = '' } = groups;
-    const value = Object.entries(limits).find(([limit]) => limit === name)?.[1];
-    if (value === undefined) throw new Error(`src/limits.ts doesn't export ${name}`);
-    return `| \`${name}\` | ${inUnits(name, value)} | ${about.replaceAll(/\{@link (\w+)\}/g, '`$1`')} |`;
-  });
-  if (rows.length !== Object.keys(limits).length) throw new Error('a constant of src/limits.ts is declared in another way than the others');
-  return ['', '| limit | value | what happens there |', '| --- | --- | --- |', ...rows.filter((row) => !TUNING.test(row)), '', ''].join(
-    '\n',
-  );
-}
+const mebibytes = (bytes: number) => `${bytes / 2 ** 20} MiB`;
+const count = (value: number) => value.toLocaleString('en-US');
 
-/** A document with the table in its place put right. */
+/** The limits that users meet. The table takes their values from src/limits.ts. */
+const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] = [
+  [mebibytes(limits.MAX_FRAME_BYTES), 'Size of a request or response', 'It is reported, but not decoded. `--max-frame` raises the limit.'],
+  [
+    count(limits.MAX_CONNECTIONS),
+    'Connections tracked at once',
+    'The longest idle ones are evicted. An idle plaintext connection loses nothing.',
+  ],
+  [mebibytes(limits.MAX_HELD_BYTES), 'Out-of-order data in one direction of a connection', 'The missing bytes are reported as a gap.'],
+  [
+    mebibytes(limits.MAX_TLS_WAITING_BYTES),
+    'TLS data from a pipe that waits for its secrets',
+    'The longest waiting connection is not decrypted. Read from a file instead.',
+  ],
+  [count(limits.MAX_FOLDER_ENTRIES), 'Entries in a folder', 'The folder is refused. Name the captures instead.'],
+  [mebibytes(limits.MAX_ZSTD_WINDOW_BYTES), 'Window of a zstd file', 'Decompress it first: `zstd -dc --long=31 capture.pcap.zst`.'],
+  [
+    mebibytes(limits.MAX_CONFIG_BYTES),
+    'Memory for described configs',
+    'Further configs are not analysed. 50,000 topics take about 14 MiB.',
+  ],
+  [count(limits.MAX_CLIENTS), 'Clients', 'The oldest are dropped from the analysis.'],
+  [count(limits.MAX_PARTITION_STATES), 'Partitions with a known leader and ISR', 'The oldest are dropped from the analysis.'],
+  [mebibytes(limits.MAX_TRACE_BYTES), 'Memory for a trace', 'The trace ends early. Select fewer clients or a shorter time.'],
+  [count(limits.MAX_PAGE_EXCHANGES), 'Exchanges in an HTML report', 'The report keeps a sample.'],
+  [mebibytes(limits.MAX_PASTE_BYTES), 'Input of `decode`', 'It is refused.'],
+];
+
+/** Returns the document with a current table of limits between its two marks. */
 export function withLimitsTable(document: string): string {
   if (!MARKED.test(document)) throw new Error('the document has no place for the limits');
-  return document.replace(MARKED, () => limitsTable());
-}
-
-function inUnits(name: string, value: number): string {
-  if (name.includes('NANOS')) return `${value / 1e9} s`;
-  if (name.includes('BYTES')) {
-    if (value % 2 ** 20 === 0) return `${value / 2 ** 20} MiB`;
-    if (value % 2 ** 10 === 0) return `${value / 2 ** 10} KiB`;
-  }
-  return value.toLocaleString('en-US');
+  const rows = ROWS.map(([value, what, beyond]) => `| ${what} | ${value} | ${beyond} |`);
+  return document.replace(MARKED, () => ['', '| what | limit | beyond the limit |', '| --- | --- | --- |', ...rows, '', ''].join('\n'));
 }
