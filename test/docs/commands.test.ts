@@ -105,3 +105,9 @@ test('every script of npm that the documents name is there', (t) => {
     [],
   );
 });
+
+test('the arguments in the table of docs/questions.md parse', (t) => {
+  const cells = readFileSync('docs/questions.md', 'utf8').match(/(?<=\| `)[^`]+(?=` \|$)/gm) ?? [];
+  t.true(cells.length > 5);
+  for (const cell of cells) t.notThrows(() => readCommandLine([...cell.split(' '), 'capture.pcap']), cell);
+});
