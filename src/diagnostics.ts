@@ -1,9 +1,12 @@
-/** How much a diagnostic matters: `error` costs exit code 1, `warning` means something was lost or is suspicious, `info` is a hint. */
+/**
+ * How serious a diagnostic is: `error` causes exit code 1, `warning` means that something was lost or is suspicious, and `info` is a
+ * hint.
+ */
 export type Severity = 'error' | 'warning' | 'info';
 
 interface CodeFacts {
   readonly severity: Severity;
-  /** Something was skipped, cut or missing: it is tallied in the summary's `lost` and fails `--strict`. */
+  /** Data was skipped, truncated or missing. It is counted under `lost` in the closing summary, and makes `--strict` fail. */
   readonly lost: boolean;
 }
 
@@ -12,63 +15,63 @@ const lostWarning = { severity: 'warning', lost: true } as const;
 const warning: CodeFacts = { severity: 'warning', lost: false };
 const info: CodeFacts = { severity: 'info', lost: false };
 
-/** The closed list of diagnostic codes. */
+/** All diagnostic codes. A diagnostic is a problem with the capture or with reading it, as opposed to a finding about the cluster. */
 export const diagnosticCodes = {
-  /** A capture can't be opened or isn't one. */
+  /** The file can't be opened, or is not a capture. */
   'capture-unreadable': lostError,
-  /** The capture ends inside a record, block, header or compressed stream. */
+  /** The file ends inside a packet record, a pcapng block, a header or a compressed stream. */
   'capture-truncated': lostError,
-  /** A record or block whose lengths can't be right; `bytes` were skipped to the next plausible one. */
+  /** A packet record or pcapng block has an invalid length. `bytes` were skipped to reach the next plausible one. */
   'capture-corrupt': lostError,
-  /** Packets that the capturing program or the kernel says it had to drop. */
+  /** The capturing program or the kernel reports that it dropped packets. */
   'packets-dropped': lostWarning,
-  /** A pcapng packet of an interface that no block describes. */
+  /** A pcapng packet refers to an interface that the file does not describe. */
   'interface-unknown': lostWarning,
-  /** A captured length or time in a record that can't be right, but could be read all the same. */
+  /** A packet record has an implausible length or timestamp, but could be read. */
   'record-suspicious': warning,
   /** Packets of a link type that isn't supported. */
   'link-type-unsupported': lostWarning,
-  /** Not one packet of all captures holds TCP. */
+  /** No packet in any of the captures carries TCP. */
   'tcp-absent': lostWarning,
-  /** A packet whose link, IP or TCP header is cut or contradicts itself. */
+  /** A packet's link, IP or TCP header is truncated or inconsistent. */
   'packet-malformed': lostWarning,
   /** An IP datagram whose fragments never became complete, overlap, or were too many to keep. */
   'fragments-incomplete': lostWarning,
-  /** Stream bytes that were never captured. */
+  /** Bytes of a TCP stream are missing from the capture. */
   'tcp-gap': lostWarning,
-  /** Stream bytes cut away by the capture's snapshot length. */
+  /** Bytes of a TCP stream were cut off by the capture's snapshot length. */
   'tcp-snaplen': lostWarning,
-  /** Two copies of the same stream bytes differ. */
+  /** Two segments carry different data for the same bytes of a TCP stream. */
   'tcp-conflict': warning,
-  /** A segment with a wrong checksum where the direction's others are right. */
+  /** A segment has a wrong checksum, although the others in its direction have correct ones. */
   'tcp-checksum': warning,
-  /** Out-of-order data dropped because a buffer was full, or a copy that came after its gap was given up. */
+  /** Out-of-order data was dropped because a buffer was full, or arrived after it had been reported as a gap. */
   'tcp-dropped': lostWarning,
-  /** Packets of connections that stand in the capture a second time, as two taps with other clocks record them. */
+  /** Connections are in the capture twice, as when two capture points with different clocks recorded them. */
   'packets-copied': info,
-  /** Exchanges that stand in the capture a second time, with another address of their server. */
+  /** Exchanges are in the capture twice with different server addresses, as before and after NAT or a TCP proxy. */
   'exchanges-translated': warning,
-  /** A connection given up because there were too many. */
+  /** A connection is no longer tracked, because there were too many. */
   'connection-evicted': lostWarning,
-  /** A connection that doesn't speak Kafka in plain text. */
+  /** A connection is not plaintext Kafka. */
   'not-kafka': warning,
-  /** Bytes of a TLS connection that no secret opens, though others of it were read. */
+  /** Part of a TLS connection could not be decrypted, although other parts were. */
   'tls-not-decrypted': lostWarning,
-  /** A side of a TLS connection says why it goes. */
+  /** One side of a TLS connection sent an alert that says why it closes the connection. */
   'tls-alert': warning,
   /** A key log that can't be read. */
   'key-log-unreadable': { severity: 'error', lost: false },
   /** An archive holds a key log, which is used. */
   'key-log-found': { severity: 'info', lost: false },
-  /** Lines of a key log that are cut short, or that are none. */
+  /** Lines of a key log are truncated, or are not key log entries. */
   'key-log-damaged': warning,
-  /** A frame size no broker or client would send. */
+  /** The size prefix of a request or response is one that no broker or client would send. */
   'frame-size-invalid': lostWarning,
-  /** A frame that never ended. */
+  /** The end of a request or response is missing. */
   'frame-incomplete': lostWarning,
-  /** Bytes passed over to find the next frame after a loss or a beginning in mid-connection. */
+  /** Bytes were skipped to find the next request or response, after a gap or because the capture began in mid-connection. */
   'frames-skipped': lostWarning,
-  /** A frame from a client that is no Kafka request. */
+  /** A frame from a client is not a Kafka request. */
   'request-header-malformed': lostWarning,
   /** A response whose request isn't in the capture. */
   'response-without-request': lostWarning,
@@ -76,11 +79,11 @@ export const diagnosticCodes = {
   'responses-reordered': warning,
   /** A response recorded before its request. */
   'response-before-request': info,
-  /** Pending requests or early responses dropped because there were too many. */
+  /** Requests in flight, or responses recorded before their requests, were dropped because there were too many. */
   'pending-dropped': lostWarning,
-  /** A body that doesn't decode. */
+  /** The body of a request or response does not match its schema. */
   'body-malformed': lostWarning,
-  /** Records that can't be read to their end: damaged, of an unknown format, or too large when unpacked. */
+  /** Kafka records are damaged, have an unknown format, or are too large after decompression. */
   'records-unreadable': lostWarning,
   /** Bytes after the end of a body. */
   'trailing-bytes': warning,
@@ -88,47 +91,47 @@ export const diagnosticCodes = {
   'version-unsupported': warning,
   /** The broker refused the version of an ApiVersions request and answered in version 0 (KIP-511). */
   'api-versions-fallback': info,
-  /** More than `summary`, `timeline` or `diff` keep: the rest isn't in their rows. */
+  /** An analysis such as `summary`, `timeline` or `diff` reached a limit, so its result is incomplete. */
   'answer-limited': lostWarning,
   /** A secret crossed the wire in plain text. */
   'sensitive-value-exposed': warning,
-  /** Topics are shown by their ids, or a filter by name couldn't judge them. */
+  /** The names of some topic ids are unknown, so the ids are shown, and a filter by name can't match them. */
   'topic-id-unnamed': warning,
 } as const satisfies Record<string, CodeFacts>;
 
 /** What a diagnostic is about. */
 export type DiagnosticCode = keyof typeof diagnosticCodes;
 
-/** The codes that are tallied as losses. */
+/** The codes that are counted as lost data. */
 export type LossCode = { [Code in DiagnosticCode]: (typeof diagnosticCodes)[Code]['lost'] extends true ? Code : never }[DiagnosticCode];
 
-/** Why a capture isn't read, or not to its end, so that a job knows what to try again. A closed list. */
+/** Why a capture could not be read, or not to its end. It tells a script whether to try again. */
 export const captureProblems = ['missing', 'empty', 'cut-off', 'unreadable'] as const;
 export type CaptureProblem = (typeof captureProblems)[number];
 
-/** Which half of a connection a diagnostic is about. */
+/** Which side of a connection a diagnostic is about. */
 export type Side = 'client' | 'server';
 
-/** One diagnostic, as stages report it. Texts may hold bytes from the wire: whoever prints them escapes them. */
+/** One diagnostic, as a stage of the pipeline reports it. Its texts may contain bytes from the capture, so escape them before printing. */
 export interface Diagnostic {
   code: DiagnosticCode;
-  /** What happened, without position: that stands in the members below. */
+  /** What happened. The position is not part of the message, but in the members below. */
   message: string;
-  /** Beside `capture-unreadable` and `capture-truncated`, where it is another than the code says. */
+  /** For `capture-unreadable` and `capture-truncated`, if the problem is more specific than the code or differs from it. */
   problem?: CaptureProblem;
   /** Index of the capture, from 0. */
   capture?: number;
   packet?: number;
-  /** When that packet was captured; absent for what concerns a file as such. */
+  /** When that packet was captured. Absent if the diagnostic is about the file as a whole. */
   time?: { readonly seconds: number; readonly nanos: number; readonly fine: boolean };
   fileOffset?: number;
   stream?: number;
-  /** The connection as text, where a stream is named: `sender → receiver` of the bytes concerned, `client → server` where no side is. */
+  /** The connection of `stream` as text: `sender → receiver` of the affected bytes, or `client → server` if there is no `side`. */
   connection?: string;
   side?: Side;
   streamOffset?: number;
   path?: string;
-  /** Bytes lost or concerned. */
+  /** The number of bytes lost or affected. */
   bytes?: number;
   /** Number of occurrences, 1 if absent. */
   count?: number;
@@ -136,7 +139,7 @@ export interface Diagnostic {
   atEdge?: boolean;
 }
 
-/** Takes diagnostics from the stages. */
+/** Receives diagnostics from the stages of the pipeline. */
 export interface DiagnosticSink {
   report(diagnostic: Diagnostic): void;
 }

@@ -1,16 +1,19 @@
-/** A filter that nothing can meet, or that can't be understood; the message says what would be right. */
+/** A filter is invalid, or can never match. The message says how to correct it. */
 export class FilterError extends Error {
   override readonly name = 'FilterError';
 }
 
-/** A capture can't be opened or isn't one. `message` is fit for a user; path and reason may hold bytes of the file's name, which whoever prints them escapes. */
+/**
+ * A file can't be opened, or is not a capture. `message` is written for users. The texts may contain any characters of the file's name,
+ * so escape them before printing.
+ */
 export class CaptureError extends Error {
   /** The capture as it was named: a path, or `-` for standard input. */
   readonly capture: string;
-  /** What is wrong and what would be right, without the capture's name. */
+  /** What is wrong and how to correct it, without the capture's name. */
   readonly reason: string;
 
-  /** As diagnostics tell it. */
+  /** The kind of problem, with the same values as `problem` in a diagnostic. */
   readonly problem: 'missing' | 'empty' | 'cut-off' | 'unreadable';
 
   constructor(capture: string, reason: string, options: ErrorOptions & { readonly problem?: CaptureError['problem'] } = {}) {

@@ -7,20 +7,20 @@ import { paint, type Theme } from '../theme.ts';
 import { wrapText } from '../wrap.ts';
 
 const ANY_API = -1;
-/** Longer lines of prose are hard to read. */
+/** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
 export const MAX_COLUMNS = 100;
 
 /** What `explain` and the manual say about a finding, a diagnostic or a Kafka error, in whole sentences. */
 export interface CodeDocs {
   readonly what: string;
-  /** Null if it never is. */
+  /** When it is harmless; null if it never is. */
   readonly routineWhen: string | null;
   readonly action: string;
   /** Further paragraphs, by heading. */
   readonly more?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** The page of `explain CODE`. */
+/** The text that `explain CODE` prints. */
 export function codePage(title: string, docs: CodeDocs, width: number | null, theme: Theme): string {
   const sections = {
     'What it means': [docs.what],
@@ -31,7 +31,7 @@ export function codePage(title: string, docs: CodeDocs, width: number | null, th
   return sectionsPage(title, sections, width, theme);
 }
 
-/** A title, and paragraphs by heading. A heading without any is left out. */
+/** Formats a title and its sections. A section without paragraphs is left out. */
 export function sectionsPage(title: string, sections: NonNullable<CodeDocs['more']>, width: number | null, theme: Theme): string {
   const columns = width === null ? Number.POSITIVE_INFINITY : Math.min(width, MAX_COLUMNS) - 4;
   const texts = Object.entries(sections)
@@ -45,7 +45,7 @@ export function sectionsPage(title: string, sections: NonNullable<CodeDocs['more
   return `${[paint(theme.heading, title), ...texts].join('\n\n')}\n`;
 }
 
-/** A Kafka error, with the APIs in which it means something else and the ACLs whose absence causes it. */
+/** Explains a Kafka error, including the APIs in which it has a special meaning and the missing ACLs that cause it. */
 export function errorDocs(code: number): CodeDocs {
   const general = errorFacts(ANY_API, code);
   const apiKeys = [...apiNames.keys()];
@@ -72,7 +72,7 @@ export function errorDocs(code: number): CodeDocs {
   };
 }
 
-/** `NOT_COORDINATOR: Kafka error 16` */
+/** The title for an error, such as `NOT_COORDINATOR: Kafka error 16`. */
 export function errorTitle(code: number): string {
   return `${codeName(errorNames, code)}: Kafka error ${code}`;
 }
@@ -88,14 +88,14 @@ function aclText(...request: Parameters<typeof requiredAcl>): string | null {
   return acl && `${acl.operation} on ${acl.resourceType}`;
 }
 
-/** Each text once, with the list of the APIs that have it. */
+/** Groups APIs that have the same text: returns each text once, with the names of its APIs. */
 function byText(entries: readonly (readonly [api: string, text: string | null])[]): [text: string, apis: string][] {
   const apis = new Map<string, string>();
   for (const [api, text] of entries) if (text !== null) apis.set(text, apis.has(text) ? `${apis.get(text)}, ${api}` : api);
   return [...apis];
 }
 
-/** A config's name at the start keeps its case. */
+/** Turns a clause into a sentence. A config key at its start is not capitalised. */
 function sentence(clause: string): string {
   return `${clause.replace(/^(?!acks |\w+\.\w)./, (letter) => letter.toUpperCase())}.`;
 }

@@ -27,17 +27,20 @@ const updateTexts = {
   'cluster-wide': 'without a restart, for one broker or all',
   'dynamic-only': 'without a restart; it cannot be set in server.properties',
 };
-/** `ConfigurationControlManager.validateAlterConfig` */
+/** The restriction on changing min.insync.replicas, from Kafka's `ConfigurationControlManager.validateAlterConfig`. */
 const MIN_ISR_UPDATE = 'with eligible leader replicas (Kafka 4.0 and later) only for all, and that value cannot be deleted';
 const clientNames: Readonly<Record<string, string>> = { producer: 'producers', consumer: 'consumers', admin: 'admin clients' };
 
-/** The page of `explain KEY`, with a part for each owner of the key; null for a key that Apache Kafka doesn't define. */
+/**
+ * The text that `explain KEY` prints, with a section for each owner of the key: topic, broker, group or client. Null for a key that
+ * Apache Kafka doesn't define.
+ */
 export function configPage(name: string, width: number | null, theme: Theme): string | null {
   const ofListener = configKey(BROKER, listenerConfig(name) ?? '');
   const keys = ofListener ? [ofListener] : configKeys().get(name);
   if (keys === undefined) return null;
   const columns = width === null ? Number.POSITIVE_INFINITY : Math.max(Math.min(width, MAX_COLUMNS), LABEL_COLUMNS + MIN_TEXT_COLUMNS);
-  // A broker's default is explained by the topic's key, so that comes first.
+  // The topic config comes first, because its description also explains the broker config that is its default.
   const topicFirst = keys.toSorted((one, other) => Number(other.owner === 'topic') - Number(one.owner === 'topic'));
   const parts = grouped(topicFirst, (key) => [describeKey(key)?.text, factsOf(key)]).map((alike) => {
     const [key] = alike;
@@ -79,7 +82,10 @@ function factsOf(key: ConfigKey): Record<string, readonly string[]> {
   };
 }
 
-/** A line for each owner: `cleanup.policy, segment.ms`, then `the broker's log.retention.check.interval.ms`. */
+/**
+ * The keys that this key depends on, one line per owner: `cleanup.policy, segment.ms`, then `the broker's
+ * log.retention.check.interval.ms`.
+ */
 function dependencyTexts(key: ConfigKey): string[] {
   return grouped(describeKey(key)?.dependsOn ?? [], ({ owner }) => owner).map((keys, line) => {
     const [{ owner }] = keys;
@@ -93,7 +99,7 @@ function updateTextsOf(key: ConfigKey): string[] {
   return key.owner === 'broker' && key.name === 'min.insync.replicas' ? texts.with(0, `${texts[0]}; ${MIN_ISR_UPDATE}`) : texts;
 }
 
-/** A broker's bound is narrower than that of the key's own validator, and takes its place. */
+/** The valid values of a key. If a broker config bounds the key, that narrower bound replaces the one of the key's own validator. */
 function validTexts(key: ConfigKey): string[] {
   const { min, max } = brokerBounds(key);
   const boundText = (bound: ConfigKey) => `the broker's ${bound.name}, by default ${defaultText(bound.name, bound.default)}`;
@@ -101,7 +107,7 @@ function validTexts(key: ConfigKey): string[] {
   return [...(min ? [`at least ${boundText(min)}`] : own), ...(max ? [`at most ${boundText(max)}`] : [])];
 }
 
-/** A fact as it is now, then what it was before: `up to Kafka 2.4: 1000012`. */
+/** A property of the key in the newest release, followed by its earlier values: `up to Kafka 2.4: 1000012`. */
 function overReleases(key: ConfigKey, textOf: (revision: KeyRevision) => string): string[] {
   const texts = [key, ...key.earlier].map(textOf);
   const former = key.earlier.flatMap((old, index) => (textOf(old) === texts[index] ? [] : `up to Kafka ${old.until}: ${textOf(old)}`));

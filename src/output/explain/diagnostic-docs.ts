@@ -1,7 +1,7 @@
 import type { DiagnosticCode } from '../../diagnostics.ts';
 import type { CodeDocs } from './code-docs.ts';
 
-/** For `explain CODE` and docs/diagnostics.md. */
+/** The explanation of each diagnostic, for `explain CODE` and docs/diagnostics.md. */
 export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'capture-unreadable': {
     what: "The file can't be opened, or isn't a capture.",

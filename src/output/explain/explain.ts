@@ -17,20 +17,20 @@ import { wrapLine } from '../tree/wrap-line.ts';
 import { wrapText } from '../wrap.ts';
 import { schemaJson } from './schema-json.ts';
 
-/** What to explain, and how it looks. */
+/** Which API version to explain, and how to format the text. */
 export interface ExplainOptions {
   readonly apiKey: number;
   readonly version: number;
-  /** Only this message of the two; null for both. */
+  /** Explain only the request or only the response; null for both. */
   readonly side: MessageSide | null;
-  /** Columns of the terminal, or null: meanings are cut to them. */
+  /** The terminal's width, to which field descriptions are cut; null without a terminal. */
   readonly width: number | null;
   readonly theme: Theme;
-  /** Reads batches of records; null where the API has none. */
+  /** Decodes record batches; null if the API has none. */
   readonly context?: MessageContext | null;
 }
 
-/** A message as the page shows it: its definition, its plan, and the frame of its smallest legal instance. */
+/** A request or response to explain: its definition, its compiled decoding plan, and its smallest valid frame as an example. */
 interface Sample {
   readonly definition: MessageDefinition;
   readonly plan: MessagePlan;
@@ -38,14 +38,14 @@ interface Sample {
 }
 
 const FACT_COLUMNS = 20;
-/** Columns of running text where there is no terminal to say. */
+/** The width at which text is wrapped if the output is not a terminal. */
 const PROSE_COLUMNS = 100;
-/** A page has no undecoded bytes. */
+/** The regions in the legend of the byte layout. The example frames have no undecoded bytes. */
 const pageRegions: ReadonlySet<Region> = new Set(regionOrder.filter((region) => region !== 'undecoded'));
 
 /**
- * The page about an API in one version: facts, and for request and response the byte layout and object tree of the smallest legal instance
- * and the message's schema. Null where neither has a schema in this version.
+ * The text that `explain API` prints for one version. After general facts, it shows the byte layout, tree and schema of the smallest
+ * valid request and response. Null if neither has a schema in this version.
  */
 export function explainPage(schemas: Schemas, options: ExplainOptions): string | null {
   const { apiKey, version, side, theme } = options;
@@ -100,7 +100,7 @@ function facts(apiKey: number, version: number, request: Sample | null, response
   return rows.map(([name, value]) => `- ${name.padEnd(FACT_COLUMNS)}- ${value}`);
 }
 
-/** The versions of the page, which is about Kafka 4, and which others captures of older releases may hold. */
+/** The versions that Kafka 4 supports, and the others that captures of older releases may contain. */
 function versionsText(sample: Sample | null): string {
   if (sample === null) return 'not in this version';
   const { validVersions, pageVersions = validVersions } = sample.definition;
@@ -143,7 +143,7 @@ function section(title: 'Request' | 'Response', { definition, plan, frame }: Sam
   ];
 }
 
-/** A line that goes on below, further in, where the terminal is too narrow for it. */
+/** Wraps a line that is too long for the terminal, and indents its continuation. */
 function fitted(line: string, width: number | null): string {
   return width === null ? line : wrapLine(line, width, `${/^ */.exec(line)}    `);
 }

@@ -2,7 +2,7 @@ import { quotaEntitiesOf, quotaKeys } from '../../protocol/schema/quotas.ts';
 import type { Theme } from '../theme.ts';
 import { sectionsPage } from './code-docs.ts';
 
-/** `QuotaConfig`, `KafkaApis`, KIP-599 and KIP-612 */
+/** What each quota key means, according to Kafka's `QuotaConfig` and `KafkaApis`, KIP-599 and KIP-612. */
 const meanings = new Map([
   [
     'producer_byte_rate',
@@ -31,7 +31,7 @@ const meanings = new Map([
   ],
 ]);
 
-/** The page of `explain KEY` for the key of a quota; null for other names. */
+/** The text that `explain KEY` prints for a quota key; null for other names. */
 export function quotaPage(key: string, width: number | null, theme: Theme): string | null {
   const [meaning, unit] = [meanings.get(key), quotaKeys.get(key)?.unit];
   if (meaning === undefined) return null;

@@ -2,7 +2,7 @@ import type { FieldDefinition, MessageDefinition, StructDefinition } from '../..
 import { hasVersion, parseVersions } from '../../protocol/schema/versions.ts';
 
 const INDENT = '  ';
-/** Members of a field's first line, in Kafka's order. */
+/** The JSON members on the first line of a field, in the order that Kafka's files use. */
 const factNames = [
   'name',
   'type',
@@ -16,8 +16,8 @@ const factNames = [
 ] as const;
 
 /**
- * A message definition in the form of Kafka's own message JSON, comments included, line by line. `version` says for which version it is shown:
- * one that Kafka 4 has is shown as Kafka 4 defines the message, an older one with what Kafka 4 removed.
+ * Formats a message definition as the lines of Kafka's own message JSON, including comments. If Kafka 4 supports `version`, this is
+ * Kafka 4's definition. For an older version it also has the parts that Kafka 4 removed.
  */
 export function schemaJson(definition: MessageDefinition, version: number): string[] {
   const { apiKey, type, listeners, name, comments = [], flexibleVersions, commonStructs } = definition;
@@ -57,7 +57,7 @@ function fieldLines(fields: readonly FieldDefinition[], indent: string, shown: s
   return visible.flatMap((field, index) => lines(field, indent, shown, index === visible.length - 1 ? '' : ','));
 }
 
-/** One field: what it is on the first line, its meaning on the next, then what it holds. */
+/** Formats one field: its name, type and versions on the first line, its description on the next, then its nested fields. */
 function lines(field: FieldDefinition, indent: string, shown: string, comma: string): string[] {
   const { about, fields } = field;
   const head = `${indent}{ ${factNames.flatMap((name) => memberOf(field, name)).join(', ')}`;
