@@ -57,6 +57,8 @@ export interface TopicFilter {
 /** Infers the names of topic ids from the traffic that is read ahead. */
 export interface TopicNamer {
   readonly observer: TrafficObserver;
+  /** Whether the next request of this API and version can't help to infer a name, and need not be decoded. */
+  skips(apiKey: number, apiVersion: number): boolean;
   /** Call this at the end of the captures: until then, later traffic may contradict an inferred name. */
   names(): Iterable<{ readonly id: string; readonly name: string }>;
 }

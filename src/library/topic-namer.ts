@@ -1,16 +1,47 @@
 import { ClusterReader } from '../analysis/read/cluster-reader.ts';
 import { fetchedVolumes } from '../analysis/read/fetch.ts';
 import { produces } from '../analysis/read/produce.ts';
+import type { Reader } from '../analysis/read/reader.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import type { TopicNamer } from '../dissection/interfaces.ts';
+import type { Outline } from '../protocol/decode/outline.ts';
+import { FETCH, PRODUCE } from '../protocol/schema/api-keys.ts';
 
-/** Infers the names of topic ids with the readers of `traffic` and `summary`, so that all commands infer the same names. */
+/** From this version on, Produce and Fetch identify topics by id (KIP-516). */
+const FIRST_VERSION_WITH_IDS = 13;
+/** The first exchanges are always read, since a batch may be produced by id before its topic is first seen by name. */
+const ALWAYS_READ_EXCHANGES = 256;
+
+/**
+ * Infers the names of topic ids with the readers of `traffic` and `summary`, so that all commands infer the same names.
+ *
+ * A name is inferred from a batch that is seen once with a topic id, and once with a name whose id is unknown. While there is no such name,
+ * requests with topic ids aren't decoded at all (`npm run bench -- --only busy`).
+ */
 export function createTopicNamer(): TopicNamer {
   const scope = new Scope(null);
+  const { traffic, topics } = scope.cluster;
+  let nameWithoutId: string | null = null;
+  let exchanges = 0;
+  const mayInfer = () => exchanges < ALWAYS_READ_EXCHANGES || (nameWithoutId !== null && !topics.hasStatedId(nameWithoutId));
+  const noteNames = (outline: Outline | null) => {
+    exchanges++;
+    for (const { topic, isId } of outline?.topics ?? []) if (!isId && !topics.hasStatedId(topic)) nameWithoutId = topic;
+  };
+  const reader: Reader = {
+    Produce(exchange, cluster) {
+      noteNames(exchange.requestOutline);
+      if (mayInfer()) produces.Produce?.(exchange, cluster);
+    },
+    Fetch(exchange, cluster) {
+      noteNames(exchange.responseOutline);
+      if (mayInfer()) fetchedVolumes.Fetch?.(exchange, cluster);
+    },
+  };
   return {
-    observer: new ClusterReader([produces, fetchedVolumes], scope),
+    observer: new ClusterReader([reader], scope),
+    skips: (apiKey, apiVersion) => (apiKey === PRODUCE || apiKey === FETCH) && apiVersion >= FIRST_VERSION_WITH_IDS && !mayInfer(),
     *names() {
-      const { traffic, topics } = scope.cluster;
       for (const { topic } of traffic.topics()) {
         const name = topics.name(topic);
         if (name !== topic) yield { id: topic, name };

@@ -63,6 +63,18 @@ for (const [source, naming] of Object.entries(sources)) {
   });
 }
 
+// Reading ahead skips the requests with topic ids while every topic name has an id.
+for (const [order, says] of Object.entries({
+  'by id first': [writeById(2), readByName(3)],
+  'by name first': [readByName(3), writeById(4)],
+})) {
+  test(`a name is inferred late in a capture, from a batch that is seen ${order}`, async (t) => {
+    const idle = range(300).map(() => fetch(1, { 'audit-0': {} }, {}, { version: 13 }));
+    const earlierRead = fetch(1.5, { 'orders-0': {} }, { 'orders-0': {} });
+    t.regex(await printed(t, ['--api', 'Produce', '-f', 'line'], [...idle, earlierRead, ...says]), /Produce orders-0: 3 records/);
+  });
+}
+
 test('a name is not inferred from a batch if later traffic contradicts it', async (t) => {
   // More than one piece of the file, so that reading ahead could pause.
   const filler = range(50).map(() => topicNames(3, 'x'.repeat(30_000)));

@@ -99,6 +99,11 @@ export class Topics {
     return this.#ids.get(this.key(name, server)) ?? this.batchNames.idOf(name) ?? null;
   }
 
+  /** Whether a message gave the id of the topic with this name. An inferred id doesn't count. */
+  hasStatedId(name: string): boolean {
+    return this.#ids.has(name);
+  }
+
   notePartitionCount(name: string, partitions: number, server: Server): void {
     const cluster = this.#clusterOf(name, server);
     const knownCluster = this.#clusterNumbers.get(name) ?? (this.#partitionCounts.has(name) ? 0 : cluster);

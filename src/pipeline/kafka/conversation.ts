@@ -1,5 +1,6 @@
 import type { Diagnostic, DiagnosticSink, Side } from '../../diagnostics.ts';
 import { MAX_KEPT_BYTES, MAX_PENDING_BYTES, MAX_PENDING_REQUESTS } from '../../limits.ts';
+import { recordApis } from '../../protocol/schema/api-keys.ts';
 import type { ScanStep } from '../../protocol/schema/scan-steps.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { copyPosition, nanosBetween, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
@@ -11,11 +12,12 @@ import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { BUDGET_STEP_BYTES } from './memory-budget.ts';
 import { type PendingRequest, PendingRequests } from './pending.ts';
 import { QueueDelay } from './queue-delay.ts';
+import type { SmallFramePool } from './small-frame-pool.ts';
 
 /** The settings and sinks of the Kafka stage, shared by all connections of a run. */
 export interface KafkaOptions {
   /** Whether the exchanges of an API are wanted. Only their frames are collected and passed to `exchanges`. */
-  wantsApi(apiKey: number): boolean;
+  wantsApi(apiKey: number, apiVersion: number): boolean;
   /** Further APIs that are wanted on some connections only. */
   readonly wantsApiOn?: (connection: KafkaConnection, apiKey: number) => boolean;
   /** How to scan a frame whose records aren't needed; null, or absent, for a frame that is needed whole. */
@@ -49,6 +51,7 @@ export class Conversation implements BufferOwner {
   readonly queueDelay = new QueueDelay();
   readonly options: KafkaOptions;
   readonly counts: FrameCounts;
+  readonly smallFrames: SmallFramePool;
   /** SaslHandshake v0 was sent. Raw SASL tokens of any content and size follow, at least until the server has answered one. */
   tokensFollow = false;
   /** A token was answered, or bytes may be missing. From then on, a frame that looks like a request is treated as one. */
@@ -80,6 +83,7 @@ export class Conversation implements BufferOwner {
     this.#tcp = tcp;
     this.#client = client;
     this.#budget = budget;
+    this.smallFrames = budget.smallFrames;
     this.connection = connection;
     this.options = options;
     this.counts = counts;
@@ -153,7 +157,11 @@ export class Conversation implements BufferOwner {
     if (frame === null) return;
     this.#updateBudget();
     if (request.frame === null) request.response = frame;
-    else this.#emit(request, request.frame, frame, null, waited);
+    else {
+      this.#emit(request, request.frame, frame, null, waited);
+      // No receiver keeps the frame of a Produce or Fetch beyond its exchange.
+      if (recordApis.has(request.apiKey)) this.smallFrames.release(request.frame.bytes);
+    }
   }
 
   get keptBytes(): number {

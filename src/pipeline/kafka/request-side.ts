@@ -141,7 +141,8 @@ export class RequestSide extends ConversationSide {
       after: null,
       keptBytes: 0,
       apiKey,
-      isWanted: conversation.options.wantsApi(apiKey) || conversation.options.wantsApiOn?.(conversation.connection, apiKey) === true,
+      isWanted:
+        conversation.options.wantsApi(apiKey, apiVersion) || conversation.options.wantsApiOn?.(conversation.connection, apiKey) === true,
       ordinal: this.#requests++,
       gapsBefore: conversation.responseGaps,
       last: null,
