@@ -11,7 +11,11 @@ const NOT_PRINTABLE_ASCII = /[^ -~]/;
  * Backslashes are not escaped, so that paths look as they were typed.
  */
 export function safeText(text: string): string {
-  return NOT_PRINTABLE_ASCII.test(text) ? text.replace(UNSAFE, escapeUnit) : text;
+  return isPrintableAscii(text) ? text : text.replace(UNSAFE, escapeUnit);
+}
+
+export function isPrintableAscii(text: string): boolean {
+  return !NOT_PRINTABLE_ASCII.test(text);
 }
 
 /** JSON that is safe on a terminal. Unsafe characters occur only inside strings, so escaping them doesn't change the value. */

@@ -9,7 +9,7 @@ import type { Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts
 import { configApis } from '../../protocol/decode/secrets.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
-import { safeText } from '../safe-text.ts';
+import { isPrintableAscii, safeText } from '../safe-text.ts';
 import { ShortNames } from '../short-names.ts';
 import { columnsOf, fitEnd, fitText, quoteUtf8 } from '../text.ts';
 import { paint, type Style, type Theme } from '../theme.ts';
@@ -42,6 +42,7 @@ interface Columns {
 /** Text that is cached per connection: the client id, and the cells before and after it. */
 interface ConnectionCells extends Pick<Exchange, 'clientId'> {
   readonly id: string;
+  readonly paddedId: string;
   readonly client: string;
   readonly server: string;
 }
@@ -98,14 +99,35 @@ export class LinePrinter {
   }
 
   print(decoded: DecodedExchange): void {
+    const description = this.#describer.describe(decoded);
+    if (!this.#isLimited) this.#out.utf8(this.#wholeLine(decoded, description));
+    else if (configApis.has((decoded.forwarded ?? decoded.exchange).apiKey))
+      this.#out.utf8(`${uncutLine(this.#cellsOf(decoded), description, this.#theme)}\n`);
+    else this.#out.utf8(this.#fittedLine(decoded, description));
+  }
+
+  /** A line for a pipe or a file, in which nothing is truncated. Benchmark: `npm run bench -- --only chatty`. */
+  #wholeLine(decoded: DecodedExchange, description: Description): string {
     const { exchange, number } = decoded;
     const theme = this.#theme;
     const columns = this.#columns;
-    const description = this.#describer.describe(decoded);
-    if (this.#isLimited && configApis.has((decoded.forwarded ?? exchange).apiKey)) {
-      this.#out.utf8(`${uncutLine(this.#cellsOf(decoded), description, theme)}\n`);
-      return;
-    }
+    const { client, paddedId, server } = this.#connectionCellsOf(exchange);
+    const numberCell = paint(theme.span, String(number).padStart(columns.number));
+    const time = paint(theme.span, timeCell(decoded, this.#times, columns.time).padEnd(columns.time));
+    const version = paint(theme.span, `v${exchange.apiVersion}`.padEnd(columns.version));
+    const asked = paint(theme.type, safeCell(askedText(description, phraseText(description.request)), columns.asked));
+    const arrow = arrowBefore(exchange);
+    const answerText = arrow + safeCell(phraseText(description.response), columns.answer - arrow.length);
+    const answer = paint(description.isBad ? theme.bad : theme.value, answerText);
+    const latency = latencyCell(exchange, columns.latency).padStart(columns.latency);
+    return `${numberCell} ${time} ${client} ${paddedId} ${server} ${version} ${asked} ${answer} ${latency}\n`;
+  }
+
+  /** A line for a terminal, truncated to its width. */
+  #fittedLine(decoded: DecodedExchange, description: Description): string {
+    const { exchange, number } = decoded;
+    const theme = this.#theme;
+    const columns = this.#columns;
     const { id, client, server } = this.#connectionCellsOf(exchange);
     const [asked, answer] = this.#texts(decoded, description);
     // A long client id may use the columns that the request and response texts leave free.
@@ -117,12 +139,12 @@ export class LinePrinter {
       paint(theme.span, String(number).padStart(columns.number)),
       this.#cell(timeCell(decoded, this.#times, columns.time), columns.time, theme.span),
       client,
-      this.#cell(this.#isLimited ? this.#names.name(id, columns.clientId + taken) : id, columns.clientId + taken, theme.value),
+      this.#cell(this.#names.name(id, columns.clientId + taken), columns.clientId + taken, theme.value),
       server,
       this.#cell(`v${exchange.apiVersion}`, columns.version, theme.span),
       this.#outcome(asked, answer, latencyCell(exchange, columns.latency), taken),
     );
-    this.#out.utf8(`${line}\n`);
+    return `${line}\n`;
   }
 
   /** The cells of a line about configs, at the columns that they have in every other line. */
@@ -167,7 +189,8 @@ export class LinePrinter {
       this.#cell(`s${connection.stream}`, columns.stream, theme.span),
       this.#endCell(clientText(this.#endpoint(connection.client), columns.client), columns.client, theme.name),
     );
-    const cells = { clientId, id, client, server: this.#endCell(this.#endpoint(connection.server), columns.server, theme.span) };
+    const paddedId = paint(theme.value, padded(id, columns.clientId));
+    const cells = { clientId, id, paddedId, client, server: this.#endCell(this.#endpoint(connection.server), columns.server, theme.span) };
     if (id.length <= UNLIMITED_COLUMNS) this.#connectionCells.set(connection, cells);
     return cells;
   }
@@ -175,11 +198,9 @@ export class LinePrinter {
   /** The request and response texts, with their details if there is room. */
   #texts(decoded: DecodedExchange, description: Description): [asked: string, answer: Answer] {
     const { request, response, isBad } = description;
-    // Requests of other APIs often fill their column, so an arrow separates them from the response.
-    const arrow = decoded.exchange.apiKey === DESCRIBE_CONFIGS ? '' : ARROW;
+    const arrow = arrowBefore(decoded.exchange);
     const long = askedText(description, phraseText(request));
     const full = arrow + phraseText(response);
-    if (!this.#isLimited) return [safeText(long), { text: safeText(full), isBad }];
     const room = this.#columns.asked + this.#columns.answer;
     const short = askedText(description);
     const text = Math.max(short.length, this.#columns.asked) + full.length <= room ? full : arrow + response.text;
@@ -195,9 +216,6 @@ export class LinePrinter {
     const columns = this.#columns;
     const style = answer.isBad ? theme.bad : theme.value;
     const { text } = answer;
-    if (!this.#isLimited) {
-      return `${paint(theme.type, padded(asked, columns.asked))} ${paint(style, padded(text, columns.answer))} ${latency.padStart(columns.latency)}`;
-    }
     const both = columns.asked + columns.answer - taken;
     const left = both - columnsOf(text);
     const shown = padded(
@@ -275,6 +293,16 @@ function latencyCell(exchange: Exchange, columns: number): string {
   if (millis === null) return '-';
   if (columns < LATENCY_LENGTH) return millisText(millis);
   return Math.abs(millis) < 1000 ? exactMillisText(millis) : `${(millis / 1000).toFixed(3)} s`;
+}
+
+/** Requests of other APIs than DescribeConfigs often fill their column, so an arrow separates them from the response. */
+function arrowBefore({ apiKey }: Exchange): string {
+  return apiKey === DESCRIBE_CONFIGS ? '' : ARROW;
+}
+
+/** Escapes and pads a text. Printable ASCII, which nearly all text is, needs neither escaping nor measuring. */
+function safeCell(text: string, columns: number): string {
+  return isPrintableAscii(text) ? text.padEnd(columns) : padded(safeText(text), columns);
 }
 
 function padded(text: string, columns: number): string {
