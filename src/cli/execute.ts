@@ -19,8 +19,11 @@ import { packageVersion } from './version.ts';
 /** The argument with which the shell completion scripts ask for completions. */
 const COMPLETION_FLAG = '--get-yargs-completions';
 
+/** `hasOtherApis`: the command line has `--api`, so that more than DescribeConfigs may be decoded. */
+type BeforeRun = (command: Command, hasOtherApis: boolean) => void;
+
 /** Runs a command line and returns its exit code, without ending the process. Errors are reported on stderr, not thrown. */
-export function execute(args: readonly string[], streams: Streams, beforeRun?: (command: Command) => void): Promise<ExitCode> {
+export function execute(args: readonly string[], streams: Streams, beforeRun?: BeforeRun): Promise<ExitCode> {
   return dispatch(args, streams, beforeRun).catch((error) => fail(error, streams));
 }
 
@@ -31,7 +34,7 @@ export async function fail(error: unknown, streams: Streams): Promise<ExitCode> 
 }
 
 /** Modules are imported on demand, so that a run loads only the code of its own command. */
-async function dispatch(args: readonly string[], streams: Streams, beforeRun?: (command: Command) => void): Promise<ExitCode> {
+async function dispatch(args: readonly string[], streams: Streams, beforeRun?: BeforeRun): Promise<ExitCode> {
   if (args[0] === COMPLETION_FLAG) {
     const { completions } = await import('./arguments/completion.ts');
     print(streams, completions(args.slice(1)));
@@ -40,7 +43,7 @@ async function dispatch(args: readonly string[], streams: Streams, beforeRun?: (
   const line = readCommandLine(args);
   if (line.asksFor === 'run') {
     const { run } = await line.command.load();
-    beforeRun?.(line.command);
+    beforeRun?.(line.command, line.parsed['api'] !== undefined);
     return run(line.parsed, streams);
   }
   if (line.asksFor === 'version') print(streams, `${packageVersion()}\n`);

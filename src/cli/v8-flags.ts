@@ -15,8 +15,10 @@ const SERIAL_SCAVENGE = '--no-parallel-scavenge';
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200 --max-inlined-bytecode-size-small=70';
 
 /** To be called once, before the command runs: Node warns against changing flags later. */
-export function setV8Flags({ keepsModel }: Command): void {
+export function setV8Flags({ keepsModel }: Command, hasOtherApis: boolean): void {
   const set = (...flags: string[]) => process.getBuiltinModule('node:v8').setFlagsFromString(flags.join(' '));
   if (keepsModel) set(SMALL_YOUNG_GENERATION, SLOW_HEAP_GROWTH, SERIAL_SCAVENGE, LESS_INLINING);
-  else if (Number.parseInt(process.versions.node, 10) >= 22) set(SMALL_YOUNG_GENERATION);
+  else if (Number.parseInt(process.versions.node, 10) >= 22) set(SMALL_YOUNG_GENERATION, LESS_INLINING);
+  // On Node 20, setting any flag slows the start by more than a short run gains.
+  else if (hasOtherApis) set(LESS_INLINING);
 }

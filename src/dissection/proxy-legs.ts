@@ -13,49 +13,66 @@ interface InFlight extends RequestHead {
   readonly connection: KafkaConnection;
 }
 
+interface Leg {
+  /** Counted up to {@link REMEMBERED}. */
+  requests: number;
+  /** Whether it is a proxy's leg to the broker, as far as its requests have shown. */
+  isForwarded: boolean;
+  readonly inFlight: InFlight[];
+}
+
 /**
  * Finds connections from a TCP proxy to a broker whose other leg, from the client to the proxy, is in the capture too. Such a connection
  * repeats requests that are still pending on the client's leg.
  */
 export class ProxyLegs {
-  readonly #requests = new WeakMap<KafkaConnection, number>();
-  readonly #forwarded = new WeakSet<KafkaConnection>();
-  readonly #inFlight: InFlight[] = [];
+  readonly #legs = new WeakMap<KafkaConnection, Leg>();
+  /** The requests of all connections, oldest first. */
+  readonly #inFlight = new Set<InFlight>();
 
-  /** Whether a connection is a proxy's leg to the broker, as far as its requests have shown. */
   has(connection: KafkaConnection): boolean {
-    return this.#forwarded.has(connection);
+    return this.#legs.get(connection)?.isForwarded ?? false;
   }
 
   /** Sets `duplicateOf` to the client's leg if the request repeats one of that leg, and clears it again at a request that doesn't. */
   began(connection: KafkaConnection, head: RequestHead): void {
-    const earlier = this.#requests.get(connection) ?? 0;
-    if (earlier >= REMEMBERED || (connection.duplicateOf !== undefined && !this.has(connection))) return;
-    this.#requests.set(connection, earlier + 1);
+    const leg = this.#legs.get(connection) ?? this.#add(connection);
+    if (leg.requests >= REMEMBERED || (connection.duplicateOf !== undefined && !leg.isForwarded)) return;
+    const earlier = leg.requests++;
     // The client may have sent the first request before the capture began.
-    const isUndecided = this.has(connection) ? earlier < COMPARED : earlier < (connection.fromStart ? 1 : 2);
-    if (isUndecided) this.#compare(connection, head);
-    if (this.has(connection)) return;
+    const isUndecided = leg.isForwarded ? earlier < COMPARED : earlier < (connection.fromStart ? 1 : 2);
+    if (isUndecided) this.#compare(connection, leg, head);
+    if (leg.isForwarded) return;
     const { apiKey, correlationId, bytes, clientId } = head;
-    if (this.#inFlight.push({ connection, apiKey, correlationId, bytes, clientId }) > MAX_IN_FLIGHT) this.#inFlight.shift();
+    const request = { connection, apiKey, correlationId, bytes, clientId };
+    leg.inFlight.push(request);
+    if (this.#inFlight.add(request).size > MAX_IN_FLIGHT) this.#inFlight.delete(this.#inFlight.values().next().value as InFlight);
   }
 
   ended({ connection, apiKey, requestBytes, response }: Call): void {
     // A Produce with acks=0 ends before the proxy has forwarded it.
-    if (response === null || this.#inFlight.length === 0) return;
-    const index = this.#inFlight.findIndex(
-      (each) => each.connection === connection && each.apiKey === apiKey && each.bytes === requestBytes,
-    );
-    if (index >= 0) this.#inFlight.splice(index, 1);
+    const inFlight = response === null ? undefined : this.#legs.get(connection)?.inFlight;
+    if (inFlight === undefined || inFlight.length === 0) return;
+    const index = inFlight.findIndex((each) => each.apiKey === apiKey && each.bytes === requestBytes);
+    if (index >= 0) this.#inFlight.delete(inFlight.splice(index, 1)[0] as InFlight);
   }
 
-  #compare(connection: KafkaConnection, head: RequestHead): void {
-    const original = this.#inFlight.find((other) => isSameRequest(other, head) && forwards(connection, other.connection));
-    if (original !== undefined) {
-      const { stream, client, server } = original.connection;
+  #add(connection: KafkaConnection): Leg {
+    const leg = { requests: 0, isForwarded: false, inFlight: [] };
+    this.#legs.set(connection, leg);
+    return leg;
+  }
+
+  #compare(connection: KafkaConnection, leg: Leg, head: RequestHead): void {
+    for (const other of this.#inFlight) {
+      if (!isSameRequest(other, head) || !forwards(connection, other.connection)) continue;
+      const { stream, client, server } = other.connection;
       connection.duplicateOf = { stream, client, server };
-      this.#forwarded.add(connection);
-    } else if (this.#forwarded.delete(connection)) delete connection.duplicateOf;
+      leg.isForwarded = true;
+      return;
+    }
+    if (leg.isForwarded) delete connection.duplicateOf;
+    leg.isForwarded = false;
   }
 }
 

@@ -53,8 +53,8 @@ export class PathUse {
   }
 
   addSlowProduce(origin: Origin, millis: number): void {
-    const all = [...this.slowestProduces, { origin, millis }];
-    this.slowestProduces = all.sort((one, other) => other.millis - one.millis).slice(0, SLOWEST_KEPT);
+    const at = this.slowestProduces.findLastIndex((each) => each.millis >= millis) + 1;
+    this.slowestProduces = this.slowestProduces.toSpliced(at, 0, { origin, millis }).slice(0, SLOWEST_KEPT);
   }
 }
 

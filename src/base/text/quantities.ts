@@ -13,8 +13,12 @@ const tenths = (value: number) => Number(value.toFixed(1));
 /** `7,221` */
 export function countText(count: number): string {
   // The line format prints a count for each Produce, and toLocaleString is slow, especially on its first call.
-  if (!Number.isSafeInteger(count) || count < 0) return count.toLocaleString('en');
+  if (!Number.isSafeInteger(count) || count < 0) return isShortDecimal(count) ? `${count}` : count.toLocaleString('en');
   return count < 1000 ? `${count}` : `${countText(Math.floor(count / 1000))},${String(count % 1000).padStart(3, '0')}`;
+}
+
+function isShortDecimal(value: number): boolean {
+  return Math.abs(value) < 1000 && Number(value.toFixed(3)) === value;
 }
 
 /** `topic` for one, else `topics`. */

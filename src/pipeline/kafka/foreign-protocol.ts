@@ -57,8 +57,12 @@ export function foreignProtocol(bytes: Uint8Array, start: number, end: number, i
   if (first === 0 && isZooKeeperRequest(bytes, start, end)) return { name: 'ZooKeeper', detail: "a ZooKeeper client's session" };
   if (first < FIRST_TLS_TYPE) return null;
   if (isTlsRecord(bytes, start)) return { name: 'TLS', detail: tlsDetail(bytes, start, end) };
-  const word = String.fromCharCode(...bytes.subarray(start, start + 4));
-  if (inMiddle && !isWholeLine(bytes, start, end)) return null;
+  const named = textProtocol(String.fromCharCode(...bytes.subarray(start, start + 4)));
+  return named === null || (inMiddle && !isWholeLine(bytes, start, end)) ? null : named;
+}
+
+/** The protocol whose lines begin with these four characters. */
+function textProtocol(word: string): ForeignProtocol | null {
   if (HTTP_STARTS.includes(word)) return { name: 'HTTP', detail: 'HTTP' };
   if (word === 'SSH-') return { name: 'SSH', detail: 'SSH' };
   if (ZOOKEEPER_WORDS.includes(word)) return { name: 'ZooKeeper', detail: `ZooKeeper's four-letter word "${word}"` };

@@ -102,13 +102,13 @@ export class ResponseSide extends ConversationSide {
   #use(request: PendingRequest, bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
     const scan = this.isWorthScanning(frame) ? this.scanSpec() : null;
     if (scan !== null) return scan;
-    const isAsked = request.isWanted || this.#candidates.some((each) => each.isWanted);
-    if (isAsked && this.isTooLarge(frame)) {
+    const isWanted = request.isWanted || this.#candidates.some((each) => each.isWanted);
+    if (isWanted && this.isTooLarge(frame)) {
       this.onDamagedFrame(bytes, start, start + available, frame, 'frame-too-large');
       return FrameUse.skip;
     }
     const isVersions = request.apiKey === API_VERSIONS && frame.size <= MAX_API_VERSIONS_BYTES;
-    return isAsked || isVersions ? FrameUse.collect : FrameUse.skip;
+    return isWanted || isVersions ? FrameUse.collect : FrameUse.skip;
   }
 
   onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {

@@ -237,8 +237,10 @@ export class Delivery {
     else if (segment.fin) this.#finish(direction, segment.position);
   }
 
-  #deliverPart({ bytes, position }: HeldSegment, direction: Direction, start: number, end: number): void {
-    if (this.openSink().wants(direction, end - start)) this.half(direction).rememberSum(end - start, internetSum(bytes, start, end));
+  #deliverPart({ bytes, sum, position }: HeldSegment, direction: Direction, start: number, end: number): void {
+    const length = end - start;
+    if (this.openSink().wants(direction, length))
+      this.half(direction).rememberSum(length, length === bytes.length ? sum : internetSum(bytes, start, end));
     this.deliver(direction, bytes, start, end, position);
   }
 

@@ -16,6 +16,8 @@ export class HeldSegment {
   /** The acknowledgment number: the data that this segment responds to lies before it. Null without the ACK flag, or if damaged. */
   readonly ack: number | null;
   readonly bytes: Uint8Array;
+  /** The Internet checksum of `bytes`. It is computed in the read buffer, where that is ten times as fast. */
+  readonly sum: number;
   readonly fin: boolean;
   readonly rst: boolean;
   /** The checksum is wrong, although this direction's checksums are mostly right. The segment is used only if no other copy arrives. */
@@ -32,6 +34,7 @@ export class HeldSegment {
     this.end = seqAdd(seq, segment.payloadLength);
     this.ack = (segment.flags & TcpFlag.ack) === 0 || damaged ? null : segment.ack;
     this.bytes = new Uint8Array(segment.bytes.subarray(segment.start, segment.end));
+    this.sum = segment.payloadSum();
     this.fin = !damaged && (segment.flags & TcpFlag.fin) !== 0;
     this.rst = kind === 'reset';
     this.damaged = damaged;

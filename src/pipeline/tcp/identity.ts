@@ -65,7 +65,13 @@ export function isPortReuse(connection: ConnectionState, segment: Segment, direc
   if (segment.seq === half.next && !connection.closed) return false;
   // One byte may be a keep-alive.
   if (segment.payloadLength < 2 || (segment.flags & STATE_FLAGS) !== TcpFlag.ack) return false;
-  if (connection.delivery.isIgnored || half.checksums.isDamaged(segment)) return false;
+  // The checksum comes last, because it takes longest.
+  return !connection.delivery.isIgnored && hasForeignNumbers(connection, segment, direction) && !half.checksums.isDamaged(segment);
+}
+
+/** Whether the sequence and acknowledgment numbers of a segment don't fit the connection. After a silence, one of the two is enough. */
+function hasForeignNumbers(connection: ConnectionState, segment: Segment, direction: Direction): boolean {
+  const half = connection.half(direction);
   if (outOfWindowCount(connection, segment, direction, MAX_HELD_BYTES) === 2) return true;
   if (!isSilent(connection, segment.packet)) return false;
   if (outOfWindowCount(connection, segment, direction, MAX_WINDOW_BYTES) > 0) return true;

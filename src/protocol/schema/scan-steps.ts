@@ -34,8 +34,11 @@ const compiled = new WeakMap<MessagePlan, readonly ScanStep[] | null>();
  * any byte. Null for a message without records.
  */
 export function scanSteps(plan: MessagePlan): readonly ScanStep[] | null {
-  if (!compiled.has(plan)) compiled.set(plan, plan.nodes.some(({ kind }) => kind === Kind.records) ? flatten(plan) : null);
-  return compiled.get(plan) ?? null;
+  const known = compiled.get(plan);
+  if (known !== undefined) return known;
+  const steps = plan.nodes.some(({ kind }) => kind === Kind.records) ? flatten(plan) : null;
+  compiled.set(plan, steps);
+  return steps;
 }
 
 function flatten(plan: MessagePlan): ScanStep[] {

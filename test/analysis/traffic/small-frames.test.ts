@@ -1,5 +1,6 @@
 import test from 'ava';
 import { traffic } from '../../../src/index.ts';
+import { SmallFramePool } from '../../../src/pipeline/kafka/small-frame-pool.ts';
 import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
 import { captureOf, frame } from '../lab.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
@@ -32,4 +33,15 @@ test('overlapping requests of one size keep their own bytes', async (t) => {
     says: [produce(at, { [`${topic}-0`]: { records: [batch(2)] } }, { takes: 2.5 })],
   }));
   t.deepEqual(await flowsIn(captureOf(...talks)), Object.fromEntries(topics.map((topic) => [topic, 2])));
+});
+
+test('the array of a frame is reused only after its release, and only once', (t) => {
+  const pool = new SmallFramePool();
+  const bytes = Uint8Array.of(1, 2, 3, 4);
+  const first = pool.copy(bytes, 0, 2);
+  t.not(pool.copy(bytes, 0, 2), first);
+  pool.release(first);
+  t.is(pool.copy(bytes, 2, 4), first);
+  t.not(pool.copy(bytes, 0, 2), first);
+  t.deepEqual([...first], [3, 4]);
 });

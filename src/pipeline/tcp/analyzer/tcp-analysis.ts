@@ -87,6 +87,8 @@ export class TcpAnalysis implements StallSink {
   #firstToAlert: Side | null = null;
   /** The client's `Sender` for each tap; null while the reassembler doesn't follow the connection. */
   #senders: Map<Tap, Sender> | null = new Map();
+  /** The last one that was looked up. Most captures have only one tap. */
+  #lastClient: Sender | null = null;
   #clocks: ClockProbes | null = null;
 
   constructor(
@@ -161,12 +163,13 @@ export class TcpAnalysis implements StallSink {
 
   #senderAt(tap: Tap, side: Direction): Sender | null {
     if (this.#senders === null || tap.details.ttl === 0) return null;
-    let client = this.#senders.get(tap);
+    let client = this.#lastClient?.tap === tap ? this.#lastClient : this.#senders.get(tap);
     if (client === undefined) {
       const isKnown = this.#byClient.isHeard || this.#byServer.isHeard;
       client = new Sender(this.path.viewAt(tap.index), tap, this, isKnown ? this.#analyzer.millisOf(this.#last) : tap.startedAt);
       this.#senders.set(tap, client);
     }
+    this.#lastClient = client;
     return side === CLIENT ? client : client.peer;
   }
 
@@ -305,6 +308,7 @@ export class TcpAnalysis implements StallSink {
     if (this.#senders === null) return;
     for (const { stall, sender, tap } of this.openStalls()) this.stalled(stall, sender, tap);
     this.#senders = null;
+    this.#lastClient = null;
     this.#closingStalls = NO_STALLS;
   }
 
@@ -313,6 +317,7 @@ export class TcpAnalysis implements StallSink {
     if (key !== this.key) this.clientDirection = (this.clientDirection ^ this.key.directionOf(segment)) as Direction;
     this.key = key;
     this.#senders = new Map();
+    this.#lastClient = null;
   }
 
   /** After {@link resume}, switches to the new entry's lifetime, unless the connection has already ended. */
