@@ -51,6 +51,5 @@ function line({ row, what, value, unit, target }: Figure): string {
 }
 
 function amount(value: number, unit: Figure['unit']): string {
-  if (unit === '×' && value < 1) return `1/${(1 / value).toFixed(1)}`;
-  return unit === '×' ? `${value.toFixed(2)}×` : `${value.toFixed(unit === 'ms' ? 1 : 0)} ${unit}`;
+  return unit === '×' ? `${value.toFixed(2)}×` : `${value.toFixed(unit === 'ms' || unit === 's' ? 1 : 0)} ${unit}`;
 }

@@ -12,7 +12,7 @@ export interface Figure {
   readonly row: string;
   readonly what: string;
   readonly value: number;
-  readonly unit: '×' | 'MB' | 'ns' | 'ms';
+  readonly unit: '×' | 'MB' | 'ns' | 'ms' | 's';
   /** The most it should be; null where it is only told. */
   readonly target: number | null;
 }
@@ -46,6 +46,7 @@ const REAL_COMMANDS = [
 
 /** Rows of the table, each of which makes its captures and runs its commands. */
 export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>> = {
+  wire: secondsPerGigabyte,
   busy: (scale) => realTraffic('busy', scale),
   chatty: (scale) => realTraffic('chatty', scale),
   'mix-1500': async ({ fraction, runs }) => {
@@ -164,7 +165,28 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   },
 };
 
-async function realTraffic(name: Recording, { fraction, runs }: Scale): Promise<Figure[]> {
+/** The figures of the README: how long a user waits. Only the ratios have baselines, since seconds depend on the machine. */
+async function secondsPerGigabyte({ fraction, runs }: Scale): Promise<Figure[]> {
+  const file = await captureOf('wire', fraction);
+  const commands = {
+    default: ndjson(file),
+    summary: [...DISSECT, 'summary', ...NDJSON, file] as const,
+    tcpdump: tcpdump(file),
+    tshark: tshark(file, brokerPort('wire')),
+  };
+  const costs = await measure(commands, runs);
+  return [
+    ...Object.entries(costs).flatMap(([name, cost]) => [
+      figure('wire', `${name}, wall`, cost.wallSeconds, 's', null),
+      figure('wire', `${name}, CPU`, cost.cpuSeconds, 's', null),
+    ]),
+    figure('wire', 'default, CPU / tcpdump', costs.default.cpuSeconds / costs.tcpdump.cpuSeconds, '×', null),
+    figure('wire', 'summary, CPU / tcpdump', costs.summary.cpuSeconds / costs.tcpdump.cpuSeconds, '×', null),
+    figure('wire', 'summary, peak memory', costs.summary.peakMegabytes, 'MB', 200),
+  ];
+}
+
+async function realTraffic(name: Exclude<Recording, 'wire'>, { fraction, runs }: Scale): Promise<Figure[]> {
   const file = await captureOf(name, fraction);
   const figures: Figure[] = [];
   let peak = 0;
@@ -203,8 +225,8 @@ function tcpdump(file: string): Command {
   return ['tcpdump', '-r', file, '-w', '/dev/null'];
 }
 
-function tshark(file: string): Command {
-  return ['tshark', '-r', file, '-d', 'tcp.port==9092,kafka', '-Y', 'kafka.api_key==32'];
+function tshark(file: string, port = 9092): Command {
+  return ['tshark', '-n', '-r', file, '-d', `tcp.port==${port},kafka`, '-Y', 'kafka.api_key==32'];
 }
 
 function writeLines(capture: string, lines: string): void {

@@ -1,17 +1,23 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { decompress } from 'fzstd';
+import { foldInternetSum, internetSum } from '../../../src/base/wire/checksum.ts';
 
 const FILE_HEADER_BYTES = 24;
 const RECORD_HEADER_BYTES = 16;
 /** Offsets in a pcap record of Ethernet and IPv4 without options. */
+const IP_HEADER = 30;
+const IP_CHECKSUM = 40;
 const SOURCE_ADDRESS = 42;
 const DESTINATION_ADDRESS = 46;
+const TCP_HEADER = 50;
 const DESTINATION_PORT = 52;
+const TCP_CHECKSUM = 66;
+const TCP = 6;
 /** 10.0.0.1 */
 const FIRST_CLIENT = 0x0a000001;
 
-/** Busy has large batches in every codec, chatty tiny requests. */
-export type Recording = 'busy' | 'chatty';
+/** Wire has medium batches at MTU 1500, busy large batches in every codec, and chatty tiny requests. */
+export type Recording = 'wire' | 'busy' | 'chatty';
 
 function readRecording(name: Recording): Buffer {
   return Buffer.from(decompress(readFileSync(`test/bench/recordings/${name}.pcap.zst`)));
@@ -36,7 +42,18 @@ export function repeatRecording(name: Recording, path: string, bytes: number): v
     for (const packet of packets) {
       packet.writeUInt32LE(packet.readUInt32LE() + seconds);
       packet.writeUInt32BE(FIRST_CLIENT + copy, packet.readUInt16BE(DESTINATION_PORT) === port ? SOURCE_ADDRESS : DESTINATION_ADDRESS);
+      if (name === 'wire') setChecksums(packet);
     }
     appendFileSync(path, recording.subarray(FILE_HEADER_BYTES));
   }
+}
+
+/** Loopback leaves the checksums out. With the right ones, as on a real network, the benchmark includes the time to verify them. */
+function setChecksums(packet: Buffer): void {
+  const end = RECORD_HEADER_BYTES + packet.readUInt32LE(8);
+  packet.writeUInt16BE(0, IP_CHECKSUM);
+  packet.writeUInt16BE(0xffff - internetSum(packet, IP_HEADER, TCP_HEADER), IP_CHECKSUM);
+  packet.writeUInt16BE(0, TCP_CHECKSUM);
+  // The pseudo-header is the two addresses, the protocol and the length (RFC 9293, section 3.1).
+  packet.writeUInt16BE(0xffff - foldInternetSum(internetSum(packet, SOURCE_ADDRESS, end) + TCP + end - TCP_HEADER), TCP_CHECKSUM);
 }
