@@ -31,6 +31,12 @@ export function parseLines<T = Line>(ndjson: string): T[] {
 /** Files that other tests use too. */
 const elsewhere: Readonly<Record<string, string>> = {
   'incident/orders-retention.pcap': 'captures/incident-orders-retention.pcap.gz',
+  'findings/one-group-for-two-topics.pcap.gz': 'test/data/findings/one-group-for-two-topics.pcap.gz',
+  'findings/restart-waits-for-the-dead.pcap.gz': 'test/data/findings/restart-waits-for-the-dead.pcap.gz',
+  'findings/healthy-at-client.pcap.gz': 'test/data/findings/healthy-at-client.pcap.gz',
+  'network/far-at-client.pcap.gz': 'test/data/network/far-at-client.pcap.gz',
+  'network/loss-at-client.pcap.gz': 'test/data/network/loss-at-client.pcap.gz',
+  'network/reader-stopped-headers.pcap.gz': 'test/data/network/reader-stopped-headers.pcap.gz',
   'tls/tls1.2-franz.pcap': 'test/data/tls/tls1.2-franz.pcap',
   'tls/tls1.2-franz.keylog': 'test/data/tls/tls1.2-franz.keylog',
 };

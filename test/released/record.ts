@@ -6,9 +6,11 @@ import { argumentsOf, type CommandLine, type Line, outcomeOf, parseLines } from 
 
 // Records what a release does with command lines: see test/data/released/README.md.
 
-/** A finding's sentence and suggested command are for people, and its id holds within one run. */
-const withoutProse = (line: Line) =>
-  line['type'] === 'finding' ? { ...line, text: null, see: null, id: undefined, causedBy: undefined } : line;
+/** Sentences and suggested commands are for people and may change. A finding's id is valid only within one run. */
+function withoutProse(line: Line): Line {
+  if (line['type'] === 'finding') return { ...line, text: null, see: null, id: undefined, causedBy: undefined };
+  return line['type'] === 'step' ? { ...line, text: null } : line;
+}
 
 const [script = 'bin/kafka-dissect.js'] = process.argv.slice(2);
 const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-'));

@@ -4,6 +4,9 @@ import { firstMistake } from '../helpers/record-schema.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { parseLines, RELEASED, readRecorded } from './command-lines.ts';
 
+/** Stand-ins for the members that record.ts leaves out. */
+const PROSE: Record<string, object> = { finding: { text: '', see: [] }, step: { text: '' } };
+
 const files = (ending: string) => readdirSync(RELEASED).filter((name) => name.endsWith(ending));
 const read = (name: string) => readFileSync(`${RELEASED}/${name}`, 'utf8');
 
@@ -14,7 +17,7 @@ for (const name of files('.ndjson')) {
 for (const name of files('.commands.ndjson.gz')) {
   test(`the lines in ${name} still fit the schema`, (t) => {
     const lines = readRecorded(name).flatMap((recorded) => recorded.lines ?? []);
-    const whole = lines.map((line) => (line['type'] === 'finding' ? { ...line, text: '', see: [] } : line));
+    const whole = lines.map((line) => ({ ...line, ...PROSE[line['type'] as string] }));
     t.is(firstMistake(whole.map((line) => JSON.stringify(line)).join('\n')), null);
   });
 }
