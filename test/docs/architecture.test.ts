@@ -1,8 +1,9 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
 
+const text = readFileSync('ARCHITECTURE.md', 'utf8');
+
 test('ARCHITECTURE.md has a row for each folder of src, and names the folders in it', (t) => {
-  const text = readFileSync('ARCHITECTURE.md', 'utf8');
   const foldersIn = (path: string) =>
     readdirSync(path, { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
@@ -10,4 +11,19 @@ test('ARCHITECTURE.md has a row for each folder of src, and names the folders in
   const rows = [...text.matchAll(/^\| `(\w+)\/` \|/gm)].map(([, name = '']) => name);
   t.deepEqual(rows.sort(), foldersIn('src').sort());
   for (const name of rows) for (const inner of foldersIn(`src/${name}`)) t.regex(text, new RegExp(`\\b${inner}/`), `${name}/${inner}`);
+});
+
+test('the files that ARCHITECTURE.md names exist', (t) => {
+  const paths = [...text.matchAll(/`([\w/.-]+\.(?:tsx?|js|md))`/g)].map(([, path = '']) => path);
+  const missing = paths.filter((path) => !existsSync(/^(test|tools)\//.test(path) ? path : `src/${path}`));
+  t.true(paths.length > 0);
+  t.deepEqual(missing, []);
+});
+
+test('each step of ARCHITECTURE.md names a function that its file declares', (t) => {
+  for (const [, path, names = ''] of text.matchAll(/^\| \d+ \| `(.+?)` \| `(.+?)` \|/gm)) {
+    const source = readFileSync(`src/${path}`, 'utf8');
+    for (const name of names.split('.'))
+      t.regex(source, new RegExp(`(class|function|const) ${name}\\b|^  (async |\\*)?${name}\\(`, 'm'), path);
+  }
 });
