@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix, sep } from 'node:path';
 
-/** These import nothing, and every folder but the lowest may import them. */
-const LOOSE = ['diagnostics.ts', 'errors.ts', 'limits.ts'];
-const BASE = ['base/collections.ts', 'base/text/', 'base/wire/', ...LOOSE];
+/** The files directly in src/. They import nothing. */
+const ROOT_FILES = ['diagnostics.ts', 'errors.ts', 'limits.ts'];
+const BASE = ['base/collections.ts', 'base/text/', 'base/wire/', ...ROOT_FILES];
 const PLATFORM = 'base/platform/';
 const DECODING = [...BASE, 'protocol/schema/', 'protocol/decode/'];
 

@@ -39,7 +39,7 @@ export class ProxyLegs {
     const leg = this.#legs.get(connection) ?? this.#add(connection);
     if (leg.requests >= REMEMBERED || (connection.duplicateOf !== undefined && !leg.isForwarded)) return;
     const earlier = leg.requests++;
-    // The client may have sent the first request before the capture began.
+    // Without the connection's start, two requests are tried: the original of the first may be older than the capture.
     const isUndecided = leg.isForwarded ? earlier < COMPARED : earlier < (connection.fromStart ? 1 : 2);
     if (isUndecided) this.#compare(connection, leg, head);
     if (leg.isForwarded) return;

@@ -15,8 +15,8 @@ const ALWAYS_READ_EXCHANGES = 256;
 /**
  * Infers the names of topic ids with the readers of `traffic` and `summary`, so that all commands infer the same names.
  *
- * A name is inferred from a batch that is seen once with a topic id, and once with a name whose id is unknown. While there is no such name,
- * requests with topic ids aren't decoded at all (`npm run bench -- --only busy`).
+ * If the same record batch appears under a topic id and under a topic name, the id has that name. As long as the ids of all names are known
+ * anyway, nothing can be inferred, and requests with topic ids aren't decoded (`npm run bench -- --only busy`).
  */
 export function createTopicNamer(): TopicNamer {
   const scope = new Scope(null);

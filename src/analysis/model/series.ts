@@ -6,6 +6,7 @@ import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.t
 
 /** Widths are powers of two, so the buckets of all series line up. */
 const FINEST_SECONDS = 1 / 256;
+/** A series keeps at most this many points. Values between them are interpolated. */
 const MOST_POINTS = 512;
 const FEWEST_POINTS = 4;
 /** V8 gives an array room for 16 more elements when it grows, which most series never use. */

@@ -106,7 +106,7 @@ function widthOf({ errors = [], isUnanswered, slowerThanSeconds }: Evidence): Op
   return errors.length > 0 || isUnanswered || slowerThanSeconds ? [] : [['--full']];
 }
 
-/** For evidence that is not a matching exchange: those of the user's client, server and client id options that match the finding. */
+/** If the user's filter excludes the evidence, only these of its options are kept: a client, server or client id that the finding has. */
 function addressesOf({ client, server, clientId }: Finding, { filter }: Scope): object {
   return {
     ...(client && filter?.head.client?.(client) && { client: filter.options.client }),
@@ -136,21 +136,21 @@ function byNameAndId(name: string, { cluster: { topics, traffic } }: Scope): Opt
 }
 
 /**
- * The `--since` and `--until` options: from the evidence's request until clients have had time to recover. A bound that lies outside the
- * capture is left out.
+ * The `--since` and `--until` options: from shortly before the request that proves the finding until clients have had time to recover. A
+ * bound that lies outside the capture is left out.
  */
 function timeOf({ first, last, proof }: Finding, { view, since: cause }: Evidence, scope: Scope): OptionWords[] {
   const { start, end } = scope.cluster.capture;
-  const evidence = proof ?? first;
-  if (evidence === null || start === null || end === null || isoTime(evidence) === null) return [];
+  const provenAt = proof ?? first;
+  if (provenAt === null || start === null || end === null || isoTime(provenAt) === null) return [];
   // A trace also shows the steps that led up to the evidence.
-  const from = cause ?? (view === 'trace' && first !== null && elapsed(first, evidence) > 0 ? first : evidence);
+  const from = cause ?? (view === 'trace' && first !== null && elapsed(first, provenAt) > 0 ? first : provenAt);
   const began = millisOf(scope.slowRequests.get(from) ?? from) - QUICK_MILLIS;
   let since = Math.floor(began / QUICK_MILLIS) * QUICK_MILLIS;
-  let until = Math.ceil((Math.max(millisOf(last ?? end), millisOf(evidence)) + RECOVERY_MILLIS) / 1000) * 1000;
+  let until = Math.ceil((Math.max(millisOf(last ?? end), millisOf(provenAt)) + RECOVERY_MILLIS) / 1000) * 1000;
   const chosen = scope.span;
-  if (chosen.start !== null && scope.hasPacket(evidence)) since = Math.max(since, Math.floor(millisOf(chosen.start)));
-  if (chosen.end !== null && scope.overlaps(evidence, null)) until = Math.min(until, Math.ceil(millisOf(chosen.end)));
+  if (chosen.start !== null && scope.hasPacket(provenAt)) since = Math.max(since, Math.floor(millisOf(chosen.start)));
+  if (chosen.end !== null && scope.overlaps(provenAt, null)) until = Math.min(until, Math.ceil(millisOf(chosen.end)));
   return filterWords({
     since: since > millisOf(start) && timeText(since, scope),
     until: until > millisOf(start) && until < millisOf(end) && timeText(until, scope),

@@ -60,7 +60,7 @@ export class Memberships {
 
 /**
  * Whether a member went away at a close: it sent neither a LeaveGroup nor any later request, although the trace, which lasts until `end`,
- * would have shown them. If the capture `lacksPackets`, the last packets of a connection that stays open may be missing unnoticed.
+ * would have shown them. If the capture `lacksPackets`, it may have missed a LeaveGroup on a connection that is still open.
  */
 export function isGoneWithoutLeave(member: Membership, closedAt: PacketPosition, end: PacketTime | null, lacksPackets: boolean): boolean {
   const { lastRequest, presence, losses, isExpectedToLeave, hasLeft } = member;

@@ -7,6 +7,10 @@ import { addAborts } from './aborts.ts';
 import { type Entry, Reach, type Step } from './step.ts';
 import { StepTiming } from './step-timing.ts';
 
+// Merges the entries of one client into steps. An entry is one exchange or connection event, and a step is one line of `trace`. Entries with
+// the same key continue the same step, until an event ends it: an entry that isn't routine, such as an error or a JoinGroup. An event is new
+// if the client isn't merely repeating it. `step.ts` defines these types, and `Reach`, which says whose steps an event ends.
+
 /** In a loop, this many repetitions get steps of their own. All further repetitions are merged into the last of these steps. */
 const SHOWN_ROUNDS = 3;
 /** An event gets a new step if it recurs after this long, and after three times its longest interval so far. */
@@ -29,8 +33,8 @@ interface OpenStep {
   /** The last events before the step in the two lists that can end it: the client's events, and the events of the step's API. */
   readonly interruptions: Interruption[];
   /**
-   * How many steps this key has had since the client's last new event, counting one before that event. From {@link SHOWN_ROUNDS} on,
-   * repetitions are merged.
+   * The number of steps with this key since the client's last new event, plus one if it had any before that event. From
+   * {@link SHOWN_ROUNDS} on, repetitions are merged.
    */
   readonly round: number;
   /** The merger's count of new events when the step began. */
@@ -44,39 +48,38 @@ interface OpenStep {
  */
 export type BreakReason = number | 'changed' | 'jump' | null;
 
-/** Folds the entries of one client into steps. */
 export class StepMerger {
   readonly steps: Step[] = [];
-  readonly #tracks = new Map<Entry['apiKey'], Map<string, OpenStep>>();
+  readonly #openSteps = new Map<Entry['apiKey'], Map<string, OpenStep>>();
   readonly #lastInterruptions = new Map<string, Interruption>();
   /** The number of new events so far. While it stays the same, the client only repeats itself. */
   #newEventCount = 0;
 
   latest({ apiKey, key }: Entry): Step | undefined {
-    return this.#tracks.get(apiKey)?.get(key)?.step;
+    return this.#openSteps.get(apiKey)?.get(key)?.step;
   }
 
   /** Returns an estimate of the additional memory used, in bytes. */
   add(entry: Entry, reason: BreakReason = null): number {
-    const track = this.#tracks.get(entry.apiKey)?.get(entry.key);
+    const openStep = this.#openSteps.get(entry.apiKey)?.get(entry.key);
     const { kind, ends, repeatsRoutinely } = entry.folding;
     const isEvent = ends !== Reach.none;
-    const isEnded = track === undefined || reason === 'jump' || isInterrupted(track, entry.first);
+    const isEnded = openStep === undefined || reason === 'jump' || isInterrupted(openStep, entry.first);
     // If an event ended the step, that event explains the pause, so it isn't shown. Before an error it is shown, as a possible cause.
     const pauseMillis = typeof reason === 'number' && (!isEnded || kind === 'error') ? reason : 0;
-    const gap = (track && elapsed(track.step.last, entry.first)) || 0;
+    const gap = (openStep && elapsed(openStep.step.last, entry.first)) || 0;
     const recursAfterQuiet =
-      track && !repeatsRoutinely && (isEvent || kind === 'error') && gap > Math.max(QUIET_MILLIS, 3 * track.longestGapMillis);
-    if (track !== undefined && gap > track.longestGapMillis) track.longestGapMillis = gap;
-    if (track === undefined || recursAfterQuiet) {
+      openStep && !repeatsRoutinely && (isEvent || kind === 'error') && gap > Math.max(QUIET_MILLIS, 3 * openStep.longestGapMillis);
+    if (openStep !== undefined && gap > openStep.longestGapMillis) openStep.longestGapMillis = gap;
+    if (openStep === undefined || recursAfterQuiet) {
       if (isEvent) this.#newEventCount++;
-      return this.#open(entry, track, pauseMillis);
+      return this.#open(entry, openStep, pauseMillis);
     }
-    const isLoop = track.newEventCount === this.#newEventCount && (repeatsRoutinely || track.round >= SHOWN_ROUNDS);
-    if (reason === 'changed' || (isEnded ? !isLoop : pauseMillis > 0)) return this.#open(entry, track, pauseMillis);
-    track.step.isRecurring ||= isEnded;
-    if (gap > track.step.longestGapMillis) track.step.longestGapMillis = gap;
-    return fold(track.step, entry);
+    const isLoop = openStep.newEventCount === this.#newEventCount && (repeatsRoutinely || openStep.round >= SHOWN_ROUNDS);
+    if (reason === 'changed' || (isEnded ? !isLoop : pauseMillis > 0)) return this.#open(entry, openStep, pauseMillis);
+    openStep.step.isRecurring ||= isEnded;
+    if (gap > openStep.step.longestGapMillis) openStep.step.longestGapMillis = gap;
+    return fold(openStep.step, entry);
   }
 
   #open(entry: Entry, before: OpenStep | undefined, pauseMillis: number): number {
@@ -104,8 +107,8 @@ export class StepMerger {
       members: null,
     };
     this.steps.push(step);
-    if (!this.#tracks.has(apiKey)) this.#tracks.set(apiKey, new Map());
-    this.#tracks.get(apiKey)?.set(key, {
+    if (!this.#openSteps.has(apiKey)) this.#openSteps.set(apiKey, new Map());
+    this.#openSteps.get(apiKey)?.set(key, {
       step,
       interruptions: [this.#lastInterruption(`reach ${folding.endedBy}`), this.#lastInterruption(`${apiKey} ${!isEvent}`)],
       round: before === undefined ? 1 : before.newEventCount === this.#newEventCount ? before.round + 1 : 2,

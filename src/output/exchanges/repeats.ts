@@ -64,7 +64,7 @@ interface KnownResource {
  * count as new.
  */
 export class Repeats {
-  /** The number of the first exchange that had a given request, request and response, list of keys, or disagreement between servers. */
+  /** The number of the first exchange with each of these: a request; a request with its response; a key list; a disagreement of servers. */
   readonly #first = new Map<string, number>();
   /** The digest of the last response, by client id, server and request. */
   readonly #lastResponses = new Map<string, string>();

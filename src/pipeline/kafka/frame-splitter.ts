@@ -98,7 +98,7 @@ export class FrameSplitter implements FrameFacts {
 
   /** Frees the buffered part of the current frame, and reports it as damaged. The rest of it is skipped, if its size is known. */
   evict(): void {
-    if (this.#collected !== null || this.#scan !== null || this.#headLength >= 4) this.#damage(0, 'evicted');
+    if (this.#collected !== null || this.#scan !== null || this.#headLength >= 4) this.#abandonFrame(0, 'evicted');
     if (this.#headLength === 0) this.#head = NOTHING;
   }
 
@@ -117,13 +117,13 @@ export class FrameSplitter implements FrameFacts {
   /** The next `length` bytes are missing. Returns whether the start of the next frame is still known. */
   gap(length: number, cause: Reason): boolean {
     this.#scanCollected();
-    if (length >= this.#remaining || !this.#scan?.gap(length)) return this.#damage(length, cause);
+    if (length >= this.#remaining || !this.#scan?.gap(length)) return this.#abandonFrame(length, cause);
     this.#remaining -= length;
     this.streamOffset += length;
     return true;
   }
 
-  #damage(length: number, cause: Reason): boolean {
+  #abandonFrame(length: number, cause: Reason): boolean {
     const rest = this.#rest;
     this.cut(cause);
     this.streamOffset += length;
@@ -169,7 +169,7 @@ export class FrameSplitter implements FrameFacts {
     this.#remaining -= taken;
     this.streamOffset += taken;
     if (this.#remaining === 0) this.#finish(this.#latest);
-    else if (this.#scan?.isTooLarge) this.#damage(0, 'frame-too-large');
+    else if (this.#scan?.isTooLarge) this.#abandonFrame(0, 'frame-too-large');
     return at + taken;
   }
 

@@ -49,8 +49,8 @@ export const NO_REQUESTS: readonly PendingRequest[] = [];
  * The requests of a connection that await their responses.
  *
  * Requests and responses pair by correlation id, oldest first, since ids repeat and brokers respond in order. If several pending requests
- * share an id, `ResponseSide` lets the response's content decide. After a loss, a decoded response that fits several requests is reported
- * and paired with none.
+ * share an id, `ResponseSide` lets the response's content decide. After a loss, a response that fits several requests is paired with the
+ * newest. If the client reuses ids while they are in flight, it is reported and paired with none.
  *
  * The requests form a linked list in the order of sending, with an index by id while there are many. This is tuned for
  * `npm run bench -- --only small`, where every packet is a request or a response.

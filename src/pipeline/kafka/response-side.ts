@@ -56,7 +56,8 @@ export class ResponseSide extends ConversationSide {
     conversation.counts.responses++;
     const correlationId = int32(bytes, start + 4);
     const candidates = conversation.hasLosses || conversation.idsAmbiguous ? this.#candidatesFor(correlationId) : NO_REQUESTS;
-    // If the client never has two requests with the same id in flight, the newest is the right one: the earlier ones' responses were lost.
+    // Normally there are no candidates, and the oldest request with this id is answered. After a loss it is the newest, since the responses
+    // to the earlier ones were lost, unless the client has had two requests with the same id in flight.
     const request = candidates.at(conversation.idsAmbiguous ? 0 : -1) ?? conversation.pending.oldestWithId(correlationId);
     if (request === null) {
       this.reportFrame('response-without-request', frame, `a response with correlation id ${correlationId} has no request`);

@@ -41,7 +41,7 @@ export class Connection {
 
   /**
    * Processes a segment that belongs to this connection (see `identity.ts`). This may open the sink and call any of its methods, for both
-   * directions. Returns whether the caller must update its counts of buffered bytes and closed connections.
+   * directions. Returns false if nothing was buffered, released or closed, so that the caller's totals are still right.
    */
   segment(segment: Segment, direction: Direction): boolean {
     const { delivery } = this;
@@ -121,7 +121,7 @@ export class Connection {
     if (payloadLength > 0) delivery.deliver(direction, bytes, start, end, packet);
   }
 
-  /** The slow path, for a segment that is out of order, truncated by the snapshot length, or has SYN, FIN or RST. */
+  /** The slow path, for a segment that is out of order or truncated, acknowledges undelivered data, or has SYN, FIN or RST. */
   #queue(segment: Segment, direction: Direction, half: HalfStream, other: HalfStream): void {
     const { flags, payloadLength, packet } = segment;
     assignPosition(this.#lastPosition, packet);

@@ -27,11 +27,12 @@ export interface DeliveryOwner {
  *
  * - its bytes were acknowledged, no retransmission arrived, and a timeout has expired (`WAIT_…` in limits.ts, in packets of the connection
  *   and in capture time). The acknowledgment alone isn't enough, because captures often record it before the data. With a second interface
- *   or file, whose clock may differ, only the long timeout applies;
+ *   or file, whose clock may differ, only the long timeout applies (`WAIT_NANOS_ALONE` or `WAIT_PACKETS_ALONE`);
  * - a buffer is full; or
  * - the connection or the capture ends.
  *
- * Bytes that weren't acknowledged will be retransmitted, so their hole has no timeout.
+ * Bytes that weren't acknowledged will be retransmitted, so their hole has no timeout, unless a reset follows or the capture lacks the other
+ * direction.
  *
  * A response that acknowledges bytes not yet seen waits a minute for them (`WAIT_NANOS_UNSEEN`), because each direction may have its own
  * capture point and clock. Once a later packet shows that those bytes were sent, the normal timeout applies: otherwise each lost request

@@ -6,8 +6,8 @@ import type { HalfStream } from './half-stream.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLt } from './seq.ts';
 import { type Direction, opposite } from './stream-sink.ts';
 
-// Decides whether a segment belongs to the known connection between its endpoints, or to an earlier or later one (port reuse). Nothing here
-// changes a connection. The handshake decides if the capture has it. If it is missing or repeated, these rules apply:
+// Decides whether a segment belongs to the known connection between its endpoints, or to an earlier or later one (port reuse). These
+// functions only decide; `reassembler.ts` acts on the result. The handshake decides if the capture has it. Otherwise these rules apply:
 //
 // - The same sequence numbers within four minutes of an ended connection's last data are duplicates, from a capture point whose clock is
 //   behind. They are counted and ignored. Different data still means a new connection, since some programs use fixed sequence numbers.

@@ -35,7 +35,7 @@ const versionNames = new Map([
 const ALERT_LEVEL_WARNING = 1;
 /** After more consecutive decryption failures than this, a direction's records are no longer tried. */
 const MAX_FAILURES = 8;
-/** The lower limit for a connection without a ClientHello, where each record is tried with all known secrets. */
+/** Replaces {@link MAX_FAILURES} for a connection without a ClientHello, where each record is tried with all known secrets. */
 const MAX_GUESSED_RECORDS = 3;
 
 /** The state and services that all TLS streams of a run share. */
@@ -47,7 +47,7 @@ export interface TlsContext {
   report(facts: TlsFacts): void;
   /** At least one secret is known, for any connection. */
   readonly hasSecrets: boolean;
-  /** Takes from the run's budget the count of sequence numbers to try with one candidate secret. 0 if the budget is used up. */
+  /** How many TLS record numbers to try with one candidate secret. They are deducted from the run's budget; 0 if it is used up. */
   numbersToTry(): number;
   /** Files may hold more secrets. If a stream waits, they are read before the next packet. */
   readonly canReadAhead: boolean;

@@ -48,7 +48,8 @@ export class Configs {
   }
 
   /**
-   * Records a successful DescribeConfigs result. It is merged into an identical earlier one if `mayExtend` accepts that one's last packet.
+   * Records a successful DescribeConfigs result. It is merged into an identical earlier one, unless a query must tell the two times apart:
+   * `mayExtend` decides that from the last packet of the earlier one.
    */
   described(named: Resource, configs: ConfigSet, isComplete: boolean, origin: Origin, mayExtend: (at: PacketPosition) => boolean): void {
     const resource = this.#ensure(named, 'described resources');
@@ -197,10 +198,14 @@ function textOf(write: ConfigWrite): number {
   return write.edits.reduce((sum, { key, value }) => sum + textLength(key, value), own);
 }
 
+function isEnvelope({ forwardedIn, first }: ConfigWrite): boolean {
+  return forwardedIn === first;
+}
+
 /** Merges `copy` into `write` if it is that request in an Envelope: sent after the request, and before its response. */
 function mergeIfForwarded(write: ConfigWrite, copy: ConfigWrite): boolean {
   const isSame = write.client === copy.client && write.apiKey === copy.apiKey && write.correlationId === copy.correlationId;
-  if (!isSame || copy.forwardedIn !== copy.first || write.forwardedIn === write.first) return false;
+  if (!isSame || !isEnvelope(copy) || isEnvelope(write)) return false;
   if (isAfter(write.first, copy.first) || (write.errorCode !== null && isAfter(copy.first, write.last))) return false;
   write.forwardedIn = copy.first;
   write.principal ??= copy.principal;

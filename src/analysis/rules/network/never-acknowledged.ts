@@ -51,6 +51,7 @@ export const neverAcknowledged: Rule = {
 };
 
 function harmOf({ kind, stalls, millis }: PathFault, { clientCount }: Parties): Harm | null {
+  // A single stall whose cause isn't confirmed is only a notice.
   if (stalls.length === 1 && stalls.every(isUnconfirmed)) return null;
   // Drops of idle connections may be far apart in time, so add up the stalls instead of using the whole span of the fault.
   return {

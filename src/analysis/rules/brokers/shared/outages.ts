@@ -32,7 +32,7 @@ import { type Wait, waits } from './waits.ts';
 // | A listener sends no response for 4 s, while                               |                      | freezes.ts       |
 // |   - several connections wait, one for something that needs no follower    | unresponsive         |                  |
 // |   - only one connection waits, or only requests that need the whole ISR   | unproven             |                  |
-// |   - its Kafka can't be read (silent-servers.ts judges those by TCP alone) | unproven             | signs            |
+// |   - it can't be decoded, as under TLS (silent-servers.ts judges by TCP)   | unproven             | signs()          |
 // | A broker asks the controller for a controlled shutdown                    | shutdown             | addShutdowns     |
 // | A follower stops fetching, its leader holds back acks=all for 4 s, and    |                      | silentFollowers  |
 // |   - the follower closed its connection                                    | stopped              |                  |
@@ -255,6 +255,7 @@ export function brokerOf(cluster: Cluster, { nodeId, seenAt }: Outage): Broker {
 export function isDuring(cluster: Cluster, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
   return (
     elapsed(outage.first, at) > -EARLY_MILLIS &&
+    // If the broker never came back, `elapsed` is NaN, and the outage lasts.
     !(elapsed(outage.back, at) > graceMillis) &&
     mayBeOneCluster(cluster, outage.seenAt, server)
   );

@@ -75,6 +75,7 @@ export const stops = derived((cluster): Stop[] => {
  * the connection was open.
  */
 export function mayBeEndedByStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
+  // Without a silence, `elapsed` is NaN and the comparison is false.
   return lacksPackets(cluster) && elapsed(first, silenceAt(cluster, server, ended ?? last)?.from ?? null) > -STOP_MILLIS;
 }
 
@@ -108,7 +109,7 @@ function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
   const transfers = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));
   const lastProduce = silenceAt(cluster, server, at)?.lastProduce ?? null;
   const redirect = lastWhere(redirects.get(server) ?? [], (each) => !isAfter(each.at, at))?.at ?? null;
-  // The model records one NOT_LEADER response every 4 s. A Produce response later than that means that the broker led again.
+  // NOT_LEADER responses are sampled every 4 s. So a Produce response 4 s or more after the last sample means that the broker led again.
   const ledAgain = elapsed(redirect, lastProduce) >= SILENCE_MILLIS;
   const hasRedirected = elapsed(redirect, at) < SHUTDOWN_MILLIS && !ledAgain;
   const isServing = transfers.length > 0 || (!hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS);

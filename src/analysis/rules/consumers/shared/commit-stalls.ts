@@ -25,7 +25,7 @@ import { positionsOfGroup, startsIn } from './readers.ts';
 // Finds committed offsets that did not advance although records were waiting. Times are seconds since 1970, as in the model's series.
 //
 // An offset is stalled if at least MIN_RECORDS waited, for at least MIN_STALL_SECONDS and more than STALL_FACTOR times as long as
-// records usually do. Only time in which the capture would have shown a commit counts, except in the rows with a star.
+// records usually do. Only time in which the capture would have shown a commit counts, except in the rows marked (a).
 // The first row that matches decides; test/analysis/rules/progress.test.ts has a capture for each.
 //
 //   signs                                                                                   verdict
@@ -35,9 +35,9 @@ import { positionsOfGroup, startsIn } from './readers.ts';
 //     otherwise                                                                             resumed
 //   Nobody is known to own the partition, and it has few commits or none                    no stall: no longer read
 //   The consumer left or sends nothing, the group no longer fetches the partition, and
-//     the group rebalanced since, or a consumer of no known group began to fetch it         decided by the rows below
-//   * no OffsetFetch showed it since, and the group may have members outside the capture    left or silent, unconfirmed
-//   * otherwise                                                                             left or silent
+//     the group rebalanced since, or a consumer of no known group began to fetch it         skip the two rows marked (a)
+//     no OffsetFetch showed it since, and the group may have members outside the capture    left or silent, unconfirmed (a)
+//     otherwise                                                                             left or silent (a)
 //   The consumer committed records of other partitions that were written much later         overtaken
 //   The consumer committed only older records of other partitions                           no stall: it has a backlog
 //   The consumer committed nothing new, and it

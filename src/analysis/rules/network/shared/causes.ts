@@ -186,13 +186,13 @@ export const SIGNS = {
       kind === 'loss' && reportedHoles === 0 && bothWays(path, 'lost') <= bothWays(path, 'spurious'),
   },
   sentAtDelayedAck: {
-    shows: 'Ten times or more, and at half of all delayed ACKs, a small write left just as the ACK arrived.',
+    shows: 'A small write left just as a delayed ACK arrived: at least ten times, and for half of all delayed ACKs.',
     supports: ['nagle'],
     inEpisode: ({ kind, events: delayedWrites, chances: delayedAcks }) =>
       kind === 'nagle' && delayedWrites >= Math.max(MIN_DELAYED_ROUND_TRIPS, delayedAcks / 2),
   },
   smallWithoutWaiting: {
-    shows: 'More than half as often, the same connections sent a small segment while another was unacknowledged.',
+    shows: 'These connections sent a small segment while another was unacknowledged, more than half as often as they waited.',
     rulesOut: ['nagle'],
     inEpisode: ({ kind, events: delayedWrites, contradicted: onNoDelayConnections }) =>
       kind === 'nagle' && onNoDelayConnections > delayedWrites / 2,
