@@ -12,7 +12,8 @@ const NANOS_PER_MICRO = 1e3;
  * available in browsers, and takes several times as long to record a value.
  */
 export class TimeHistogram {
-  #counts = new Float64Array(0);
+  /** The counts of the steps, in one array for each doubling. Most doublings are never used, and have none. */
+  readonly #pages: (Float64Array | undefined)[] = [];
   #total = 0;
   #max = 0;
 
@@ -20,8 +21,9 @@ export class TimeHistogram {
   record(nanos: number): void {
     if (!(nanos >= 0)) return;
     const step = stepOf(nanos);
-    if (this.#total++ === 0) this.#counts = new Float64Array(stepOf(HIGHEST_NANOS) + 1);
-    (this.#counts[step] as number)++;
+    this.#pages[step >> STEP_BITS] ??= new Float64Array(STEPS);
+    ((this.#pages[step >> STEP_BITS] as Float64Array)[step % STEPS] as number)++;
+    this.#total++;
     if (nanos > this.#max) this.#max = nanos;
   }
 
@@ -30,7 +32,11 @@ export class TimeHistogram {
     if (this.#total === 0) return null;
     let [step, below] = [0, 0];
     const at = (share: number) => {
-      for (const rank = Math.round(share * this.#total); below < rank; ) below += this.#counts[step++] as number;
+      for (const rank = Math.round(share * this.#total); below < rank; ) {
+        const page = this.#pages[step >> STEP_BITS];
+        if (page === undefined) step += STEPS;
+        else below += page[step++ % STEPS] as number;
+      }
       return millis(Math.min(startOf(step) - 1, this.#max));
     };
     return { p50: at(0.5), p95: at(0.95), p99: at(0.99), max: millis(this.#max) };

@@ -1,6 +1,6 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { isMalformed, type Read, ReadExchange, type Reader, readOf } from './reader.ts';
+import { isMalformed, type Read, ReadExchange, type Reader } from './reader.ts';
 
 /**
  * Calls the functions of a list of readers, which are looked up once, with the model that they write. A message that doesn't match its
@@ -15,15 +15,12 @@ export class Hooks {
   readonly #readsOfMalformed: ReadonlySet<Read>;
 
   constructor(readers: readonly Reader[], cluster: Cluster) {
-    const readsOf = (apiKey: number, some = readers) =>
-      some.flatMap((reader) => [reader.every, readOf(reader, apiKey)].filter((read) => read !== undefined));
     this.cluster = cluster;
-    this.byApi = new Map([...apiNames.keys()].map((apiKey) => [apiKey, readsOf(apiKey)] as const).filter(([, reads]) => reads.length > 0));
+    this.byApi = readsByApi(readers);
     this.request = readers.flatMap(({ request }) => request ?? []);
     this.call = readers.flatMap(({ call }) => call ?? []);
     this.#metadataLog = readers.flatMap(({ metadataLog }) => (metadataLog as Read | undefined) ?? []);
-    const tolerant = readers.filter(({ readsMalformed }) => readsMalformed);
-    this.#readsOfMalformed = new Set([...this.byApi.keys()].flatMap((apiKey) => readsOf(apiKey, tolerant)));
+    this.#readsOfMalformed = new Set([...readsByApi(readers.filter(({ readsMalformed }) => readsMalformed)).values()].flat());
   }
 
   exchange(exchange: ReadExchange): void {
@@ -36,6 +33,22 @@ export class Hooks {
       read(wellFormed === exchange || this.#readsOfMalformed.has(read) ? exchange : wellFormed, this.cluster);
     }
   }
+}
+
+const apiKeysByName = new Map([...apiNames].map(([apiKey, name]) => [name, apiKey]));
+
+/** The functions that read each API, in the order of their readers. APIs without any are left out. */
+function readsByApi(readers: readonly Reader[]): Map<number, Read[]> {
+  const byApi = new Map<number, Read[]>();
+  const add = (apiKey: number, read: Read) => byApi.get(apiKey)?.push(read) ?? byApi.set(apiKey, [read]);
+  for (const reader of readers) {
+    if (reader.every) for (const apiKey of apiNames.keys()) add(apiKey, reader.every);
+    for (const [name, read] of Object.entries(reader)) {
+      const apiKey = apiKeysByName.get(name);
+      if (apiKey !== undefined) add(apiKey, read as Read);
+    }
+  }
+  return byApi;
 }
 
 /**

@@ -46,6 +46,8 @@ export class ChecksumBuffer {
   }
 }
 
+let compiledSum: object | null = null;
+
 /**
  * Null if Node runs without WebAssembly (--jitless), the processor lacks the SIMD instructions, or Node may not reserve the 10 GB of
  * address space that V8 wants around each such memory (ulimit -v). Little of that space is ever used.
@@ -55,8 +57,8 @@ function allocateWasmMemory(length: number): { readonly buffer: ArrayBuffer; rea
   if (WebAssembly === undefined) return null;
   try {
     const memory = new WebAssembly.Memory({ initial: Math.ceil(length / PAGE_BYTES) });
-    const module = new WebAssembly.Module(Buffer.from(INTERNET_SUM, 'base64'));
-    return { buffer: memory.buffer, sum: new WebAssembly.Instance(module, { own: { memory } }).exports.sum };
+    compiledSum ??= new WebAssembly.Module(Buffer.from(INTERNET_SUM, 'base64'));
+    return { buffer: memory.buffer, sum: new WebAssembly.Instance(compiledSum, { own: { memory } }).exports.sum };
   } catch (error) {
     if (error instanceof RangeError || (error as Error).name === 'CompileError') return null;
     throw error;

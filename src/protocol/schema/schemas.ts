@@ -16,6 +16,9 @@ import { hasVersion } from './versions.ts';
 
 export type MessageSide = MessagePlan['side'];
 
+/** Plans never change, so all runs of a process share them. One command has up to four `Schemas`, for reading ahead and resynchronising. */
+const sharedPlans = new WeakMap<MessageDefinition, Map<string, MessagePlan>>();
+
 /** The message definitions of a run, and their plans, which are compiled on first use. DescribeConfigs is always included. */
 export class Schemas {
   private readonly definitions = new Map<string, MessageDefinition>();
@@ -82,7 +85,11 @@ export class Schemas {
     if (definition === null || !hasVersion(definition.validVersions, version)) return null;
     const headerVersion = side === 'request' ? requestHeaderVersion(apiKey, version) : responseHeaderVersion(apiKey, version);
     if (headerVersion === null) return null;
-    const plan = compileMessage(definition, version, side === 'request' ? requestHeader : responseHeader, headerVersion, embedded);
+    const name = `${version} ${embedded}`;
+    const shared = sharedPlans.get(definition) ?? new Map<string, MessagePlan>();
+    const plan =
+      shared.get(name) ?? compileMessage(definition, version, side === 'request' ? requestHeader : responseHeader, headerVersion, embedded);
+    sharedPlans.set(definition, shared.set(name, plan));
     plans.set(key, plan);
     return plan;
   }
