@@ -7,9 +7,9 @@ import { addAborts } from './aborts.ts';
 import { type Entry, Reach, type Step } from './step.ts';
 import { StepTiming } from './step-timing.ts';
 
-// Merges the entries of one client into steps. An entry is one exchange or connection event, and a step is one line of `trace`. Entries with
-// the same key continue the same step, until an event ends it: an entry that isn't routine, such as an error or a JoinGroup. An event is new
-// if the client isn't merely repeating it. `step.ts` defines these types, and `Reach`, which says whose steps an event ends.
+// Merges the entries of one client into steps. An entry is one exchange or connection event, and a step is one line of `trace`. Entries
+// with the same key continue the same step, until an event ends it: an entry that isn't routine, such as a JoinGroup. An event is new if
+// the client isn't merely repeating it. `step.ts` defines these types, and `Reach`, which says whose steps an event ends.
 
 /** In a loop, this many repetitions get steps of their own. All further repetitions are merged into the last of these steps. */
 const SHOWN_ROUNDS = 3;
