@@ -16,13 +16,23 @@ import { hasVersion } from './versions.ts';
 
 export type MessageSide = MessagePlan['side'];
 
-/** Plans never change, so all runs of a process share them. One command has up to four `Schemas`, for reading ahead and resynchronising. */
-const sharedPlans = new WeakMap<MessageDefinition, Map<string, MessagePlan>>();
+/** Where a message stands, which decides what precedes its body. */
+type Form = 'frame' | 'embedded' | 'body' | 'data';
+
+const compiledPlans = new WeakMap<MessageDefinition, Map<string, MessagePlan>>();
+
+/** Plans never change, so all `Schemas` of a process share them. One command has up to four, for reading ahead and resynchronising. */
+function compileOnce(definition: MessageDefinition, version: number, form: Form, compile: () => MessagePlan): MessagePlan {
+  const plans = compiledPlans.get(definition) ?? new Map<string, MessagePlan>();
+  const key = `${form} ${version}`;
+  const plan = plans.get(key) ?? compile();
+  compiledPlans.set(definition, plans.set(key, plan));
+  return plan;
+}
 
 /** The message definitions of a run, and their plans, which are compiled on first use. DescribeConfigs is always included. */
 export class Schemas {
   private readonly definitions = new Map<string, MessageDefinition>();
-  private readonly dataPlans = new Map<string, MessagePlan>();
   /** The plans of messages in their own frames. `embeddedPlans` has those of messages inside other messages. */
   private readonly plans = { request: new Map<number, MessagePlan>(), response: new Map<number, MessagePlan>() };
   private readonly embeddedPlans = { request: new Map<number, MessagePlan>(), response: new Map<number, MessagePlan>() };
@@ -58,20 +68,14 @@ export class Schemas {
   responseBodyPlan(apiKey: number, version: number): MessagePlan | null {
     const definition = this.definition(apiKey, 'response');
     if (definition === null || !hasVersion(definition.validVersions, version)) return null;
-    const key = `${definition.name} ${version}`;
-    const plan = this.dataPlans.get(key) ?? compileMessage(definition, version, absentHeader, 0, true);
-    this.dataPlans.set(key, plan);
-    return plan;
+    return compileOnce(definition, version, 'body', () => compileMessage(definition, version, absentHeader, 0, true));
   }
 
   /** The plan of data serialized in a `bytes` field: an int16 version, then the data. Null for an unknown name or version. */
   dataPlan(name: string, version: number): MessagePlan | null {
     const definition = this.definitions.get(`data ${name}`);
     if (definition === undefined || !hasVersion(definition.validVersions, version)) return null;
-    const key = `${name} ${version}`;
-    const plan = this.dataPlans.get(key) ?? compileMessage(definition, version, versionPrefix, 0, true);
-    this.dataPlans.set(key, plan);
-    return plan;
+    return compileOnce(definition, version, 'data', () => compileMessage(definition, version, versionPrefix, 0, true));
   }
 
   private planOf(apiKey: number, version: number, side: MessageSide, embedded: boolean): MessagePlan | null {
@@ -85,11 +89,9 @@ export class Schemas {
     if (definition === null || !hasVersion(definition.validVersions, version)) return null;
     const headerVersion = side === 'request' ? requestHeaderVersion(apiKey, version) : responseHeaderVersion(apiKey, version);
     if (headerVersion === null) return null;
-    const name = `${version} ${embedded}`;
-    const shared = sharedPlans.get(definition) ?? new Map<string, MessagePlan>();
-    const plan =
-      shared.get(name) ?? compileMessage(definition, version, side === 'request' ? requestHeader : responseHeader, headerVersion, embedded);
-    sharedPlans.set(definition, shared.set(name, plan));
+    const header = side === 'request' ? requestHeader : responseHeader;
+    const form = embedded ? 'embedded' : 'frame';
+    const plan = compileOnce(definition, version, form, () => compileMessage(definition, version, header, headerVersion, embedded));
     plans.set(key, plan);
     return plan;
   }
