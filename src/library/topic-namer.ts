@@ -13,10 +13,11 @@ const FIRST_VERSION_WITH_IDS = 13;
 const ALWAYS_READ_EXCHANGES = 256;
 
 /**
- * Infers the names of topic ids with the readers of `traffic` and `summary`, so that all commands infer the same names.
+ * Infers the names of topic ids with the readers of `traffic` and `summary`: if the same record batch appears under a topic id and under a
+ * topic name, the id has that name.
  *
- * If the same record batch appears under a topic id and under a topic name, the id has that name. As long as the ids of all names are known
- * anyway, nothing can be inferred, and requests with topic ids aren't decoded (`npm run bench -- --only busy`).
+ * While the ids of all names are known anyway, nothing can be inferred, so requests with topic ids aren't decoded. A name that first appears
+ * late and with a single batch can therefore be missed here, although `summary` infers it.
  */
 export function createTopicNamer(): TopicNamer {
   const scope = new Scope(null);
