@@ -10,15 +10,23 @@ const SLOW_HEAP_GROWTH = '--heap-growing-percent=10';
 /** Collecting a small young generation is too quick to benefit from helper threads. */
 const SERIAL_SCAVENGE = '--no-parallel-scavenge';
 /**
- * Reading runs some 500 hot functions, which V8 would compile again for each caller that inlines them. The defaults are 920 and 27 bytes.
+ * Reading runs some 600 hot functions, and compiling them takes up to a quarter of the CPU time. V8 would compile each again for every
+ * caller that inlines it (the defaults are 920 and 27 bytes), and compile the first iteration of each loop separately.
  */
-const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200 --max-inlined-bytecode-size-small=70';
+const LESS_COMPILING = '--max-inlined-bytecode-size-cumulative=400 --max-inlined-bytecode-size-small=130 --no-turbo-loop-peeling';
+/**
+ * Optimizes large functions sooner, and small ones later, since most of those get inlined anyway. The defaults are 67,584 and 81 bytes.
+ * Later versions of Node have an intermediate compiler (Maglev) instead, and reject these flags.
+ */
+const NODE_20_THRESHOLDS = '--interrupt-budget=40000 --max-bytecode-size-for-early-opt=0';
 
 /** To be called once, before the command runs: Node warns against changing flags later. */
 export function setV8Flags({ keepsModel }: Command, hasOtherApis: boolean): void {
   const set = (...flags: string[]) => process.getBuiltinModule('node:v8').setFlagsFromString(flags.join(' '));
-  if (keepsModel) set(SMALL_YOUNG_GENERATION, SLOW_HEAP_GROWTH, SERIAL_SCAVENGE, LESS_INLINING);
-  else if (Number.parseInt(process.versions.node, 10) >= 22) set(SMALL_YOUNG_GENERATION, LESS_INLINING);
+  const isNode20 = process.versions.node.startsWith('20.');
+  const compiler = isNode20 ? [LESS_COMPILING, NODE_20_THRESHOLDS] : [LESS_COMPILING];
+  if (keepsModel) set(SMALL_YOUNG_GENERATION, SLOW_HEAP_GROWTH, SERIAL_SCAVENGE, ...compiler);
+  else if (!isNode20) set(SMALL_YOUNG_GENERATION, ...compiler);
   // Setting any flag adds about 10 ms to the start, which a run that decodes only DescribeConfigs is often too short to win back.
-  else if (hasOtherApis) set(LESS_INLINING);
+  else if (hasOtherApis) set(...compiler);
 }
