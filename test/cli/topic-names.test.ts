@@ -75,6 +75,19 @@ for (const [order, says] of Object.entries({
   });
 }
 
+const knownTraffic = [topicNames(0, 'audit'), ...range(5000).map(() => fetch(1, { 'audit-0': {} }, {}))];
+const oldMetadata = { ...topicNames(2, 'orders'), version: 7 };
+
+for (const [clue, says] of Object.entries({
+  'a Metadata response without ids': [oldMetadata],
+  'seven requests': range(7).map(() => fetch(2, { 'orders-0': {} }, { 'orders-0': {} })),
+})) {
+  test(`after thousands of requests for a known topic, ${clue} can start the inference of a name`, async (t) => {
+    const args = ['--api', 'Produce', '-f', 'line'];
+    t.regex(await printed(t, args, [...knownTraffic, ...says, writeById(3), readByName(4)]), /Produce orders-0: 3 records/);
+  });
+}
+
 test('a name is not inferred from a batch if later traffic contradicts it', async (t) => {
   // More than one piece of the file, so that reading ahead could pause.
   const filler = range(50).map(() => topicNames(3, 'x'.repeat(30_000)));
