@@ -160,12 +160,13 @@ export class PeeledSegment implements Segment {
     if (this.end - this.tcpStart < this.tcpLength) return Checksum.unknown;
     const addresses = this.#addressSum();
     const length = (this.tcpLength >>> 16) + (this.tcpLength & 0xffff);
-    const sum = addresses + tcpProtocol + length + this.buffer.sum(this.tcpStart, this.start) + this.payloadSum();
-    if (foldInternetSum(sum) === 0xffff) return Checksum.right;
+    // Offloading is tested first, because that doesn't read the payload. Only one right checksum in 20,000 has one of these three values.
     const field = uint16(this.bytes, this.tcpStart + tcpChecksumOffset);
     if (field === 0) return Checksum.offloaded;
     if (field === foldInternetSum(addresses + tcpProtocol + length)) return Checksum.offloaded;
     if (field === foldInternetSum(addresses + tcpProtocol)) return Checksum.offloaded;
+    const sum = addresses + tcpProtocol + length + this.buffer.sum(this.tcpStart, this.start) + this.payloadSum();
+    if (foldInternetSum(sum) === 0xffff) return Checksum.right;
     return this.mayBeRerouted ? Checksum.unknown : Checksum.wrong;
   }
 
