@@ -1,6 +1,6 @@
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Frame } from '../pipeline/kafka/exchange.ts';
-import type { Decoded } from '../protocol/decode/decoded.ts';
+import { copyOf, type Decoded } from '../protocol/decode/decoded.ts';
 
 /**
  * Holds exchanges back from the first one with an unnamed topic id until the end of that packet, because the captures can be read ahead for
@@ -49,8 +49,7 @@ function lacksName({ request, response, context }: DecodedExchange): boolean {
 function owned(decoded: DecodedExchange): DecodedExchange {
   const { exchange, forwarded } = decoded;
   const frame = (each: Frame) => ({ ...each, bytes: new Uint8Array(each.bytes) });
-  const message = (each: Decoded | null) =>
-    each && { ...each, bytes: new Uint8Array(each.bytes), tape: each.tape.slice(0, each.tapeLength), stableTape: null };
+  const message = (each: Decoded | null) => each && copyOf(each, new Uint8Array(each.bytes), each.tape.slice(0, each.tapeLength), null);
   return {
     ...decoded,
     exchange: { ...exchange, request: frame(exchange.request), response: exchange.response && frame(exchange.response) },

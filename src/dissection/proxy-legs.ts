@@ -37,7 +37,10 @@ export class ProxyLegs {
   /** Sets `duplicateOf` to the client's leg if the request repeats one of that leg, and clears it again at a request that doesn't. */
   began(connection: KafkaConnection, head: RequestHead): void {
     const leg = this.#legs.get(connection) ?? this.#add(connection);
-    if (leg.requests >= REMEMBERED || (connection.duplicateOf !== undefined && !leg.isForwarded)) return;
+    if (leg.requests < REMEMBERED && (connection.duplicateOf === undefined || leg.isForwarded)) this.#count(connection, leg, head);
+  }
+
+  #count(connection: KafkaConnection, leg: Leg, head: RequestHead): void {
     const earlier = leg.requests++;
     // Without the connection's start, two requests are tried: the original of the first may be older than the capture.
     const isUndecided = leg.isForwarded ? earlier < COMPARED : earlier < (connection.fromStart ? 1 : 2);
@@ -49,10 +52,13 @@ export class ProxyLegs {
     if (this.#inFlight.add(request).size > MAX_IN_FLIGHT) this.#inFlight.delete(this.#inFlight.values().next().value as InFlight);
   }
 
-  ended({ connection, apiKey, requestBytes, response }: Call): void {
+  ended(call: Call): void {
     // A Produce with acks=0 ends before the proxy has forwarded it.
-    const inFlight = response === null ? undefined : this.#legs.get(connection)?.inFlight;
-    if (inFlight === undefined || inFlight.length === 0) return;
+    const inFlight = call.response === null ? undefined : this.#legs.get(call.connection)?.inFlight;
+    if (inFlight !== undefined && inFlight.length > 0) this.#forget(inFlight, call);
+  }
+
+  #forget(inFlight: InFlight[], { apiKey, requestBytes }: Call): void {
     const index = inFlight.findIndex((each) => each.apiKey === apiKey && each.bytes === requestBytes);
     if (index >= 0) this.#inFlight.delete(inFlight.splice(index, 1)[0] as InFlight);
   }

@@ -20,7 +20,11 @@ export class Recent<Value, Key extends string | number = string> {
 
   /** `bytes` is the estimated size of the value. It is needed only for values that can be large. */
   set(key: Key, value: Value, bytes = 0): void {
-    if (this.#bytes > this.#maxBytes / 2) [this.#older, this.#newer, this.#bytes] = [this.#newer, new Map(), 0];
+    if (this.#bytes > this.#maxBytes / 2) {
+      this.#older = this.#newer;
+      this.#newer = new Map();
+      this.#bytes = 0;
+    }
     this.#bytes += this.#newer.has(key) ? bytes : ENTRY_BYTES + (typeof key === 'string' ? key.length : 0) + bytes;
     this.#newer.set(key, value);
   }

@@ -1,6 +1,6 @@
 import { durationText } from '../base/text/quantities.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
-import { type Outline, outlineOf, type PartitionOutline } from '../protocol/decode/outline.ts';
+import { type Outline, outlineOf, type PartitionOutline, type TopicOutline } from '../protocol/decode/outline.ts';
 import { batchesAt } from '../protocol/decode/records/batch-headers.ts';
 import { skippedBatchesOf } from '../protocol/decode/records/skipped-batches.ts';
 import { viewOf } from '../protocol/decode/views.ts';
@@ -83,12 +83,17 @@ export class Partitions {
 
   find(topic: string, partition: number): PartitionTransfer | undefined {
     const { all } = this;
-    if (all.length > SCANNED_PARTITIONS) {
-      this.#index ??= new Map(all.map((each) => [`${each.partition} ${each.topic}`, each]));
-      return this.#index.get(`${partition} ${topic}`);
+    if (all.length > SCANNED_PARTITIONS) return this.#findInIndex(topic, partition);
+    for (let i = 0; i < all.length; i++) {
+      const each = all[i] as PartitionTransfer;
+      if (each.partition === partition && each.topic === topic) return each;
     }
-    for (const each of all) if (each.partition === partition && each.topic === topic) return each;
     return undefined;
+  }
+
+  #findInIndex(topic: string, partition: number): PartitionTransfer | undefined {
+    this.#index ??= new Map(this.all.map((each) => [`${each.partition} ${each.topic}`, each]));
+    return this.#index.get(`${partition} ${topic}`);
   }
 
   ensure(topic: string, partition: number): PartitionTransfer {
@@ -151,10 +156,13 @@ function eachPartition(
   say: Say,
   read: (entry: PartitionTransfer, outlined: PartitionOutline) => void,
 ): void {
-  if (outline === null) return;
-  for (const { topic, isId, partitions } of outline.topics) {
+  for (let i = 0; outline !== null && i < outline.topics.length; i++) {
+    const { topic, isId, partitions } = outline.topics[i] as TopicOutline;
     const name = say.topic(topic, isId);
-    for (const outlined of partitions) read(into.ensure(name, outlined.partition), outlined);
+    for (let k = 0; k < partitions.length; k++) {
+      const outlined = partitions[k] as PartitionOutline;
+      read(into.ensure(name, outlined.partition), outlined);
+    }
   }
 }
 

@@ -2,6 +2,8 @@ import type { Percentiles } from '../../contract/rows.ts';
 
 /** So that a percentile is at most 4.4 % too high. */
 const STEPS_PER_DOUBLING = 16;
+/** Shorter arrays are copied to grow, because V8 would reserve room that most flows never use. */
+const EXACT_LENGTH = 64;
 
 /** A histogram of latencies small enough for each of 100,000 flows: an HdrHistogram takes tens of kilobytes. */
 export class CoarseLatency {
@@ -49,6 +51,7 @@ export class CoarseLatency {
       else end = middle;
     }
     if (at < data.length && data[at] === step) (data[at + 1] as number) += count;
-    else this.#data = data.toSpliced(at, 0, step, count);
+    else if (data.length < EXACT_LENGTH) this.#data = data.toSpliced(at, 0, step, count);
+    else data.splice(at, 0, step, count);
   }
 }

@@ -198,7 +198,8 @@ export class Gauge {
 
   /** The value at a time, interpolated within a widened bucket; null before the first. */
   at(time: number): number | null {
-    let [low, high] = [0, this.#data.length / 2];
+    let low = 0;
+    let high = this.#data.length / 2;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((this.#data[2 * middle] as number) <= time) low = middle + 1;

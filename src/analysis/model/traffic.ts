@@ -124,6 +124,16 @@ export class Traffic {
     return candidates(this.#find(topic)?.logs, partition).filter((log) => log.partition === partition);
   }
 
+  /** The entry of an event's partition for the server of that event. */
+  logOf({ origin, topic, partition }: PartitionEvent): PartitionLog | undefined {
+    const logs = candidates(this.#find(topic)?.logs, partition);
+    for (let i = 0; i < logs.length; i++) {
+      const log = logs[i] as PartitionLog;
+      if (log.partition === partition && log.server === origin.server) return log;
+    }
+    return undefined;
+  }
+
   isId(topic: string): boolean {
     return this.#topics.get(topic)?.isId ?? false;
   }
@@ -158,7 +168,7 @@ export class Traffic {
     flow.codecs |= batches.codecs;
     if (errorCode) this.failed(flow, errorCode);
     if (batches.problem !== null) flow.uncounted++;
-    const log = this.#log(event);
+    const log = this.ensureLog(event);
     if (log === null || batches.count === 0) return false;
     const { serial } = this.#topic(event.topic);
     const outcome = outcomeOf(errorCode);
@@ -194,7 +204,7 @@ export class Traffic {
 
   /** Records that from the offset `from` on, the batches of a response hold only transaction markers and aborted records. */
   skipped(event: Fetched, from: number): void {
-    const log = this.#log(event);
+    const log = this.ensureLog(event);
     if (log === null) return;
     log.skipped ??= [];
     addSkipped(log.skipped, from, event.batches.nextOffset);
@@ -207,7 +217,7 @@ export class Traffic {
   }
 
   watermarks(event: Watermarks): PartitionLog | null {
-    const log = this.#log(event);
+    const log = this.ensureLog(event);
     if (log === null) return null;
     observe(log.highWatermark, event.origin, event.highWatermark);
     const isCurrent = event.highWatermark === log.highWatermark.value;
@@ -227,16 +237,16 @@ export class Traffic {
     highWatermark.set(origin.last, end);
   }
 
-  #log({ origin, topic, partition }: PartitionEvent): PartitionLog | null {
-    const { server } = origin;
+  /** Like {@link logOf}, but adds the entry if there is none. Null if the limit has been reached. */
+  ensureLog(event: PartitionEvent): PartitionLog | null {
+    return this.logOf(event) ?? this.#addLog(event);
+  }
+
+  #addLog({ origin, topic, partition }: PartitionEvent): PartitionLog | null {
     const logs = candidates(this.#find(topic)?.logs, partition);
-    for (let i = 0; i < logs.length; i++) {
-      const log = logs[i] as PartitionLog;
-      if (log.partition === partition && log.server === server) return log;
-    }
     if (!this.#reserve('partitions', topic.length + logs.length, { origin, topic })) return null;
     const known = this.#topic(topic);
-    const log = newLog(known.topic, partition, server, this.resolution);
+    const log = newLog(known.topic, partition, origin.server, this.resolution);
     known.logs = withItem(known.logs, log, byPartition);
     return log;
   }

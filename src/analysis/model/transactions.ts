@@ -172,16 +172,15 @@ export class Transactions {
    * `traffic` is the store that holds `flow`: that of the full model, or that of a filtered count, which gets the same event afterwards.
    */
   produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string): void {
-    const { origin, topic, partition, errorCode, batches } = event;
+    const { origin, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
     this.#lastProduce = origin;
     if (errorCode) this.refused(origin, producer, errorCode);
     if (errorCode !== 0) return;
     if (traffic === this.#traffic) this.#noteWriter(transactionalId, event);
     const transaction = batches.producerId < 0 ? undefined : this.added(origin, producer);
-    const [whole, log] = [this.#traffic, traffic].map((each) =>
-      each.logsOf(topic, partition).find(({ server }) => server === origin.server),
-    );
+    const log = traffic.ensureLog(event);
+    const whole = this.#traffic.logOf(event);
     if (transaction && whole && log && (transaction.writes.has(whole) || this.#reserve())) transaction.wrote(whole, flow, log, event);
   }
 

@@ -11,7 +11,8 @@ export function bytesOverTime(counters: readonly Counter[], span: Scope['span'])
   const parts: number[] = Array(TIME_PARTS).fill(0);
   for (const counter of counters) {
     for (const { time, seconds, bytes } of counter.buckets()) {
-      const [from, to] = [partAt(time), partAt(time + seconds)];
+      const from = partAt(time);
+      const to = partAt(time + seconds);
       for (let part = Math.floor(from); part < to; part++)
         (parts[part] as number) += (bytes * (Math.min(to, part + 1) - Math.max(from, part))) / (to - from);
     }

@@ -1,4 +1,4 @@
-import { grouped } from '../../base/collections.ts';
+import { grouped, indexed } from '../../base/collections.ts';
 import { textAt } from '../../protocol/decode/content.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
@@ -51,18 +51,16 @@ export const errors: Reader = {
     const throttleMillis = exchange.responseOutline?.throttleTimeMs ?? partialViewOf<'MetadataResponse'>(response).throttleTimeMs ?? 0;
     if (throttleMillis > 0) readThrottle(exchange, throttleMillis, cluster);
     const hasError = firstError(response) !== NO_ENTRY;
-    if (!hasError && !cluster.errors.isFailing(origin)) return;
-    const { results } = mentionsOf(response);
-    for (const { code, resource, partition } of results) if (code === 0) cluster.errors.succeeded(origin, resource, partition);
-    if (hasError)
-      readErrors(
-        exchange,
-        response,
-        results.filter(({ code }) => code !== 0),
-        cluster,
-      );
+    if (hasError || cluster.errors.isFailing(origin)) readResults(exchange, response, hasError, cluster);
   },
 };
+
+function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, cluster: Cluster): void {
+  const { results } = mentionsOf(response);
+  for (const { code, resource, partition } of results) if (code === 0) cluster.errors.succeeded(exchange.origin, resource, partition);
+  const failed = results.filter(({ code }) => code !== 0);
+  if (hasError) readErrors(exchange, response, failed, cluster);
+}
 
 function readThrottle({ origin }: ReadExchange, millis: number, cluster: Cluster): void {
   const { throttled } = cluster.requests.ofApi(origin.apiKey);
@@ -79,7 +77,7 @@ function readErrors(exchange: ReadExchange, response: Decoded, results: readonly
   statistics.errors++;
   if (results.every(({ code }) => isRoutineError(apiKey, code))) statistics.routineErrors++;
   const batches = apiKey === PRODUCE ? producedBatches(exchange) : null;
-  for (const alike of grouped(results, ({ code }) => code)) {
+  for (const alike of indexed(results, ({ code }) => code).values()) {
     const [{ code, struct }] = alike;
     if (redirects.has(code)) cluster.servers.redirected(origin);
     if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))

@@ -1,44 +1,49 @@
 import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import { isSampled } from '../model/batch-names.ts';
+import type { Cluster } from '../model/cluster.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
-import type { Reader } from './reader.ts';
+import type { ReadExchange, Reader } from './reader.ts';
 
 /** Up to this many partitions, a linear search is faster than building an index. */
 const MOST_SEARCHED = 16;
 
 /** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
-export const produces: Reader = {
-  Produce(
-    { origin, decoded, session, requestOutline: request, responseOutline: response },
-    { topics, traffic, producers, errors, transactions },
-  ) {
-    if (request === null || request.acks === null) return;
-    const { acks, transactionalId } = request;
-    const results = response && resultsOf(response);
-    for (let i = 0; i < request.topics.length; i++) {
-      const sent = request.topics[i] as TopicOutline;
-      const { topic } = sent;
-      const flow = topic && traffic.requested(origin, 'producer', topic, sent.isId, latencyNanos(decoded));
-      if (!flow) continue;
-      if (lacksPartitions(sent)) flow.uncounted++;
-      for (let k = 0; k < sent.partitions.length; k++) {
-        const data = sent.partitions[k] as PartitionOutline;
-        const { partition } = data;
-        const result = results?.(topic, partition);
-        const errorCode = result?.errorCode ?? null;
-        const batches = batchesOf(decoded, 'request', data);
-        reportProblem(decoded, 'request', partition, batches);
-        const baseOffset = result?.offset ?? -1;
-        const event = { origin, topic, partition, acks, batches, errorCode, baseOffset, logStartOffset: result?.logStartOffset ?? -1 };
+export const produces: Reader = { Produce: (exchange, cluster) => readProduce(exchange, cluster, true) };
+
+/** Without `withVolumes`, only the records of transactions are counted. */
+export function readProduce(
+  { origin, decoded, session, requestOutline: request, responseOutline: response }: ReadExchange<'Produce'>,
+  { topics, traffic, producers, errors, transactions }: Cluster,
+  withVolumes: boolean,
+): void {
+  if (request === null || request.acks === null) return;
+  const { acks, transactionalId } = request;
+  const results = response && resultsOf(response);
+  for (let i = 0; i < request.topics.length; i++) {
+    const sent = request.topics[i] as TopicOutline;
+    const { topic } = sent;
+    const flow = topic && traffic.requested(origin, 'producer', topic, sent.isId, latencyNanos(decoded));
+    if (!flow) continue;
+    if (lacksPartitions(sent)) flow.uncounted++;
+    for (let k = 0; k < sent.partitions.length; k++) {
+      const data = sent.partitions[k] as PartitionOutline;
+      const { partition } = data;
+      const result = results?.(topic, partition);
+      const errorCode = result?.errorCode ?? null;
+      const batches = batchesOf(decoded, 'request', data);
+      reportProblem(decoded, 'request', partition, batches);
+      const baseOffset = result?.offset ?? -1;
+      const event = { origin, topic, partition, acks, batches, errorCode, baseOffset, logStartOffset: result?.logStartOffset ?? -1 };
+      if (withVolumes) {
         if (traffic.produced(flow, event)) errors.sentAgain(origin, topic, batches.records);
         if (errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum))
           topics.batchNames.seen(event, sent.isId, baseOffset, batches.checksum);
         producers.sent(session.connection.stream, event, response?.throttleTimeMs);
-        if (transactionalId) transactions.produced(traffic, flow, event, transactionalId);
       }
+      if (transactionalId) transactions.produced(traffic, flow, event, transactionalId);
     }
-  },
-};
+  }
+}
 
 /** Finds a partition in a response, which may list them in any order. */
 function resultsOf({ topics }: Outline): (topic: string, partition: number) => PartitionOutline | undefined {

@@ -19,15 +19,10 @@ type Settings = Readonly<Record<string, string | number | null | undefined>>;
 
 /** Who each client is, the settings that its requests show, and how it spends its time. Must come after the reader of fetches. */
 export const profiles: Reader = {
-  every({ origin, decoded, session }, cluster) {
-    let connection = session.profiled.get(origin.client) ?? null;
-    if (connection === null) {
-      connection = cluster.profiles.connected(origin, session.connection.fromStart);
-      if (connection === null) return;
-      const [earlier] = session.profiled.values();
-      if (earlier !== undefined) earlier.profile.sharesConnections = true;
-      session.profiled.set(origin.client, connection);
-    }
+  every(exchange, cluster) {
+    const { origin, decoded, session } = exchange;
+    const connection = session.profiled.get(origin.client) ?? addConnection(exchange, cluster);
+    if (connection === null) return;
     const { profile } = connection;
     const { apiKey } = origin;
     profile.runs.requested(origin);
@@ -36,7 +31,8 @@ export const profiles: Reader = {
     // Until the broker has answered a request that needs a login, the client may still log in, so the principal isn't certain.
     const known = session.isServed || session.usesSasl ? session.principal : null;
     if (known === connection.principal && session.software === connection.software) return;
-    [connection.principal, connection.software] = [known, session.software];
+    connection.principal = known;
+    connection.software = session.software;
     profile.hasLoggedIn ||= session.usesSasl && known !== null;
     cluster.profiles.identified(profile, known, session.software);
   },
@@ -92,6 +88,16 @@ export const profiles: Reader = {
   })),
 };
 
+/** Called for a client's first exchange on a connection. Null if the limit on profiles has been reached. */
+function addConnection({ origin, session }: ReadExchange, cluster: Cluster): ProfiledConnection | null {
+  const connection = cluster.profiles.connected(origin, session.connection.fromStart);
+  if (connection === null) return null;
+  const [earlier] = session.profiled.values();
+  if (earlier !== undefined) earlier.profile.sharesConnections = true;
+  session.profiled.set(origin.client, connection);
+  return connection;
+}
+
 /** Wraps a reader function so that it skips the clients that have no profile because the limit was reached. */
 function ofProfiled<Name extends Api>(
   read: (exchange: ReadExchange<Name>, connection: ProfiledConnection, cluster: Cluster) => void,
@@ -141,7 +147,8 @@ function readFetch(exchange: ReadExchange<'Fetch'>, connection: ProfiledConnecti
   if (minBytes !== connection.fetchMinBytes || maxWaitMs !== connection.fetchMaxWaitMs) {
     note(cluster, profile, { 'fetch.min.bytes': minBytes, 'fetch.max.wait.ms': maxWaitMs });
     if (connection.fetchMinBytes === null) noteFetchLimits(exchange, profile, cluster);
-    [connection.fetchMinBytes, connection.fetchMaxWaitMs] = [minBytes, maxWaitMs];
+    connection.fetchMinBytes = minBytes;
+    connection.fetchMaxWaitMs = maxWaitMs;
   }
   const fetcher = cluster.fetchers.of(session.connection.stream);
   const { hasRecords = false, hasBacklog = false } = fetcher?.latest.origin === origin ? fetcher : {};
@@ -185,8 +192,12 @@ function addTime(exchange: ReadExchange, profile: Profile, connection: Connectio
 }
 
 function timeBreakdownOf({ timeBreakdowns }: Profile, apiKey: number): RequestTimeBreakdown {
-  if (!timeBreakdowns.has(apiKey)) timeBreakdowns.set(apiKey, new RequestTimeBreakdown());
-  return timeBreakdowns.get(apiKey) as RequestTimeBreakdown;
+  let breakdown = timeBreakdowns.get(apiKey);
+  if (breakdown === undefined) {
+    breakdown = new RequestTimeBreakdown();
+    timeBreakdowns.set(apiKey, breakdown);
+  }
+  return breakdown;
 }
 
 function readCommit(

@@ -1,7 +1,7 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Tracer } from '../trace/tracer.ts';
 import { connections } from './connections.ts';
-import { produces } from './produce.ts';
+import { readProduce } from './produce.ts';
 import type { Reader } from './reader.ts';
 import { transactions } from './transactions.ts';
 
@@ -22,7 +22,7 @@ export function stepReader(tracer: Tracer): Reader {
 export const transactionsOnly: Reader = {
   ...transactions,
   Produce(exchange, cluster) {
-    if (exchange.requestOutline?.transactionalId && !cluster.transactions.hasRead(exchange.origin)) produces.Produce?.(exchange, cluster);
+    if (exchange.requestOutline?.transactionalId && !cluster.transactions.hasRead(exchange.origin)) readProduce(exchange, cluster, false);
   },
 };
 

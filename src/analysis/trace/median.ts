@@ -4,28 +4,33 @@ const SHORTEST_MILLIS = 0.01;
 
 /** Estimates the median of durations as the mean of the bucket that contains it, so a steady interval of 5 s comes out as exactly 5 s. */
 export class Median {
-  readonly buckets = new Map<number, { count: number; sum: number }>();
   count = 0;
+  /** The index, count and sum of each bucket that isn't empty, sorted by index. One flat array saves memory in long traces. */
+  readonly #data: number[] = [];
+
+  get buckets(): number {
+    return this.#data.length / 3;
+  }
 
   /** Ignores NaN and negative durations. */
   add(millis: number): void {
     if (!(millis >= 0)) return;
-    const index = Math.round(Math.log2(Math.max(millis, SHORTEST_MILLIS)) * BUCKETS_PER_DOUBLING) | 0;
-    const bucket = this.buckets.get(index);
+    const data = this.#data;
+    const index = Math.round(Math.log2(Math.max(millis, SHORTEST_MILLIS)) * BUCKETS_PER_DOUBLING);
+    let at = 0;
+    while (at < data.length && (data[at] as number) < index) at += 3;
+    if (at === data.length || data[at] !== index) data.splice(at, 0, index, 0, 0);
+    (data[at + 1] as number)++;
+    (data[at + 2] as number) += millis;
     this.count++;
-    if (bucket === undefined) this.buckets.set(index, { count: 1, sum: millis });
-    else {
-      bucket.count++;
-      bucket.sum += millis;
-    }
   }
 
   /** NaN if nothing was added. */
   get millis(): number {
-    let below = 0;
-    for (const [, { count, sum }] of [...this.buckets].sort(([one], [other]) => one - other)) {
-      below += count;
-      if (2 * below >= this.count) return sum / count;
+    const data = this.#data;
+    for (let at = 0, below = 0; at < data.length; at += 3) {
+      below += data[at + 1] as number;
+      if (2 * below >= this.count) return (data[at + 2] as number) / (data[at + 1] as number);
     }
     return Number.NaN;
   }

@@ -232,7 +232,8 @@ export class Tracer {
     if (apiKey === null) return null;
     if (description !== null && !description.isBad && stateApis.has(apiKey)) {
       const key = `${host} ${term(clientId ?? '')} ${entry.server} ${apiKey} ${description.request.text}`;
-      const [before, now] = [this.#states.get(key), phraseText(description.response)];
+      const before = this.#states.get(key);
+      const now = phraseText(description.response);
       if (before !== now) this.#states.set(key, now, now.length);
       if (before !== now && before !== undefined) return 'changed';
     }

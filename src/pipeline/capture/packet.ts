@@ -111,7 +111,7 @@ export function packetDiagnosticFields({
   nanos,
   fine,
 }: PacketPosition): Pick<Diagnostic, 'capture' | 'packet' | 'time'> {
-  return { capture, packet: number, ...(Number.isNaN(seconds) ? {} : { time: { seconds, nanos, fine } }) };
+  return Number.isNaN(seconds) ? { capture, packet: number } : { capture, packet: number, time: { seconds, nanos, fine } };
 }
 
 export function isSamePacket(a: PacketPosition, b: PacketPosition): boolean {

@@ -109,13 +109,12 @@ export class Conversation implements BufferOwner {
   /** Reports a diagnostic about a direction, or about the connection. */
   report(side: Side | null, position: PacketPosition, diagnostic: Diagnostic): void {
     const { stream, client, server } = this.connection;
-    this.#diagnostics.report({
-      ...(position.number === 0 ? {} : packetDiagnosticFields(position)),
-      stream,
-      connection: side === 'server' ? `${server} → ${client}` : `${client} → ${server}`,
-      ...(side === null ? {} : { side }),
-      ...diagnostic,
-    });
+    const place: Partial<Diagnostic> = position.number === 0 ? {} : packetDiagnosticFields(position);
+    place.stream = stream;
+    place.connection = side === 'server' ? `${server} → ${client}` : `${client} → ${server}`;
+    if (side !== null) place.side = side;
+    // Several spreads into a new object would be much slower, and a capture may have a diagnostic for each connection.
+    this.#diagnostics.report(Object.assign(place, diagnostic));
   }
 
   /** Adds a request that expects a response. */

@@ -48,7 +48,8 @@ export class Redirects {
 function isOtherHalf(segment: Segment, { key, connection, otherHalf, partOf }: FlowEntry): boolean {
   if (!key.sharesEndpoint(segment)) return false;
   const { seq, ack, flags } = segment;
-  const [first, second] = [connection.half(0), connection.half(1)];
+  const first = connection.half(0);
+  const second = connection.half(1);
   if (second.hasPackets || connection.closed || otherHalf !== null || partOf !== null) return false;
   if ((flags & TcpFlag.ack) === 0 || !first.seen) return false;
   if ((flags & TcpFlag.syn) !== 0) return first.synSeen && first.synNext === ack;

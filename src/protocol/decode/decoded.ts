@@ -92,3 +92,12 @@ export interface Decoded {
   /** Caches the result of `secretEntries` for responses whose configs have an `isSensitive` field; null before the first call. */
   sensitive: { readonly entries: ReadonlySet<number> | null } | null;
 }
+
+/**
+ * The same message with other arrays. The members are listed one by one so that the copy has the same V8 shape as the decoder's result,
+ * and its readers stay monomorphic.
+ */
+export function copyOf(decoded: Decoded, bytes: Uint8Array, tape: Tape, stableTape: Tape | null): Decoded {
+  const { plan, origin, length, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, sensitive } = decoded;
+  return { plan, bytes, origin, length, tape, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, stableTape, sensitive };
+}

@@ -3,7 +3,7 @@ import { MAX_MEMO_BYTES } from '../../limits.ts';
 import { recordApis } from '../schema/api-keys.ts';
 import type { MessagePlan } from '../schema/plan.ts';
 import { FrameDecoder } from './decode-frame.ts';
-import { type Decoded, ENTRY_WORDS, type Tape, Word } from './decoded.ts';
+import { copyOf, type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { secretEntries } from './secrets.ts';
 import { headerEntry, memberEntry } from './walk.ts';
 import { WireMemo } from './wire-memo.ts';
@@ -62,10 +62,4 @@ export class FrameMemo {
     const kept = copyOf(decoded, new Uint8Array(0), tape, tape);
     this.#memo.keep(plan.root, plan.version, bytes, start, bytes.length, { decoded: kept, idEntry }, tape.byteLength);
   }
-}
-
-/** Lists the members one by one so that the copy has the same V8 shape as the decoder's result, and its readers stay monomorphic. */
-function copyOf(decoded: Decoded, bytes: Uint8Array, tape: Tape, stableTape: Tape | null): Decoded {
-  const { plan, origin, length, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, sensitive } = decoded;
-  return { plan, bytes, origin, length, tape, tapeLength, error, hasErrorCode, unknownTags, trailingBytes, stableTape, sensitive };
 }

@@ -85,14 +85,18 @@ export class Schemas {
     const key = (apiKey << 16) | (version & 0xffff);
     const known = plans.get(key);
     if (known !== undefined) return known;
+    const plan = this.compile(apiKey, version, side, embedded);
+    if (plan !== null) plans.set(key, plan);
+    return plan;
+  }
+
+  private compile(apiKey: number, version: number, side: MessageSide, embedded: boolean): MessagePlan | null {
     const definition = this.definition(apiKey, side);
     if (definition === null || !hasVersion(definition.validVersions, version)) return null;
     const headerVersion = side === 'request' ? requestHeaderVersion(apiKey, version) : responseHeaderVersion(apiKey, version);
     if (headerVersion === null) return null;
     const header = side === 'request' ? requestHeader : responseHeader;
     const form = embedded ? 'embedded' : 'frame';
-    const plan = compileOnce(definition, version, form, () => compileMessage(definition, version, header, headerVersion, embedded));
-    plans.set(key, plan);
-    return plan;
+    return compileOnce(definition, version, form, () => compileMessage(definition, version, header, headerVersion, embedded));
   }
 }

@@ -17,7 +17,10 @@ export class Recent<Key, Value> {
   }
 
   set(key: Key, value: Value): void {
-    if (this.#young.size >= MAX_RETRIED_BATCHES) [this.#old, this.#young] = [this.#young, new Map()];
+    if (this.#young.size >= MAX_RETRIED_BATCHES) {
+      this.#old = this.#young;
+      this.#young = new Map();
+    }
     this.#young.set(key, value);
   }
 
