@@ -7,7 +7,7 @@ import type { Command } from './arguments/command.ts';
 const SMALL_YOUNG_GENERATION = '--semi-space-growth-factor=1';
 /** By default V8 lets the heap grow to four times its live size before it collects. */
 const SLOW_HEAP_GROWTH = '--heap-growing-percent=10';
-/** Collecting a small young generation is too quick to benefit from helper threads. */
+/** Collecting a small young generation is too quick to benefit from helper threads, which also take memory. */
 const SERIAL_SCAVENGE = '--no-parallel-scavenge';
 /**
  * Reading runs some 600 hot functions, and compiling them takes up to a quarter of the CPU time. V8 would compile each again for every
@@ -26,7 +26,7 @@ export function setV8Flags({ keepsModel }: Command, hasOtherApis: boolean): void
   const isNode20 = process.versions.node.startsWith('20.');
   const compiler = isNode20 ? [LESS_COMPILING, NODE_20_THRESHOLDS] : [LESS_COMPILING];
   if (keepsModel) set(SMALL_YOUNG_GENERATION, SLOW_HEAP_GROWTH, SERIAL_SCAVENGE, ...compiler);
-  else if (!isNode20) set(SMALL_YOUNG_GENERATION, ...compiler);
+  else if (!isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
   // Setting any flag adds about 10 ms to the start, which a run that decodes only DescribeConfigs is often too short to win back.
   else if (hasOtherApis) set(...compiler);
 }

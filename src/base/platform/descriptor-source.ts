@@ -1,5 +1,4 @@
 import { close, read, readSync } from 'node:fs';
-import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type ByteSource, SourceError } from './byte-source.ts';
 
@@ -8,7 +7,7 @@ const closeDescriptor = promisify(close);
 
 const STANDARD_INPUT = 0;
 /** After this many bytes from a file, yield to the event loop so that signals, timers and garbage collection can run. */
-const YIELD_AFTER_BYTES = 4 << 20;
+const YIELD_AFTER_BYTES = 1 << 20;
 
 /**
  * Reads a regular file or a device from the current position of its descriptor. Not for pipes: a pending read would keep the process from
@@ -56,7 +55,7 @@ export class DescriptorSource implements ByteSource {
     this.#bytesSinceYield += bytesRead;
     if (this.#bytesSinceYield >= YIELD_AFTER_BYTES) {
       this.#bytesSinceYield = 0;
-      await setImmediate();
+      await new Promise((resolve) => setImmediate(resolve));
     }
     return bytesRead;
   }
