@@ -4,10 +4,11 @@ const CHUNK_IMPORT = /^const (require_[\w$]+) = require\(['"]\.\/.+$/gm;
 const TOP_LEVEL_LET = /^let ([\w$]+)/gm;
 
 /**
- * A plugin for CommonJS bundles. It binds what one file of the bundle imports from another to constants. Otherwise each use calls a getter,
- * which costs `summary` 2 % of its time.
+ * A plugin for CommonJS bundles. It copies each import from another chunk into a local constant. Otherwise each use calls a getter, which
+ * costs `summary` 2 % of its time.
  *
- * A constant would keep a stale value if its export were reassigned, or if files imported each other in a cycle. Both fail the build.
+ * A constant would keep a stale value if its export were reassigned, or if chunks imported each other in a cycle. So an exported `let`
+ * or a cycle fails the build.
  */
 export const constantImports: Plugin = {
   name: 'constant-imports',
@@ -18,8 +19,8 @@ export const constantImports: Plugin = {
   },
   generateBundle(_options, bundle) {
     const chunks = Object.values(bundle).filter((each) => each.type === 'chunk');
-    const [stuck] = notLoadableInOrder(chunks);
-    if (stuck !== undefined) this.error(`${stuck.fileName} depends on a cycle of imports`);
+    const [cyclic] = dependingOnCycle(chunks);
+    if (cyclic !== undefined) this.error(`${cyclic.fileName} depends on a cycle of imports`);
   },
 };
 
@@ -35,7 +36,7 @@ function withConstantImports(original: string): string {
 }
 
 /** The chunks that are left after repeatedly removing those that import none of the others. */
-function notLoadableInOrder(chunks: readonly OutputChunk[]): readonly OutputChunk[] {
+function dependingOnCycle(chunks: readonly OutputChunk[]): readonly OutputChunk[] {
   const left = chunks.filter(({ imports }) => chunks.some(({ fileName }) => imports.includes(fileName)));
-  return left.length === chunks.length ? left : notLoadableInOrder(left);
+  return left.length === chunks.length ? left : dependingOnCycle(left);
 }

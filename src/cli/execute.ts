@@ -19,8 +19,8 @@ import { packageVersion } from './version.ts';
 /** The argument with which the shell completion scripts ask for completions. */
 const COMPLETION_FLAG = '--get-yargs-completions';
 
-/** `hasOtherApis`: the command line has `--api`, so that more than DescribeConfigs may be decoded. */
-type BeforeRun = (command: Command, hasOtherApis: boolean) => void;
+/** `hasApiOption`: the command line has `--api`, so that more than DescribeConfigs may be decoded. */
+type BeforeRun = (command: Command, hasApiOption: boolean) => void;
 
 /** Runs a command line and returns its exit code, without ending the process. Errors are reported on stderr, not thrown. */
 export function execute(args: readonly string[], streams: Streams, beforeRun?: BeforeRun): Promise<ExitCode> {

@@ -10,23 +10,32 @@ const SLOW_HEAP_GROWTH = '--heap-growing-percent=10';
 /** Collecting a small young generation is too quick to benefit from helper threads, which also take memory. */
 const SERIAL_SCAVENGE = '--no-parallel-scavenge';
 /**
- * Reading runs some 600 hot functions, and compiling them takes up to a quarter of the CPU time. V8 would compile each again for every
- * caller that inlines it (the defaults are 920 and 27 bytes), and compile the first iteration of each loop separately.
+ * Reading a capture runs some 600 hot functions, and compiling them takes up to a quarter of the CPU time. These settings took the least
+ * time in total for `summary` and `trace` on real traffic.
  */
-const LESS_COMPILING = '--max-inlined-bytecode-size-cumulative=400 --max-inlined-bytecode-size-small=130 --no-turbo-loop-peeling';
-/**
- * Optimizes large functions sooner, and small ones later, since most of those get inlined anyway. The defaults are 67,584 and 81 bytes.
- * Later versions of Node have an intermediate compiler (Maglev) instead, and reject these flags.
- */
-const NODE_20_THRESHOLDS = '--interrupt-budget=40000 --max-bytecode-size-for-early-opt=0';
+const COMPILER = [
+  // Inline less into one function (the default is 920 bytes), since inlined code is compiled again for each caller.
+  '--max-inlined-bytecode-size-cumulative=400',
+  // Prefer inlining short functions (the default is up to 27 bytes).
+  '--max-inlined-bytecode-size-small=130',
+  // Don't compile the first iteration of each loop separately.
+  '--no-turbo-loop-peeling',
+];
+/** Later versions of Node have other thresholds, and reject these flags. */
+const COMPILER_OF_NODE_20 = [
+  // Optimize hot functions sooner (the default is 67,584).
+  '--interrupt-budget=40000',
+  // Don't optimize short functions even sooner, since most of them get inlined.
+  '--max-bytecode-size-for-early-opt=0',
+];
 
 /** To be called once, before the command runs: Node warns against changing flags later. */
-export function setV8Flags({ keepsModel }: Command, hasOtherApis: boolean): void {
+export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void {
   const set = (...flags: string[]) => process.getBuiltinModule('node:v8').setFlagsFromString(flags.join(' '));
   const isNode20 = process.versions.node.startsWith('20.');
-  const compiler = isNode20 ? [LESS_COMPILING, NODE_20_THRESHOLDS] : [LESS_COMPILING];
+  const compiler = isNode20 ? [...COMPILER, ...COMPILER_OF_NODE_20] : COMPILER;
   if (keepsModel) set(SMALL_YOUNG_GENERATION, SLOW_HEAP_GROWTH, SERIAL_SCAVENGE, ...compiler);
   else if (!isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
   // Setting any flag adds about 10 ms to the start, which a run that decodes only DescribeConfigs is often too short to win back.
-  else if (hasOtherApis) set(...compiler);
+  else if (hasApiOption) set(...compiler);
 }

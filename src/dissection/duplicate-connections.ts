@@ -37,7 +37,7 @@ export class DuplicateConnections {
       request: (connection, head, first) => {
         if (!observer.wantsDuplicates) this.#legs.began(connection, head);
         if (isNew(connection)) observer.request(connection, head, first);
-        else if (this.#legs.has(connection)) observer.forwarded?.(connection);
+        else if (this.#legs.isForwarded(connection)) observer.forwarded?.(connection);
       },
       call: (call) => {
         this.#legs.ended(call);
@@ -56,7 +56,7 @@ export class DuplicateConnections {
     const original = connection.duplicateOf;
     if (original === undefined || this.#exchanges++ > 0) return;
     this.#first = copyPosition(request.first);
-    if (this.#legs.has(connection)) {
+    if (this.#legs.isForwarded(connection)) {
       this.#reason = `on both sides of a proxy: ${original.server} forwards to ${server}`;
       return;
     }

@@ -4,7 +4,7 @@ import type { Call, KafkaConnection, RequestHead } from '../pipeline/kafka/excha
 
 /** This many of a connection's first requests are compared. If all match, the rest are assumed to match too. */
 const COMPARED = 8;
-/** A capture that begins late may show a few more requests on the client's leg, which the proxy had already forwarded. */
+/** Twice as many are remembered, since a capture that begins late may lack the forwarded copies of the first ones. */
 const REMEMBERED = 2 * COMPARED;
 /** The most requests in flight that are remembered. Few are enough, since a proxy forwards a request within milliseconds. */
 const MAX_IN_FLIGHT = 256;
@@ -22,27 +22,27 @@ interface Leg {
 }
 
 /**
- * Finds connections from a TCP proxy to a broker whose other leg, from the client to the proxy, is in the capture too. Such a connection
- * repeats requests that are still pending on the client's leg.
+ * A TCP proxy has two connections, or legs, for each client: one from the client, and one to the broker. This finds the legs to a broker
+ * whose client's leg is in the capture too. Such a leg repeats requests that are still pending on the client's leg.
  */
 export class ProxyLegs {
   readonly #legs = new WeakMap<KafkaConnection, Leg>();
   /** The requests of all connections, oldest first. */
   readonly #inFlight = new Set<InFlight>();
 
-  has(connection: KafkaConnection): boolean {
+  isForwarded(connection: KafkaConnection): boolean {
     return this.#legs.get(connection)?.isForwarded ?? false;
   }
 
   /** Sets `duplicateOf` to the client's leg if the request repeats one of that leg, and clears it again at a request that doesn't. */
   began(connection: KafkaConnection, head: RequestHead): void {
     const leg = this.#legs.get(connection) ?? this.#add(connection);
-    if (leg.requests < REMEMBERED && (connection.duplicateOf === undefined || leg.isForwarded)) this.#count(connection, leg, head);
+    if (leg.requests < REMEMBERED && (connection.duplicateOf === undefined || leg.isForwarded)) this.#track(connection, leg, head);
   }
 
-  #count(connection: KafkaConnection, leg: Leg, head: RequestHead): void {
+  #track(connection: KafkaConnection, leg: Leg, head: RequestHead): void {
     const earlier = leg.requests++;
-    // Without the connection's start, two requests are tried: the original of the first may be older than the capture.
+    // If the capture missed the connection's start, try the second request too: the first one's original may be older than the capture.
     const isUndecided = leg.isForwarded ? earlier < COMPARED : earlier < (connection.fromStart ? 1 : 2);
     if (isUndecided) this.#compare(connection, leg, head);
     if (leg.isForwarded) return;
@@ -53,7 +53,7 @@ export class ProxyLegs {
   }
 
   ended(call: Call): void {
-    // A Produce with acks=0 ends before the proxy has forwarded it.
+    // Keep requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
     const inFlight = call.response === null ? undefined : this.#legs.get(call.connection)?.inFlight;
     if (inFlight !== undefined && inFlight.length > 0) this.#forget(inFlight, call);
   }

@@ -11,11 +11,16 @@ import { FETCH, PRODUCE } from '../protocol/schema/api-keys.ts';
 const FIRST_VERSION_WITH_IDS = 13;
 /** The first exchanges are always read, since a batch may be produced by id before its topic is first seen by name. */
 const ALWAYS_READ_EXCHANGES = 256;
-/** While nothing can be inferred, this many requests with topic names are read to notice a new name, and after that one in seven. */
+/**
+ * To notice a name without a known id, the first 4,096 requests that name their topics are decoded, and after that one in eight. The count
+ * restarts when a Metadata response has such a name, because its traffic may be about to begin.
+ */
 const ALWAYS_READ_BY_NAME = 4096;
-const SAMPLE_INTERVAL = 7;
+const SAMPLED_SHARE = 1 / 8;
+/** Its multiples, modulo 1, are spread evenly and never repeat, so the samples can't fall into step with periodic requests. */
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
-/** Reads only decoded exchanges. The headers of other requests can't name a topic, and tracking them would take time. */
+/** Ignores requests that weren't decoded: their headers name no topic, and tracking them would take time. */
 class ExchangeReader extends ClusterReader {
   override request(): void {}
   override call(): void {}
@@ -25,8 +30,8 @@ class ExchangeReader extends ClusterReader {
  * Infers the names of topic ids with the readers of `traffic` and `summary`: if the same record batch appears under a topic id and under a
  * topic name, the id has that name.
  *
- * While the ids of all names are known anyway, nothing can be inferred, so most requests aren't decoded. A name that first appears late, in
- * only a few batches and in no Metadata response, can therefore be missed here, although `summary` infers it.
+ * If every name seen so far has a known id, nothing can be inferred, so most requests aren't decoded. A name that first appears late and
+ * with only a few batches can therefore be missed here, although `summary` infers it.
  */
 export function createTopicNamer(): TopicNamer {
   const scope = new Scope(null);
@@ -35,17 +40,13 @@ export function createTopicNamer(): TopicNamer {
   let exchanges = 0;
   let requestsByName = 0;
   const mayInfer = () => exchanges < ALWAYS_READ_EXCHANGES || (nameWithoutId !== null && !topics.hasStatedId(nameWithoutId));
-  const isSampled = () => ++requestsByName <= ALWAYS_READ_BY_NAME || requestsByName % SAMPLE_INTERVAL === 0;
-  const noteName = (name: string) => {
-    if (!topics.hasStatedId(name)) nameWithoutId = name;
-  };
   const noteNames = (outline: Outline | null) => {
     exchanges++;
-    for (const { topic, isId } of outline?.topics ?? []) if (!isId) noteName(topic);
+    for (const { topic, isId } of outline?.topics ?? []) if (!isId && !topics.hasStatedId(topic)) nameWithoutId = topic;
   };
   const reader: Reader = {
     Metadata({ response }) {
-      for (const { name, errorCode } of response?.topics ?? []) if (name && errorCode === 0) noteName(name);
+      if (response?.topics.some(({ name, errorCode }) => name && errorCode === 0 && !topics.hasStatedId(name))) requestsByName = 0;
     },
     Produce(exchange, cluster) {
       noteNames(exchange.requestOutline);
@@ -60,7 +61,9 @@ export function createTopicNamer(): TopicNamer {
     observer: new ExchangeReader([reader], scope),
     skips(apiKey, apiVersion) {
       if ((apiKey !== PRODUCE && apiKey !== FETCH) || mayInfer()) return false;
-      return apiVersion >= FIRST_VERSION_WITH_IDS || !isSampled();
+      if (apiVersion >= FIRST_VERSION_WITH_IDS) return true;
+      requestsByName++;
+      return requestsByName > ALWAYS_READ_BY_NAME && (requestsByName * GOLDEN_RATIO) % 1 >= SAMPLED_SHARE;
     },
     *names() {
       for (const { topic } of traffic.topics()) {

@@ -77,10 +77,11 @@ for (const [order, says] of Object.entries({
 
 const knownTraffic = [topicNames(0, 'audit'), ...range(5000).map(() => fetch(1, { 'audit-0': {} }, {}))];
 const oldMetadata = { ...topicNames(2, 'orders'), version: 7 };
+const idleRead = fetch(2, { 'orders-0': {} }, { 'orders-0': {} });
 
 for (const [clue, says] of Object.entries({
-  'a Metadata response without ids': [oldMetadata],
-  'seven requests': range(7).map(() => fetch(2, { 'orders-0': {} }, { 'orders-0': {} })),
+  'one request after a Metadata response without ids': [oldMetadata, idleRead],
+  'thirteen requests': range(13).map(() => idleRead),
 })) {
   test(`after thousands of requests for a known topic, ${clue} can start the inference of a name`, async (t) => {
     const args = ['--api', 'Produce', '-f', 'line'];

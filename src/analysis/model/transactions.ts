@@ -179,8 +179,8 @@ export class Transactions {
     if (errorCode !== 0) return;
     if (traffic === this.#traffic) this.#noteWriter(transactionalId, event);
     const transaction = batches.producerId < 0 ? undefined : this.added(origin, producer);
-    const log = traffic.ensureLog(event);
     const whole = this.#traffic.logOf(event);
+    const log = traffic.logOf(event);
     if (transaction && whole && log && (transaction.writes.has(whole) || this.#reserve())) transaction.wrote(whole, flow, log, event);
   }
 

@@ -5,12 +5,12 @@ import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } 
 import type { ReadExchange, Reader } from './reader.ts';
 
 /** Up to this many partitions, a linear search is faster than building an index. */
-const MOST_SEARCHED = 16;
+const MAX_LINEAR_SEARCH = 16;
 
 /** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
 export const produces: Reader = { Produce: (exchange, cluster) => readProduce(exchange, cluster, true) };
 
-/** Without `withVolumes`, only the records of transactions are counted. */
+/** If `withVolumes` is false, this only tracks transactions, and skips the traffic totals, producer state and inference of topic names. */
 export function readProduce(
   { origin, decoded, session, requestOutline: request, responseOutline: response }: ReadExchange<'Produce'>,
   { topics, traffic, producers, errors, transactions }: Cluster,
@@ -39,16 +39,16 @@ export function readProduce(
         if (errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum))
           topics.batchNames.seen(event, sent.isId, baseOffset, batches.checksum);
         producers.sent(session.connection.stream, event, response?.throttleTimeMs);
-      }
+      } else traffic.ensureLog(event);
       if (transactionalId) transactions.produced(traffic, flow, event, transactionalId);
     }
   }
 }
 
-/** Finds a partition in a response, which may list them in any order. */
+/** Returns a lookup of a response's partitions, which may be listed in any order. */
 function resultsOf({ topics }: Outline): (topic: string, partition: number) => PartitionOutline | undefined {
   const only = topics.length === 1 ? topics[0] : undefined;
-  if (only !== undefined && only.partitions.length <= MOST_SEARCHED)
+  if (only !== undefined && only.partitions.length <= MAX_LINEAR_SEARCH)
     return (topic, partition) => (topic === only.topic ? only.partitions.find((each) => each.partition === partition) : undefined);
   const results = new ByPartition<PartitionOutline>();
   for (const { topic, partitions } of topics) for (const each of partitions) results.set(topic, each.partition, each);

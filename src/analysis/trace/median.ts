@@ -1,5 +1,5 @@
 const BUCKETS_PER_DOUBLING = 8;
-/** All shorter durations share one bucket, so that durations of up to a year need fewer than 400 buckets. */
+/** Durations below this share one bucket, so that durations of up to a year need fewer than 400 buckets. */
 const SHORTEST_MILLIS = 0.01;
 
 /** Estimates the median of durations as the mean of the bucket that contains it, so a steady interval of 5 s comes out as exactly 5 s. */
@@ -8,7 +8,7 @@ export class Median {
   /** The index, count and sum of each bucket that isn't empty, sorted by index. One flat array saves memory in long traces. */
   readonly #data: number[] = [];
 
-  get buckets(): number {
+  get bucketCount(): number {
     return this.#data.length / 3;
   }
 

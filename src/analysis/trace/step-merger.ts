@@ -171,6 +171,6 @@ function addDescription(step: Step, description: Description): number {
 }
 
 function itemsOf({ entry, servers, notes, members, timing }: Step): number {
-  const buckets = timing === null ? 0 : timing.intervals.buckets + timing.latencies.buckets;
+  const buckets = timing === null ? 0 : timing.intervals.bucketCount + timing.latencies.bucketCount;
   return servers.size + notes.size + (members?.size ?? 0) + buckets + (entry.transfer?.partitions.all.length ?? 0);
 }
