@@ -15,7 +15,7 @@ import type { DecodedExchangeSink } from '../dissection/interfaces.ts';
 import type { Filter } from '../filters/filter.ts';
 import { MAX_PAGE_TRACE_BYTES } from '../limits.ts';
 import type { Redactor } from '../redact/redactor.ts';
-import { observation } from './answer.ts';
+import { analysisPass } from './answer.ts';
 import type { Pass } from './reading.ts';
 
 /** Keeps a sample of exchanges for the page. It prefers those that are the evidence for findings and changes. */
@@ -46,7 +46,7 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
   const { record, overview } = await (readAgain ? analyse(source, null, {}) : analyse(source, tracer, sampling));
   sample.prove([...overview.findings, ...overview.marks]);
   if (readAgain) {
-    const { observer } = observation(tracer.scope, [listeners, stepReader(tracer)]);
+    const { observer } = analysisPass(tracer.scope, [listeners, stepReader(tracer)]);
     await readAgain({ ...sampling, observer, namesTopics: true });
     observer.snapshot(record);
   }
@@ -61,7 +61,7 @@ async function analyse({ captures, filter = null, redactor, read, onAnalysed }: 
   // Like the tables, the charts count only the exchanges that match the filter.
   const charts = activityReader(activity);
   const readers = tracer ? [...allReaders, stepReader(tracer)] : allReaders;
-  const { observer, report } = observation(scope, filter ? readers : [...readers, charts], { ...allCountReaders, requests: [charts] });
+  const { observer, report } = analysisPass(scope, filter ? readers : [...readers, charts], { ...allCountReaders, requests: [charts] });
   const record = await read({ ...pass, filter, observer, report });
   const show = (text: Message) => redactor?.row(withMessages({ text: '' }, { text })).text ?? messageText(text);
   const overview = overviewOf(observer.snapshot(record), activity, { captures, scope, show, showRow: (row) => redactor?.row(row) ?? row });

@@ -7,7 +7,7 @@ import { captureInputs, type GivenCapture } from '../base/platform/given-capture
 import { inputName } from '../base/platform/open-source.ts';
 import type { SummaryRow } from '../contract/rows.ts';
 import { Filter } from '../filters/filter.ts';
-import { type Answer, answerRows, observation } from './answer.ts';
+import { type Answer, analysisPass, answerRows } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 
 /**
@@ -29,7 +29,7 @@ export function summaryAnswer(
   { filter: options, showSecrets = false }: Pick<ReadSettings, 'filter' | 'showSecrets'>,
 ): Answer<SummaryRow> {
   const scope = new Scope(Filter.of(options));
-  const pass = observation(scope, allReaders, allCountReaders);
+  const pass = analysisPass(scope, allReaders, allCountReaders);
   return {
     ...pass,
     rows: (record) => summaryRows(pass.observer.snapshot(record), record, { packets: new PacketNames(captures), showSecrets, scope }),

@@ -12,7 +12,7 @@ import type { StepRow } from '../contract/step-row.ts';
 import { isoTime } from '../contract/time.ts';
 import { Filter } from '../filters/filter.ts';
 import { acceptSettings } from './accept-settings.ts';
-import { type Answer, answerRows, observation } from './answer.ts';
+import { type Answer, analysisPass, answerRows } from './answer.ts';
 import { apisOf } from './dissect.ts';
 import type { Pass } from './reading.ts';
 import type { ReadSettings } from './settings.ts';
@@ -52,7 +52,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
   const scope = new Scope(filter);
   const tracer = new Tracer(scope, options);
   const single = withProfile ? new SingleClientReader(scope) : null;
-  const pass = observation(scope, [listeners, ...(single ? [single.reader] : []), transactionsOnly, stepReader(tracer)]);
+  const pass = analysisPass(scope, [listeners, ...(single ? [single.reader] : []), transactionsOnly, stepReader(tracer)]);
   return {
     ...pass,
     namesTopics: true,

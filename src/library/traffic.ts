@@ -17,7 +17,7 @@ import type { TrafficRow } from '../contract/traffic-rows.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { Filter } from '../filters/filter.ts';
 import { unjudgedExchanges, unnamedTopics } from '../protocol/decode/unnamed-topics.ts';
-import { type Answer, answerRows, observation } from './answer.ts';
+import { type Answer, analysisPass, answerRows } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
 
 /**
@@ -43,7 +43,7 @@ export function trafficAnswer(
   readers: readonly Reader[] = [partitionStates, produces, fetchedVolumes, commits, groupMembers, transactions],
 ): TrafficAnswer {
   const scope = new Scope(Filter.of(options));
-  const pass = observation(scope, readers, trafficCountReaders);
+  const pass = analysisPass(scope, readers, trafficCountReaders);
   const query = (record: SummaryRecord) => {
     pass.observer.snapshot(record);
     return new TrafficQuery(scope);

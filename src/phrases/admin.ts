@@ -5,7 +5,7 @@ import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, patternT
 import { writtenText } from './configs.ts';
 import type { Context, Phrases } from './description.ts';
 import { fieldsText, subjectText } from './fields.ts';
-import { clauses, joined, listed, type Say, term } from './words.ts';
+import { clauses, joined, listed, type NameFormatter, term } from './words.ts';
 
 type Grant = Pick<Bodies['CreateAclsRequest']['creations'][number], 'operation' | 'permissionType'> & {
   principal: string | null;
@@ -101,7 +101,7 @@ function aclText(
   type: number,
   name: string | null,
   pattern: number | undefined,
-  say: Say,
+  say: NameFormatter,
   isFilter = false,
 ): string {
   const specific = (names: ReadonlyMap<number, string>, code: number) => names.get(code) !== 'ANY' && codeName(names, code);
@@ -126,12 +126,12 @@ function aclText(
 function quotaText(
   entity: readonly { entityType: string; entityName: string | null }[],
   values: readonly { key: string; value: number; remove?: boolean }[],
-  say: Say,
+  say: NameFormatter,
 ): string {
   const who = listed(entity, ({ entityType, entityName }) => entityText(entityType, entityName, say));
   return `${who}: ${listed(values, ({ key, value, remove }) => (remove ? `remove ${term(key)}` : `${term(key)}=${value}`))}`;
 }
 
-function entityText(type: string, name: string | null, say: Say): string {
+function entityText(type: string, name: string | null, say: NameFormatter): string {
   return name === null ? `default ${term(type)}` : `${term(type)} ${say.value(QUOTA_KINDS.get(type) ?? 'text', name)}`;
 }

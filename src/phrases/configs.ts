@@ -10,7 +10,7 @@ import { isSecretConfig } from '../protocol/decode/secret-keys.ts';
 import { auxAt, memberEntry, NO_ENTRY, nextAt } from '../protocol/decode/walk.ts';
 import { codeName, configOperations, configSources, DEFAULT_CONFIG, STATIC_BROKER_CONFIG } from '../protocol/schema/enums.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
-import { clauses, joined, LISTED, listed, type Say, term } from './words.ts';
+import { clauses, joined, LISTED, listed, type NameFormatter, term } from './words.ts';
 
 interface WrittenConfig {
   readonly name: string;
@@ -152,6 +152,6 @@ function missingConfigs(response: Decoded, list: number): number {
   return stopped && nextAt(response, list) === response.tapeLength ? auxAt(response, list) - Number(stopped[1]) : 0;
 }
 
-function nameOf({ type, name }: Resource, say: Say): string {
+function nameOf({ type, name }: Resource, say: NameFormatter): string {
   return say.entity({ typeName: resourceTypeName(type), name });
 }

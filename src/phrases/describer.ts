@@ -22,7 +22,7 @@ import { type Peer, Repeats } from './repeats.ts';
 import { sessionPhrases } from './sessions.ts';
 import { type Outlines, type Transfer, transferOf } from './transfer.ts';
 import { transferPhrase, transferRequest } from './transfer-text.ts';
-import { clauses, Say, type Show, term } from './words.ts';
+import { clauses, NameFormatter, type Show, term } from './words.ts';
 
 const phrases: Phrases = { ...adminPhrases, ...configPhrases, ...groupPhrases, ...metadataPhrases, ...offsetPhrases, ...sessionPhrases };
 
@@ -36,7 +36,7 @@ export interface DescriberOptions {
  * get each exchange exactly once, in order.
  */
 export class Describer {
-  readonly #say: Say;
+  readonly #say: NameFormatter;
   readonly #showSecrets: boolean;
   readonly #peers = new WeakMap<KafkaConnection, Peer>();
   readonly #repeats = new Repeats();
@@ -44,7 +44,7 @@ export class Describer {
   readonly #writtenKeys = new Recent<true>();
 
   constructor({ showSecrets = false, show }: DescriberOptions = {}) {
-    this.#say = new Say(show);
+    this.#say = new NameFormatter(show);
     this.#showSecrets = showSecrets;
   }
 

@@ -2,7 +2,7 @@ import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Bodies } from '../protocol/decode/views.ts';
 import type { Recent } from './recent.ts';
-import { joined, type Say } from './words.ts';
+import { joined, type NameFormatter } from './words.ts';
 
 /** A request or a response in a few words. The text may contain bytes from the wire, so it must be escaped when it is printed. */
 export interface Phrase {
@@ -46,7 +46,7 @@ export interface PartitionState {
 export interface Context {
   readonly decoded: DecodedExchange;
   readonly message: Decoded;
-  readonly say: Say;
+  readonly say: NameFormatter;
   readonly showSecrets: boolean;
   /** Host and client id. */
   readonly client: string;

@@ -11,7 +11,7 @@ import { codeName } from '../protocol/schema/enums.ts';
 import { errorNames, UNSUPPORTED_VERSION } from '../protocol/schema/error-codes.ts';
 import { Kind } from '../protocol/schema/plan.ts';
 import type { Context, Phrase } from './description.ts';
-import { clauses, joined, LISTED, listed, partitionsText, type Say } from './words.ts';
+import { clauses, joined, LISTED, listed, type NameFormatter, partitionsText } from './words.ts';
 
 // Generic phrases for any message, built from the roles and values of its fields.
 
@@ -33,7 +33,7 @@ export function subjectText({ message, say }: Context): string {
   return joined(' ', listed(kinds), partsText(places, say));
 }
 
-function partsText(parts: readonly Part[], say: Say): string {
+function partsText(parts: readonly Part[], say: NameFormatter): string {
   return listed(
     grouped(parts, ({ resource }) => resource?.name),
     (same) => {
@@ -61,7 +61,7 @@ export function fieldsText(context: Context): string {
 }
 
 /** The first fields that are set, in wire order. Only the first element of an array of structs is used. `…` marks any omission. */
-function informativeFields(message: Decoded, say: Say): string[] {
+function informativeFields(message: Decoded, say: NameFormatter): string[] {
   const fields: string[] = [];
   let hasMore = false;
   const visit = (struct: number): void => {
@@ -84,7 +84,7 @@ function informativeFields(message: Decoded, say: Say): string[] {
 }
 
 /** Empty for names, which the subject already shows, and for values that mean "not set": null, -1, and false in a request. */
-function valueText(message: Decoded, field: number, say: Say): string {
+function valueText(message: Decoded, field: number, say: NameFormatter): string {
   const { kind, names, holdsNames } = nodeAt(message, field);
   const aux = auxAt(message, field);
   if (holdsNames || aux === -1) return '';

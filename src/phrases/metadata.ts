@@ -5,7 +5,7 @@ import { Word } from '../protocol/decode/decoded.ts';
 import { type Bodies, entryOf, viewOf } from '../protocol/decode/views.ts';
 import type { Context, PartitionState, Phrase, Phrases, TopicState } from './description.ts';
 import { subjectText } from './fields.ts';
-import { clauses, joined, LISTED, listed, numbersText, partitionsText, type Say } from './words.ts';
+import { clauses, joined, LISTED, listed, type NameFormatter, numbersText, partitionsText } from './words.ts';
 
 type Topic = Bodies['MetadataResponse']['topics'][number];
 
@@ -81,7 +81,7 @@ function leaderText(leader: number): string {
 }
 
 /** `broker 1 at kafka-1:9092, 2 at kafka-2:9092`; only the ids if there are many addresses. */
-function brokersText(brokers: readonly { nodeId: number; host: string; port: number }[], say: Say): string {
+function brokersText(brokers: readonly { nodeId: number; host: string; port: number }[], say: NameFormatter): string {
   const ids = (some: typeof brokers) => numbersText(some.map(({ nodeId }) => nodeId));
   const byAddress = grouped(
     brokers.toSorted((a, b) => a.nodeId - b.nodeId),

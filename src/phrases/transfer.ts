@@ -8,7 +8,7 @@ import { NO_ENTRY } from '../protocol/decode/walk.ts';
 import { FETCH, OFFSET_COMMIT, PRODUCE, SHARE_FETCH } from '../protocol/schema/api-keys.ts';
 import { Batching } from './batching.ts';
 import type { Phrase } from './description.ts';
-import { clauses, type Say } from './words.ts';
+import { clauses, type NameFormatter } from './words.ts';
 
 /**
  * The records or offsets of one Produce, Fetch or commit, or of a run of them. Nearly all exchanges are of these APIs, so the text is built
@@ -120,7 +120,7 @@ export class Partitions {
 }
 
 /** Null for APIs that don't produce, fetch or commit. */
-export function transferOf(decoded: DecodedExchange, say: Say, known?: Outlines): Transfer | null {
+export function transferOf(decoded: DecodedExchange, say: NameFormatter, known?: Outlines): Transfer | null {
   const { request, response } = decoded;
   if (request === null) return null;
   const { apiKey } = request.plan;
@@ -153,7 +153,7 @@ export function addTransfer(run: Transfer, later: Transfer): void {
 function eachPartition(
   outline: Outline | null,
   into: Partitions,
-  say: Say,
+  say: NameFormatter,
   read: (entry: PartitionTransfer, outlined: PartitionOutline) => void,
 ): void {
   for (let i = 0; outline !== null && i < outline.topics.length; i++) {
@@ -166,7 +166,12 @@ function eachPartition(
   }
 }
 
-function produced({ exchange, request, response }: DecodedExchange, asked: Outline, answered: Outline | null, say: Say): Transfer {
+function produced(
+  { exchange, request, response }: DecodedExchange,
+  asked: Outline,
+  answered: Outline | null,
+  say: NameFormatter,
+): Transfer {
   const partitions = new Partitions();
   const batching = new Batching();
   let mode = '';
@@ -213,7 +218,7 @@ function produced({ exchange, request, response }: DecodedExchange, asked: Outli
   };
 }
 
-function fetched({ exchange, request, response }: DecodedExchange, asked: Outline, answered: Outline | null, say: Say): Transfer {
+function fetched({ exchange, request, response }: DecodedExchange, asked: Outline, answered: Outline | null, say: NameFormatter): Transfer {
   const partitions = new Partitions();
   eachPartition(asked, partitions, say, (entry, { offset }) => {
     entry.offset = offset;
@@ -275,7 +280,7 @@ function fetchSettings({ replicaId, minBytes, maxWaitMs, isolationLevel }: Outli
   );
 }
 
-function committed({ request, response }: DecodedExchange, say: Say): Transfer | null {
+function committed({ request, response }: DecodedExchange, say: NameFormatter): Transfer | null {
   const body = viewOf<'OffsetCommitRequest'>(request);
   if (body === null) return null;
   const partitions = new Partitions();

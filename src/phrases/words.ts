@@ -13,7 +13,7 @@ const LONGEST_VALUE = 249;
 const ENTITY_KINDS: Readonly<Record<string, ValueKind>> = { TOPIC: 'topic', GROUP: 'group', TRANSACTIONAL_ID: 'text', USER: 'user' };
 
 /** Formats names and values from a capture. Every such text must go through this class, so that `--redact` covers it. */
-export class Say {
+export class NameFormatter {
   topicNames: TopicNames | undefined;
   readonly #show: Show;
 

@@ -1,13 +1,13 @@
 import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
 import { apiKeyNamed } from '../../src/protocol/schema/api-keys.ts';
-import { metadata, type Said, type Talk } from './lab.ts';
+import { metadata, type ScriptedConnection, type ScriptedExchange } from './lab.ts';
 import { idOf } from './traffic-lab.ts';
 
 // Admin requests, and a cluster whose broker N is at 10.0.0.N:9092.
 
 export const OK = { errorCode: 0, errorMessage: null };
 
-export function exchange(at: number, api: string, version: number, request: EncodableStruct, response: EncodableStruct): Said {
+export function exchange(at: number, api: string, version: number, request: EncodableStruct, response: EncodableStruct): ScriptedExchange {
   return {
     api: apiKeyNamed(api) as number,
     version,
@@ -20,14 +20,18 @@ export function exchange(at: number, api: string, version: number, request: Enco
 let port = 41_000;
 
 /** A connection of its own, from a client with this id to broker 1. */
-export function from(clientId: string, says: readonly Said[], more: Partial<Talk> = {}): Talk {
-  return { client: `10.0.0.9:${port++}`, says: says.map((said) => ({ ...said, clientId })), ...more };
+export function connectionFrom(
+  clientId: string,
+  script: readonly ScriptedExchange[],
+  more: Partial<ScriptedConnection> = {},
+): ScriptedConnection {
+  return { client: `10.0.0.9:${port++}`, script: script.map((scripted) => ({ ...scripted, clientId })), ...more };
 }
 
-export const unanswered = (said: Said): Said => ({ ...said, response: null });
+export const unanswered = (scripted: ScriptedExchange): ScriptedExchange => ({ ...scripted, response: null });
 
 /** Metadata of three brokers, and of topic `orders` with one partition. */
-export function orders(
+export function ordersMetadata(
   at: number,
   {
     errorCode = 0,
@@ -38,28 +42,28 @@ export function orders(
     host = '10.0.0.N',
     allowAutoTopicCreation = false,
   } = {},
-): Said {
-  const said = metadata(
+): ScriptedExchange {
+  const scripted = metadata(
     at,
     [1, 2, 3].map((id) => [id, host.replace('N', `${id}`), 9092]),
   );
   const partitions =
     errorCode === 0 ? [{ errorCode, partitionIndex: 0, leaderId, leaderEpoch, replicaNodes, isrNodes, offlineReplicas: [] }] : [];
   const topics = [{ errorCode, name: 'orders', topicId: idOf('orders'), isInternal: false, topicAuthorizedOperations: 0, partitions }];
-  return { ...said, request: { ...said.request, topics, allowAutoTopicCreation }, response: { ...said.response, topics } };
+  return { ...scripted, request: { ...scripted.request, topics, allowAutoTopicCreation }, response: { ...scripted.response, topics } };
 }
 
 export const deleteTopic = (at: number, name = 'orders') =>
   exchange(at, 'DeleteTopics', 4, { topicNames: [name] }, { responses: [{ name, ...OK }] });
 
-export function createTopic(at: number, configs: Readonly<Record<string, string>> = {}, errorCode = 0): Said {
+export function createTopic(at: number, configs: Readonly<Record<string, string>> = {}, errorCode = 0): ScriptedExchange {
   const list = Object.entries(configs).map(([name, value]) => ({ name, value }));
   const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 5, assignments: [], configs: list, ...OK, errorCode }];
   return exchange(at, 'CreateTopics', 4, { topics }, { topics });
 }
 
 /** Allows the anonymous user to WRITE to `orders`, unless `fields` say otherwise. */
-export function aclChange(at: number, api: 'CreateAcls' | 'DeleteAcls' | 'DescribeAcls', fields: EncodableStruct = {}): Said {
+export function aclChange(at: number, api: 'CreateAcls' | 'DeleteAcls' | 'DescribeAcls', fields: EncodableStruct = {}): ScriptedExchange {
   const acl = {
     resourceType: 2,
     resourceName: 'orders',
@@ -89,7 +93,7 @@ export function aclChange(at: number, api: 'CreateAcls' | 'DeleteAcls' | 'Descri
 }
 
 /** A quota of client id `shop`; null removes it. */
-export function quota(at: number, key: string, value: number | null): Said {
+export function quota(at: number, key: string, value: number | null): ScriptedExchange {
   const entries = [
     { entity: [{ entityType: 'client-id', entityName: 'shop' }], ops: [{ key, value: value ?? 0, remove: value === null }], ...OK },
   ];

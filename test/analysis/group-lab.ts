@@ -1,5 +1,5 @@
 import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
-import { metadata, type Said, type Talk } from './lab.ts';
+import { metadata, type ScriptedConnection, type ScriptedExchange } from './lab.ts';
 import { idOf } from './traffic-lab.ts';
 
 // Requests of group "billing", which reads topic "orders", for the captures of lab.ts.
@@ -14,16 +14,20 @@ export const embedded = (hex: string) => Buffer.from(`0000${hex}ffffffff`, 'hex'
 export const range = (length: number) => Array.from({ length }, (_, index) => index);
 
 /** A connection that stays open; `port` tells it from the others. */
-export function by(clientId: string, port: number, ...says: readonly (Said | readonly Said[])[]): Talk {
-  return { client: `10.0.0.9:${40_000 + port}`, says: says.flat().map((said) => ({ ...said, clientId })), closedBy: null };
+export function connectionOnPort(
+  clientId: string,
+  port: number,
+  ...script: readonly (ScriptedExchange | readonly ScriptedExchange[])[]
+): ScriptedConnection {
+  return { client: `10.0.0.9:${40_000 + port}`, script: script.flat().map((scripted) => ({ ...scripted, clientId })), closedBy: null };
 }
 
 /** The same exchange with other fields. */
-export function changed(said: Said, request: EncodableStruct, response: EncodableStruct = {}): Said {
-  return { ...said, request: { ...said.request, ...request }, response: { ...said.response, ...response } };
+export function changed(scripted: ScriptedExchange, request: EncodableStruct, response: EncodableStruct = {}): ScriptedExchange {
+  return { ...scripted, request: { ...scripted.request, ...request }, response: { ...scripted.response, ...response } };
 }
 
-function exchange(api: number, version: number, at: number, request: EncodableStruct, response: EncodableStruct = {}): Said {
+function exchange(api: number, version: number, at: number, request: EncodableStruct, response: EncodableStruct = {}): ScriptedExchange {
   const common = {
     groupId: 'billing',
     groupInstanceId: null,
@@ -36,28 +40,28 @@ function exchange(api: number, version: number, at: number, request: EncodableSt
 }
 
 /** JoinGroup of a new member. */
-export function join(at: number, generationId: number, memberId = 'member-1'): Said {
+export function join(at: number, generationId: number, memberId = 'member-1'): ScriptedExchange {
   const protocols = [{ name: 'range', metadata: embedded(ORDERS) }];
   const request = { sessionTimeoutMs: 45_000, rebalanceTimeoutMs: 300_000, memberId: '', protocols, reason: null };
   return exchange(11, 9, at, request, { generationId, leader: memberId, skipAssignment: false, memberId, members: [] });
 }
 
-export function sync(at: number, memberId: string, partitions: readonly number[]): Said {
+export function sync(at: number, memberId: string, partitions: readonly number[]): ScriptedExchange {
   const assignment = embedded(ORDERS + [partitions.length, ...partitions].map(int32).join(''));
   return exchange(14, 5, at, { generationId: 1, memberId, assignments: [] }, { assignment });
 }
 
-export function heartbeat(at: number, memberId = 'member-1', errorCode = 0): Said {
+export function heartbeat(at: number, memberId = 'member-1', errorCode = 0): ScriptedExchange {
   return exchange(12, 4, at, { generationId: 1, memberId }, { errorCode });
 }
 
-export function leave(at: number, memberId = 'member-1', reason: string | null = null): Said {
+export function leave(at: number, memberId = 'member-1', reason: string | null = null): ScriptedExchange {
   const members = [{ memberId, groupInstanceId: null, reason, errorCode: 0 }];
   return exchange(13, 5, at, { members }, { members });
 }
 
 /** ConsumerGroupHeartbeat that moves a member from one epoch to another. */
-export function epoch(at: number, from: number, to: number, partitions?: number[]): Said {
+export function epoch(at: number, from: number, to: number, partitions?: number[]): ScriptedExchange {
   const member = { memberId: 'member-1', instanceId: null, rackId: null, rebalanceTimeoutMs: -1, serverAssignor: null };
   const request = { ...member, memberEpoch: from, subscribedTopicNames: from === 0 ? ['orders'] : null, topicPartitions: null };
   const assignment = partitions ? { topicPartitions: [{ topicId, partitions }] } : null;
@@ -65,7 +69,7 @@ export function epoch(at: number, from: number, to: number, partitions?: number[
 }
 
 /** Metadata of "orders", with the leader of each partition. Broker 1 is the lab's server. */
-export function leaders(at: number, ...nodes: readonly number[]): Said {
+export function leaders(at: number, ...nodes: readonly number[]): ScriptedExchange {
   const replicas = { leaderEpoch: 0, replicaNodes: [1, 2], isrNodes: [1, 2], offlineReplicas: [] };
   const partitions = nodes.map((leaderId, partitionIndex) => ({ errorCode: 0, partitionIndex, leaderId, ...replicas }));
   const topics = [{ errorCode: 0, name: 'orders', topicId, isInternal: false, partitions, topicAuthorizedOperations: 0 }];
@@ -79,7 +83,7 @@ export function leaders(at: number, ...nodes: readonly number[]): Said {
   );
 }
 
-export function initProducerId(at: number, transactionalId: string): Said {
+export function initProducerId(at: number, transactionalId: string): ScriptedExchange {
   return exchange(
     22,
     4,
@@ -89,17 +93,17 @@ export function initProducerId(at: number, transactionalId: string): Said {
   );
 }
 
-export function endTxn(at: number, transactionalId: string, errorCode = 0): Said {
+export function endTxn(at: number, transactionalId: string, errorCode = 0): ScriptedExchange {
   return exchange(26, 3, at, { transactionalId, producerId: 7, producerEpoch: 0, committed: true }, { errorCode });
 }
 
-export function offsetFetch(at: number, committedOffset: number): Said {
+export function offsetFetch(at: number, committedOffset: number): ScriptedExchange {
   const partitions = [{ partitionIndex: 0, committedOffset, committedLeaderEpoch: -1, metadata: '', errorCode: 0 }];
   return exchange(9, 7, at, { topics: null, requireStable: false }, { topics: [{ name: 'orders', partitions }] });
 }
 
 /** `timestamp` is -2 for the log start, -1 for its end. */
-export function listOffsets(at: number, timestamp: number, offset: number): Said {
+export function listOffsets(at: number, timestamp: number, offset: number): ScriptedExchange {
   const topics = [
     { name: 'orders', partitions: [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp, errorCode: 0, offset, leaderEpoch: 0 }] },
   ];

@@ -1,10 +1,10 @@
 import { changed, embedded, int32, join, sync, topicList } from './group-lab.ts';
-import type { Said } from './lab.ts';
+import type { ScriptedExchange } from './lab.ts';
 
 // Generation 2 of group "billing", with all that its leader learns and assigns.
 
 /** `topics` has the subscription of each member, the leader first. */
-export function rejoin(at: number, memberId: string, topics: Readonly<Record<string, string>>): Said {
+export function rejoin(at: number, memberId: string, topics: Readonly<Record<string, string>>): ScriptedExchange {
   const members = Object.entries(topics).map(([id, topic]) => ({
     memberId: id,
     groupInstanceId: null,
@@ -16,7 +16,7 @@ export function rejoin(at: number, memberId: string, topics: Readonly<Record<str
 }
 
 /** `given` has a topic and partitions for each member, the leader first. */
-export function synced(at: number, memberId: string, given: Readonly<Record<string, readonly [string, ...number[]]>>): Said {
+export function synced(at: number, memberId: string, given: Readonly<Record<string, readonly [string, ...number[]]>>): ScriptedExchange {
   const all = Object.entries(given).map(([id, [topic, ...partitions]]) => ({
     memberId: id,
     assignment: embedded(topicList(topic) + [partitions.length, ...partitions].map(int32).join('')),
@@ -25,11 +25,11 @@ export function synced(at: number, memberId: string, given: Readonly<Record<stri
   return changed(sync(at, memberId, []), { generationId: 2, assignments: all[0]?.memberId === memberId ? all : [] }, { assignment });
 }
 
-export function asStatic(said: Said, groupInstanceId: string): Said {
-  return changed(said, { groupInstanceId });
+export function asStatic(scripted: ScriptedExchange, groupInstanceId: string): ScriptedExchange {
+  return changed(scripted, { groupInstanceId });
 }
 
 /** The JoinGroup of a static member's new process, which the coordinator gives a new member id. */
-export function restart(at: number, generation: number, instanceId: string, memberId: string, leader: string): Said {
+export function restart(at: number, generation: number, instanceId: string, memberId: string, leader: string): ScriptedExchange {
   return changed(asStatic(join(at, generation, memberId), instanceId), {}, { leader });
 }

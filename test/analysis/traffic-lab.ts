@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
 import { recordBatch } from '../helpers/record-batch.ts';
-import { metadata, type Said } from './lab.ts';
+import { metadata, type ScriptedExchange } from './lab.ts';
 
 // Produce, Fetch and commits for the captures of lab.ts. A place is `orders-0`.
 
@@ -66,7 +66,11 @@ export function topicsOf(places: Places, defaults: EncodableStruct = {}): Encoda
 }
 
 /** Produce: each place has `records`, and may have the response's `errorCode` and `baseOffset`. */
-export function produce(at: number, places: Places, { acks = -1, ...more }: Partial<Said> & { readonly acks?: number } = {}): Said {
+export function produce(
+  at: number,
+  places: Places,
+  { acks = -1, ...more }: Partial<ScriptedExchange> & { readonly acks?: number } = {},
+): ScriptedExchange {
   const topics = topicsOf(places, { baseOffset: 0, logAppendTimeMs: -1, logStartOffset: 0, recordErrors: [] });
   const request = { transactionalId: null, acks, timeoutMs: 30_000, topicData: topics };
   return {
@@ -85,8 +89,8 @@ export function fetch(
   at: number,
   asked: Places,
   answered: Places,
-  { fields, ...more }: Partial<Said> & { readonly fields?: EncodableStruct } = {},
-): Said {
+  { fields, ...more }: Partial<ScriptedExchange> & { readonly fields?: EncodableStruct } = {},
+): ScriptedExchange {
   const topics = topicsOf(asked, {
     fetchOffset: 0,
     currentLeaderEpoch: -1,
@@ -125,7 +129,7 @@ export function fetch(
 }
 
 /** OffsetCommit, or with `api` 28 and `version` 3 TxnOffsetCommit of producer 7: each place has `committedOffset`. */
-export function commit(at: number, groupId: string, places: Places, more: Partial<Said> = {}): Said {
+export function commit(at: number, groupId: string, places: Places, more: Partial<ScriptedExchange> = {}): ScriptedExchange {
   const topics = topicsOf(places, { committedLeaderEpoch: -1, committedMetadata: '' });
   const transaction = { transactionalId: 'txn', producerId: 7, producerEpoch: 0 };
   const request = { groupId, generationIdOrMemberEpoch: 1, memberId: 'member-1', groupInstanceId: null, topics, ...transaction };
@@ -133,8 +137,8 @@ export function commit(at: number, groupId: string, places: Places, more: Partia
 }
 
 /** Metadata with the names and ids of topics. */
-export function topicNames(at: number, ...names: readonly string[]): Said {
-  const said = metadata(at, [[1, '10.0.0.1', 9092]]);
+export function topicNames(at: number, ...names: readonly string[]): ScriptedExchange {
+  const scripted = metadata(at, [[1, '10.0.0.1', 9092]]);
   const topics = names.map((name) => ({
     errorCode: 0,
     name,
@@ -143,5 +147,5 @@ export function topicNames(at: number, ...names: readonly string[]): Said {
     partitions: [],
     topicAuthorizedOperations: 0,
   }));
-  return { ...said, response: { ...said.response, topics } };
+  return { ...scripted, response: { ...scripted.response, topics } };
 }

@@ -1,5 +1,5 @@
-import { by, changed, endTxn, initProducerId } from './group-lab.ts';
-import type { Said } from './lab.ts';
+import { changed, connectionOnPort, endTxn, initProducerId } from './group-lab.ts';
+import type { ScriptedExchange } from './lab.ts';
 import { batch, fetch, produce, topicsOf } from './traffic-lab.ts';
 
 // Transactions of transactional.id "pay", producer id 7, in partition 0 of "orders".
@@ -7,14 +7,14 @@ import { batch, fetch, produce, topicsOf } from './traffic-lab.ts';
 export const [OLD_EPOCH, INVALID_STATE, CONCURRENT, FENCED] = [47, 48, 51, 90];
 const [TRANSACTIONAL, MARKER] = [0x10, 0x30];
 
-export const job = (...says: (Said | Said[])[]) => by('job', 0, ...says);
+export const job = (...script: (ScriptedExchange | ScriptedExchange[])[]) => connectionOnPort('job', 0, ...script);
 
 /** With a timeout of 10 s. */
 export const init = (at: number, errorCode = 0) =>
   changed(initProducerId(at, 'pay'), { transactionTimeoutMs: 10_000 }, { errorCode, producerEpoch: 0 });
 
 /** AddPartitionsToTxn of transactions v1. */
-export function add(at: number, errorCode = 0): Said {
+export function add(at: number, errorCode = 0): ScriptedExchange {
   const producer = { v3AndBelowTransactionalId: 'pay', v3AndBelowProducerId: 7, v3AndBelowProducerEpoch: 0 };
   const results = [{ name: 'orders', resultsByPartition: [{ partitionIndex: 0, partitionErrorCode: errorCode }] }];
   const request = { ...producer, v3AndBelowTopics: [{ name: 'orders', partitions: [0] }] };
@@ -25,16 +25,16 @@ const records = (offset: number, producerEpoch: number) =>
   batch(3, { offset, attributes: TRANSACTIONAL, producerId: 7, producerEpoch, sequence: offset });
 
 /** Three records. */
-export function write(at: number, baseOffset: number, producerEpoch = 0, errorCode = 0): Said {
-  const said = produce(at, { 'orders-0': { records: [records(baseOffset, producerEpoch)], baseOffset, errorCode } });
-  return changed(said, { transactionalId: 'pay' });
+export function write(at: number, baseOffset: number, producerEpoch = 0, errorCode = 0): ScriptedExchange {
+  const scripted = produce(at, { 'orders-0': { records: [records(baseOffset, producerEpoch)], baseOffset, errorCode } });
+  return changed(scripted, { transactionalId: 'pay' });
 }
 
 export const commit = (at: number, producerEpoch = 0, errorCode = 0) => changed(endTxn(at, 'pay', errorCode), { producerEpoch });
 export const abort = (at: number, producerEpoch = 0) => changed(commit(at, producerEpoch), { committed: false });
 
 /** A Fetch of the three records at `offset`, and their marker. */
-export function read(at: number, offset: number, { isAborted = true, markerEpoch = 1, isolationLevel = 1 } = {}): Said {
+export function read(at: number, offset: number, { isAborted = true, markerEpoch = 1, isolationLevel = 1 } = {}): ScriptedExchange {
   const marker = batch(1, { offset: offset + 3, attributes: MARKER, producerId: 7, producerEpoch: markerEpoch });
   const abortedTransactions = isAborted && isolationLevel === 1 ? [{ producerId: 7, firstOffset: offset }] : null;
   const answered = { highWatermark: offset + 4, records: [records(offset, 0), marker], abortedTransactions };
@@ -42,7 +42,7 @@ export function read(at: number, offset: number, { isAborted = true, markerEpoch
 }
 
 /** WriteTxnMarkers. */
-export function markers(at: number, producerEpoch: number, transactionResult: boolean): Said {
+export function markers(at: number, producerEpoch: number, transactionResult: boolean): ScriptedExchange {
   const topics = [{ name: 'orders', partitionIndexes: [0] }];
   const request = { markers: [{ producerId: 7, producerEpoch, transactionResult, topics, coordinatorEpoch: 0 }] };
   return { api: 27, version: 1, at, request, response: { markers: [{ producerId: 7, topics: topicsOf({ 'orders-0': {} }) }] } };

@@ -7,7 +7,7 @@ import { LiveView } from '../../src/output/tables/live-view.ts';
 import { RowTimes } from '../../src/output/tables/row-times.ts';
 import { TablePrinter } from '../../src/output/tables/table.ts';
 import { createTheme } from '../../src/output/theme.ts';
-import { captureOf, frame, metadata, type Said, timeAt } from '../analysis/lab.ts';
+import { captureOf, frame, metadata, type ScriptedExchange, timeAt } from '../analysis/lab.ts';
 import { batch, commit, fetch, idOf, produce, topicNames } from '../analysis/traffic-lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
@@ -35,12 +35,12 @@ test('the tables fit 80 columns, and show the refused records and the pause', as
 });
 
 test('--redact leaves no name, id or address, in any format', async (t) => {
-  const says = [
+  const script = [
     produce(1, { 'orders-0': { records }, 'audit-0': { records } }, { version: 13 }),
     topicNames(2, 'orders'),
     commit(3, 'billing', { 'orders-0': { committedOffset: 1 } }),
   ];
-  const path = scratchFile(t, 'a.pcap', captureOf({ client: '[2001:db8::4711]:40000', server: '[2001:db8::1]:9092', says }));
+  const path = scratchFile(t, 'a.pcap', captureOf({ client: '[2001:db8::4711]:40000', server: '[2001:db8::1]:9092', script }));
   for (const format of ['table', 'ndjson', 'csv', 'markdown']) {
     const { stdout, stderr } = await runCli(['traffic', '--redact', '-f', format, path]);
     t.regex(stdout, /group-[\da-f]{12}/);
@@ -48,7 +48,7 @@ test('--redact leaves no name, id or address, in any format', async (t) => {
   }
 });
 
-const lines: [Said, string][] = [
+const lines: [ScriptedExchange, string][] = [
   [
     produce(1, { 'orders-0': { records, baseOffset: 120 } }),
     'Produce orders-0: 5 records (146 B, acks=all, not idempotent) → offsets 120-124',
@@ -72,15 +72,15 @@ const lines: [Said, string][] = [
   [metadata(1, [[1, 'kafka', 9092]]), 'Metadata no topics → broker 1 at kafka:9092'],
 ];
 
-for (const [said, line] of lines) {
+for (const [scripted, line] of lines) {
   test(`-f line: ${line}`, async (t) => {
-    const { stdout } = await runCli(['--api', 'all', '-f', 'line', scratchFile(t, 'a.pcap', captureOf({ says: [said] }))]);
+    const { stdout } = await runCli(['--api', 'all', '-f', 'line', scratchFile(t, 'a.pcap', captureOf({ script: [scripted] }))]);
     t.is(/ v\d+ (.*) (-|\S+ ms)\n/.exec(stdout.replaceAll(/ +/g, ' '))?.[1], line);
   });
 }
 
 const byId = (at: number, topic: string) => produce(at, { [`${topic}-0`]: { records } }, { version: 13 });
-const lateName = captureOf({ says: [byId(1, 'orders'), byId(2, 'audit'), topicNames(3, 'orders'), byId(4, 'orders')] });
+const lateName = captureOf({ script: [byId(1, 'orders'), byId(2, 'audit'), topicNames(3, 'orders'), byId(4, 'orders')] });
 const choose = (resource: string) => ['--api', 'Produce', '-f', 'line', '--resource', resource];
 
 test('a filter by name finds exchanges of a file before the name comes, and counts those without one', async (t) => {
@@ -103,7 +103,7 @@ test('a filter takes an id, which is explained once', async (t) => {
 
 test('the page does not call a producer unseen that the filter left out', async (t) => {
   const reads = fetch(2, { 'orders-0': { fetchOffset: 120 } }, { 'orders-0': { records } });
-  const input = captureOf({ says: [produce(1, { 'orders-0': { records } })] }, { client: '10.0.0.8:40000', says: [reads] });
+  const input = captureOf({ script: [produce(1, { 'orders-0': { records } })] }, { client: '10.0.0.8:40000', script: [reads] });
   const { stdout } = await runCli(['report', '--client', '10.0.0.8', '-'], { input });
   t.is(/<td class="producers"><span class="soft">(.*?)</.exec(stdout)?.[1], 'none match');
 });

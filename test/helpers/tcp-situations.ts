@@ -17,7 +17,7 @@ export const lostSegment = (at: number, millis = 210) => [
 ];
 
 /** A tail loss probe ahead of a delayed ACK. */
-export const needlessProbe = (at: number) => [`${at} > 100`, `${at + 10} > 100 back=100`, `${at + 12} < 0 sack=100`];
+export const spuriousProbe = (at: number) => [`${at} > 100`, `${at + 10} > 100 back=100`, `${at + 12} < 0 sack=100`];
 
 /** A segment, and its retransmissions after 200, 600, 1400, 3000 ms and so on. */
 export const timeouts = (at: number, count: number, bytes = 100, from = '>') => [

@@ -20,7 +20,7 @@ import {
   UNDECIDED_BYTES,
 } from '../../src/limits.ts';
 import { changed, range } from '../analysis/group-lab.ts';
-import { frame, type Said } from '../analysis/lab.ts';
+import { frame, type ScriptedExchange } from '../analysis/lab.ts';
 import { batch, commit, type Places, produce } from '../analysis/traffic-lab.ts';
 import { describe, described } from '../helpers/kafka-script.ts';
 import { type Link, longCapture } from '../helpers/long-capture.ts';
@@ -51,13 +51,13 @@ function repeatedly(count: number, send: (link: Link, index: number) => void): U
 }
 
 /** Exchanges of any size on one connection, each at its second. */
-function conversation(says: readonly Said[]): Uint8Array {
+function conversation(script: readonly ScriptedExchange[]): Uint8Array {
   return longCapture((capture) => {
     const link = capture.link().open();
-    for (const { api, version, at, clientId = 'tool', ...said } of says) {
+    for (const { api, version, at, clientId = 'tool', ...scripted } of script) {
       capture.micros = Math.max(capture.micros, at * 1e6);
-      link.send(0, frame(api, version, 'request', { correlationId: 1, clientId }, said.request));
-      link.send(1, frame(api, version, 'response', { correlationId: 1 }, said.response ?? {}));
+      link.send(0, frame(api, version, 'request', { correlationId: 1, clientId }, scripted.request));
+      link.send(1, frame(api, version, 'response', { correlationId: 1 }, scripted.response ?? {}));
     }
   });
 }

@@ -6,7 +6,7 @@ import { Gauge } from '../../src/analysis/model/series.ts';
 import { summary } from '../../src/index.ts';
 import { RecordReader } from '../../src/pipeline/capture/record-reader.ts';
 import { reads } from '../analysis/consumer-lab.ts';
-import { by, changed, join, leave, listOffsets, offsetFetch, range } from '../analysis/group-lab.ts';
+import { changed, connectionOnPort, join, leave, listOffsets, offsetFetch, range } from '../analysis/group-lab.ts';
 import { captureOf, describe } from '../analysis/lab.ts';
 import { commit, fetch } from '../analysis/traffic-lab.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
@@ -23,8 +23,11 @@ function batchJob(recordsRead: number): Uint8Array {
     const [at, memberId, place] = [300 * run + member / 1000, `m${member}-${run}`, `orders-${member}`];
     const fetched = fetch(at + 1, { [place]: { fetchOffset: recordsRead * run } }, { [place]: { highWatermark: 10 * run + 10 } });
     const committed = commit(at + 2, 'billing', { [place]: { committedOffset: recordsRead * (run + 1) } });
-    const says = [join(at, run + 1, memberId), fetched, changed(committed, { memberId, generationIdOrMemberEpoch: run + 1 })];
-    return { ...by(`worker-${member}`, 0, says, leave(at + 4, memberId)), client: `10.1.0.${member + 1}:${40_000 + 1000 * run + member}` };
+    const script = [join(at, run + 1, memberId), fetched, changed(committed, { memberId, generationIdOrMemberEpoch: run + 1 })];
+    return {
+      ...connectionOnPort(`worker-${member}`, 0, script, leave(at + 4, memberId)),
+      client: `10.1.0.${member + 1}:${40_000 + 1000 * run + member}`,
+    };
   };
   return captureOf(...range(COUNT).flatMap((member) => range(3).map((run) => stay(member, run))));
 }
@@ -51,9 +54,9 @@ for (const { recordsRead, isUnsettled } of [
 function groupsOnOnePartition(count: number): Uint8Array {
   const member = (group: number) => {
     const [at, groupId] = [group / 1000, `group-${group}`];
-    const ofGroup = [join(at, 1), offsetFetch(at + 1, -1)].map((said) => changed(said, { groupId }));
+    const ofGroup = [join(at, 1), offsetFetch(at + 1, -1)].map((scripted) => changed(scripted, { groupId }));
     const fetches = [listOffsets(at + 2, -1, 50), reads(at + 3, 50, 5, 60), reads(at + 30, 55, 5, 90)];
-    return by(`app-${group}`, group, ofGroup, fetches, commit(at + 31, groupId, { 'orders-0': { committedOffset: 60 } }));
+    return connectionOnPort(`app-${group}`, group, ofGroup, fetches, commit(at + 31, groupId, { 'orders-0': { committedOffset: 60 } }));
   };
   return captureOf(...range(count).map(member));
 }
@@ -83,7 +86,10 @@ test.serial('a consumer is related to its group without going through all reader
 test.serial('the progress of many overlapping captures is known without asking each of them', async (t) => {
   const folder = scratchFolder(t);
   const captures = range(COUNT).map((host) =>
-    captureOf({ client: `10.1.0.${host + 1}:${40_000 + host}`, says: [1, 2].map((at) => describe(at + host / 1000, 'topic:orders', [])) }),
+    captureOf({
+      client: `10.1.0.${host + 1}:${40_000 + host}`,
+      script: [1, 2].map((at) => describe(at + host / 1000, 'topic:orders', [])),
+    }),
   );
   const paths = captures.map((capture, host) => {
     const path = joinPath(folder, `${host}.pcap`);

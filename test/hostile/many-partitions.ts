@@ -1,4 +1,4 @@
-import { captureOf, type Said } from '../analysis/lab.ts';
+import { captureOf, type ScriptedExchange } from '../analysis/lab.ts';
 import { batch, commit, fetch, idOf, produce, topicNames } from '../analysis/traffic-lab.ts';
 
 const TOPICS_PER_REQUEST = 125;
@@ -9,7 +9,7 @@ export function manyPartitions(topicCount: number): Uint8Array {
   const state = { errorCode: 0, leaderId: 1, leaderEpoch: 0, replicaNodes: [1, 2, 3], isrNodes: [1, 2, 3], offlineReplicas: [] };
   const partitions = PARTITIONS.map((partitionIndex) => ({ ...state, partitionIndex }));
   const fields = { records: [batch(2, { producerId: 5, sequence: 0 })], highWatermark: 2, lastStableOffset: 2, committedOffset: 1 };
-  const says: Said[] = [];
+  const script: ScriptedExchange[] = [];
   for (let at = 0; at < topicCount / TOPICS_PER_REQUEST; at++) {
     const names = Array.from({ length: TOPICS_PER_REQUEST }, (_, index) => `topic${at}.${index}`);
     const places = Object.fromEntries(names.flatMap((name) => PARTITIONS.map((partition) => [`${name}-${partition}`, fields])));
@@ -22,12 +22,12 @@ export function manyPartitions(topicCount: number): Uint8Array {
       topicAuthorizedOperations: 0,
     }));
     const metadata = topicNames(at);
-    says.push(
+    script.push(
       { ...metadata, response: { ...metadata.response, topics } },
       produce(at + 0.1, places),
       fetch(at + 0.2, places, places, { version: 13 }),
       commit(at + 0.3, 'billing', places),
     );
   }
-  return captureOf({ says });
+  return captureOf({ script });
 }

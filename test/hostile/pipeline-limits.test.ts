@@ -3,7 +3,7 @@ import test from 'ava';
 import { type DissectSettings, summary } from '../../src/index.ts';
 import * as limits from '../../src/limits.ts';
 import { changed, heartbeat, range } from '../analysis/group-lab.ts';
-import { apiVersions, frame, metadata, type Said, saslAuthenticate, saslHandshake } from '../analysis/lab.ts';
+import { apiVersions, frame, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../analysis/lab.ts';
 import { batch, commit, fetch, idOf, produce, topicNames } from '../analysis/traffic-lab.ts';
 import { describe, described, request, response } from '../helpers/kafka-script.ts';
 import { type Link, type LongCapture, longCapture } from '../helpers/long-capture.ts';
@@ -14,7 +14,7 @@ import { repeated, scripted } from '../helpers/tcp-script.ts';
 // The tests beside each class check a limit's exact boundary. These check that a whole run enforces it, and reports that.
 
 /** A capture that exceeds the limit, and what a diagnostic then says, as `code: message`. */
-type Excess = readonly [capture: (limit: number) => Uint8Array, said: RegExp, settings?: DissectSettings];
+type Excess = readonly [capture: (limit: number) => Uint8Array, scriptedExchange: RegExp, settings?: DissectSettings];
 type Excesses = Partial<Record<keyof typeof limits, Excess>>;
 
 const values = { ...limits };
@@ -154,11 +154,11 @@ const ofDissect: Excesses = {
 };
 
 /** One exchange many times on one connection. `numbered` gives it with a number of six digits in it. */
-function many(count: number, numbered: (digits: string) => Said): Uint8Array {
+function many(count: number, numbered: (digits: string) => ScriptedExchange): Uint8Array {
   const MARK = '######';
-  const { api, version, clientId = 'tool', ...said } = numbered(MARK);
-  const asked = Buffer.from(frame(api, version, 'request', { correlationId: 1, clientId }, said.request));
-  const answer = frame(api, version, 'response', { correlationId: 1 }, said.response ?? {});
+  const { api, version, clientId = 'tool', ...scriptedExchange } = numbered(MARK);
+  const asked = Buffer.from(frame(api, version, 'request', { correlationId: 1, clientId }, scriptedExchange.request));
+  const answer = frame(api, version, 'response', { correlationId: 1 }, scriptedExchange.response ?? {});
   const at = asked.indexOf(MARK);
   return longCapture((capture) => {
     const link = capture.link().open();
@@ -170,22 +170,24 @@ function many(count: number, numbered: (digits: string) => Said): Uint8Array {
 }
 
 /** Exchanges of any size on one connection. */
-function conversation(says: readonly Said[]): Uint8Array {
+function conversation(script: readonly ScriptedExchange[]): Uint8Array {
   return longCapture((capture) => {
     const link = capture.link().open();
-    for (const { api, version, clientId = 'tool', ...said } of says) {
-      link.send(0, frame(api, version, 'request', { correlationId: 1, clientId }, said.request));
-      link.send(1, frame(api, version, 'response', { correlationId: 1 }, said.response ?? {}));
+    for (const { api, version, clientId = 'tool', ...scriptedExchange } of script) {
+      link.send(0, frame(api, version, 'request', { correlationId: 1, clientId }, scriptedExchange.request));
+      link.send(1, frame(api, version, 'response', { correlationId: 1 }, scriptedExchange.response ?? {}));
     }
   });
 }
 
 /** An exchange about 1,000 partitions, for as many topics as it takes to exceed `count`. */
-function partitions(count: number, about: (places: Record<string, Record<string, never>>) => Said): Uint8Array {
-  const said = about(Object.fromEntries(range(1000).map((partition) => [`######-${partition}`, {}])));
-  const { api, version } = said;
-  const asked = Buffer.from(frame(api, version, 'request', { correlationId: 1, clientId: 'tool' }, said.request)).toString('latin1');
-  const answer = Buffer.from(frame(api, version, 'response', { correlationId: 1 }, said.response ?? {})).toString('latin1');
+function partitions(count: number, about: (places: Record<string, Record<string, never>>) => ScriptedExchange): Uint8Array {
+  const scriptedExchange = about(Object.fromEntries(range(1000).map((partition) => [`######-${partition}`, {}])));
+  const { api, version } = scriptedExchange;
+  const asked = Buffer.from(frame(api, version, 'request', { correlationId: 1, clientId: 'tool' }, scriptedExchange.request)).toString(
+    'latin1',
+  );
+  const answer = Buffer.from(frame(api, version, 'response', { correlationId: 1 }, scriptedExchange.response ?? {})).toString('latin1');
   return longCapture((capture) => {
     const link = capture.link().open();
     for (const topic of range(count / 1000 + 1)) {
@@ -279,8 +281,8 @@ const ofSummary: Excesses = {
     (limit) =>
       partitions(limit, (places) => {
         const records = [batch(1, { producerId: 7, sequence: 0, attributes: 0x10 })];
-        const said = produce(0, Object.fromEntries(Object.keys(places).map((place) => [place, { records }])));
-        return changed(said, { transactionalId: 'txn' });
+        const scriptedExchange = produce(0, Object.fromEntries(Object.keys(places).map((place) => [place, { records }])));
+        return changed(scriptedExchange, { transactionalId: 'txn' });
       }),
     /transactions and their partitions/,
   ],
@@ -291,30 +293,30 @@ const ofSummary: Excesses = {
   MAX_FLOWS: [(limit) => many(limit / 100 + 1, (clientId) => ({ ...written(`${LONG_TOPIC}-0`), clientId })), /further flows/],
   MAX_TRAFFIC_PARTITIONS: [
     (limit) => {
-      const said = written('orders-0');
+      const scriptedExchange = written('orders-0');
       const outcome = { errorCode: 0, errorMessage: null, baseOffset: 0, logAppendTimeMs: -1, logStartOffset: 0, recordErrors: [] };
       const all = range(limit / 100 + 1).map((index) => ({ ...outcome, index, records: batch(1).toString('base64') }));
       const topics = [{ name: LONG_TOPIC, partitionData: all, partitionResponses: all }];
-      return conversation([changed(said, { topicData: topics }, { responses: topics })]);
+      return conversation([changed(scriptedExchange, { topicData: topics }, { responses: topics })]);
     },
     /further partitions/,
   ],
 };
 
-for (const [name, [capture, said, settings]] of Object.entries(ofDissect)) {
+for (const [name, [capture, scriptedExchange, settings]] of Object.entries(ofDissect)) {
   test.serial(`dissect() enforces ${name}, and reports it`, async (t) => {
     const { diagnostics } = await readAll(capture(values[name as keyof Excesses]), settings);
-    t.regex([...new Set(diagnostics.map(({ code, message }) => `${code}: ${message}`))].join('\n'), new RegExp(said, 'm'));
+    t.regex([...new Set(diagnostics.map(({ code, message }) => `${code}: ${message}`))].join('\n'), new RegExp(scriptedExchange, 'm'));
   });
 }
 
-for (const [name, [capture, said]] of Object.entries(ofSummary)) {
+for (const [name, [capture, scriptedExchange]] of Object.entries(ofSummary)) {
   test.serial(`summary() enforces ${name}, and reports it`, async (t) => {
     const messages: string[] = [];
     await summary(capture(values[name as keyof Excesses]), {
       onDiagnostic: ({ code, message }) => code === 'answer-limited' && messages.push(message),
     });
-    t.regex(messages.join('\n'), said);
+    t.regex(messages.join('\n'), scriptedExchange);
   });
 }
 

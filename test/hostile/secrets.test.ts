@@ -163,7 +163,7 @@ for (const [title, [head, rest]] of Object.entries(misfits)) {
     const path = scratchFile(
       t,
       'x.pcap',
-      captureOf({ client: '10.0.0.8:5000', says: [metadata(0, []), { from: 'client', bytes, at: 1 }] }),
+      captureOf({ client: '10.0.0.8:5000', script: [metadata(0, []), { from: 'client', bytes, at: 1 }] }),
     );
     // A tagged field's count, number and size are shown: three bytes.
     const exposed = /Z{4}|(5a *){4}/;

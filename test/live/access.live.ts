@@ -6,7 +6,7 @@ import { type Acl, authorize } from '../../src/protocol/schema/acls.ts';
 import { aclOperations, aclPermissionTypes } from '../../src/protocol/schema/enums.ts';
 import { type Quota, type QuotaEntity, quotaEntitiesOf, quotaId, quotasInOrder } from '../../src/protocol/schema/quotas.ts';
 import { exchange } from '../analysis/cluster-lab.ts';
-import { captureOf, frame, metadata, type Raw, type Said, saslAuthenticate, saslHandshake } from '../analysis/lab.ts';
+import { captureOf, frame, metadata, type Raw, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../analysis/lab.ts';
 import { inputOf } from '../analysis/rules/scene.ts';
 import { batch, produce } from '../analysis/traffic-lab.ts';
 import { whyMissing } from '../helpers/maven.ts';
@@ -34,29 +34,29 @@ test.before(async (t) => {
 test.after.always(stopAll);
 
 /** Sends requests on a new connection, and returns the last response. */
-async function ask<Response>(address: string, clientId: string, requests: readonly Said[]): Promise<Response> {
+async function ask<Response>(address: string, clientId: string, requests: readonly ScriptedExchange[]): Promise<Response> {
   const [host, port] = address.split(':');
   const socket = connect(Number(port), host ?? '');
   await once(socket, 'connect');
   const chunks = socket[Symbol.asyncIterator]();
-  const says: Raw[] = [];
+  const script: Raw[] = [];
   for (const [at, { api, version, request }] of requests.entries()) {
     const sent = frame(api, version, 'request', { correlationId: at, clientId }, request);
     socket.write(sent);
     let received = Buffer.alloc(0);
     while (received.length < 4 || received.length < 4 + received.readInt32BE())
       received = Buffer.concat([received, (await chunks.next()).value]);
-    says.push({ from: 'client', bytes: sent, at }, { from: 'server', bytes: received, at: at + 0.5 });
+    script.push({ from: 'client', bytes: sent, at }, { from: 'server', bytes: received, at: at + 0.5 });
   }
   socket.destroy();
   let response: unknown;
-  for await (const record of dissect(inputOf(captureOf({ says })), { apis: 'all' }))
+  for await (const record of dissect(inputOf(captureOf({ script })), { apis: 'all' }))
     if (record.type === 'exchange') response = record.response;
   return response as Response;
 }
 
-const asAdmin = (request: Said) => ask(broker.open, 'admin', [request]);
-const asAlice = <Response>(clientId: string, request: Said) =>
+const asAdmin = (request: ScriptedExchange) => ask(broker.open, 'admin', [request]);
+const asAlice = <Response>(clientId: string, request: ScriptedExchange) =>
   ask<Response>(broker.secured, clientId, [
     saslHandshake(0, 'PLAIN'),
     saslAuthenticate(0, `\0${ALICE.username}\0${ALICE.password}`),

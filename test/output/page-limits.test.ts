@@ -10,7 +10,7 @@ import {
   MAX_PAGE_ROWS,
 } from '../../src/limits.ts';
 import { ExchangeSample } from '../../src/output/page/exchange-sample.ts';
-import { by, range } from '../analysis/group-lab.ts';
+import { connectionOnPort, range } from '../analysis/group-lab.ts';
 import { alter, captureOf, describe } from '../analysis/lab.ts';
 import { batch, produce } from '../analysis/traffic-lab.ts';
 import { captureFile, pageOf, proofOf, removeCaptures, viewOf } from '../page/incident.ts';
@@ -64,7 +64,7 @@ test('beyond MAX_PAGE_POOL_BYTES exchanges are thinned out, but equal frames cou
 
 test('a frame is cut at MAX_PAGE_FRAME_BYTES, and its tree says so', async (t) => {
   const configs = range(Math.ceil(MAX_PAGE_FRAME_BYTES / TEXT_BYTES)).map((index) => ({ key: `k${index}`, value: 'x'.repeat(TEXT_BYTES) }));
-  const page = await pageOf(captureFile(captureOf(by('ui', 1, describe(0, 'topic:a', configs)))));
+  const page = await pageOf(captureFile(captureOf(connectionOnPort('ui', 1, describe(0, 'topic:a', configs)))));
   const { bytes, rows } = viewOf(page, page.report.exchanges[0], 'response');
   t.is(bytes.length, MAX_PAGE_FRAME_BYTES);
   t.regex(rows.at(-1)?.error ?? '', /too large for this page/);
@@ -72,7 +72,10 @@ test('a frame is cut at MAX_PAGE_FRAME_BYTES, and its tree says so', async (t) =
 
 test('a response that is too large to decode whole is redacted all the same', async (t) => {
   const configs = range(300).map((index) => ({ key: `k${index}`, value: 'customer'.padEnd(TEXT_BYTES) }));
-  const { everything, report } = await pageOf('--redact', captureFile(captureOf(by('ui', 1, describe(0, 'topic:a', configs)))));
+  const { everything, report } = await pageOf(
+    '--redact',
+    captureFile(captureOf(connectionOnPort('ui', 1, describe(0, 'topic:a', configs)))),
+  );
   t.false(everything.includes('customer'));
   t.is(report.exchanges[0]?.result, '9.0 MB');
 });
@@ -80,7 +83,7 @@ test('a response that is too large to decode whole is redacted all the same', as
 test('a page stays below MAX_PAGE_BYTES, says what it left out, and keeps its proofs', async (t) => {
   const reads = range(Math.ceil(MAX_PAGE_BYTES / TEXT_BYTES)).map((at) => describe(at, `topic:t${at}`, [{ key: 'k', value: noise(at) }]));
   const { html, report } = await pageOf(
-    captureFile(captureOf(by('ui', 1, reads), by('ops', 2, alter(9, 'topic:a', [['retention.ms', 0, '1']])))),
+    captureFile(captureOf(connectionOnPort('ui', 1, reads), connectionOnPort('ops', 2, alter(9, 'topic:a', [['retention.ms', 0, '1']])))),
   );
   t.true(Buffer.byteLength(html) <= MAX_PAGE_BYTES);
   t.true(html.includes(`left out to keep this page small: ${reads.length + 1 - report.exchanges.length} exchanges`));
@@ -88,11 +91,11 @@ test('a page stays below MAX_PAGE_BYTES, says what it left out, and keeps its pr
 });
 
 test('topics and changes beyond MAX_PAGE_ROWS are counted', async (t) => {
-  const says = range(MAX_PAGE_ROWS + 1).flatMap((at) => [
+  const script = range(MAX_PAGE_ROWS + 1).flatMap((at) => [
     produce(at, { [`t${at}-0`]: { records: [batch(at === 7 ? 1 : 2)] } }),
     alter(at + 0.5, 'topic:a', [['segment.jitter.ms', 0, String(at)]]),
   ]);
-  const { report } = await pageOf(captureFile(captureOf(by('app', 1, says))));
+  const { report } = await pageOf(captureFile(captureOf(connectionOnPort('app', 1, script))));
   t.like(report.omitted, { topic: 1, change: 1 });
   t.false(report.topics.some(({ name }) => name === 't7'));
 });

@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
 import { MAX_REPEAT_BYTES } from '../../src/limits.ts';
 import { columnsOf } from '../../src/output/text.ts';
-import { type Config, captureOf, describe, type Said, type Talk } from '../analysis/lab.ts';
+import { type Config, captureOf, describe, type ScriptedConnection, type ScriptedExchange } from '../analysis/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -18,8 +18,13 @@ async function screen(args: readonly string[], columns = 100): Promise<string> {
   return (await runInProcess([...args, ...colour], { columns, rows: 24 })).stdout.toString();
 }
 
-function screenOf(t: ExecutionContext, talks: readonly Talk[], args: readonly string[] = [], columns = 100): Promise<string> {
-  return screen([...args, scratchFile(t, 'a.pcap', captureOf(...talks))], columns);
+function screenOf(
+  t: ExecutionContext,
+  connections: readonly ScriptedConnection[],
+  args: readonly string[] = [],
+  columns = 100,
+): Promise<string> {
+  return screen([...args, scratchFile(t, 'a.pcap', captureOf(...connections))], columns);
 }
 
 /** The lines from exchange `number` on, without its heading and the hints. Trees are one word. */
@@ -35,10 +40,10 @@ const set = (key: string, value: string | null, source = ON_TOPIC): Config => ({
 const defaults = (count: number, source = 5) => Array.from({ length: count }, (_, index) => set(`key${source}.${index}`, 'v', source));
 type More = Parameters<typeof describe>[3];
 const orders = (configs: readonly Config[], more: More = {}) => describe(0, 'topic:orders', configs, more);
-const inTurn = (...says: readonly Said[]) => says.map((said, at) => ({ ...said, at }));
+const inTurn = (...script: readonly ScriptedExchange[]) => script.map((scripted, at) => ({ ...scripted, at }));
 
 const ONE_LINE_EACH = 'Each config is one line of the tree below; -f tree shows all its fields.';
-const answers: readonly (readonly [string, Said, string[]])[] = [
+const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
   [
     'keys that were asked for are listed with unit and source',
     orders([set('retention.ms', '3600000'), set('cleanup.policy', 'delete', 5)], { keys: ['retention.ms', 'cleanup.policy'] }),
@@ -87,8 +92,8 @@ const answers: readonly (readonly [string, Said, string[]])[] = [
   ],
 ];
 
-for (const [title, said, expected] of answers) {
-  test.serial(`answer: ${title}`, async (t) => t.deepEqual(from(1, await screenOf(t, [{ says: [said] }])), [...expected, 'TREES']));
+for (const [title, scripted, expected] of answers) {
+  test.serial(`answer: ${title}`, async (t) => t.deepEqual(from(1, await screenOf(t, [{ script: [scripted] }])), [...expected, 'TREES']));
 }
 
 const A = orders([set('x', '1'), set('y', '5')]);
@@ -100,7 +105,7 @@ const clicks = (...configs: Config[]) => describe(0, 'topic:clicks', configs);
 const changed = (row: string, since = 1) => `${row} | set on the topic | (changed since #${since})`;
 const [TWO, REST] = ['topic orders: 2 configs', '1 other config unchanged'];
 
-const sequences: readonly (readonly [title: string, says: Said[], first: number, expected: string[]])[] = [
+const sequences: readonly (readonly [title: string, script: ScriptedExchange[], first: number, expected: string[]])[] = [
   ['a repeat is one line', [A, A], 2, ['#2 | repeat of #1 at 22:13:21, same response; from "tool"']],
   [
     'a run of repeats is one line',
@@ -178,14 +183,14 @@ const sequences: readonly (readonly [title: string, says: Said[], first: number,
   ],
 ];
 
-for (const [title, says, first, expected] of sequences) {
-  test.serial(`polling: ${title}`, async (t) => t.deepEqual(from(first, await screenOf(t, [{ says: inTurn(...says) }])), expected));
+for (const [title, script, first, expected] of sequences) {
+  test.serial(`polling: ${title}`, async (t) => t.deepEqual(from(first, await screenOf(t, [{ script: inTurn(...script) }])), expected));
 }
 
 test.serial('a change is shown for each listener that tells it', async (t) => {
   const polls = (...times: number[]) => times.map((at) => ({ ...orders([set('x', at < 2 ? '1' : '2')]), at }));
-  const other = { client: '10.0.0.9:40001', server: '10.0.0.1:9094', says: polls(1, 3) };
-  t.deepEqual(from(3, await screenOf(t, [{ says: polls(0, 2) }, other])), [
+  const other = { client: '10.0.0.9:40001', server: '10.0.0.1:9094', script: polls(1, 3) };
+  t.deepEqual(from(3, await screenOf(t, [{ script: polls(0, 2) }, other])), [
     'topic orders: 1 config',
     changed('x | 1 → 2'),
     '#4 | topic orders: x changed as in #3',
@@ -194,30 +199,30 @@ test.serial('a change is shown for each listener that tells it', async (t) => {
 
 test.serial('a repeated write is not folded, since it may undo another', async (t) => {
   const resource = { resourceType: 2, resourceName: 'orders' };
-  const write = (value: string): Said => ({
+  const write = (value: string): ScriptedExchange => ({
     api: 44,
     version: 1,
     at: 0,
     request: { resources: [{ ...resource, configs: [{ name: 'x', configOperation: 0, value }] }], validateOnly: false },
     response: { throttleTimeMs: 0, responses: [{ ...resource, errorCode: 0, errorMessage: null }] },
   });
-  const text = await screenOf(t, [{ says: inTurn(write('1'), write('2'), write('1')) }], ['--api', '44']);
+  const text = await screenOf(t, [{ script: inTurn(write('1'), write('2'), write('1')) }], ['--api', '44']);
   t.deepEqual(from(3, text), ['request | topic orders: x=1', 'response | done', 'Tree omitted: the same request as #1.']);
 });
 
 test.serial('a change does not blame the client that read it', async (t) => {
-  t.regex(await screenOf(t, [{ says: inTurn(A, B) }]), /changed since #1.*only read the new value/s);
+  t.regex(await screenOf(t, [{ script: inTurn(A, B) }]), /changed since #1.*only read the new value/s);
 });
 
 test.serial('a throttled response says so, also where its configs are known', async (t) => {
   const throttled = { ...A, response: { ...A.response, throttleTimeMs: 500 } };
-  t.is(from(2, await screenOf(t, [{ says: inTurn(A, throttled) }]))[0], 'throttled for 500 ms by a quota');
+  t.is(from(2, await screenOf(t, [{ script: inTurn(A, throttled) }]))[0], 'throttled for 500 ms by a quota');
 });
 
 test.serial('brokers that disagree are not called a change, and their repeats fold', async (t) => {
   const polls = (value: string, ...times: number[]) => times.map((at) => ({ ...orders([set('x', value)]), at }));
-  const other = { client: '10.0.0.9:40001', server: '10.0.0.2:9092', says: polls('2', 1, 3, 5) };
-  t.deepEqual(from(2, await screenOf(t, [{ says: polls('1', 0, 2, 4) }, other])), [
+  const other = { client: '10.0.0.9:40001', server: '10.0.0.2:9092', script: polls('2', 1, 3, 5) };
+  t.deepEqual(from(2, await screenOf(t, [{ script: polls('1', 0, 2, 4) }, other])), [
     'topic orders: 1 config',
     'x | 2 | set on the topic | differs from #1, where 10.0.0.1:9092 said 1',
     'topic orders: 1 config',
@@ -232,7 +237,7 @@ test.serial('beyond MAX_REPEAT_BYTES exchanges are printed in full, and earlier 
   // A character counts as two bytes.
   const count = Math.ceil(MAX_REPEAT_BYTES / (2 * value.length));
   const topics = Array.from({ length: count }, (_, index) => topic(index));
-  const lines = from(count + 1, await screenOf(t, [{ says: inTurn(...topics, topic(count - 1), topic(0)) }], ['--depth', '0']));
+  const lines = from(count + 1, await screenOf(t, [{ script: inTurn(...topics, topic(count - 1), topic(0)) }], ['--depth', '0']));
   t.is(lines.at(-2), 'TREES');
   t.regex(lines.at(-1) ?? '', /repeat of #1 /);
 });
@@ -245,16 +250,16 @@ test.serial('the first screen of the sample has its value, and the polled incide
 });
 
 test.serial('many configs are one line each of the tree, with their offsets; -f tree and --hex keep every field', async (t) => {
-  const talks = [{ says: [orders([set('x', '1'), { ...set('p', 'hunter2'), isSensitive: true }, ...defaults(3)])] }];
-  const folded = await screenOf(t, talks);
+  const connections = [{ script: [orders([set('x', '1'), { ...set('p', 'hunter2'), isSensitive: true }, ...defaults(3)])] }];
+  const folded = await screenOf(t, connections);
   t.regex(
     folded,
     /\+-- \[0] x = "1" \(DYNAMIC_TOPIC_CONFIG\) \[0x001a, 11B]\n.*\[1] p = <redacted, 7 bytes> .*\n.*\[2] key5\.0 = "v" \[0x0036, 16B]\n/,
   );
   t.notRegex(folded, /ReadOnly|hunter2/);
-  for (const args of [['-f', 'tree'], ['--hex']]) t.is((await screenOf(t, talks, args)).match(/ReadOnly/g)?.length, 5);
-  t.is((await screenOf(t, talks, ['--key', 'x'])).match(/ReadOnly/g)?.length, 1);
-  t.regex(await screenOf(t, talks, ['-f', 'tree', '--depth', '5']), /\[0] x = "1" /);
+  for (const args of [['-f', 'tree'], ['--hex']]) t.is((await screenOf(t, connections, args)).match(/ReadOnly/g)?.length, 5);
+  t.is((await screenOf(t, connections, ['--key', 'x'])).match(/ReadOnly/g)?.length, 1);
+  t.regex(await screenOf(t, connections, ['-f', 'tree', '--depth', '5']), /\[0] x = "1" /);
 });
 
 test.serial('a config that is cut short keeps its fields, and the answer says that it is partial', async (t) => {
@@ -269,7 +274,7 @@ test.serial('-f configs on a terminal is a sorted table with its overrides marke
     set('retention.ms', '3600000'),
     { ...set('a.password', null, STATIC), isSensitive: true },
   ];
-  t.deepEqual((await screenOf(t, [{ says: [orders(configs)] }], ['-f', 'configs'])).split('\n').slice(2, 6), [
+  t.deepEqual((await screenOf(t, [{ script: [orders(configs)] }], ['-f', 'configs'])).split('\n').slice(2, 6), [
     '    topic orders: 3 configs; * marks 1 dynamic and 1 static overrides',
     '    * a.password    (sensitive)     static',
     '    * retention.ms  3600000 (1 h)   set on the topic',
@@ -278,9 +283,9 @@ test.serial('-f configs on a terminal is a sorted table with its overrides marke
 });
 
 test.serial('a very long value is cut with a mark, unless --full is given', async (t) => {
-  const talks = [{ says: [orders([set('x', 'v'.repeat(5000))])] }];
-  t.regex(await screenOf(t, talks, ['-f', 'configs']), /5,000 characters; --full shows all/);
-  t.regex((await screenOf(t, talks, ['-f', 'configs', '--full'])).replace(/\s/g, ''), /v{5000}/);
+  const connections = [{ script: [orders([set('x', 'v'.repeat(5000))])] }];
+  t.regex(await screenOf(t, connections, ['-f', 'configs']), /5,000 characters; --full shows all/);
+  t.regex((await screenOf(t, connections, ['-f', 'configs', '--full'])).replace(/\s/g, ''), /v{5000}/);
 });
 
 for (const format of ['line', 'configs', 'default']) {
@@ -293,7 +298,7 @@ for (const format of ['line', 'configs', 'default']) {
     });
     const cases = fc.tuple(fc.integer({ min: 80, max: 200 }), word(20), configs);
     for (const [columns, clientId, listed] of fc.sample(cases, { seed: 1, numRuns: 25 })) {
-      const file = scratchFile(t, 'a.pcap', captureOf({ says: [orders(listed, { clientId, keys: listed.map(({ key }) => key) })] }));
+      const file = scratchFile(t, 'a.pcap', captureOf({ script: [orders(listed, { clientId, keys: listed.map(({ key }) => key) })] }));
       const args = [...(format === 'default' ? ['--depth', '0'] : ['-f', format]), file];
       const plain = await screen(args, columns);
       t.is(stripVTControlCharacters(await screen([...args, '--color', 'always'], columns)), plain);
@@ -315,7 +320,7 @@ test.serial('a tree names the operation SET, whose code is 0', async (t) => {
 });
 
 linuxTest('a pipe shows each new exchange and the beginning of a run before it ends', async (t) => {
-  const capture = scratchFile(t, 'a.pcap', captureOf({ says: inTurn(A, A, A, B, B) }));
+  const capture = scratchFile(t, 'a.pcap', captureOf({ script: inTurn(A, A, A, B, B) }));
   const seen = scratchFile(t, 'seen.txt', new Uint8Array());
   // The writer keeps the pipe open until the last repeat is on the screen.
   const writer = `cat ${capture}; for i in $(seq 600); do grep -q "#[5]" ${seen} && echo shown >&2 && break; sleep 0.1; done`;

@@ -7,7 +7,7 @@ import { type MessageView, messageView } from '../../src/output/page/message-vie
 import { type ListedExchange, type PageData, packetKey, type Report, type StoredFrame } from '../../src/output/page/report.ts';
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
-import { by, range } from '../analysis/group-lab.ts';
+import { connectionOnPort, range } from '../analysis/group-lab.ts';
 import { alter, captureOf, describe } from '../analysis/lab.ts';
 import { batch, commit, fetch, produce, topicNames } from '../analysis/traffic-lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
@@ -37,18 +37,18 @@ export function incident({ topic = 'documents', uploader = 'uploader', group = '
     ];
   };
   return captureOf(
-    by(
+    connectionOnPort(
       'kafka-ui',
       1,
       topicNames(0, topic, 'clicks'),
       describe(1, `topic:${topic}`, [{ key, value: '1048576', source: DEFAULT_CONFIG }]),
       topicNames(59.998),
     ),
-    by('terraform', 2, alter(20.1, `topic:${topic}`, [[key, SET, '2048']])),
-    by('oncall', 3, alter(40.1, `topic:${topic}`, [[key, DELETE, null]])),
-    by(uploader, 4, seconds.map(upload)),
-    by('tracker', 5, seconds.map(click)),
-    by('reader', 6, seconds.flatMap(read)),
+    connectionOnPort('terraform', 2, alter(20.1, `topic:${topic}`, [[key, SET, '2048']])),
+    connectionOnPort('oncall', 3, alter(40.1, `topic:${topic}`, [[key, DELETE, null]])),
+    connectionOnPort(uploader, 4, seconds.map(upload)),
+    connectionOnPort('tracker', 5, seconds.map(click)),
+    connectionOnPort('reader', 6, seconds.flatMap(read)),
   );
 }
 

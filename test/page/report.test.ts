@@ -6,8 +6,18 @@ import { endpointsFilter } from '../../src/contract/wireshark-filter.ts';
 import { summary } from '../../src/index.ts';
 import type { MessageView } from '../../src/output/page/message-view.ts';
 import type { Report } from '../../src/output/page/report.ts';
-import { by, join, range } from '../analysis/group-lab.ts';
-import { alter, captureOf, describe, envelope, frame, metadata, saslAuthenticate, saslHandshake, type Talk } from '../analysis/lab.ts';
+import { connectionOnPort, join, range } from '../analysis/group-lab.ts';
+import {
+  alter,
+  captureOf,
+  describe,
+  envelope,
+  frame,
+  metadata,
+  type ScriptedConnection,
+  saslAuthenticate,
+  saslHandshake,
+} from '../analysis/lab.ts';
 import { batch, fetch, legacyMessage, produce, topicNames } from '../analysis/traffic-lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { ended, runCli, startCli } from '../helpers/run-cli.ts';
@@ -20,7 +30,7 @@ const TLS = 'captures/kafka4.1-java-tls1.3-client-certificate';
 const path = captureFile(incident());
 const written = pageOf(path);
 
-const pageOfTalks = (...talks: readonly Talk[]) => pageOf(captureFile(captureOf(...talks)));
+const pageOfTalks = (...connections: readonly ScriptedConnection[]) => pageOf(captureFile(captureOf(...connections)));
 const fieldsOf = ({ rows }: MessageView) => rows.map(({ field, value, code }) => `${field.name} = ${code || value}`);
 const visibleText = (html: string) => /<main id="app">(.*)<\/main>/s.exec(html)?.[1]?.replace(/<[^>]*>/g, '') ?? '';
 
@@ -55,14 +65,16 @@ test('a frozen broker is down in its lane, and slow in its chart', async (t) => 
 test('charts without data are left out, and consumers stand in for missing producers', async (t) => {
   const read = fetch(0, { 'a-0': {} }, { 'a-0': { highWatermark: 3, records: [batch(3)] } });
   t.deepEqual(
-    (await pageOfTalks(by('reader', 1, read))).report.charts.map(({ kind }) => kind),
+    (await pageOfTalks(connectionOnPort('reader', 1, read))).report.charts.map(({ kind }) => kind),
     ['consumed'],
   );
 });
 
 test('latency leaves out the wait that a Fetch or a JoinGroup asks for', async (t) => {
   const poll = (at: number, takes: number) => fetch(at, { 'a-0': {} }, {}, { takes });
-  const { report } = await pageOfTalks(by('reader', 1, poll(0, 0.502), poll(10, 0.3), { ...join(20, 1), takes: 3 }, poll(30, 2.5)));
+  const { report } = await pageOfTalks(
+    connectionOnPort('reader', 1, poll(0, 0.502), poll(10, 0.3), { ...join(20, 1), takes: 3 }, poll(30, 2.5)),
+  );
   t.deepEqual(
     chartOf(report, 'latency')
       ['10.0.0.1:9092']?.flatMap((value) => value ?? [])
@@ -73,7 +85,7 @@ test('latency leaves out the wait that a Fetch or a JoinGroup asks for', async (
 
 test('the latency of a long capture stays in the interval of its request', async (t) => {
   const { report } = await pageOfTalks(
-    by(
+    connectionOnPort(
       'ui',
       1,
       range(1000).map((at) => ({ ...metadata(at, []), takes: at === 500 ? 0.5 : 0.001 })),
@@ -87,7 +99,7 @@ test('a config has one lane, however many brokers describe it', async (t) => {
   const values = (at: number) =>
     ['604800000', '3600000'].map((value, index) => describe(at + 10 * index, 'topic:a', [{ key: 'retention.ms', value, source: 1 }]));
   const { report } = await pageOfTalks(
-    by(
+    connectionOnPort(
       'ui',
       1,
       metadata(0, [
@@ -96,8 +108,8 @@ test('a config has one lane, however many brokers describe it', async (t) => {
       ]),
       values(1),
     ),
-    { ...by('ui', 2, values(2)), server: '10.0.0.2:9092' },
-    by('ops', 3, alter(5, 'topic:a', [['retention.ms', 0, '3600000']])),
+    { ...connectionOnPort('ui', 2, values(2)), server: '10.0.0.2:9092' },
+    connectionOnPort('ops', 3, alter(5, 'topic:a', [['retention.ms', 0, '3600000']])),
   );
   t.deepEqual(
     report.configs.map(({ name, bands }) => [name, ...bands.map(({ text }) => text)]),
@@ -112,8 +124,8 @@ test('a config has one lane, however many brokers describe it', async (t) => {
 test('repeats are one mark, and a harmful change keeps its label among others', async (t) => {
   const unwanted = ['flush.ms', 'segment.ms'].map((key) => [key, 1, null] as const);
   const { report, html } = await pageOfTalks(
-    by('mirror', 1, ...[1, 2, 3, 60].map((at) => alter(at, 'topic:b', unwanted))),
-    by('ops', 2, alter(0, 'topic:a', [['retention.ms', 0, '9000']]), alter(1.1, 'topic:a', [['retention.ms', 0, '2000']])),
+    connectionOnPort('mirror', 1, ...[1, 2, 3, 60].map((at) => alter(at, 'topic:b', unwanted))),
+    connectionOnPort('ops', 2, alter(0, 'topic:a', [['retention.ms', 0, '9000']]), alter(1.1, 'topic:a', [['retention.ms', 0, '2000']])),
   );
   t.deepEqual(
     report.marks.map(({ isHarmful }) => isHarmful),
@@ -130,8 +142,8 @@ test('repeats are one mark, and a harmful change keeps its label among others', 
 test('a change is by a broker only if both the client id and the host are that broker', async (t) => {
   const change = (at: number) => alter(at, 'topic:a', [['retention.ms', 0, `${at}000`]], { clientId: '1' });
   const { report } = await pageOfTalks(
-    { client: '10.0.0.1:5000', says: [metadata(0, [[1, '10.0.0.1', 9092]]), change(1)] },
-    { client: '10.0.0.8:5000', says: [change(2)] },
+    { client: '10.0.0.1:5000', script: [metadata(0, [[1, '10.0.0.1', 9092]]), change(1)] },
+    { client: '10.0.0.8:5000', script: [change(2)] },
   );
   t.deepEqual(
     report.marks.map(({ by }) => by),
@@ -140,7 +152,9 @@ test('a change is by a broker only if both the client id and the host are that b
 });
 
 test('a topic whose name the capture lacks is marked as an id', async (t) => {
-  const { report, html } = await pageOfTalks(by('app', 1, produce(1, { 'orders-0': { records: [batch(3)] } }, { version: 13 })));
+  const { report, html } = await pageOfTalks(
+    connectionOnPort('app', 1, produce(1, { 'orders-0': { records: [batch(3)] } }, { version: 13 })),
+  );
   t.regex(report.topics[0]?.name ?? '', /^topic id [\w-]{22}$/);
   t.true(html.includes('are shown by their ids'));
   t.false((await written).html.includes('topic id '));
@@ -163,7 +177,7 @@ test('the config table of a response is sorted, and has units, sources and no se
 
 test('a broker that nobody asks is not called up or down', async (t) => {
   const { report } = await pageOfTalks(
-    by(
+    connectionOnPort(
       'ui',
       1,
       [0, 100].map((at) => metadata(at, [[1, '10.0.0.1', 9092]])),
@@ -180,7 +194,7 @@ test('a small topic in trouble is drawn before large ones', async (t) => {
     produce(at, { [`t${topic}-0`]: { records: [batch(1 + 10 * topic)], errorCode: topic === 0 ? 10 : 0 } });
   const { report } = await pageOfTalks(
     ...range(8).map((topic) =>
-      by(
+      connectionOnPort(
         `p${topic}`,
         topic,
         range(5).map((at) => write(topic, at)),
@@ -219,14 +233,18 @@ for (const [name, code, proof] of [
 }
 
 test('an exchange has the name of its topic, also where that comes later than the id', async (t) => {
-  const page = await pageOfTalks(by('p', 1, produce(0, { 'orders-3': { records: [batch(1)] } }, { version: 13 }), topicNames(5, 'orders')));
+  const page = await pageOfTalks(
+    connectionOnPort('p', 1, produce(0, { 'orders-3': { records: [batch(1)] } }, { version: 13 }), topicNames(5, 'orders')),
+  );
   const [exchange] = page.report.exchanges;
   t.regex(exchange?.subject ?? '', /^orders-3/);
   t.is(viewOf(page, exchange, 'request').rows.find(({ field }) => field.name === 'TopicId')?.note, ' (orders)');
 });
 
 test('a Produce shows the headers of its batches, and none of its records', async (t) => {
-  const page = await pageOfTalks(by('p', 1, produce(0, { 'a-0': { records: [batch(7)] }, 'b-0': { records: [legacyMessage(1, 0)] } })));
+  const page = await pageOfTalks(
+    connectionOnPort('p', 1, produce(0, { 'a-0': { records: [batch(7)] }, 'b-0': { records: [legacyMessage(1, 0)] } })),
+  );
   const view = viewOf(page, page.report.exchanges[0], 'request');
   t.true(fieldsOf(view).includes('RecordsCount = 7'));
   t.false(view.rows.some(({ remark, field }) => remark?.includes('CHECKSUM') || field.name === 'Value'));
@@ -240,11 +258,11 @@ test('secrets are not in the page: of a login, in an Envelope, in a malformed or
   malformed[malformed.indexOf('hunter2') - 1] = 0x7f;
   unknown.writeInt16BE(9, 6);
   const page = await pageOfTalks(
-    by('ops', 1, saslHandshake(0, 'PLAIN'), saslAuthenticate(1, '\0bob\0hunter2'), secret),
-    by('1', 2, envelope(3, secret, 'bob', [10, 0, 0, 9])),
+    connectionOnPort('ops', 1, saslHandshake(0, 'PLAIN'), saslAuthenticate(1, '\0bob\0hunter2'), secret),
+    connectionOnPort('1', 2, envelope(3, secret, 'bob', [10, 0, 0, 9])),
     ...[malformed, unknown].map((bytes, index) => ({
       client: `10.0.0.8:${5000 + index}`,
-      says: [metadata(0, []), { from: 'client' as const, bytes, at: 4 + index }],
+      script: [metadata(0, []), { from: 'client' as const, bytes, at: 4 + index }],
     })),
   );
   t.false(page.everything.includes('hunter2'));
@@ -322,7 +340,7 @@ test('a redacted page has no name, address, folder or command, and still connect
   t.true(produced?.series.some(({ subject }) => cause?.subjects.includes(subject)));
 });
 
-const healthy = captureFile(captureOf(by('ui', 1, describe(0, 'topic:a', []))));
+const healthy = captureFile(captureOf(connectionOnPort('ui', 1, describe(0, 'topic:a', []))));
 for (const [what, args, isClear] of [
   ['a healthy capture', [healthy], true],
   ['a capture without packets', [captureFile(captureOf())], false],
@@ -340,7 +358,7 @@ linuxTest('a page of a pipe has its proofs, and says at its top that it was inte
   const child = startCli(['report', '-q', '-']);
   // More than a pipe holds: once it is written, the command is reading.
   const filler = captureOf(
-    by(
+    connectionOnPort(
       'p',
       9,
       range(40).map((at) => produce(61 + at, { 'a-0': { records: [batch(1, { valueBytes: 60_000 })] } })),

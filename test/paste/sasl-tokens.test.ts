@@ -87,7 +87,7 @@ for (const [name, token] of tokens) {
 
   test(`a capture hides a ${name} token without a handshake, and in a frame whose size is too large`, async (t) => {
     for (const bytes of [sized(token), sized(METADATA.subarray(4), sized(token)), sized(hex('0003006300000002ffff'), sized(token))]) {
-      const path = scratchFile(t, 'x.pcap', captureOf({ says: [metadata(0, []), { from: 'client', bytes, at: 1 }] }));
+      const path = scratchFile(t, 'x.pcap', captureOf({ script: [metadata(0, []), { from: 'client', bytes, at: 1 }] }));
       const { stdout, stderr } = await runCli(['-f', 'tree', '--hex', '--show-secrets', '--verbose', '--api', 'all', path]);
       t.notRegex(stdout + stderr, EXPOSED);
       t.notRegex(stderr, /client id length/);

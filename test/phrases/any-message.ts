@@ -3,7 +3,7 @@ import { apiKeyNamed } from '../../src/protocol/schema/api-keys.ts';
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { Kind, type PlanNode } from '../../src/protocol/schema/plan.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
-import type { Said } from '../analysis/lab.ts';
+import type { ScriptedExchange } from '../analysis/lab.ts';
 
 const schemas = new Schemas();
 schemas.add(messages);
@@ -16,7 +16,13 @@ export interface Filling {
 }
 
 /** An exchange of any API. Fields that aren't given are null, empty or 0, unless there is a filling. */
-export function said(name: string, version: number, request: object = {}, response: object = {}, filling?: Filling): Said {
+export function anyExchange(
+  name: string,
+  version: number,
+  request: object = {},
+  response: object = {},
+  filling?: Filling,
+): ScriptedExchange {
   const api = apiKeyNamed(name) ?? -1;
   const bodyOf = (side: MessageSide, given: object) =>
     filled(schemas.plan(api, version, side)?.body as PlanNode, '', given, filling) as EncodableStruct;

@@ -4,24 +4,24 @@ import { Recent } from '../../src/phrases/recent.ts';
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { epoch, join, leaders, leave, listOffsets, offsetFetch, sync } from '../analysis/group-lab.ts';
-import { captureOf, describe, type Said, timeAt } from '../analysis/lab.ts';
+import { captureOf, describe, type ScriptedExchange, timeAt } from '../analysis/lab.ts';
 import { batch, commit, fetch, produce, topicNames } from '../analysis/traffic-lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
-import { said } from './any-message.ts';
+import { anyExchange } from './any-message.ts';
 
-const inTurn = (says: readonly Said[]) => captureOf({ says: says.map((each, at) => ({ ...each, at, clientId: 'app' })) });
+const inTurn = (script: readonly ScriptedExchange[]) => captureOf({ script: script.map((each, at) => ({ ...each, at, clientId: 'app' })) });
 const read = (from: number, first: number, count: number) =>
   fetch(0, { 'orders-0': { fetchOffset: from } }, { 'orders-0': { records: [batch(count, { offset: first })] } });
 const isr = (leaderId: number, ...isrNodes: number[]) =>
-  said(
+  anyExchange(
     'DescribeTopicPartitions',
     0,
     { topics: [{ name: 'a' }] },
     { topics: [{ name: 'a', partitions: [{ leaderId, isrNodes, replicaNodes: [1, 2] }] }] },
   );
 const alter = (resourceType: number, resourceName: string, ...configs: object[]) =>
-  said('IncrementalAlterConfigs', 1, { resources: [{ resourceType, resourceName, configs }] });
+  anyExchange('IncrementalAlterConfigs', 1, { resources: [{ resourceType, resourceName, configs }] });
 const acl = { resourceType: 2, resourceName: 'orders', principal: 'User:bob', host: '*', operation: 3, permissionType: 3 };
 const anyAcl = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
 const compacted = { name: 'a', numPartitions: 3, replicationFactor: 2, configs: [{ name: 'cleanup.policy', value: 'compact' }] };
@@ -29,7 +29,7 @@ const defaults = ['a', 'b', 'c', 'retention.ms'].map((key) => ({ key, value: '7'
 const refused = produce(0, { 'orders-0': { records: [batch(1)], errorCode: 7 } });
 
 // biome-ignore format: a table
-const lines: readonly (readonly [expected: string, ...Said[]])[] = [
+const lines: readonly (readonly [expected: string, ...ScriptedExchange[]])[] = [
   ['JoinGroup group billing, subscribes to orders (range, session timeout 45 s) → generation 4, leader', join(0, 4)],
   ['SyncGroup group billing → assigned orders-[0-2,5]', sync(0, 'm', [5, 0, 1, 2])],
   ['SyncGroup group billing → assigned nothing', sync(0, 'm', [])],
@@ -49,24 +49,24 @@ const lines: readonly (readonly [expected: string, ...Said[]])[] = [
   ['→ 1 partition, leader 1, ISR 1,2', isr(1, 1, 2), isr(1, 2, 1)],
   ['→ 1 partition, ISR 1, 1 without leader, 1 under-replicated', isr(-1, 1)],
   ['LeaderAndIsr a-0: leader 2, ISR 1,2',
-    said('LeaderAndIsr', 5, { topicStates: [{ topicName: 'a', partitionStates: [{ leader: 2, isr: [2, 1] }] }] })],
-  ['CreateTopics topic a: 3 partitions, 2 replicas, cleanup.policy=compact → created', said('CreateTopics', 7, { topics: [compacted] })],
-  ['→ valid, not applied (validateOnly)', said('CreateTopics', 7, { topics: [compacted], validateOnly: true })],
+    anyExchange('LeaderAndIsr', 5, { topicStates: [{ topicName: 'a', partitionStates: [{ leader: 2, isr: [2, 1] }] }] })],
+  ['CreateTopics topic a: 3 partitions, 2 replicas, cleanup.policy=compact → created', anyExchange('CreateTopics', 7, { topics: [compacted] })],
+  ['→ valid, not applied (validateOnly)', anyExchange('CreateTopics', 7, { topics: [compacted], validateOnly: true })],
   ['topic a: retention.ms=1, delete segment.ms → done',
     alter(2, 'a', { name: 'retention.ms', value: '1' }, { name: 'segment.ms', configOperation: 1 })],
   ['broker 1: ssl.key.password=<redacted, 6 bytes>', alter(4, '1', { name: 'ssl.key.password', value: 'hunter' })],
   ['4 configs (DYNAMIC_TOPIC_CONFIG a=7; DEFAULT_CONFIG retention.ms=7)',
     alter(2, 'a', { name: 'retention.ms', value: '1' }), describe(0, 'topic:a', defaults)],
-  ['ALLOW User:bob READ on prefixed topic orders → created', said('CreateAcls', 3, { creations: [{ ...acl, resourcePatternType: 4 }] })],
+  ['ALLOW User:bob READ on prefixed topic orders → created', anyExchange('CreateAcls', 3, { creations: [{ ...acl, resourcePatternType: 4 }] })],
   ['DeleteAcls any principal on any resource → deleted 1 ACL (ALLOW User:bob READ on topic orders)',
-    said('DeleteAcls', 3, { filters: [anyAcl] }, { filterResults: [{ matchingAcls: [acl] }] })],
+    anyExchange('DeleteAcls', 3, { filters: [anyAcl] }, { filterResults: [{ matchingAcls: [acl] }] })],
   ['AlterClientQuotas default user: producer_byte_rate=1024 → done',
-    said('AlterClientQuotas', 1, { entries: [{ entity: [{ entityType: 'user' }], ops: [{ key: 'producer_byte_rate', value: 1024 }] }] })],
-  ['FindCoordinator transactional id billing', said('FindCoordinator', 3, { key: 'billing', keyType: 1 })],
+    anyExchange('AlterClientQuotas', 1, { entries: [{ entity: [{ entityType: 'user' }], ops: [{ key: 'producer_byte_rate', value: 1024 }] }] })],
+  ['FindCoordinator transactional id billing', anyExchange('FindCoordinator', 3, { key: 'billing', keyType: 1 })],
   ['AllocateProducerIds brokerId=2 brokerEpoch=9 → producerIdStart=1000 producerIdLen=50',
-    said('AllocateProducerIds', 0, { brokerId: 2, brokerEpoch: 9 }, { producerIdStart: 1000, producerIdLen: 50 })],
+    anyExchange('AllocateProducerIds', 0, { brokerId: 2, brokerEpoch: 9 }, { producerIdStart: 1000, producerIdLen: 50 })],
   ['ElectLeaders a-[0,1], electionType=UNCLEAN',
-    said('ElectLeaders', 2, { electionType: 1, topicPartitions: [{ topic: 'a', partitions: [0, 1] }] })],
+    anyExchange('ElectLeaders', 2, { electionType: 1, topicPartitions: [{ topic: 'a', partitions: [0, 1] }] })],
   ['orders-0 @5 → 5 records @5-9 1', read(0, 0, 5), read(5, 5, 5)],
   ['orders-0 @3 → 2 records @3-4, fetched again', read(0, 0, 5), read(3, 0, 5)],
   ['orders-0 @3 → 5 records @3-7, 2 of 5 fetched again', read(0, 0, 5), read(3, 3, 5)],
@@ -76,9 +76,9 @@ const lines: readonly (readonly [expected: string, ...Said[]])[] = [
   ['idempotent, timestamps of 1970-01-20)', produce(0, { 'orders-0': { records: [batch(1, { timestamp: 1.7e9, producerId: 1 })] } })],
 ];
 
-for (const [expected, ...says] of lines) {
+for (const [expected, ...script] of lines) {
   test(`a line says: ${expected}`, async (t) => {
-    const { stdout } = await runCli(['--api', 'all', '-f', 'line', scratchFile(t, 'a.pcap', inTurn(says))]);
+    const { stdout } = await runCli(['--api', 'all', '-f', 'line', scratchFile(t, 'a.pcap', inTurn(script))]);
     const last = stdout.trimEnd().split('\n').at(-1)?.replace(/ +/g, ' ');
     t.true(last?.includes(expected), last);
   });
@@ -112,12 +112,14 @@ for (const [elements, errorCode] of [
 ] as const) {
   test(`every API with arrays of ${elements} and error ${errorCode} is described, and --redact hides its texts`, async (t) => {
     const filling = { elements, errorCode, text: (field: string) => (KEPT.test(field) ? 'kept' : 'PRIVATE') };
-    const says = messages.flatMap(({ type, apiKey, validVersions }) => {
+    const script = messages.flatMap(({ type, apiKey, validVersions }) => {
       const { first, last } = parseVersions(validVersions);
       // SaslHandshake 0 is followed by tokens without a header.
-      return type === 'request' ? [apiKey === 17 ? last : first, last].map((version) => said(`${apiKey}`, version, {}, {}, filling)) : [];
+      return type === 'request'
+        ? [apiKey === 17 ? last : first, last].map((version) => anyExchange(`${apiKey}`, version, {}, {}, filling))
+        : [];
     });
-    const file = scratchFile(t, 'a.pcap', inTurn([leaders(0, 1), ...says]));
+    const file = scratchFile(t, 'a.pcap', inTurn([leaders(0, 1), ...script]));
     for (const words of [['--api', 'all', '-f', 'line'], ['trace']]) {
       const [plain, redacted] = [await runCli([...words, file]), await runCli([...words, '--redact', file])];
       t.like([plain, redacted], [{ code: 0 }, { code: 0 }], plain.stderr);

@@ -6,7 +6,7 @@ import { hostOf } from '../../src/contract/address.ts';
 import type { FindingRow } from '../../src/contract/rows.ts';
 import { dissect } from '../../src/index.ts';
 import type { Segment } from '../../src/pipeline/net/segment.ts';
-import { alter, type Said } from '../analysis/lab.ts';
+import { alter, type ScriptedExchange } from '../analysis/lab.ts';
 import { type Captures, findingsIn, type Scene } from '../analysis/rules/scene.ts';
 import { captureFrom, endpointsOf, segmentsIn, timeOf, withInserted, withNames, withPorts } from './rewritten.ts';
 
@@ -52,9 +52,9 @@ async function partiesOf(segments: readonly Segment[]) {
 }
 
 /** Changes of the kinds that break clients, for a topic, a group and a client id that nobody else has. */
-function unrelatedRequests(): Said[] {
+function unrelatedRequests(): ScriptedExchange[] {
   const ok = { throttleTimeMs: 0, errorCode: 0, errorMessage: null };
-  const said = (api: number, request: Said['request'], response: Said['request']) => ({
+  const scripted = (api: number, request: ScriptedExchange['request'], response: ScriptedExchange['request']) => ({
     api,
     version: 1,
     at: 0,
@@ -81,9 +81,9 @@ function unrelatedRequests(): Said[] {
       ['max.message.bytes', 0, '100'],
       ['min.insync.replicas', 0, '3'],
     ]),
-    said(30, { creations: acls(2) }, { results: [ok, ok] }),
-    said(31, { filters: [{ ...filter, operation: 1, permissionType: 3 }] }, { filterResults: [{ ...ok, matchingAcls: acls(3) }] }),
-    said(49, { entries, validateOnly: false }, { entries }),
+    scripted(30, { creations: acls(2) }, { results: [ok, ok] }),
+    scripted(31, { filters: [{ ...filter, operation: 1, permissionType: 3 }] }, { filterResults: [{ ...ok, matchingAcls: acls(3) }] }),
+    scripted(49, { entries, validateOnly: false }, { entries }),
   ].map((each, index) => ({ ...each, at: index / 1e5, takes: 1e-6, clientId: BYSTANDER }));
 }
 
@@ -119,7 +119,7 @@ for (const { name, segments, original, clientIds, servers } of cases) {
       const justBefore = responses.filter((segment) => timeOf(segment) <= troubleAt).slice(-1);
       for (const response of [...justBefore, ...samples(fc.constantFrom(...responses), name)]) {
         const [server = ''] = endpointsOf(response);
-        const added = await segmentsIn([{ client: '192.0.2.77:50123', server, says: unrelatedRequests() }]);
+        const added = await segmentsIn([{ client: '192.0.2.77:50123', server, script: unrelatedRequests() }]);
         const rows = await findingsOf(withInserted(segments, added, timeOf(response)));
         const others = rows.filter((row) => row.severity === 'problem' || !isAboutBystander(row));
         t.deepEqual(verdicts(others), verdicts(original), `behind packet ${response.packet.number}`);

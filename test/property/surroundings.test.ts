@@ -1,7 +1,7 @@
 import test from 'ava';
 import { hostOf, portOf } from '../../src/contract/address.ts';
 import { METADATA } from '../../src/protocol/schema/api-keys.ts';
-import { metadata, type Raw, type Said, type Talk } from '../analysis/lab.ts';
+import { metadata, type Raw, type ScriptedConnection, type ScriptedExchange } from '../analysis/lab.ts';
 import { type Captures, findingsIn } from '../analysis/rules/scene.ts';
 import { scenes } from '../analysis/rules/scenes.ts';
 
@@ -11,45 +11,45 @@ const CLIENT = '10.0.0.9:40000';
 const LOAD_BALANCER = '192.0.2.200';
 const SECOND_CLUSTER = '198.51.100.1';
 
-const isExchange = (said: Said | Raw): said is Said => 'api' in said;
-const isTalks = (capture: Captures): capture is readonly Talk[] => Array.isArray(capture);
+const isExchange = (scripted: ScriptedExchange | Raw): scripted is ScriptedExchange => 'api' in scripted;
+const isTalks = (capture: Captures): capture is readonly ScriptedConnection[] => Array.isArray(capture);
 const listOf = (value: unknown) => (value ?? []) as readonly Record<string, never>[];
-const metadataOf = (talks: readonly Talk[]) =>
-  talks.flatMap(({ says }) => says.filter(isExchange)).filter(({ api, response }) => api === METADATA && response !== null);
+const metadataOf = (connections: readonly ScriptedConnection[]) =>
+  connections.flatMap(({ script }) => script.filter(isExchange)).filter(({ api, response }) => api === METADATA && response !== null);
 
 /** Brokers advertise host names in place of their addresses. */
-function withHostNames(talks: readonly Talk[]): Talk[] {
-  const named = (said: Said | Raw) => {
-    if (!isExchange(said) || said.api !== METADATA || said.response === null) return said;
-    const brokers = listOf(said.response['brokers']).map((broker) => ({
+function withHostNames(connections: readonly ScriptedConnection[]): ScriptedConnection[] {
+  const named = (scripted: ScriptedExchange | Raw) => {
+    if (!isExchange(scripted) || scripted.api !== METADATA || scripted.response === null) return scripted;
+    const brokers = listOf(scripted.response['brokers']).map((broker) => ({
       ...broker,
       host: String(broker['host']).replace(/^10\.[\d.]+$/, (address) => `kafka-${address.replaceAll('.', '-')}.example`),
     }));
-    return { ...said, response: { ...said.response, brokers } };
+    return { ...scripted, response: { ...scripted.response, brokers } };
   };
-  return talks.map((talk) => ({ ...talk, says: talk.says.map(named) }));
+  return connections.map((connection) => ({ ...connection, script: connection.script.map(named) }));
 }
 
 /**
  * Clients come through one load balancer, which names them in a PROXY header. Hosts with a connection that was never served stay as they are:
  * a close after that header is a finding of its own.
  */
-function withProxyHeaders(talks: readonly Talk[]): Talk[] {
-  const isServed = ({ says }: Talk) => says.some((said) => isExchange(said) && said.response !== null);
-  const unserved = new Set(talks.filter((talk) => !isServed(talk)).map(({ client = CLIENT }) => hostOf(client)));
-  return talks.map((talk, index) => {
-    const { client = CLIENT, server = '10.0.0.1:9092', says, handshake } = talk;
-    if (handshake === false || unserved.has(hostOf(client))) return talk;
+function withProxyHeaders(connections: readonly ScriptedConnection[]): ScriptedConnection[] {
+  const isServed = ({ script }: ScriptedConnection) => script.some((scripted) => isExchange(scripted) && scripted.response !== null);
+  const unserved = new Set(connections.filter((connection) => !isServed(connection)).map(({ client = CLIENT }) => hostOf(client)));
+  return connections.map((connection, index) => {
+    const { client = CLIENT, server = '10.0.0.1:9092', script, handshake } = connection;
+    if (handshake === false || unserved.has(hostOf(client))) return connection;
     const bytes = Buffer.from(`PROXY TCP4 ${hostOf(client)} ${hostOf(server)} ${portOf(client)} ${portOf(server)}\r\n`);
-    const header = { from: 'client', bytes, at: says[0]?.at ?? 0 } as const;
-    return { ...talk, client: `${LOAD_BALANCER}:${20_000 + index}`, says: [header, ...says] };
+    const header = { from: 'client', bytes, at: script[0]?.at ?? 0 } as const;
+    return { ...connection, client: `${LOAD_BALANCER}:${20_000 + index}`, script: [header, ...script] };
   });
 }
 
 /** Another cluster with the same node ids and topic names, which one client asks for its metadata. */
-function withSecondCluster(talks: readonly Talk[]): Talk[] {
-  const [first] = metadataOf(talks);
-  if (first === undefined) return [...talks];
+function withSecondCluster(connections: readonly ScriptedConnection[]): ScriptedConnection[] {
+  const [first] = metadataOf(connections);
+  if (first === undefined) return [...connections];
   const nodes = listOf(first.response?.['brokers']).map(({ nodeId }, index) => [Number(nodeId), SECOND_CLUSTER, 9092 + index] as const);
   const topics = listOf(first.response?.['topics'])
     .filter(({ errorCode }) => !errorCode)
@@ -61,12 +61,12 @@ function withSecondCluster(talks: readonly Talk[]): Talk[] {
       partitions: listOf(topic['partitions']).map((each) => ({ ...each, isrNodes: each['replicaNodes'] ?? [] })),
     }));
   const idle = metadata(first.at, nodes, 'second-cluster');
-  const said = { ...idle, response: { ...idle.response, topics }, clientId: 'bystander' };
-  return [...talks, { client: '198.51.100.9:50000', server: `${SECOND_CLUSTER}:9092`, says: [said] }];
+  const scripted = { ...idle, response: { ...idle.response, topics }, clientId: 'bystander' };
+  return [...connections, { client: '198.51.100.9:50000', server: `${SECOND_CLUSTER}:9092`, script: [scripted] }];
 }
 
-async function verdictsOf(talks: readonly Talk[]): Promise<string[]> {
-  const rows = await findingsIn(talks);
+async function verdictsOf(connections: readonly ScriptedConnection[]): Promise<string[]> {
+  const rows = await findingsIn(connections);
   const codeOf = (id: unknown) => rows.find((row) => row.id === id)?.code ?? '';
   return rows.map(({ severity, code, count, causedBy }) => `${severity} ${code} ${count} ${codeOf(causedBy)}`).sort();
 }

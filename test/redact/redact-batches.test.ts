@@ -62,7 +62,7 @@ test('nothing is kept after a batch with a wrong CRC', (t) => {
 });
 
 test('the batches of a redacted extract are printed without an error', async (t) => {
-  const capture = captureOf({ says: kinds.map((each, at) => produce(at, { 'orders-0': { records: [each] } })) });
+  const capture = captureOf({ script: kinds.map((each, at) => produce(at, { 'orders-0': { records: [each] } })) });
   const extract = scratchFile(t, 'extract.pcapng', '');
   await runCli(['--api', 'all', '--redact', '-w', extract, scratchFile(t, 'a.pcap', capture)]);
   const { stdout, stderr } = await runCli(['--api', 'all', extract]);

@@ -176,6 +176,6 @@ function costOf(topic: string): number {
   return 1 + Math.floor(topic.length / POSITION_TEXT);
 }
 
-function withOccurrence(tally: OccurrenceCount | null, at: PacketPosition): OccurrenceCount {
-  return { count: (tally?.count ?? 0) + 1, first: tally?.first ?? at, last: at };
+function withOccurrence(occurrences: OccurrenceCount | null, at: PacketPosition): OccurrenceCount {
+  return { count: (occurrences?.count ?? 0) + 1, first: occurrences?.first ?? at, last: at };
 }

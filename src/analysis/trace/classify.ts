@@ -11,7 +11,7 @@ import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { apiKeysOf, apiNames, INIT_PRODUCER_ID, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../protocol/schema/error-table.ts';
 import { isClosed } from '../model/connections.ts';
-import { type Entry, type Folding, foldings } from './step.ts';
+import { type Entry, type MergeRule, mergeRules } from './step.ts';
 
 /** A response that takes this much longer than its request's maximum wait gets a step of its own. */
 export const SLOW_MILLIS = 1000;
@@ -64,17 +64,17 @@ export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer:
   const latency = latencyMillis(exchange);
   // Time spent queued behind an earlier request on the connection, such as a long poll, doesn't make this request slow.
   const isSlow = (latency ?? 0) - (exchange.waited?.nanos ?? 0) / 1e6 - (transfer?.waitMillis ?? 0) > SLOW_MILLIS;
-  const usual = foldingOf(decoded, errorCode, transfer, description);
+  const usual = mergeRuleOf(decoded, errorCode, transfer, description);
   const isLate = isSlow && reason === null && (usual.kind === 'routine' || usual.kind === 'setup');
-  const folding = isLate ? foldings.anomaly : usual;
+  const mergeRule = isLate ? mergeRules.anomaly : usual;
   // Requests still pending at the end of the capture have waited for different times, so those of different connections don't fold.
   const outcome = reason === 'capture-ended' ? connection.stream : reason;
-  const isPlain = transfer !== null && description === null && folding === foldings.run;
+  const isPlain = transfer !== null && description === null && mergeRule === mergeRules.run;
   return {
     key: isPlain
       ? transfer.group + transfer.settings
-      : `${folding.kind} ${errorCode} ${outcome} ${mergeKeyOf(usual, transfer, description)}`,
-    folding,
+      : `${mergeRule.kind} ${errorCode} ${outcome} ${mergeKeyOf(usual, transfer, description)}`,
+    mergeRule,
     first: request.first,
     last: response?.last ?? request.last ?? request.first,
     client: connection.client,
@@ -91,37 +91,37 @@ export function entryOf(decoded: DecodedExchange, outlines: Outlines, describer:
   };
 }
 
-function mergeKeyOf({ kind }: Folding, transfer: Transfer | null, description: Description | null): string {
+function mergeKeyOf({ kind }: MergeRule, transfer: Transfer | null, description: Description | null): string {
   if (transfer !== null)
     return `${transfer.group} ${transfer.settings} ${transfer.mark} ${transfer.isRefetch} ${transfer.throttleMillis > 0} ${transfer.errors?.text}`;
   if (description === null || kind === 'routine' || kind === 'setup') return description?.api ?? '';
   return `${description.api} ${phraseText(description.request)} ${description.response.text}`;
 }
 
-function foldingOf(decoded: DecodedExchange, errorCode: number, transfer: Transfer | null, description: Description | null): Folding {
+function mergeRuleOf(decoded: DecodedExchange, errorCode: number, transfer: Transfer | null, description: Description | null): MergeRule {
   const { exchange, reason, forwarded } = decoded;
   const { apiKey } = forwarded ?? exchange;
   // Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so losing it is no error. The close's step names it.
   const isUsuallyInFlight = (transfer?.kind === 'fetch' && transfer.mark === '') || apiKey === METADATA || heartbeatApis.has(apiKey);
-  if ((isClosed(reason) || reason === 'capture-ended') && isUsuallyInFlight) return foldings.setup;
-  if (faults.has(reason)) return foldings.error;
+  if ((isClosed(reason) || reason === 'capture-ended') && isUsuallyInFlight) return mergeRules.setup;
+  if (faults.has(reason)) return mergeRules.error;
   const answered = errorCode === 0 ? null : (forwarded?.response ?? decoded.response);
-  if (answered !== null && firstError(answered, (code) => !isRoutineError(apiKey, code)) !== NO_ENTRY) return foldings.error;
-  if (transfer?.isRefetch) return foldings.refetch;
-  if (transfer !== null) return transfer.mark !== '' || transfer.throttleMillis > 0 ? foldings.anomaly : foldings.run;
-  if (errorCode !== 0 && negotiatedApis.has(apiKey)) return foldings.setup;
-  return description === null ? foldings.run : foldingOfApi(apiKey, description, decoded);
+  if (answered !== null && firstError(answered, (code) => !isRoutineError(apiKey, code)) !== NO_ENTRY) return mergeRules.error;
+  if (transfer?.isRefetch) return mergeRules.refetch;
+  if (transfer !== null) return transfer.mark !== '' || transfer.throttleMillis > 0 ? mergeRules.anomaly : mergeRules.run;
+  if (errorCode !== 0 && negotiatedApis.has(apiKey)) return mergeRules.setup;
+  return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, description, decoded);
 }
 
-function foldingOfApi(apiKey: number, { request, response, isBad }: Description, { exchange, sasl }: DecodedExchange): Folding {
-  if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? foldings.change : foldings.anomaly;
-  if (runApis.has(apiKey)) return foldings.run;
-  const setupIf = (isSetup: boolean | undefined) => (isSetup && !isBad ? foldings.setup : foldings.background);
+function mergeRuleOfApi(apiKey: number, { request, response, isBad }: Description, { exchange, sasl }: DecodedExchange): MergeRule {
+  if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
+  if (runApis.has(apiKey)) return mergeRules.run;
+  const setupIf = (isSetup: boolean | undefined) => (isSetup && !isBad ? mergeRules.setup : mergeRules.background);
   if (setupApis.has(apiKey)) return setupIf(true);
-  if (lookupApis.has(apiKey)) return foldings.lookup;
+  if (lookupApis.has(apiKey)) return mergeRules.lookup;
   if (apiKey === METADATA) return setupIf(request.text === NO_TOPICS);
   // After SaslHandshake v0, the SASL tokens have no Kafka header, so the handshake is the only visible part of the login.
   if (apiKey === SASL_HANDSHAKE) return setupIf(exchange.apiVersion > 0);
   if (apiKey === SASL_AUTHENTICATE) return setupIf(sasl?.mechanism?.startsWith('SCRAM') && response.text !== LOGGED_IN);
-  return apiKey === INIT_PRODUCER_ID && request.text === '' ? foldings.setup : foldings.change;
+  return apiKey === INIT_PRODUCER_ID && request.text === '' ? mergeRules.setup : mergeRules.change;
 }

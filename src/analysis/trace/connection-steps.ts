@@ -10,8 +10,8 @@ import { isClosed } from '../model/connections.ts';
 import { isHandshakeUnfinished } from '../rules/connections/shared/short-connections.ts';
 import { SLOW_MILLIS } from './classify.ts';
 import { type Membership, memberApis } from './memberships.ts';
-import type { Presence } from './presence.ts';
-import { type ConnectionEvent, connectionEventEntry, type Entry, foldings } from './step.ts';
+import type { ConnectedPeriod } from './presence.ts';
+import { type ConnectionEvent, connectionEventEntry, type Entry, mergeRules } from './step.ts';
 
 /** Long enough for a TLS handshake and a failed login, but too short for real work. */
 const BRIEF_MILLIS = 2000;
@@ -39,13 +39,16 @@ export class ConnectionHistory {
   /** Whether bytes of the connection have been missing since the last complete exchange. */
   followsGap = false;
 
-  note({ folding, description, first, transfer }: Entry, { apiKey, apiVersion, correlationId, request, response, reason }: Exchange): void {
+  note(
+    { mergeRule, description, first, transfer }: Entry,
+    { apiKey, apiVersion, correlationId, request, response, reason }: Exchange,
+  ): void {
     const { first: answering = null, last: answered = null } = response ?? {};
     this.last = { apiKey, apiVersion, correlationId, first, streamOffset: request.streamOffset, answering, answered };
     if (isClosed(reason)) this.pending ??= this.last;
     this.followsGap = reason === 'gap' || reason === 'snaplen';
-    this.hasWorked ||= apiKey !== FIND_COORDINATOR && folding !== foldings.setup && folding !== foldings.background;
-    this.isAdmin &&= transfer === null && folding.kind !== 'error' && folding !== foldings.run && !memberApis.has(apiKey);
+    this.hasWorked ||= apiKey !== FIND_COORDINATOR && mergeRule !== mergeRules.setup && mergeRule !== mergeRules.background;
+    this.isAdmin &&= transfer === null && mergeRule.kind !== 'error' && mergeRule !== mergeRules.run && !memberApis.has(apiKey);
     if (apiKey === API_VERSIONS && reason === null) this.software ||= description?.request.text ?? '';
   }
 
@@ -63,7 +66,7 @@ export function connectionsText(count: number): string {
 export function connectEntry({ client, server, tls }: KafkaConnection, at: PacketPosition, { software }: ConnectionHistory): Entry {
   return connectionEventEntry(
     'connect',
-    foldings.connect,
+    mergeRules.connect,
     { client, server, first: at, last: at },
     {
       notes: [software, tls?.version ?? ''].filter(Boolean),
@@ -73,12 +76,16 @@ export function connectEntry({ client, server, tls }: KafkaConnection, at: Packe
 }
 
 /** The entry for the first new connection of a client that had closed all its connections. */
-export function returnEntry({ client, server }: KafkaConnection, at: PacketPosition, { number, total, awayMillis }: Presence): Entry {
+export function returnEntry(
+  { client, server }: KafkaConnection,
+  at: PacketPosition,
+  { number, total, awayMillis }: ConnectedPeriod,
+): Entry {
   const text = (count: number) =>
     count === 1
       ? `connected again (${ordinal(number)} time), ${durationText(awayMillis)} after closing all its connections`
       : `connected again ${many(count, 'time')} after closing all its connections (${many(total.count, 'time')} in all)`;
-  return connectionEventEntry('return', foldings.return, { client, server, first: at, last: at }, { text, notes: [] });
+  return connectionEventEntry('return', mergeRules.return, { client, server, first: at, last: at }, { text, notes: [] });
 }
 
 function ordinal(number: number): string {
@@ -92,8 +99,8 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
   const waited = elapsed(pending?.first ?? null, at);
   const cutsResponse = history.pending?.answering != null && isAfter(at, history.pending.answering);
   const abandonedRequest = waited > SLOW_MILLIS || cutsResponse;
-  const planned = hasWorked ? (history.isAdmin ? foldings.adminClose : foldings.close) : foldings.setup;
-  const folding = by === 'client' && !abandonedRequest ? planned : foldings.close;
+  const planned = hasWorked ? (history.isAdmin ? mergeRules.adminClose : mergeRules.close) : mergeRules.setup;
+  const mergeRule = by === 'client' && !abandonedRequest ? planned : mergeRules.close;
   // Show the version, because a broker closes the connection when it gets a request version that it doesn't support.
   const api = joined(' ', codeName(apiNames, (pending ?? last)?.apiKey ?? -1), by === 'server' && pending && `v${pending.apiVersion}`);
   const request = cutsResponse ? `the response to ${api}` : api;
@@ -106,8 +113,8 @@ export function closeEntry({ client, server }: KafkaConnection, { by, beganWithR
     return `${who} ${verb} ${connectionsText(count)} ${when}`;
   };
   return connectionEventEntry(
-    `${folding.kind} ${folding.ends} ${by} ${verb} ${abandonedRequest}`,
-    folding,
+    `${mergeRule.kind} ${mergeRule.ends} ${by} ${verb} ${abandonedRequest}`,
+    mergeRule,
     { client, server, first: at, last: at },
     { text, notes: [moment], member: by === 'client' ? member : null },
   );

@@ -12,7 +12,7 @@ import type { Cluster } from '../model/cluster.ts';
 import { isUnconfirmed, type PathEpisode, pathFaults } from '../rules/network/shared/path-faults.ts';
 import { stalls } from '../rules/network/shared/paths.ts';
 import { connectionsText, unreadCloseMoment } from './connection-steps.ts';
-import { connectionEventEntry, type Entry, type Folding, foldings } from './step.ts';
+import { connectionEventEntry, type Entry, type MergeRule, mergeRules } from './step.ts';
 
 export interface NetworkEntry extends Entry {
   readonly stream: number;
@@ -37,19 +37,19 @@ export function networkEntries(
   return inOrder([
     ...[...alerts].flatMap(({ alert, ...ends }) => {
       const text = `TLS alert ${alert.name}: the ${alert.from} ${alert.words}`;
-      return carriesKafka(cluster, ends.server) ? entry(ends, foldings.fault, alert.at, alert.at, (count) => times(text, count)) : [];
+      return carriesKafka(cluster, ends.server) ? entry(ends, mergeRules.fault, alert.at, alert.at, (count) => times(text, count)) : [];
     }),
     ...unread.flatMap(unreadEntries),
     // If the requests are readable, their own steps already distinguish a late response from a long poll.
     ...stalls(cluster).flatMap((stall) => {
       if (stall.kind === 'unanswered' && isRead(stall.stream)) return [];
-      const folding = stall.kind === 'unanswered' ? foldings.connect : foldings.fault;
+      const mergeRule = stall.kind === 'unanswered' ? mergeRules.connect : mergeRules.fault;
       // Stalls of the same number of whole seconds fold into one step.
       const foldedText = stallText(stall, `at least ${durationText(Math.floor(stall.millis / 1000) * 1000)}`);
       const exactText = stallText(stall, `${stall.outcome === 'recovered' ? '' : 'at least '}${durationText(stall.millis)}`);
       const where = wireshark(packets, stall);
       const text = (count: number) => (count === 1 ? `${exactText}; ${where}` : `${times(foldedText, count)}; the first in ${where}`);
-      return { ...entry(stall, folding, stall.first, stall.last, text), key: `${stall.outcome === 'recovered'} ${foldedText}` };
+      return { ...entry(stall, mergeRule, stall.first, stall.last, text), key: `${stall.outcome === 'recovered'} ${foldedText}` };
     }),
     ...pathFaults(cluster).flatMap(({ episodes }) => episodes.flatMap((episode) => episodeEntries(packets, episode))),
   ]);
@@ -58,7 +58,8 @@ export function networkEntries(
 /** One step for the whole episode, and one for each of its first events. */
 function episodeEntries(packets: PacketNames, episode: PathEpisode): NetworkEntry[] {
   const { kind, first, last, examples } = episode;
-  const step = (event: Ends, from: PacketPosition, to: PacketPosition, text: string) => entry(event, foldings.fault, from, to, () => text);
+  const step = (event: Ends, from: PacketPosition, to: PacketPosition, text: string) =>
+    entry(event, mergeRules.fault, from, to, () => text);
   return [
     ...examples.slice(0, 1).map((event) => step(event, first, last, episodeText(episode))),
     ...examples.map((event) => step(event, event.first, event.last, `${eventText(kind, event)}; ${wireshark(packets, event)}`)),
@@ -87,12 +88,12 @@ function wireshark(packets: PacketNames, { client, first, last }: Pick<Stall, 'c
 
 function entry(
   { stream, client, server }: Ends,
-  folding: Folding,
+  mergeRule: MergeRule,
   first: PacketPosition,
   last: PacketPosition,
   text: (count: number) => string,
 ): NetworkEntry {
-  return { ...connectionEventEntry(text(1), folding, { client, server: server.address, first, last }, { text, notes: [] }), stream };
+  return { ...connectionEventEntry(text(1), mergeRule, { client, server: server.address, first, last }, { text, notes: [] }), stream };
 }
 
 function times(text: string, count: number): string {
@@ -101,24 +102,28 @@ function times(text: string, count: number): string {
 
 function unreadEntries(facts: Connection): NetworkEntry[] {
   const { first, last, answer, attempts, clientBytes, serverBytes, clientFirstBytes, ended, endedBy, isReset } = facts;
-  if (answer === 'refused') return [entry(facts, foldings.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
+  if (answer === 'refused') return [entry(facts, mergeRules.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
   if (isSynUnanswered(facts))
-    return [entry(facts, foldings.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];
+    return [entry(facts, mergeRules.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];
   const isEmpty = clientBytes + serverBytes === 0;
   const closer = `${endedBy === 'network' ? 'something in between' : endedBy} ${isReset ? 'reset' : 'closed'}`;
   if (isEmpty && attempts > 0 && ended !== null) {
-    const folding = endedBy === 'client' ? foldings.background : foldings.fault;
-    return [entry(facts, folding, first, ended, (count) => `${closer} ${connectionsText(count)} before any data`)];
+    const mergeRule = endedBy === 'client' ? mergeRules.background : mergeRules.fault;
+    return [entry(facts, mergeRule, first, ended, (count) => `${closer} ${connectionsText(count)} before any data`)];
   }
   const content = isEmpty ? 'no data' : isTls(clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
   const opening = (count: number) => `${attempts > 0 ? 'opened' : 'used'} ${connectionsText(count)} (${content})`;
   const entries =
     isEmpty && (attempts === 0 || answer === null)
       ? []
-      : [attempts > 0 ? entry(facts, foldings.connect, first, first, opening) : entry(facts, foldings.background, first, last, opening)];
+      : [
+          attempts > 0
+            ? entry(facts, mergeRules.connect, first, first, opening)
+            : entry(facts, mergeRules.background, first, last, opening),
+        ];
   const when = unreadCloseMoment(facts);
   if (ended !== null)
-    entries.push(entry(facts, foldings.close, ended, ended, (count) => joined(' ', closer, connectionsText(count), when)));
+    entries.push(entry(facts, mergeRules.close, ended, ended, (count) => joined(' ', closer, connectionsText(count), when)));
   return entries;
 }
 
@@ -137,12 +142,12 @@ function stallText(stall: Stall, time: string): string {
   );
 }
 
-function evidenceTexts({ lostBytes, sackedBytes, repairBytes, delivered, repeatedSynAcks, icmpMtu }: StallEvidence): (string | false)[] {
+function evidenceTexts({ lostBytes, sackedBytes, recoveryBytes, delivered, repeatedSynAcks, icmpMtu }: StallEvidence): (string | false)[] {
   const isFullSize = lostBytes >= FULL_SIZE_BYTES;
   return [
     isFullSize && `segments of ${lostBytes} bytes were lost`,
     isFullSize && sackedBytes > 1 && `a later one of ${sackedBytes} bytes arrived`,
-    isFullSize && repairBytes > 0 && repairBytes < lostBytes && `a retransmission of ${repairBytes} bytes arrived`,
+    isFullSize && recoveryBytes > 0 && recoveryBytes < lostBytes && `a retransmission of ${recoveryBytes} bytes arrived`,
     delivered === 'smaller-segments' && 'smaller segments passed',
     repeatedSynAcks > 0 && 'the server repeated its SYN-ACK',
     icmpMtu !== null && `ICMP reported an MTU of ${icmpMtu}`,

@@ -6,12 +6,12 @@ import { elapsed } from '../instants.ts';
 const RECONNECT_MILLIS = 500;
 
 /** A period in which a client has at least one open connection: usually one run of its process. */
-export class Presence {
-  /** The position among the client's presences, from 1. */
+export class ConnectedPeriod {
+  /** The position among the client's periods, from 1. */
   readonly number: number;
-  /** The number of the client's presences so far. All of them share this object. */
+  /** The number of the client's periods so far. All of them share this object. */
   readonly total: { count: number };
-  /** The time since the end of the previous presence. */
+  /** The time since the end of the previous period. */
   readonly awayMillis: number;
   openConnections = 0;
   /** How often bytes of the client's connections were missing or not decoded. */
@@ -33,12 +33,12 @@ export class Presence {
     this.#hasAbandonedRequest = hasAbandonedRequest;
   }
 
-  /** Adds a connection to this presence or to a new one, and returns that presence. `at` is null if the TCP handshake wasn't captured. */
-  opened(at: PacketPosition | null): Presence {
+  /** Adds a connection to this period or to a new one, and returns that period. `at` is null if the TCP handshake wasn't captured. */
+  opened(at: PacketPosition | null): ConnectedPeriod {
     const awayMillis = this.openConnections === 0 ? elapsed(this.#closedAt, at) : Number.NaN;
     const isNew = awayMillis >= (this.#hasWorked && !this.#hasAbandonedRequest ? 0 : RECONNECT_MILLIS);
-    const presence = isNew ? new Presence(this.total, awayMillis) : this;
-    presence.openConnections++;
-    return presence;
+    const period = isNew ? new ConnectedPeriod(this.total, awayMillis) : this;
+    period.openConnections++;
+    return period;
   }
 }

@@ -89,11 +89,11 @@ function lacksOffsetAgain({ descriptions }: Step, client: string, withoutOffset:
 
 /** The kind of a step, which is known only when the step is complete. `shown` has the last response to each request for topic metadata. */
 function kindOf(
-  { entry: { folding, apiKey, transfer }, first, last, count, descriptions }: Step,
+  { entry: { mergeRule, apiKey, transfer }, first, last, count, descriptions }: Step,
   isLong: boolean,
   shown: Map<string, string>,
 ): StepRow['kind'] {
-  const { kind } = folding;
+  const { kind } = mergeRule;
   if (isLong || count >= Math.max(STORM_REQUESTS, elapsed(first, last) / 1000)) return kind === 'setup' ? 'routine' : kind;
   // The last Fetch of a consumer only closes its session.
   if (kind === 'routine' && count === 1 && transfer?.kind === 'fetch' && transfer.partitions.all.length === 0) return 'setup';
@@ -120,13 +120,13 @@ function networkClients(tracer: Tracer, cluster: Cluster, packets: PacketNames):
     Array.from(tracer.alerts.values(), (each) => resolved(cluster, each)),
     (stream) => clientByStream[stream] !== undefined || cluster.network.forwarded.has(stream),
   )) {
-    const { stream, client, server, first, last, folding } = entry;
+    const { stream, client, server, first, last, mergeRule } = entry;
     if (stoppedAt !== null && isAfter(first, stoppedAt)) break;
     const connection = { stream, client, server, fromStart: false };
     const [owner, host] = [clientByStream[stream], hostOf(client)];
     if (owner === null || scope.filter?.admitsConnection(connection) === false || !scope.overlaps(first, last)) continue;
     const clientId = owner?.clientId ?? null;
-    const isRelated = owner ? owner.merger.steps.length > 0 : folding.kind === 'error' && chosenHosts.has(host);
+    const isRelated = owner ? owner.merger.steps.length > 0 : mergeRule.kind === 'error' && chosenHosts.has(host);
     if (!isRelated && !tracer.choosesAllOf(connection, clientId)) continue;
     const known = clients.get(owner ?? host) ?? { host, clientId, merger: new StepMerger() };
     clients.set(owner ?? host, known);

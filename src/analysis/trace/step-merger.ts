@@ -4,12 +4,12 @@ import { hasRecords } from '../../phrases/transfer-text.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { addAborts } from './aborts.ts';
-import { type Entry, Reach, type Step } from './step.ts';
+import { BreakLevel, type Entry, type Step } from './step.ts';
 import { StepTiming } from './step-timing.ts';
 
 // Merges the entries of one client into steps. An entry is one exchange or connection event, and a step is one line of `trace`. Entries
 // with the same key continue the same step, until an event ends it: an entry that isn't routine, such as a JoinGroup. An event is new if
-// the client isn't merely repeating it. `step.ts` defines these types, and `Reach`, which says whose steps an event ends.
+// the client isn't merely repeating it. `step.ts` defines these types, and `BreakLevel`, which says whose steps an event ends.
 
 /** In a loop, this many repetitions get steps of their own. All further repetitions are merged into the last of these steps. */
 const SHOWN_ROUNDS = 3;
@@ -62,8 +62,8 @@ export class StepMerger {
   /** Returns an estimate of the additional memory used, in bytes. */
   add(entry: Entry, reason: BreakReason = null): number {
     const openStep = this.#openSteps.get(entry.apiKey)?.get(entry.key);
-    const { kind, ends, repeatsRoutinely } = entry.folding;
-    const isEvent = ends !== Reach.none;
+    const { kind, ends, repeatsRoutinely } = entry.mergeRule;
+    const isEvent = ends !== BreakLevel.none;
     const isEnded = openStep === undefined || reason === 'jump' || isInterrupted(openStep, entry.first);
     // If an event ended the step, that event explains the pause, so it isn't shown. Before an error it is shown, as a possible cause.
     const pauseMillis = typeof reason === 'number' && (!isEnded || kind === 'error') ? reason : 0;
@@ -83,11 +83,11 @@ export class StepMerger {
   }
 
   #open(entry: Entry, before: OpenStep | undefined, pauseMillis: number): number {
-    const { key, folding, first, last, apiKey } = entry;
-    const isEvent = folding.ends !== Reach.none;
-    for (let reach = Reach.lookups; reach <= folding.ends; reach++) this.#interrupt(`reach ${reach}`, first);
+    const { key, mergeRule, first, last, apiKey } = entry;
+    const isEvent = mergeRule.ends !== BreakLevel.none;
+    for (let level = BreakLevel.lookups; level <= mergeRule.ends; level++) this.#interrupt(`reach ${level}`, first);
     // Within one API, an event ends the routine step, and the next routine request ends the event's step.
-    if (folding.kind !== 'setup') this.#interrupt(`${apiKey} ${isEvent}`, first);
+    if (mergeRule.kind !== 'setup') this.#interrupt(`${apiKey} ${isEvent}`, first);
     const step: Step = {
       entry,
       first,
@@ -110,7 +110,7 @@ export class StepMerger {
     if (!this.#openSteps.has(apiKey)) this.#openSteps.set(apiKey, new Map());
     this.#openSteps.get(apiKey)?.set(key, {
       step,
-      interruptions: [this.#lastInterruption(`reach ${folding.endedBy}`), this.#lastInterruption(`${apiKey} ${!isEvent}`)],
+      interruptions: [this.#lastInterruption(`reach ${mergeRule.endedBy}`), this.#lastInterruption(`${apiKey} ${!isEvent}`)],
       round: before === undefined ? 1 : before.newEventCount === this.#newEventCount ? before.round + 1 : 2,
       newEventCount: this.#newEventCount,
       longestGapMillis: before?.longestGapMillis ?? 0,

@@ -62,14 +62,14 @@ function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boole
 }
 
 function runText({ entry, count, first, last, lastRecords, longestGapMillis, isRecurring }: Step, transfer: Transfer): string {
-  const { description, folding } = entry;
+  const { description, mergeRule } = entry;
   const noRecordsMillis = elapsed(lastRecords, last);
   const hasGaps = !isRecurring && longestGapMillis > Math.max(PAUSE_MILLIS, (PAUSE_FACTOR * elapsed(first, last)) / count);
   const result = clauses(
     phraseText(transferPhrase(transfer, count > 1)),
     description?.shortfall,
     transfer.kind === 'fetch' && noRecordsMillis > NO_RECORDS_MILLIS && `none in the last ${durationText(noRecordsMillis)}`,
-    folding.kind === 'routine' && description === null && hasGaps && `up to ${durationText(longestGapMillis)} apart`,
+    mergeRule.kind === 'routine' && description === null && hasGaps && `up to ${durationText(longestGapMillis)} apart`,
   );
   return arrow(phraseText(transferRequest(transfer, count > 1)), result);
 }

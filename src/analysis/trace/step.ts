@@ -7,34 +7,34 @@ import type { Membership } from './memberships.ts';
 import type { StepTiming } from './step-timing.ts';
 
 /** Which of a client's other steps an event ends. Each level also ends the steps that the lower levels end. */
-export const Reach = { none: 0, lookups: 1, runs: 2, session: 3 } as const;
-export type Reach = (typeof Reach)[keyof typeof Reach];
+export const BreakLevel = { none: 0, lookups: 1, runs: 2, session: 3 } as const;
+export type BreakLevel = (typeof BreakLevel)[keyof typeof BreakLevel];
 
 /** How entries of one class are folded into steps: which steps such an entry ends, and which events end its own step. */
-export interface Folding {
+export interface MergeRule {
   readonly kind: StepRow['kind'];
   /** Any value but `none` also ends the routine steps of the entry's own API. */
-  readonly ends: Reach;
-  readonly endedBy: Reach;
+  readonly ends: BreakLevel;
+  readonly endedBy: BreakLevel;
   /** Repetitions are routine: they are merged from the first on, and also after a long gap. */
   readonly repeatsRoutinely?: boolean;
 }
 
-export const foldings = {
-  setup: { kind: 'setup', ends: Reach.none, endedBy: Reach.session },
-  background: { kind: 'routine', ends: Reach.none, endedBy: Reach.session },
-  run: { kind: 'routine', ends: Reach.none, endedBy: Reach.runs },
-  lookup: { kind: 'routine', ends: Reach.none, endedBy: Reach.lookups },
-  anomaly: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs },
-  refetch: { kind: 'change', ends: Reach.lookups, endedBy: Reach.runs, repeatsRoutinely: true },
-  error: { kind: 'error', ends: Reach.lookups, endedBy: Reach.runs },
-  change: { kind: 'change', ends: Reach.runs, endedBy: Reach.lookups },
-  connect: { kind: 'connection', ends: Reach.none, endedBy: Reach.session },
-  close: { kind: 'connection', ends: Reach.session, endedBy: Reach.lookups },
-  adminClose: { kind: 'setup', ends: Reach.session, endedBy: Reach.lookups },
-  return: { kind: 'change', ends: Reach.session, endedBy: Reach.lookups },
-  fault: { kind: 'error', ends: Reach.none, endedBy: Reach.session },
-} as const satisfies Record<string, Folding>;
+export const mergeRules = {
+  setup: { kind: 'setup', ends: BreakLevel.none, endedBy: BreakLevel.session },
+  background: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.session },
+  run: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.runs },
+  lookup: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.lookups },
+  anomaly: { kind: 'change', ends: BreakLevel.lookups, endedBy: BreakLevel.runs },
+  refetch: { kind: 'change', ends: BreakLevel.lookups, endedBy: BreakLevel.runs, repeatsRoutinely: true },
+  error: { kind: 'error', ends: BreakLevel.lookups, endedBy: BreakLevel.runs },
+  change: { kind: 'change', ends: BreakLevel.runs, endedBy: BreakLevel.lookups },
+  connect: { kind: 'connection', ends: BreakLevel.none, endedBy: BreakLevel.session },
+  close: { kind: 'connection', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
+  adminClose: { kind: 'setup', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
+  return: { kind: 'change', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
+  fault: { kind: 'error', ends: BreakLevel.none, endedBy: BreakLevel.session },
+} as const satisfies Record<string, MergeRule>;
 
 /** An event that is not a decoded exchange, such as a TCP connect, a close, a stall or a TLS alert. */
 export interface ConnectionEvent {
@@ -49,7 +49,7 @@ export interface ConnectionEvent {
 export interface Entry {
   /** Entries are folded together only if they have the same API and the same key. */
   readonly key: string;
-  readonly folding: Folding;
+  readonly mergeRule: MergeRule;
   readonly first: PacketPosition;
   readonly last: PacketPosition;
   readonly client: string;
@@ -98,13 +98,13 @@ export interface Step {
 
 export function connectionEventEntry(
   key: string,
-  folding: Folding,
+  mergeRule: MergeRule,
   { client, server, first, last }: Pick<Entry, 'client' | 'server' | 'first' | 'last'>,
   connectionEvent: ConnectionEvent,
 ): Entry {
   return {
     key,
-    folding,
+    mergeRule,
     first,
     last,
     client,

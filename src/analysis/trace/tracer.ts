@@ -2,7 +2,7 @@
 // fetches. `classify.ts` decides what an exchange folds with and which steps it ends, `step-merger.ts` does the folding, and `phrases/`
 // supplies the words. `presence.ts` separates the runs of a client's process, and `memberships.ts` tracks group members across connections.
 //
-// For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `Say`
+// For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
 // (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
 
 import { many } from '../../base/text/quantities.ts';
@@ -26,8 +26,8 @@ import { entryOf, heartbeatApis, stateApis } from './classify.ts';
 import { ConnectionHistory, closeEntry, connectEntry, returnEntry } from './connection-steps.ts';
 import { Memberships } from './memberships.ts';
 import { PauseDetector } from './pause-detector.ts';
-import { Presence } from './presence.ts';
-import { connectionEventEntry, type Entry, foldings } from './step.ts';
+import { ConnectedPeriod } from './presence.ts';
+import { connectionEventEntry, type Entry, mergeRules } from './step.ts';
 import { type BreakReason, StepMerger } from './step-merger.ts';
 
 export interface TracerOptions extends DescriberOptions {
@@ -43,13 +43,13 @@ export interface TracedClient {
   readonly merger: StepMerger;
   readonly pauseDetectors: Map<number, PauseDetector>;
   lastTransfer: PacketPosition | null;
-  presence: Presence;
+  period: ConnectedPeriod;
 }
 
 class TracedConnection extends ConnectionHistory {
   client: TracedClient | null = null;
   clientId: Uint8Array | null = null;
-  presence: Presence | null = null;
+  period: ConnectedPeriod | null = null;
   isChosen = false;
 }
 
@@ -96,15 +96,15 @@ export class Tracer {
     const overtaker = traced.overtakerOf(exchange);
     if (overtaker !== null) {
       const remark = `out of order: correlation id ${exchange.correlationId} was answered after ${overtaker}`;
-      entry = { ...entry, key: `${entry.key} overtaken`, folding: foldings.error, remark };
+      entry = { ...entry, key: `${entry.key} overtaken`, mergeRule: mergeRules.error, remark };
     }
     const reason = this.#breakBefore(entry, client, traced, connection);
     traced.note(entry, exchange);
-    traced.member = this.#memberships.note(decoded, entry.errorCode, client.presence) ?? traced.member;
+    traced.member = this.#memberships.note(decoded, entry.errorCode, client.period) ?? traced.member;
     if (chosen === null) return;
     if (!traced.isChosen) this.#connect(client, connection, traced);
     if (entry.transfer !== null) client.lastTransfer = entry.first;
-    if (reason === 'changed' && entry.folding === foldings.setup) entry = { ...entry, folding: foldings.background };
+    if (reason === 'changed' && entry.mergeRule === mergeRules.setup) entry = { ...entry, mergeRule: mergeRules.background };
     this.#add(client, entry, reason);
   }
 
@@ -116,7 +116,7 @@ export class Tracer {
     const text = (count: number) => `${many(count, 'request')} of the unknown API ${apiKey} → ${response ? 'not decoded' : 'no response'}`;
     const entry = connectionEventEntry(
       text(1),
-      foldings.lookup,
+      mergeRules.lookup,
       { ...connection, first, last: response?.last ?? first },
       { text, notes: [] },
     );
@@ -126,7 +126,7 @@ export class Tracer {
   gap(connection: KafkaConnection): void {
     const traced = this.#tracedConnectionOf(connection);
     traced.followsGap = true;
-    if (traced.presence !== null) traced.presence.losses++;
+    if (traced.period !== null) traced.period.losses++;
   }
 
   tls({ stream, client, server, alert }: TlsFacts): void {
@@ -139,7 +139,7 @@ export class Tracer {
     const traced = this.#tracedConnections.get(connection);
     if (!traced?.client || this.stoppedAt !== null) return;
     const kept = { ...closing, at: copyPosition(closing.at) };
-    traced.presence?.closed(kept, traced.hasWorked && !traced.isAdmin, traced.pending !== null);
+    traced.period?.closed(kept, traced.hasWorked && !traced.isAdmin, traced.pending !== null);
     if (this.#isInWindow(kept.at) && (traced.isChosen || this.choosesAllOf(connection, traced.client.clientId)))
       this.#add(traced.client, closeEntry(connection, kept, traced));
   }
@@ -155,14 +155,14 @@ export class Tracer {
     return this.#apis === 'all' && (filter === null || (filter.isHeadOnly && !filter.options.slowerThan && !filter.options.apiVersion));
   }
 
-  /** Adds a connection to its client's presence. This happens at the first request, because only a request has the client id. */
+  /** Adds a connection to its client's connected period. This happens at the first request, because only a request has the client id. */
   #enter(client: TracedClient, connection: KafkaConnection, traced: TracedConnection): void {
     const { opened = null } = connection;
-    const presence = client.presence.opened(opened);
-    if (presence !== client.presence && opened !== null && this.#isInWindow(opened) && this.choosesAllOf(connection, client.clientId))
-      this.#add(client, returnEntry(connection, opened, presence), 'jump');
-    client.presence = presence;
-    traced.presence = presence;
+    const period = client.period.opened(opened);
+    if (period !== client.period && opened !== null && this.#isInWindow(opened) && this.choosesAllOf(connection, client.clientId))
+      this.#add(client, returnEntry(connection, opened, period), 'jump');
+    client.period = period;
+    traced.period = period;
   }
 
   /** Adds the step for an opened connection. If the client has transferred data since its last connect step, a new step begins. */
@@ -208,7 +208,7 @@ export class Tracer {
       merger: new StepMerger(),
       pauseDetectors: new Map(),
       lastTransfer: null,
-      presence: new Presence(),
+      period: new ConnectedPeriod(),
     };
     const { filter } = this.scope;
     const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
@@ -242,7 +242,7 @@ export class Tracer {
     const pauseMillis = pauseDetectors.get(apiKey)?.pauseBefore(entry.first, entry.last) ?? 0;
     if (followsGap) return null;
     if (pauseMillis > 0) return pauseMillis;
-    const run = description === null && entry.folding === foldings.run ? merger.latest(entry) : undefined;
+    const run = description === null && entry.mergeRule === mergeRules.run ? merger.latest(entry) : undefined;
     if (run === undefined) return null;
     // The close of the old connection is reported only once both sides have closed it, so detect a reconnect from the new connection.
     const hasReconnected = opened !== undefined && isAfter(opened, run.last) && run.servers.has(entry.server);

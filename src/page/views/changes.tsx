@@ -1,6 +1,6 @@
 import { isSelected, usePage } from '../context.ts';
 import { clock } from '../format.ts';
-import { Proof, SelectedTime } from './controls.tsx';
+import { EvidenceLink, SelectedTime } from './controls.tsx';
 
 /** Config changes and other admin operations in the selected time. */
 export function Changes() {
@@ -31,7 +31,7 @@ export function Changes() {
                   <bdi>{mark.text}</bdi>
                 </td>
                 <td>
-                  <Proof at={mark.at} />
+                  <EvidenceLink at={mark.at} />
                 </td>
               </tr>
             ))}

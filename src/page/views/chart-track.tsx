@@ -5,7 +5,7 @@ import { usePage } from '../context.ts';
 import { amount } from '../format.ts';
 import { Name } from './controls.tsx';
 import { Plot } from './plot.tsx';
-import { type Pointed, Track } from './tracks.tsx';
+import { type HoverState, Track } from './tracks.tsx';
 
 interface ChartStyle {
   readonly title: string;
@@ -53,7 +53,7 @@ const styles: Readonly<Record<Chart['kind'], ChartStyle>> = {
 };
 
 /** A chart, and a legend with the values for `span`. Clicking a legend entry isolates that series. */
-export function ChartTrack({ chart, span, pointed }: Pointed & { readonly chart: Chart; readonly span: TimeSpan }) {
+export function ChartTrack({ chart, span, pointed }: HoverState & { readonly chart: Chart; readonly span: TimeSpan }) {
   const { axis, zoomed, view, browser, emphasis } = usePage();
   const { title, unit, about, legend, leastTop = 0, format = amount } = styles[chart.kind];
   const isLevel = legend === 'peak';

@@ -59,7 +59,7 @@ export function SelectedTime({ time, action }: { readonly time?: TimeSpan; reado
 }
 
 /** The packet that is the evidence for a finding or change, linked to its exchange if the report includes that exchange. */
-export function Proof({ at }: Pick<Claim, 'at'>) {
+export function EvidenceLink({ at }: Pick<Claim, 'at'>) {
   const { report, browser } = usePage();
   if (at === null) return null;
   const exchange = report.proofs[packetKey(at)];

@@ -5,7 +5,7 @@ import { lossTexts } from '../../output/losses.ts';
 import { usePage, withSymptoms } from '../context.ts';
 import { commandOf, spanText } from '../format.ts';
 import { fragmentOf } from '../view.ts';
-import { Proof } from './controls.tsx';
+import { EvidenceLink } from './controls.tsx';
 
 /** More root causes would push the timeline off the first screen. */
 const SHOWN_CAUSES = 3;
@@ -94,7 +94,7 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
       <p class="facts">
         {span && <span>{spanText(span)}</span>}
         {chain.length > 1 && <span>{many(chain.length - 1, 'symptom')}</span>}
-        <Proof at={at} />
+        <EvidenceLink at={at} />
         {time !== '' && <a href={fragmentOf({ ...view, time })}>Zoom to this time</a>}
       </p>
       {(isChosen || isOpened || browser === null) && (

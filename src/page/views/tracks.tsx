@@ -11,12 +11,12 @@ const FLAG_DISTANCE = 0.02;
 const FLAG_ROWS = 3;
 const FLAG_PIXELS = 20;
 
-export interface Pointed {
+export interface HoverState {
   /** The interval under the pointer, or the range being dragged. */
   readonly pointed: TimeSpan | null;
 }
 
-interface TrackProps extends Pointed {
+interface TrackProps extends HoverState {
   readonly kind: string;
   readonly label: ComponentChildren;
   readonly children: ComponentChildren;
@@ -47,7 +47,7 @@ export function Track({ kind, label, children, pointed }: TrackProps) {
   );
 }
 
-export function LaneTrack({ lane, pointed }: Pointed & { readonly lane: Lane }) {
+export function LaneTrack({ lane, pointed }: HoverState & { readonly lane: Lane }) {
   const { zoomed: axis } = usePage();
   const bands = lane.bands.filter((band) => axis.overlaps(band));
   const label = (
@@ -77,7 +77,7 @@ export function LaneTrack({ lane, pointed }: Pointed & { readonly lane: Lane }) 
  * Flags for changes, spread round-robin over a few rows. A flag may extend up to the next one in its row. Harmful changes get separate
  * rows.
  */
-export function MarkTrack({ pointed }: Pointed) {
+export function MarkTrack({ pointed }: HoverState) {
   const { report, zoomed: axis } = usePage();
   const flags = useMemo(() => flagsOf(report.marks, axis), [report, axis]);
   // Zooming doesn't change the height, which would move the charts under the pointer.

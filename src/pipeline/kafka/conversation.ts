@@ -6,7 +6,7 @@ import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { copyPosition, nanosBetween, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import { type CloseCause, type Direction, opposite, type StreamSinkFactory, type TcpConnection } from '../tcp/stream-sink.ts';
 import type { Call, ExchangeSink, Frame, KafkaConnection, Reason, TrafficSink, Waited } from './exchange.ts';
-import type { FrameOracle } from './frame-finder.ts';
+import type { FrameValidator } from './frame-finder.ts';
 import type { FrameFacts } from './frame-splitter.ts';
 import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { BUDGET_STEP_BYTES } from './memory-budget.ts';
@@ -25,7 +25,7 @@ export interface KafkaOptions {
   /** Whether frames may be absent without a gap, as SASL tokens are from an extract. */
   readonly hasOmissions?: () => boolean;
   readonly maxFrameBytes: number;
-  readonly oracle: FrameOracle;
+  readonly validator: FrameValidator;
   readonly exchanges: ExchangeSink;
   /** Receives header-level facts of all requests, wanted or not; null if nothing observes the traffic. */
   readonly traffic: TrafficSink | null;

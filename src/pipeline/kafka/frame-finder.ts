@@ -4,7 +4,7 @@ import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, isPlausibleHead } from
 import type { SeekBuffer } from './seek-buffer.ts';
 
 /** Whether a frame is the response to a given request. */
-export const Fit = {
+export const ResponseMatch = {
   yes: 0,
   /** The frame names resources that the request didn't ask for. */
   no: 1,
@@ -13,14 +13,14 @@ export const Fit = {
   /** There is no schema to check it with. */
   unknown: 3,
 } as const;
-export type Fit = (typeof Fit)[keyof typeof Fit];
+export type ResponseMatch = (typeof ResponseMatch)[keyof typeof ResponseMatch];
 
 /** Checks a candidate frame by decoding it. `bytes[start, end)` is the whole frame. */
-export interface FrameOracle {
+export interface FrameValidator {
   /** Whether the frame decodes, to its last byte, as the request that its header names; null if the API has no schema. */
   isRequest(bytes: Uint8Array, start: number, end: number): boolean | null;
   /** Whether the frame decodes as the response to `request`, and names only resources that were requested. */
-  answers(bytes: Uint8Array, start: number, end: number, request: PendingRequest): Fit;
+  answers(bytes: Uint8Array, start: number, end: number, request: PendingRequest): ResponseMatch;
 }
 
 /** Whether a frame begins at an offset. `later` means that more bytes are needed to decide. */
@@ -107,11 +107,11 @@ function firstAtMost(most: number, bytes: Uint8Array, start: number, end: number
 export class RequestFinder extends FrameFinder {
   /** Client id of the connection's earlier requests. */
   clientId: Uint8Array | null = null;
-  readonly #oracle: FrameOracle;
+  readonly #validator: FrameValidator;
 
-  constructor(oracle: FrameOracle, maxBytes: number) {
+  constructor(validator: FrameValidator, maxBytes: number) {
     super(maxBytes);
-    this.#oracle = oracle;
+    this.#validator = validator;
   }
 
   protected verdict(buffer: SeekBuffer, offset: number, atSegment: boolean, isFinal: boolean): Verdict {
@@ -132,7 +132,7 @@ export class RequestFinder extends FrameFinder {
   }
 
   #wholeVerdict(buffer: SeekBuffer, offset: number, end: number, isNamed: boolean, atSegment: boolean, isFinal: boolean): Verdict {
-    const decodes = this.#oracle.isRequest(buffer.bytes, offset, end);
+    const decodes = this.#validator.isRequest(buffer.bytes, offset, end);
     // A malformed request is still accepted if it has a client id, and begins and ends at segment boundaries.
     if (decodes === false) return atSegment && isNamed && buffer.isMark(end) ? Verdict.yes : Verdict.no;
     if (atSegment && (decodes === true || isNamed)) return Verdict.yes;
@@ -175,12 +175,12 @@ export interface SentRequests {
 /** Finds responses: the correlation id of a pending request, a body that matches the request, and a plausible frame after it. */
 export class ResponseFinder extends FrameFinder {
   readonly #sent: SentRequests;
-  readonly #oracle: FrameOracle;
+  readonly #validator: FrameValidator;
 
-  constructor(sent: SentRequests, oracle: FrameOracle, maxBytes: number) {
+  constructor(sent: SentRequests, validator: FrameValidator, maxBytes: number) {
     super(maxBytes);
     this.#sent = sent;
-    this.#oracle = oracle;
+    this.#validator = validator;
   }
 
   protected verdict(buffer: SeekBuffer, offset: number, atSegment: boolean, isFinal: boolean): Verdict {
@@ -198,10 +198,10 @@ export class ResponseFinder extends FrameFinder {
       return atSegment ? Verdict.yes : Verdict.no;
     }
     // A loop, because the closure of `map` would cost an allocation for each offset that is tried.
-    const fits: Fit[] = [];
-    for (const request of pending.withId(correlationId)) fits.push(this.#oracle.answers(bytes, offset, end, request));
-    const isMatch = fits.includes(Fit.yes);
-    if (!isMatch && !fits.includes(Fit.unknown)) return Verdict.no;
+    const fits: ResponseMatch[] = [];
+    for (const request of pending.withId(correlationId)) fits.push(this.#validator.answers(bytes, offset, end, request));
+    const isMatch = fits.includes(ResponseMatch.yes);
+    if (!isMatch && !fits.includes(ResponseMatch.unknown)) return Verdict.no;
     return this.#follows(buffer, end, correlationId, isMatch || atSegment, isFinal);
   }
 

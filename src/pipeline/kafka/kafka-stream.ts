@@ -24,7 +24,7 @@ import type { MemoryBudget } from './memory-budget.ts';
 import { type FirstRequestListener, RequestSide } from './request-side.ts';
 import { ResponseSide } from './response-side.ts';
 import { SeekBuffer } from './seek-buffer.ts';
-import { Undecided, type UnframedBytes } from './undecided.ts';
+import { UnclassifiedStream, type UnframedBytes } from './undecided.ts';
 
 /** The numbers of Kafka connections, TLS connections and frames so far. */
 export interface KafkaCounts extends FrameCounts {
@@ -80,7 +80,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   readonly #budget: MemoryBudget;
   /** `#undecided` buffers the data until the client is known, and `#sides` is set from then on. Both are null once `ignoring` is set. */
   #sides: Sides | null = null;
-  #undecided: Undecided | null = null;
+  #undecided: UnclassifiedStream | null = null;
   /** A first request was seen: the connection counts as Kafka. */
   #isKafka = false;
   /** Counts the bytes before the first request. */
@@ -99,7 +99,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     this.#diagnostics = new EarlyDiagnostics(options.diagnostics);
     const client = tcp.opener;
     if (resumption !== undefined) this.#resume(resumption);
-    else if (client === null) this.#undecided = new Undecided(budget, options.oracle);
+    else if (client === null) this.#undecided = new UnclassifiedStream(budget, options.validator);
     else {
       this.#sides = this.#makeSides(client, this.#beginning(client), this.#beginning(opposite(client)));
       framedOf(this.#sides, client).splitter.streamOffset = tcp.headerBytes ?? 0;
@@ -138,13 +138,13 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
 
   #makeSides(client: Direction, requests: UnframedBytes | null, responses: UnframedBytes | null, connection?: KafkaConnection): Sides {
     const conversation = new Conversation(this.#tcp, client, this.#options, this.#counts, this.#budget, this.#diagnostics, connection);
-    const { oracle, maxFrameBytes } = this.#options;
-    const requestFinder = new RequestFinder(oracle, maxFrameBytes);
+    const { validator, maxFrameBytes } = this.#options;
+    const requestFinder = new RequestFinder(validator, maxFrameBytes);
     const requestSide = new RequestSide(conversation, requestFinder, this, requests === null);
     const framedRequests = new FramedDirection(requestSide, requestFinder, this.#budget, requests);
     requestSide.framed = framedRequests;
     const responseSide = new ResponseSide(conversation);
-    const responseFinder = new ResponseFinder(conversation, oracle, maxFrameBytes);
+    const responseFinder = new ResponseFinder(conversation, validator, maxFrameBytes);
     const framedResponses = new FramedDirection(responseSide, responseFinder, this.#budget, responses);
     responseSide.framed = framedResponses;
     const [first, second] = client === 0 ? [framedRequests, framedResponses] : [framedResponses, framedRequests];

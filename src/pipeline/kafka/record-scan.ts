@@ -8,7 +8,7 @@ import {
   MESSAGE_HEADER_BYTES,
   MISSING_LENGTH,
 } from '../../protocol/schema/batch-layout.ts';
-import { Follows, type ScanStep, VARINT } from '../../protocol/schema/scan-steps.ts';
+import { ScanPayload, type ScanStep, VARINT } from '../../protocol/schema/scan-steps.ts';
 import type { BufferPool } from './buffer-pool.ts';
 
 /** The part of the frame that is being copied. */
@@ -149,18 +149,18 @@ export class RecordScan {
       this.#wanted = 1;
       return;
     }
-    const number = follows === Follows.nextElement ? (this.#counts.pop() as number) - 1 : this.#number(numberBytes) - bias;
-    if (follows === Follows.nothing) this.#beginStep(next, 0);
-    else if (number <= 0) this.#beginStep(follows === Follows.elements ? jump : next, 0);
+    const number = follows === ScanPayload.nextElement ? (this.#counts.pop() as number) - 1 : this.#number(numberBytes) - bias;
+    if (follows === ScanPayload.nothing) this.#beginStep(next, 0);
+    else if (number <= 0) this.#beginStep(follows === ScanPayload.elements ? jump : next, 0);
     else if (number > this.#frameBytes - this.#offset) this.#want(Part.rest, this.#frameBytes);
-    else if (follows === Follows.content) this.#beginStep(next, number);
-    else if (follows === Follows.records) {
+    else if (follows === ScanPayload.content) this.#beginStep(next, number);
+    else if (follows === ScanPayload.records) {
       this.#fieldAt = length;
       this.#fieldEnd = this.#offset + number;
       this.#beginBatch();
     } else {
       this.#counts.push(number);
-      this.#beginStep(follows === Follows.elements ? next : jump, 0);
+      this.#beginStep(follows === ScanPayload.elements ? next : jump, 0);
     }
   }
 

@@ -6,7 +6,7 @@ import { copyPosition, nanosBetween, type PacketPosition } from '../capture/pack
 import type { Conversation } from './conversation.ts';
 import { ConversationSide } from './conversation-side.ts';
 import type { Frame, Reason } from './exchange.ts';
-import { Fit } from './frame-finder.ts';
+import { ResponseMatch } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { NO_REQUESTS, type PendingRequest } from './pending.ts';
 import type { ScanSpec } from './record-scan.ts';
@@ -18,7 +18,7 @@ const MAX_API_VERSIONS_BYTES = 64 << 10;
 /** Limits how many requests with the same correlation id a response is compared with, since each comparison decodes it. */
 const MAX_CANDIDATES = 64;
 /** The acceptable fits, the better one first. */
-const PLAUSIBLE: readonly Fit[] = [Fit.yes, Fit.unknown];
+const PLAUSIBLE: readonly ResponseMatch[] = [ResponseMatch.yes, ResponseMatch.unknown];
 
 /** Receives the frames that a broker sends, and finds the request that each one answers. */
 export class ResponseSide extends ConversationSide {
@@ -171,12 +171,12 @@ export class ResponseSide extends ConversationSide {
 
   #bestFit(likeliest: PendingRequest, candidates: readonly PendingRequest[], bytes: Uint8Array, frame: FrameFacts): PendingRequest | null {
     const { conversation } = this;
-    const fitOf = (request: PendingRequest) => conversation.options.oracle.answers(bytes, 0, bytes.length, request);
+    const fitOf = (request: PendingRequest) => conversation.options.validator.answers(bytes, 0, bytes.length, request);
     if (!conversation.requestsLost && !candidates.some((request) => conversation.mayBeLost(request))) {
       return candidates.find((request) => PLAUSIBLE.includes(fitOf(request))) ?? likeliest;
     }
     const fits = candidates.map(fitOf);
-    const best = [...PLAUSIBLE, Fit.malformed].find((fit) => fits.includes(fit));
+    const best = [...PLAUSIBLE, ResponseMatch.malformed].find((fit) => fits.includes(fit));
     const fitting = candidates.filter((_, i) => fits[i] === best);
     if (fitting.length === 1 || (fitting.length > 1 && !conversation.idsAmbiguous)) return fitting.at(-1) ?? null;
     const which = fitting.length === 0 ? 'matches no request' : `may match any of ${fitting.length} requests`;

@@ -1,7 +1,7 @@
 import { int16, int32 } from '../../base/wire/bytes.ts';
 import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import type { Direction } from '../tcp/stream-sink.ts';
-import { type FrameOracle, RequestFinder } from './frame-finder.ts';
+import { type FrameValidator, RequestFinder } from './frame-finder.ts';
 import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead } from './request-head.ts';
 import type { SeekBuffer } from './seek-buffer.ts';
 
@@ -22,27 +22,27 @@ const FEW_PARTITIONS = 1000;
  * little evidence, or both score the same: a version 1 response can look like a Produce v3 request without a client id. `isFinal`: no more
  * bytes will arrive, so weak evidence is enough.
  */
-export function clientByContent(a: SeekBuffer, b: SeekBuffer, oracle: FrameOracle, isFinal: boolean): Direction | null {
-  const [scoreOfA, scoreOfB] = [score(a, b, oracle), score(b, a, oracle)];
+export function clientByContent(a: SeekBuffer, b: SeekBuffer, validator: FrameValidator, isFinal: boolean): Direction | null {
+  const [scoreOfA, scoreOfB] = [score(a, b, validator), score(b, a, validator)];
   const better = scoreOfA > scoreOfB ? 0 : 1;
   if (Math.max(scoreOfA, scoreOfB) >= ENOUGH) return scoreOfA === scoreOfB ? null : better;
   if (!isFinal) return null;
-  return clientBySearch(a, b, oracle) ?? (scoreOfA === scoreOfB ? null : better);
+  return clientBySearch(a, b, validator) ?? (scoreOfA === scoreOfB ? null : better);
 }
 
 /** The fallback if no segment clearly begins with a request: the only direction that has a decodable request at any offset. */
-function clientBySearch(a: SeekBuffer, b: SeekBuffer, oracle: FrameOracle): Direction | null {
+function clientBySearch(a: SeekBuffer, b: SeekBuffer, validator: FrameValidator): Direction | null {
   const [inA, inB] = [a, b].map((buffer) => {
-    const found = new RequestFinder(oracle, buffer.length).find(buffer, true);
+    const found = new RequestFinder(validator, buffer.length).find(buffer, true);
     buffer.searchAgain();
     const end = found + 4 + (found < 0 ? 0 : int32(buffer.bytes, found));
-    return found >= 0 && end <= buffer.end && oracle.isRequest(buffer.bytes, found, end) === true;
+    return found >= 0 && end <= buffer.end && validator.isRequest(buffer.bytes, found, end) === true;
   });
   if (inA === inB) return null;
   return inA ? 0 : 1;
 }
 
-function score(requests: SeekBuffer, responses: SeekBuffer, oracle: FrameOracle): number {
+function score(requests: SeekBuffer, responses: SeekBuffer, validator: FrameValidator): number {
   let best = 0;
   const { bytes, marks } = requests;
   for (const mark of marks.slice(requests.marksRuledOut)) {
@@ -56,7 +56,7 @@ function score(requests: SeekBuffer, responses: SeekBuffer, oracle: FrameOracle)
     const name =
       hasTextClientId(bytes, offset, available) && !mayBeResponse(bytes, offset, available) ? nameScore(int16(bytes, offset + 12)) : 0;
     const end = offset + 4 + int32(bytes, offset);
-    const decodes = end <= requests.end && oracle.isRequest(bytes, offset, end) === true ? DECODES : 0;
+    const decodes = end <= requests.end && validator.isRequest(bytes, offset, end) === true ? DECODES : 0;
     const paired = hasResponse(responses, int32(bytes, offset + 8)) ? PAIRED : 0;
     best = Math.max(best, name + decodes + paired);
   }

@@ -1,7 +1,7 @@
 import { UNDECIDED_BYTES } from '../../limits.ts';
 import type { PacketPosition } from '../capture/packet.ts';
 import type { Direction, PositionTest } from '../tcp/stream-sink.ts';
-import type { FrameOracle } from './frame-finder.ts';
+import type { FrameValidator } from './frame-finder.ts';
 import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { clientByContent } from './roles.ts';
 import { SeekBuffer } from './seek-buffer.ts';
@@ -17,13 +17,13 @@ export interface UnframedBytes {
 }
 
 /** Buffers a connection that began before the capture, until it is known whether it is Kafka and which side is the broker. */
-export class Undecided {
+export class UnclassifiedStream {
   readonly #sides: readonly [UndecidedSide, UndecidedSide];
 
-  readonly #oracle: FrameOracle;
+  readonly #validator: FrameValidator;
 
-  constructor(budget: MemoryBudget, oracle: FrameOracle) {
-    this.#oracle = oracle;
+  constructor(budget: MemoryBudget, validator: FrameValidator) {
+    this.#validator = validator;
     this.#sides = [new UndecidedSide(budget), new UndecidedSide(budget)];
   }
 
@@ -50,7 +50,7 @@ export class Undecided {
 
   /** The direction that holds the requests; null while that can't be determined. `isFinal`: no more bytes will arrive. */
   client(isFinal: boolean): Direction | null {
-    return clientByContent(this.#sides[0].buffer, this.#sides[1].buffer, this.#oracle, isFinal);
+    return clientByContent(this.#sides[0].buffer, this.#sides[1].buffer, this.#validator, isFinal);
   }
 
   /** Whether any buffered bytes came from a packet that `matches`. */

@@ -1,6 +1,6 @@
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import { addressText } from './address.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 
 /** Fragments begin at multiples of 8 bytes, and all but the last are a multiple of 8 long. So received data is tracked in 8-byte units. */
 const unitBytes = 8;
@@ -32,7 +32,7 @@ export class Datagram {
   /** Offset of the first byte that the snapshot length cut off. */
   #cutAt = Number.POSITIVE_INFINITY;
 
-  constructor(segment: PeeledSegment) {
+  constructor(segment: ParsedSegment) {
     this.name = nameOf(segment);
     this.protocol = segment.fragmentProtocol;
     this.position = copyPosition(segment.packet);
@@ -57,7 +57,7 @@ export class Datagram {
    * Whether a fragment that ends at `end` can belong to this datagram: it fits the length and, if the datagram is complete, has the same
    * bytes.
    */
-  agreesWith(segment: PeeledSegment, end: number): boolean {
+  agreesWith(segment: ParsedSegment, end: number): boolean {
     if (this.ignored) return segment.fragmentOffset !== 0;
     const length = segment.moreFragments ? this.length : end;
     if (this.length >= 0 && (end > this.length || length !== this.length)) return false;
@@ -66,7 +66,7 @@ export class Datagram {
   }
 
   /** Whether a fragment overlaps an earlier one. A duplicate with the same bounds doesn't count. */
-  overlaps({ fragmentOffset, payloadLength }: PeeledSegment): boolean {
+  overlaps({ fragmentOffset, payloadLength }: ParsedSegment): boolean {
     const received = this.#received;
     const first = fragmentOffset / unitBytes;
     const end = Math.ceil((fragmentOffset + payloadLength) / unitBytes);
@@ -79,7 +79,7 @@ export class Datagram {
   }
 
   /** Copies the units of the fragment that are still missing. The caller has checked `agreesWith`. */
-  add(segment: PeeledSegment): void {
+  add(segment: ParsedSegment): void {
     const offset = segment.fragmentOffset;
     const end = offset + segment.payloadLength;
     this.packets.push(...segment.fragments, copyPosition(segment.packet));
@@ -106,7 +106,7 @@ export class Datagram {
     this.#received = new Uint8Array();
   }
 
-  #hasSameBytes(segment: PeeledSegment): boolean {
+  #hasSameBytes(segment: ParsedSegment): boolean {
     const shift = segment.start - segment.fragmentOffset;
     const end = Math.min(segment.end - shift, this.capturedEnd);
     for (let at = segment.fragmentOffset; at < end; at++) {
@@ -127,7 +127,7 @@ export class Datagram {
   }
 }
 
-function nameOf(segment: PeeledSegment): string {
+function nameOf(segment: ParsedSegment): string {
   const source = addressText(segment.ipVersion, segment.source0, segment.source1, segment.source2, segment.source3);
   const destination = addressText(
     segment.ipVersion,

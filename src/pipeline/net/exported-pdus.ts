@@ -1,7 +1,7 @@
 import { int32, uint16, uint32 } from '../../base/wire/bytes.ts';
 import { MAX_CONNECTIONS, MAX_RECORD_BYTES } from '../../limits.ts';
 import { Layer } from './layer.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 import { TcpFlag } from './segment.ts';
 
 /** Tags of Wireshark's exported PDUs (epan/exported_pdu.h). */
@@ -30,7 +30,7 @@ export class ExportedPdus {
   /** The next sequence number of each direction, by sender and receiver. */
   readonly #nextSeq = new Map<string, number>();
 
-  pdu(segment: PeeledSegment): Layer {
+  pdu(segment: ParsedSegment): Layer {
     const { bytes } = segment;
     let info = -1;
     let isTcp = false;
@@ -41,7 +41,7 @@ export class ExportedPdus {
       if (!segment.has(4 + length)) return segment.truncated('exported PDU', 4 + length);
       const value = segment.start + 4;
       // A tag's length includes its padding.
-      segment.peel(4 + length);
+      segment.skipHeader(4 + length);
       if (tag === Tag.end) break;
       if (tag === Tag.portType) isTcp = uint32(bytes, value) === TCP_PORTS;
       else if (tag === Tag.tcpInfo && length >= TCP_INFO_BYTES) info = value;
@@ -58,7 +58,7 @@ export class ExportedPdus {
     return Layer.segment;
   }
 
-  #assignSequenceNumbers(segment: PeeledSegment, info: number): void {
+  #assignSequenceNumbers(segment: ParsedSegment, info: number): void {
     if (info >= 0) {
       segment.seq = (int32(segment.bytes, info + NEXT_SEQ_OFFSET) - segment.payloadLength) | 0;
       segment.ack = int32(segment.bytes, info + LAST_ACK_OFFSET);
@@ -79,7 +79,7 @@ export class ExportedPdus {
   }
 }
 
-function readAddressTag(segment: PeeledSegment, tag: number, at: number): void {
+function readAddressTag(segment: ParsedSegment, tag: number, at: number): void {
   const { bytes } = segment;
   const isIpv6 = tag === Tag.ipv6Source || tag === Tag.ipv6Destination;
   if (isIpv6 || tag === Tag.ipv4Source || tag === Tag.ipv4Destination) segment.ipVersion = isIpv6 ? 6 : 4;

@@ -4,7 +4,7 @@ import { MAX_FRAGMENT_BYTES, MAX_FRAGMENT_SECONDS, MAX_FRAGMENTED_DATAGRAMS } fr
 import { packetDiagnosticFields } from '../capture/packet.ts';
 import { Datagram } from './datagram.ts';
 import { Layer, layerOfIpProtocol, layerOfNextHeader } from './layer.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 import { layerOfUdpPort } from './tunnels.ts';
 
 /** The largest datagram that fragments can make: offset and length are 16 bits (RFC 791, RFC 8200). */
@@ -32,7 +32,7 @@ export class Fragments {
    * Copies the fragment that remains in `segment`. If that completes the datagram, the datagram replaces the content of `segment` (borrowed
    * until the next call), and the layer of its payload is returned.
    */
-  add(segment: PeeledSegment): Layer {
+  add(segment: ParsedSegment): Layer {
     const offset = segment.fragmentOffset;
     const end = offset + segment.payloadLength;
     if (segment.payloadLength === 0) return segment.malformed('IP fragment without content');
@@ -67,7 +67,7 @@ export class Fragments {
    * Finds or creates the fragment's datagram. A stored datagram that contradicts the fragment had the same identification by chance, and is
    * dropped.
    */
-  #datagramOf(segment: PeeledSegment, end: number): Datagram {
+  #datagramOf(segment: ParsedSegment, end: number): Datagram {
     const key = keyOf(segment);
     const known = this.#datagrams.get(key);
     if (known !== undefined) {
@@ -79,7 +79,7 @@ export class Fragments {
     return datagram;
   }
 
-  #expire(segment: PeeledSegment): void {
+  #expire(segment: ParsedSegment): void {
     for (const [key, datagram] of this.#datagrams) {
       if (!(Math.abs(segment.packet.seconds - datagram.position.seconds) > MAX_FRAGMENT_SECONDS)) return;
       this.#drop(key, datagram);
@@ -118,14 +118,14 @@ export class Fragments {
 }
 
 /** Whether the first fragment shows UDP to a port that is not a tunnel's. */
-function carriesNoTcp(segment: PeeledSegment): boolean {
+function carriesNoTcp(segment: ParsedSegment): boolean {
   return (
     segment.fragmentProtocol === udpProtocol && segment.has(4) && layerOfUdpPort(uint16(segment.bytes, segment.start + 2)) === Layer.ignored
   );
 }
 
 /** RFC 791 tells IPv4 datagrams apart by protocol too; in IPv6 only the first fragment's next header counts (RFC 8200, section 4.5). */
-function keyOf(segment: PeeledSegment): string {
+function keyOf(segment: ParsedSegment): string {
   const protocol = segment.ipVersion === 4 ? segment.fragmentProtocol : 6;
   const source = `${segment.source0},${segment.source1},${segment.source2},${segment.source3}`;
   const destination = `${segment.destination0},${segment.destination1},${segment.destination2},${segment.destination3}`;

@@ -1,8 +1,8 @@
 import { uint16, uint32 } from '../../base/wire/bytes.ts';
 import { hostPort } from './address.ts';
 import { ipv4, ipv6 } from './ip.ts';
-import { Carried, Layer } from './layer.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import { Layer, PayloadIdKind } from './layer.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 import type { PacketTooBig } from './segment.ts';
 
 const ICMP = 1;
@@ -17,10 +17,10 @@ const PACKET_TOO_BIG = 2;
 const MIN_MTU = 68;
 
 /** Reads an ICMP "fragmentation needed" or an ICMPv6 "packet too big". Null for any other packet. Overwrites the segment's addresses. */
-export function readPacketTooBig(segment: PeeledSegment): PacketTooBig | null {
+export function readPacketTooBig(segment: ParsedSegment): PacketTooBig | null {
   const mtu = reportedMtu(segment);
   if (mtu < MIN_MTU) return null;
-  segment.peel(HEADER_BYTES);
+  segment.skipHeader(HEADER_BYTES);
   const quoted = segment.carriedNumber === ICMP ? ipv4(segment) : ipv6(segment);
   if (quoted !== Layer.tcp || !segment.has(PORTS_BYTES)) return null;
   const { ipVersion, bytes, start, packet } = segment;
@@ -31,9 +31,9 @@ export function readPacketTooBig(segment: PeeledSegment): PacketTooBig | null {
 }
 
 /** The MTU in the ICMP message; 0 for any other packet. */
-function reportedMtu(segment: PeeledSegment): number {
+function reportedMtu(segment: ParsedSegment): number {
   const { carried, carriedNumber, bytes, start } = segment;
-  if (carried !== Carried.ipProtocol || !segment.has(HEADER_BYTES)) return 0;
+  if (carried !== PayloadIdKind.ipProtocol || !segment.has(HEADER_BYTES)) return 0;
   if (carriedNumber === ICMP) return uint16(bytes, start) === FRAGMENTATION_NEEDED ? uint16(bytes, start + 6) : 0;
   return carriedNumber === ICMPV6 && bytes[start] === PACKET_TOO_BIG ? uint32(bytes, start + 4) : 0;
 }

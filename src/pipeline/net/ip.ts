@@ -2,10 +2,10 @@ import { int32, uint16, uint32 } from '../../base/wire/bytes.ts';
 import { internetSum } from '../../base/wire/checksum.ts';
 import { MAX_RECORD_BYTES } from '../../limits.ts';
 import { Layer } from './layer.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 
 /** IPv4 or IPv6, as the first nibble says. */
-export function ip(segment: PeeledSegment): Layer {
+export function ip(segment: ParsedSegment): Layer {
   if (!segment.has(1)) return segment.truncated('IP header', 1);
   const version = (segment.bytes[segment.start] as number) >> 4;
   if (version === 4) return Layer.ipv4;
@@ -18,7 +18,7 @@ export function ip(segment: PeeledSegment): Layer {
  * bytes were not captured (some tools shorten the original length along with the packet), unless a wrong header checksum shows that the
  * total length is damaged. A total length of 0 comes from segmentation offloading, and the frame's length is used instead.
  */
-export function ipv4(segment: PeeledSegment): Layer {
+export function ipv4(segment: ParsedSegment): Layer {
   if (!segment.has(20)) return segment.truncated('IPv4 header', 20);
   const { bytes, start } = segment;
   const { view } = segment.buffer;
@@ -47,7 +47,7 @@ export function ipv4(segment: PeeledSegment): Layer {
   segment.destination2 = 0;
   segment.destination3 = view.getInt32(start + 16);
   segment.mayBeRerouted = headerBytes > 20;
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   const protocol = bytes[start + 9] as number;
   const layer = segment.layerOfIpProtocol(protocol);
   const fragment = view.getUint16(start + 6) & 0x3fff;
@@ -60,7 +60,7 @@ export function ipv4(segment: PeeledSegment): Layer {
  * IPv6 (RFC 8200). The payload length takes precedence over the frame's length. It is 0 in jumbograms (RFC 2675), whose length is in a
  * hop-by-hop option, and in offloaded packets of more than 65,535 bytes (BIG TCP).
  */
-export function ipv6(segment: PeeledSegment): Layer {
+export function ipv6(segment: ParsedSegment): Layer {
   if (!segment.has(40)) return segment.truncated('IPv6 header', 40);
   const { bytes, start } = segment;
   const { view } = segment.buffer;
@@ -77,7 +77,7 @@ export function ipv6(segment: PeeledSegment): Layer {
   segment.destination2 = view.getInt32(start + 32);
   segment.destination3 = view.getInt32(start + 36);
   segment.mayBeRerouted = false;
-  segment.peel(40);
+  segment.skipHeader(40);
   const payloadLength = view.getUint16(start + 4);
   segment.lengthIsOpen = payloadLength === 0;
   if (payloadLength !== 0) segment.resize(payloadLength);
@@ -88,7 +88,7 @@ const padOne = 0;
 const jumboPayload = 0xc2;
 
 /** IPv6 hop-by-hop options (RFC 8200, section 4.3). */
-export function hopByHop(segment: PeeledSegment): Layer {
+export function hopByHop(segment: ParsedSegment): Layer {
   if (segment.lengthIsOpen && segment.has(2)) {
     const length = jumboPayloadLength(segment.bytes, segment.start, segment.end);
     if (length > MAX_RECORD_BYTES) return segment.malformed(`IPv6 jumbo payload of ${length} bytes`);
@@ -98,29 +98,29 @@ export function hopByHop(segment: PeeledSegment): Layer {
 }
 
 /** IPv6 destination options (RFC 8200, section 4.6). */
-export function destinationOptions(segment: PeeledSegment): Layer {
+export function destinationOptions(segment: ParsedSegment): Layer {
   return options(segment, 'IPv6 destination options header');
 }
 
 /** An IPv6 routing header (RFC 8200, section 4.4). */
-export function routing(segment: PeeledSegment): Layer {
+export function routing(segment: ParsedSegment): Layer {
   if (segment.has(4) && segment.bytes[segment.start + 3] !== 0) segment.mayBeRerouted = true;
   return options(segment, 'IPv6 routing header');
 }
 
 /** An authentication header (RFC 4302), in IPv4 or IPv6. Its payload is not encrypted. */
-export function authentication(segment: PeeledSegment): Layer {
+export function authentication(segment: ParsedSegment): Layer {
   return extension(segment, 'Authentication header', 4, 2);
 }
 
 /** An IPv6 fragment header (RFC 8200, section 4.5). An atomic fragment (RFC 6946) is skipped like any other extension header. */
-export function ipv6Fragment(segment: PeeledSegment): Layer {
+export function ipv6Fragment(segment: ParsedSegment): Layer {
   if (!segment.has(8)) return segment.truncated('IPv6 fragment header', 8);
   const start = segment.start;
   const protocol = segment.bytes[start] as number;
   const place = uint16(segment.bytes, start + 2);
   segment.fragmentId = int32(segment.bytes, start + 4);
-  segment.peel(8);
+  segment.skipHeader(8);
   const layer = segment.layerOfNextHeader(protocol);
   return (place & 0xfff9) === 0 ? layer : fragmentOf(segment, protocol, layer, place & 0xfff8, (place & 1) !== 0);
 }
@@ -130,7 +130,7 @@ function headerIsIntact(bytes: Uint8Array, start: number, end: number): boolean 
   return uint16(bytes, start + 10) === 0 || internetSum(bytes, start, end) === 0xffff;
 }
 
-function fragmentOf(segment: PeeledSegment, protocol: number, layer: Layer, offset: number, more: boolean): Layer {
+function fragmentOf(segment: ParsedSegment, protocol: number, layer: Layer, offset: number, more: boolean): Layer {
   if (layer === Layer.ignored) return layer;
   segment.fragmentProtocol = protocol;
   segment.fragmentOffset = offset;
@@ -138,17 +138,17 @@ function fragmentOf(segment: PeeledSegment, protocol: number, layer: Layer, offs
   return Layer.fragment;
 }
 
-function options(segment: PeeledSegment, name: string): Layer {
+function options(segment: ParsedSegment, name: string): Layer {
   return extension(segment, name, 8, 1);
 }
 
 /** Removes an extension header. Its second byte is its length in units of `unitBytes`, not counting the first `uncountedUnits`. */
-function extension(segment: PeeledSegment, name: string, unitBytes: number, uncountedUnits: number): Layer {
+function extension(segment: ParsedSegment, name: string, unitBytes: number, uncountedUnits: number): Layer {
   if (!segment.has(2)) return segment.truncated(name, unitBytes * uncountedUnits);
   const protocol = segment.bytes[segment.start] as number;
   const headerBytes = ((segment.bytes[segment.start + 1] as number) + uncountedUnits) * unitBytes;
   if (!segment.has(headerBytes)) return segment.truncated(name, headerBytes);
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   return segment.ipVersion === 6 ? segment.layerOfNextHeader(protocol) : segment.layerOfIpProtocol(protocol);
 }
 

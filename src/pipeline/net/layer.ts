@@ -5,7 +5,7 @@
 export const Layer = {
   /** Nothing that could carry TCP: UDP, ICMP, ARP… */
   ignored: 0,
-  /** A header is truncated or inconsistent. `PeeledSegment.problem` has the details. */
+  /** A header is truncated or inconsistent. `ParsedSegment.problem` has the details. */
   malformed: 1,
   /** All headers are parsed, and the TCP segment is ready. */
   segment: 2,
@@ -147,5 +147,5 @@ export function layerOfNextHeader(nextHeader: number): Layer {
 }
 
 /** The kind of number that identifies the payload of a packet without TCP. */
-export const Carried = { unknown: 0, etherType: 1, ipProtocol: 2, udpPort: 3 } as const;
-export type Carried = (typeof Carried)[keyof typeof Carried];
+export const PayloadIdKind = { unknown: 0, etherType: 1, ipProtocol: 2, udpPort: 3 } as const;
+export type PayloadIdKind = (typeof PayloadIdKind)[keyof typeof PayloadIdKind];

@@ -1,7 +1,7 @@
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { Packet } from '../capture/packet.ts';
-import { Carried } from './layer.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import { PayloadIdKind } from './layer.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 
 /** The diagnostic names this many kinds of traffic, the most frequent ones. */
 const NAMED_KINDS = 3;
@@ -49,7 +49,7 @@ export class OtherTraffic {
   }
 
   /** Counts a packet that carries no TCP. */
-  count(segment: PeeledSegment): void {
+  count(segment: ParsedSegment): void {
     const { capture, number } = segment.packet;
     if (this.#packets++ === 0) this.#first = { capture, packet: number };
     const name = nameOf(segment);
@@ -69,10 +69,10 @@ export class OtherTraffic {
   }
 }
 
-function nameOf({ carried, carriedNumber, bytes, start, end }: PeeledSegment): string {
-  if (carried === Carried.unknown) return 'an unknown kind';
-  if (carried === Carried.udpPort && isWireGuard(bytes, start + 8, end)) return `WireGuard, encrypted (UDP port ${carriedNumber})`;
-  const number = carried === Carried.etherType ? `0x${carriedNumber.toString(16).padStart(4, '0')}` : carriedNumber;
+function nameOf({ carried, carriedNumber, bytes, start, end }: ParsedSegment): string {
+  if (carried === PayloadIdKind.unknown) return 'an unknown kind';
+  if (carried === PayloadIdKind.udpPort && isWireGuard(bytes, start + 8, end)) return `WireGuard, encrypted (UDP port ${carriedNumber})`;
+  const number = carried === PayloadIdKind.etherType ? `0x${carriedNumber.toString(16).padStart(4, '0')}` : carriedNumber;
   const kind = `${['', 'EtherType', 'IP protocol', 'UDP port'][carried]} ${number}`;
   const name = NAMES[kind];
   return name === undefined ? kind : `${name} (${kind})`;

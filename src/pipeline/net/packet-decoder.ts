@@ -15,10 +15,10 @@ import { ExportedPdus } from './exported-pdus.ts';
 import { Fragments } from './fragments.ts';
 import { readPacketTooBig } from './icmp.ts';
 import { authentication, destinationOptions, hopByHop, ip, ipv4, ipv6, ipv6Fragment, routing } from './ip.ts';
-import { Carried, Layer } from './layer.ts';
+import { Layer, PayloadIdKind } from './layer.ts';
 import * as link from './link.ts';
 import { OtherTraffic } from './other-traffic.ts';
-import { PeeledSegment } from './peeled-segment.ts';
+import { ParsedSegment } from './peeled-segment.ts';
 import * as pseudo from './pseudo-headers.ts';
 import type { IcmpSink, SegmentSink } from './segment.ts';
 import * as tag from './tags.ts';
@@ -45,7 +45,7 @@ export class PacketDecoder {
   readonly #sink: SegmentSink;
   readonly #diagnostics: DiagnosticSink;
   readonly #dns: DnsSink | null;
-  readonly #segment = new PeeledSegment();
+  readonly #segment = new ParsedSegment();
   readonly #fragments: Fragments;
   readonly #unsupported: UnsupportedLinkTypes;
   readonly #exported = new ExportedPdus();
@@ -103,16 +103,16 @@ export class PacketDecoder {
     this.#others?.end();
   }
 
-  #withoutTcp(segment: PeeledSegment): void {
+  #withoutTcp(segment: ParsedSegment): void {
     this.#others?.count(segment);
-    if (segment.carried === Carried.udpPort) this.#readDns(segment);
+    if (segment.carried === PayloadIdKind.udpPort) this.#readDns(segment);
     else if (this.icmp !== null) {
       const report = readPacketTooBig(segment);
       if (report !== null) this.icmp.packetTooBig(report);
     }
   }
 
-  #readDns(segment: PeeledSegment): void {
+  #readDns(segment: ParsedSegment): void {
     const { bytes, start, end } = segment;
     if (this.#dns === null || uint16(bytes, start) !== DNS_PORT) return;
     const host = addressText(segment.ipVersion, segment.destination0, segment.destination1, segment.destination2, segment.destination3);
@@ -131,7 +131,7 @@ export class PacketDecoder {
 }
 
 /** Removes the header of `layer` from the front of the segment, and returns the next layer. */
-function parse(layer: Layer, segment: PeeledSegment): Layer {
+function parse(layer: Layer, segment: ParsedSegment): Layer {
   switch (layer) {
     case Layer.ethernet:
       return link.ethernet(segment);

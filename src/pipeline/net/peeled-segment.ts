@@ -4,7 +4,7 @@ import { ChecksumBuffer } from '../../base/wire/checksum-buffer.ts';
 import { MAX_RECORD_BYTES } from '../../limits.ts';
 import { emptyPacket, type Packet, type PacketPosition } from '../capture/packet.ts';
 import type { HeaderDetails } from './header-details.ts';
-import { Carried, Layer, layerOfEtherType, layerOfIpProtocol, layerOfNextHeader } from './layer.ts';
+import { Layer, layerOfEtherType, layerOfIpProtocol, layerOfNextHeader, PayloadIdKind } from './layer.ts';
 import { Checksum, type Segment } from './segment.ts';
 
 const noPacket = emptyPacket();
@@ -14,14 +14,14 @@ const tcpProtocol = 6;
 const tcpChecksumOffset = 16;
 
 /**
- * The one segment object that the net stage reuses. It starts as a whole packet, and each parser removes ("peels") its header from the
+ * The one segment object that the net stage reuses. It starts as a whole packet, and each parser removes its header from the
  * front. The remainder is that header's payload: `bytes[start, end)` as captured, and `payloadLength` bytes on the wire. After the TCP
  * header it is the segment's payload. Inner headers overwrite the fields of outer ones, so the addresses are those of the innermost IP
  * header.
  *
  * A parser must check with `has` that its header was captured before reading it.
  */
-export class PeeledSegment implements Segment {
+export class ParsedSegment implements Segment {
   packet: Packet = noPacket;
   ipVersion: 4 | 6 = 4;
   source0 = 0;
@@ -63,7 +63,7 @@ export class PeeledSegment implements Segment {
   moreFragments = false;
 
   /** For a packet without TCP: its EtherType, IP protocol or UDP port. */
-  carried: Carried = Carried.unknown;
+  carried: PayloadIdKind = PayloadIdKind.unknown;
   carriedNumber = 0;
 
   /** Why the packet is malformed, after a parser has returned {@link Layer.malformed}. */
@@ -83,7 +83,7 @@ export class PeeledSegment implements Segment {
     this.end = packet.end;
     this.payloadLength = original > captured && original <= MAX_RECORD_BYTES ? original : captured;
     this.mayBeRerouted = false;
-    this.carried = Carried.unknown;
+    this.carried = PayloadIdKind.unknown;
     this.#payloadSum = -1;
     this.fragments = NO_FRAGMENTS;
     if (packet.fcsBytes > 0) this.shortenTo(Math.max(0, this.payloadLength - packet.fcsBytes));
@@ -95,7 +95,7 @@ export class PeeledSegment implements Segment {
   }
 
   /** Removes `count` bytes from the front. The caller has checked that they are there. */
-  peel(count: number): void {
+  skipHeader(count: number): void {
     this.start += count;
     this.payloadLength -= count;
   }
@@ -122,22 +122,22 @@ export class PeeledSegment implements Segment {
   }
 
   /** Records what the packet carries instead of TCP, and returns {@link Layer.ignored}. */
-  ignored(carried: Carried, number: number): Layer {
+  ignored(carried: PayloadIdKind, number: number): Layer {
     this.carried = carried;
     this.carriedNumber = number;
     return Layer.ignored;
   }
 
   layerOfEtherType(type: number): Layer {
-    return layerOfEtherType(type) || this.ignored(Carried.etherType, type);
+    return layerOfEtherType(type) || this.ignored(PayloadIdKind.etherType, type);
   }
 
   layerOfIpProtocol(protocol: number): Layer {
-    return layerOfIpProtocol(protocol) || this.ignored(Carried.ipProtocol, protocol);
+    return layerOfIpProtocol(protocol) || this.ignored(PayloadIdKind.ipProtocol, protocol);
   }
 
   layerOfNextHeader(nextHeader: number): Layer {
-    return layerOfNextHeader(nextHeader) || this.ignored(Carried.ipProtocol, nextHeader);
+    return layerOfNextHeader(nextHeader) || this.ignored(PayloadIdKind.ipProtocol, nextHeader);
   }
 
   malformed(problem: string): Layer {

@@ -1,6 +1,6 @@
 import { Layer } from './layer.ts';
 import { layerOfLinkType } from './link.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 
 /**
  * Pseudo-headers: the capturing system adds them before a packet, and they were never on the wire. Formats:
@@ -8,21 +8,21 @@ import type { PeeledSegment } from './peeled-segment.ts';
  */
 
 /** PKTAP of macOS, little-endian: the header's length, a record type, and the link type of the packet that follows. */
-export function pktap(segment: PeeledSegment): Layer {
+export function pktap(segment: ParsedSegment): Layer {
   if (!segment.has(12)) return segment.truncated('PKTAP header', 12);
   const { view } = segment.buffer;
   const headerBytes = view.getUint32(segment.start, true);
   const linkType = view.getUint32(segment.start + 8, true);
   if (headerBytes < 12) return segment.malformed(`PKTAP header of ${headerBytes} bytes`);
   if (!segment.has(headerBytes)) return segment.truncated('PKTAP header', headerBytes);
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   return layerOfLinkType(linkType);
 }
 
 const payloadAttribute = 9;
 
 /** NFLOG of Linux: four bytes, then attributes in the byte order of the capturing machine, one of them the IP packet. */
-export function nflog(segment: PeeledSegment): Layer {
+export function nflog(segment: ParsedSegment): Layer {
   const { view } = segment.buffer;
   let headerBytes = 4;
   while (segment.has(headerBytes + 4)) {
@@ -32,7 +32,7 @@ export function nflog(segment: PeeledSegment): Layer {
     const length = view.getUint16(at, little);
     if (length < 4) return segment.malformed(`NFLOG attribute of ${length} bytes`);
     if (view.getUint16(at + 2, little) === payloadAttribute) {
-      segment.peel(headerBytes + 4);
+      segment.skipHeader(headerBytes + 4);
       segment.shortenTo(length - 4);
       return Layer.ip;
     }
@@ -42,23 +42,23 @@ export function nflog(segment: PeeledSegment): Layer {
 }
 
 /** PFLOG of the BSDs' packet filter: its length without the padding to a multiple of four, then IP. */
-export function pflog(segment: PeeledSegment): Layer {
+export function pflog(segment: ParsedSegment): Layer {
   if (!segment.has(1)) return segment.truncated('PFLOG header', 1);
   return beforeIp(segment, 'PFLOG header', ((segment.bytes[segment.start] as number) + 3) & ~3);
 }
 
 /** LINKTYPE_ENC of OpenBSD: a 12-byte header, then the decrypted payload of IPsec. */
-export function encapsulated(segment: PeeledSegment): Layer {
+export function encapsulated(segment: ParsedSegment): Layer {
   return beforeIp(segment, 'IPsec pseudo-header', 12);
 }
 
 /** LINKTYPE_IPNET of Solaris, between zones. */
-export function ipnet(segment: PeeledSegment): Layer {
+export function ipnet(segment: ParsedSegment): Layer {
   return beforeIp(segment, 'IPNET header', 24);
 }
 
-function beforeIp(segment: PeeledSegment, name: string, headerBytes: number): Layer {
+function beforeIp(segment: ParsedSegment, name: string, headerBytes: number): Layer {
   if (!segment.has(headerBytes)) return segment.truncated(name, headerBytes);
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   return Layer.ip;
 }

@@ -1,11 +1,11 @@
 import { Layer } from './layer.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 
 /**
  * The TCP header (RFC 9293, section 3.1). Options are skipped; if the snapshot length cut them, the segment has no captured payload. A data
  * offset that points into the fixed header or past the segment's end makes the packet malformed.
  */
-export function tcp(segment: PeeledSegment): Layer {
+export function tcp(segment: ParsedSegment): Layer {
   if (!segment.has(20)) return segment.truncated('TCP header', 20);
   const { start } = segment;
   const { view } = segment.buffer;

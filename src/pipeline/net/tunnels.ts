@@ -1,6 +1,6 @@
 import { uint16, uint32 } from '../../base/wire/bytes.ts';
-import { Carried, Layer, layerOfEtherType } from './layer.ts';
-import type { PeeledSegment } from './peeled-segment.ts';
+import { Layer, layerOfEtherType, PayloadIdKind } from './layer.ts';
+import type { ParsedSegment } from './peeled-segment.ts';
 
 /**
  * The tunnel protocol of a UDP destination port (IANA; Linux used 8472 for VXLAN before it was assigned a port). Other ports are ignored.
@@ -29,35 +29,35 @@ export function layerOfUdpPort(destinationPort: number): Layer {
 }
 
 /** UDP (RFC 768), parsed only to find tunnels. */
-export function udp(segment: PeeledSegment): Layer {
+export function udp(segment: ParsedSegment): Layer {
   if (!segment.has(8)) return Layer.ignored;
   const port = uint16(segment.bytes, segment.start + 2);
   const layer = layerOfUdpPort(port) || (isVxlan(segment, segment.start + 8) ? Layer.vxlan : Layer.ignored);
-  if (layer === Layer.ignored) return segment.ignored(Carried.udpPort, port);
+  if (layer === Layer.ignored) return segment.ignored(PayloadIdKind.udpPort, port);
   const length = uint16(segment.bytes, segment.start + 4);
   if (length >= 8) segment.shortenTo(length);
-  segment.peel(8);
+  segment.skipHeader(8);
   return layer;
 }
 
 /** Detects VXLAN on a non-standard port: by its flags and reserved bytes, and a known EtherType in the frame that follows. */
-function isVxlan(segment: PeeledSegment, at: number): boolean {
+function isVxlan(segment: ParsedSegment, at: number): boolean {
   const { bytes } = segment;
   if (segment.end < at + 22 || uint32(bytes, at) !== 0x08000000 || bytes[at + 7] !== 0) return false;
   return layerOfEtherType(uint16(bytes, at + 20)) !== Layer.ignored;
 }
 
 /** VXLAN (RFC 7348) carries an Ethernet frame. Without the "valid network identifier" flag, the packet is another protocol on that port. */
-export function vxlan(segment: PeeledSegment): Layer {
+export function vxlan(segment: ParsedSegment): Layer {
   if (!segment.has(8)) return segment.truncated('VXLAN header', 8);
   const flags = segment.bytes[segment.start] as number;
   if ((flags & 0x08) === 0) return Layer.ignored;
-  segment.peel(8);
+  segment.skipHeader(8);
   return Layer.ethernet;
 }
 
 /** Geneve (RFC 8926), version 0. Control packets are ignored. */
-export function geneve(segment: PeeledSegment): Layer {
+export function geneve(segment: ParsedSegment): Layer {
   if (!segment.has(8)) return segment.truncated('Geneve header', 8);
   const first = segment.bytes[segment.start] as number;
   const control = ((segment.bytes[segment.start + 1] as number) & 0x80) !== 0;
@@ -65,14 +65,14 @@ export function geneve(segment: PeeledSegment): Layer {
   const headerBytes = 8 + ((first & 0x3f) << 2);
   if (!segment.has(headerBytes)) return segment.truncated('Geneve header', headerBytes);
   const type = uint16(segment.bytes, segment.start + 2);
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   return segment.layerOfEtherType(type);
 }
 
 const userData = 0xff;
 
 /** GTP-U version 1 (3GPP TS 29.281). User data carries IP packets; signalling is ignored. */
-export function gtp(segment: PeeledSegment): Layer {
+export function gtp(segment: ParsedSegment): Layer {
   if (!segment.has(8)) return segment.truncated('GTP-U header', 8);
   const bytes = segment.bytes;
   const flags = bytes[segment.start] as number;
@@ -91,7 +91,7 @@ export function gtp(segment: PeeledSegment): Layer {
       moreExtensions = bytes[segment.start + headerBytes - 1] !== 0;
     }
   }
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   const version = segment.has(1) ? (bytes[segment.start] as number) >> 4 : 0;
   return version === 4 || version === 6 ? Layer.ip : Layer.ignored;
 }
@@ -103,7 +103,7 @@ const sequencePresent = 0x1000;
 const acknowledgmentPresent = 0x0080;
 
 /** GRE (RFC 2784, with key and sequence number by RFC 2890) and its version 1 for PPTP (RFC 2637). */
-export function gre(segment: PeeledSegment): Layer {
+export function gre(segment: ParsedSegment): Layer {
   if (!segment.has(4)) return segment.truncated('GRE header', 4);
   const flags = uint16(segment.bytes, segment.start);
   const type = uint16(segment.bytes, segment.start + 2);
@@ -116,7 +116,7 @@ export function gre(segment: PeeledSegment): Layer {
   if ((flags & sequencePresent) !== 0) headerBytes += 4;
   if (version === 1 && (flags & acknowledgmentPresent) !== 0) headerBytes += 4;
   if (!segment.has(headerBytes)) return segment.truncated('GRE header', headerBytes);
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   const layer = segment.layerOfEtherType(type);
   const hasSequence = (flags & sequencePresent) !== 0;
   if (layer === Layer.ppp && !hasSequence) return Layer.ignored; // an acknowledgment alone
@@ -125,37 +125,37 @@ export function gre(segment: PeeledSegment): Layer {
 }
 
 /** ERSPAN type II (draft-foschiano-erspan): a mirrored Ethernet frame after 8 bytes. */
-export function erspan2(segment: PeeledSegment): Layer {
+export function erspan2(segment: ParsedSegment): Layer {
   if (!segment.has(8)) return segment.truncated('ERSPAN header', 8);
-  segment.peel(8);
+  segment.skipHeader(8);
   return Layer.ethernet;
 }
 
 /** ERSPAN type III: a mirrored Ethernet frame after 12 bytes, or after 20 if the last bit of the header is set. */
-export function erspan3(segment: PeeledSegment): Layer {
+export function erspan3(segment: ParsedSegment): Layer {
   if (!segment.has(12)) return segment.truncated('ERSPAN header', 12);
   const headerBytes = 12 + (((segment.bytes[segment.start + 11] as number) & 1) << 3);
   if (!segment.has(headerBytes)) return segment.truncated('ERSPAN header', headerBytes);
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   return Layer.ethernet;
 }
 
 /** VXLAN-GPE (draft-ietf-nvo3-vxlan-gpe): VXLAN with a "next protocol" field. */
-export function vxlanGpe(segment: PeeledSegment): Layer {
+export function vxlanGpe(segment: ParsedSegment): Layer {
   if (!segment.has(8)) return segment.truncated('VXLAN-GPE header', 8);
   const protocol = segment.bytes[segment.start + 3] as number;
-  segment.peel(8);
+  segment.skipHeader(8);
   return layerOfTunneled(protocol);
 }
 
 /** Network Service Header (RFC 8300). It states its length in 4-byte words, and the next protocol. */
-export function serviceHeader(segment: PeeledSegment): Layer {
+export function serviceHeader(segment: ParsedSegment): Layer {
   if (!segment.has(8)) return segment.truncated('Network Service Header', 8);
   const headerBytes = ((segment.bytes[segment.start + 1] as number) & 0x3f) << 2;
   const protocol = segment.bytes[segment.start + 3] as number;
   if (headerBytes < 8) return segment.malformed(`Network Service Header of ${headerBytes} bytes`);
   if (!segment.has(headerBytes)) return segment.truncated('Network Service Header', headerBytes);
-  segment.peel(headerBytes);
+  segment.skipHeader(headerBytes);
   return layerOfTunneled(protocol);
 }
 
@@ -182,20 +182,20 @@ const tzspEnd = 1;
 const tzspEthernet = 1;
 
 /** TZSP, in which MikroTik routers send sniffed packets: version, type, encapsulated protocol, then a list of tags with an end tag. */
-export function tzsp(segment: PeeledSegment): Layer {
+export function tzsp(segment: ParsedSegment): Layer {
   if (!segment.has(5)) return segment.truncated('TZSP header', 5);
   const { bytes, start, end } = segment;
   if (bytes[start] !== 1 || uint16(bytes, start + 2) !== tzspEthernet) return Layer.ignored;
   let at = start + 4;
   while (at < end && bytes[at] !== tzspEnd) at += bytes[at] === tzspPadding ? 1 : 2 + (bytes[at + 1] as number);
   if (at >= end) return segment.malformed('TZSP tags without an end');
-  segment.peel(at + 1 - start);
+  segment.skipHeader(at + 1 - start);
   return Layer.ethernet;
 }
 
 /** EtherIP (RFC 3378): version 3, then an Ethernet frame. */
-export function etherIp(segment: PeeledSegment): Layer {
+export function etherIp(segment: ParsedSegment): Layer {
   if (!segment.has(2)) return segment.truncated('EtherIP header', 2);
-  segment.peel(2);
+  segment.skipHeader(2);
   return Layer.ethernet;
 }

@@ -81,7 +81,7 @@ export interface StallEvidence {
   /** The largest segment after the lost one that did arrive, according to SACK or duplicate ACKs; 0 if none did. */
   readonly sackedBytes: number;
   /** The size of the retransmission that ended the stall; 0 if none did. */
-  readonly repairBytes: number;
+  readonly recoveryBytes: number;
   /** Null if the data was dropped before it reached the capture point, so that the retransmissions can't be counted. */
   readonly failedRetransmissions: number | null;
   /** What the path delivered in that direction during the fault, compared with the lost segment. */

@@ -1,7 +1,7 @@
 import { Kind, type MessagePlan, type PlanNode } from './plan.ts';
 
 /** What follows the length or count that a step reads. */
-export const Follows = {
+export const ScanPayload = {
   nothing: 0,
   /** That many bytes. */
   content: 1,
@@ -12,7 +12,7 @@ export const Follows = {
   /** The end of an element: continue at `jump` if the array has another. This step reads no number. */
   nextElement: 4,
 } as const;
-export type Follows = (typeof Follows)[keyof typeof Follows];
+export type ScanPayload = (typeof ScanPayload)[keyof typeof ScanPayload];
 
 /** The `numberBytes` of an unsigned varint, of which only the first byte is certain to exist. */
 export const VARINT = 1;
@@ -23,7 +23,7 @@ export interface ScanStep {
   readonly numberBytes: 0 | typeof VARINT | 2 | 4;
   /** 1 for compact lengths, which are sent plus one (KIP-482). */
   readonly bias: number;
-  readonly follows: Follows;
+  readonly follows: ScanPayload;
   jump: number;
 }
 
@@ -44,31 +44,31 @@ export function scanSteps(plan: MessagePlan): readonly ScanStep[] | null {
 function flatten(plan: MessagePlan): ScanStep[] {
   const steps: ScanStep[] = [];
   let fixedBytes = 0;
-  const step = (follows: Follows, numberBytes: ScanStep['numberBytes'], bias = 0) => {
+  const step = (follows: ScanPayload, numberBytes: ScanStep['numberBytes'], bias = 0) => {
     const added = { fixedBytes, numberBytes, bias, follows, jump: 0 };
     fixedBytes = 0;
     steps.push(added);
     return added;
   };
-  const length = (follows: Follows, { compact, kind }: PlanNode) =>
+  const length = (follows: ScanPayload, { compact, kind }: PlanNode) =>
     compact ? step(follows, VARINT, 1) : step(follows, kind === Kind.string ? 2 : 4);
   const repeat = (count: ScanStep, addElement: () => void) => {
     const first = steps.length;
     addElement();
-    step(Follows.nextElement, 0).jump = first;
+    step(ScanPayload.nextElement, 0).jump = first;
     count.jump = steps.length;
   };
   const addTaggedField = () => {
-    step(Follows.nothing, VARINT);
-    step(Follows.content, VARINT);
+    step(ScanPayload.nothing, VARINT);
+    step(ScanPayload.content, VARINT);
   };
   const add = (node: PlanNode): void => {
     const { kind, size } = node;
     if (size > 0) fixedBytes += size;
-    else if (kind === Kind.string || kind === Kind.bytes) length(Follows.content, node);
-    else if (kind === Kind.records) length(Follows.records, node);
-    else if (kind === Kind.array) repeat(length(Follows.elements, node), () => add(node.element as PlanNode));
-    else if (kind === Kind.tags) repeat(step(Follows.elements, VARINT), addTaggedField);
+    else if (kind === Kind.string || kind === Kind.bytes) length(ScanPayload.content, node);
+    else if (kind === Kind.records) length(ScanPayload.records, node);
+    else if (kind === Kind.array) repeat(length(ScanPayload.elements, node), () => add(node.element as PlanNode));
+    else if (kind === Kind.tags) repeat(step(ScanPayload.elements, VARINT), addTaggedField);
     else if (kind === Kind.struct && !node.nullable) node.fields.forEach(add);
     else throw new Error(`${plan.name}.${node.name} can't be scanned`);
   };

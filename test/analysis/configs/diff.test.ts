@@ -7,7 +7,7 @@ import { Difference, type DiffSettings } from '../../../src/library/diff.ts';
 import { observe } from '../../../src/library/reading.ts';
 import { keysOfEveryRelease } from '../../../src/protocol/schema/config-keys.ts';
 import { BROKER } from '../../../src/protocol/schema/enums.ts';
-import { type Config, captureOf, describe, describeAll, metadata, type Talk, timeAt } from '../lab.ts';
+import { type Config, captureOf, describe, describeAll, metadata, type ScriptedConnection, timeAt } from '../lab.ts';
 
 interface Options {
   readonly filter?: FilterOptions;
@@ -15,17 +15,22 @@ interface Options {
   readonly onlySet?: boolean;
 }
 
-async function comparisonOf(captures: readonly (readonly Talk[])[], settings: DiffSettings): Promise<Comparison> {
-  const difference = new Difference(captureInputs(captures.map((talks) => captureOf(...talks))), settings);
-  for (const run of difference.runs) run.end(await observe(run.captures, settings, run.observation));
+async function comparisonOf(captures: readonly (readonly ScriptedConnection[])[], settings: DiffSettings): Promise<Comparison> {
+  const difference = new Difference(captureInputs(captures.map((connections) => captureOf(...connections))), settings);
+  for (const run of difference.runs) run.end(await observe(run.captures, settings, run.analysisPass));
   return difference.compare();
 }
 
-function diffOf(left: string, right: string, talks: readonly Talk[], { filter, showSecrets = false, onlySet = false }: Options = {}) {
-  return comparisonOf([talks], { left, right, showSecrets, filter: { ...filter, nonDefault: onlySet } });
+function diffOf(
+  left: string,
+  right: string,
+  connections: readonly ScriptedConnection[],
+  { filter, showSecrets = false, onlySet = false }: Options = {},
+) {
+  return comparisonOf([connections], { left, right, showSecrets, filter: { ...filter, nonDefault: onlySet } });
 }
 
-function diffOfCaptures(left: readonly Talk[], right: readonly Talk[]) {
+function diffOfCaptures(left: readonly ScriptedConnection[], right: readonly ScriptedConnection[]) {
   return comparisonOf([left, right], {});
 }
 
@@ -39,15 +44,17 @@ function config(key: string, value: string | null, source = 5, isSensitive = fal
 }
 
 const COMMON_KEYS = keysOfEveryRelease(BROKER).length;
-const brokerPair: readonly Talk[] = [
+const brokerPair: readonly ScriptedConnection[] = [
   {
     server: '10.0.0.1:9092',
-    says: [describeAll(0, 'broker:1', [config('threads', '1'), config('rack', 'a', 4), config('same', 'x'), config('only.here', 'y', 4)])],
+    script: [
+      describeAll(0, 'broker:1', [config('threads', '1'), config('rack', 'a', 4), config('same', 'x'), config('only.here', 'y', 4)]),
+    ],
   },
   {
     server: '10.0.0.2:9092',
     client: '10.0.0.9:40001',
-    says: [describeAll(1, 'broker:2', [config('threads', '1', 2), config('rack', 'b', 4), config('same', 'x')])],
+    script: [describeAll(1, 'broker:2', [config('threads', '1', 2), config('rack', 'b', 4), config('same', 'x')])],
   },
 ];
 
@@ -60,25 +67,28 @@ test('two brokers differ in value, in source, and in what one has alone', async 
 });
 
 test('what one side was never asked for is no difference', async (t) => {
-  const asked = { ...(brokerPair[0] as Talk), says: [describe(0, 'broker:1', [config('rack', 'a', 4)], { keys: ['rack'] })] };
-  const comparison = await diffOf('broker:1', 'broker:2', [asked, brokerPair[1] as Talk]);
+  const asked = {
+    ...(brokerPair[0] as ScriptedConnection),
+    script: [describe(0, 'broker:1', [config('rack', 'a', 4)], { keys: ['rack'] })],
+  };
+  const comparison = await diffOf('broker:1', 'broker:2', [asked, brokerPair[1] as ScriptedConnection]);
   t.deepEqual(textsOf(comparison), ['1 rack: a/4 b/4']);
   t.is(comparison.neverAsked, 2 + COMMON_KEYS);
 });
 
 test('servers are compared in the resources that both describe', async (t) => {
-  const talks: readonly Talk[] = [
-    { server: '10.0.0.1:9092', says: [describe(0, 'topic:a', [config('x', '1')]), describe(1, 'topic:left', [config('x', '1')])] },
-    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', says: [describe(2, 'topic:a', [config('x', '2')])] },
+  const connections: readonly ScriptedConnection[] = [
+    { server: '10.0.0.1:9092', script: [describe(0, 'topic:a', [config('x', '1')]), describe(1, 'topic:left', [config('x', '1')])] },
+    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', script: [describe(2, 'topic:a', [config('x', '2')])] },
   ];
-  const comparison = await diffOf('server:10.0.0.1:9092', 'server:10.0.0.2:9092', talks);
+  const comparison = await diffOf('server:10.0.0.1:9092', 'server:10.0.0.2:9092', connections);
   t.deepEqual(textsOf(comparison), ['a x: 1/5 2/5']);
   t.like(comparison, { onlyLeft: 1, onlyRight: 0 });
 });
 
-const history: readonly Talk[] = [
+const history: readonly ScriptedConnection[] = [
   {
-    says: [
+    script: [
       describeAll(0, 'topic:a', [config('x', '1', 1), config('gone', '1', 1)]),
       describeAll(10, 'topic:a', [config('x', '2', 1)]),
       describeAll(20, 'topic:a', [config('x', '3', 1)]),
@@ -93,20 +103,22 @@ test('two times are compared in the last that was seen until then', async (t) =>
 });
 
 test('two captures: their last values', async (t) => {
-  const left: readonly Talk[] = [{ says: [describe(0, 'topic:a', [config('x', '0')]), describe(1, 'topic:a', [config('x', '1')])] }];
-  const right: readonly Talk[] = [{ says: [describe(0, 'topic:a', [config('x', '2')])] }];
+  const left: readonly ScriptedConnection[] = [
+    { script: [describe(0, 'topic:a', [config('x', '0')]), describe(1, 'topic:a', [config('x', '1')])] },
+  ];
+  const right: readonly ScriptedConnection[] = [{ script: [describe(0, 'topic:a', [config('x', '2')])] }];
   t.deepEqual(textsOf(await diffOfCaptures(left, right)), ['a x: 1/5 2/5']);
 });
 
 test('a broker that told on both sides is compared with itself', async (t) => {
-  const told = (server: string, at: number, value: string, client: string): Talk => ({
+  const told = (server: string, at: number, value: string, client: string): ScriptedConnection => ({
     server,
     client,
-    says: [describe(at, 'topic:a', [config('x', value)])],
+    script: [describe(at, 'topic:a', [config('x', value)])],
   });
-  const nodes: Talk = {
+  const nodes: ScriptedConnection = {
     client: '10.0.0.7:1',
-    says: [
+    script: [
       metadata(0, [
         [1, '10.0.0.1', 9092],
         [2, '10.0.0.2', 9092],
@@ -121,20 +133,20 @@ test('a broker that told on both sides is compared with itself', async (t) => {
 
 test('version 0 confirms a value without a source, and tells a new one', async (t) => {
   const old = (at: number, value: string) => describe(at, 'topic:a', [config('x', value)], { version: 0 });
-  const talk = (...says: Talk['says']): readonly Talk[] => [{ says }];
+  const connection = (...script: ScriptedConnection['script']): readonly ScriptedConnection[] => [{ script }];
   const now = describe(0, 'topic:a', [config('x', '1', 1)]);
-  t.deepEqual(textsOf(await diffOfCaptures(talk(now, old(1, '1')), talk(now))), []);
-  t.deepEqual(textsOf(await diffOfCaptures(talk(now, old(1, '2')), talk(now))), ['a x: 2/null 1/1']);
-  t.deepEqual(textsOf(await diffOfCaptures(talk(old(1, '1')), talk(now))), []);
+  t.deepEqual(textsOf(await diffOfCaptures(connection(now, old(1, '1')), connection(now))), []);
+  t.deepEqual(textsOf(await diffOfCaptures(connection(now, old(1, '2')), connection(now))), ['a x: 2/null 1/1']);
+  t.deepEqual(textsOf(await diffOfCaptures(connection(old(1, '1')), connection(now))), []);
 });
 
 test('secrets are compared, and shown only where asked', async (t) => {
-  const talks: readonly Talk[] = [
-    { server: '10.0.0.1:9092', says: [describe(0, 'broker:1', [config('my.key', 'aaaa', 2, true)])] },
-    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', says: [describe(1, 'broker:2', [config('my.key', 'bbbb', 2, true)])] },
+  const connections: readonly ScriptedConnection[] = [
+    { server: '10.0.0.1:9092', script: [describe(0, 'broker:1', [config('my.key', 'aaaa', 2, true)])] },
+    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', script: [describe(1, 'broker:2', [config('my.key', 'bbbb', 2, true)])] },
   ];
-  t.deepEqual(textsOf(await diffOf('broker:1', 'broker:2', talks)), ['1 my.key: <redacted, 4 bytes>/2 <redacted, 4 bytes>/2']);
-  t.deepEqual(textsOf(await diffOf('broker:1', 'broker:2', talks, { showSecrets: true })), ['1 my.key: aaaa/2 bbbb/2']);
+  t.deepEqual(textsOf(await diffOf('broker:1', 'broker:2', connections)), ['1 my.key: <redacted, 4 bytes>/2 <redacted, 4 bytes>/2']);
+  t.deepEqual(textsOf(await diffOf('broker:1', 'broker:2', connections, { showSecrets: true })), ['1 my.key: aaaa/2 bbbb/2']);
 });
 
 test('filters choose what is compared', async (t) => {
@@ -143,11 +155,11 @@ test('filters choose what is compared', async (t) => {
 });
 
 test('what nobody set on either side can be left out', async (t) => {
-  const talks: readonly Talk[] = [
-    { server: '10.0.0.1:9092', says: [describe(0, 'broker:1', [config('port', '1'), config('rack', 'a')])] },
-    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', says: [describe(1, 'broker:2', [config('port', '2'), config('rack', 'b', 4)])] },
+  const connections: readonly ScriptedConnection[] = [
+    { server: '10.0.0.1:9092', script: [describe(0, 'broker:1', [config('port', '1'), config('rack', 'a')])] },
+    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', script: [describe(1, 'broker:2', [config('port', '2'), config('rack', 'b', 4)])] },
   ];
-  t.deepEqual(textsOf(await diffOf('broker:1', 'broker:2', talks, { onlySet: true })), ['1 rack: a/5 b/4']);
+  t.deepEqual(textsOf(await diffOf('broker:1', 'broker:2', connections, { onlySet: true })), ['1 rack: a/5 b/4']);
 });
 
 const sides: readonly (readonly [text: string, kind: string])[] = [

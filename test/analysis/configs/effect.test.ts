@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava';
 import { diff } from '../../../src/index.ts';
 import { runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { alter, captureOf, describe, metadata, type Said, type Talk } from '../lab.ts';
+import { alter, captureOf, describe, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { batch, produce } from '../traffic-lab.ts';
 import { create } from './topic-lab.ts';
@@ -14,20 +14,25 @@ const read = (at: number, key: string, value: string, source: number, resource =
 const entry = (name: string, value: string, configSource: number) => ({ name, value, configSource, readOnly: false, isSensitive: false });
 const created = create(0, {}, { configs: [entry(LIMIT, '20', STATIC)] });
 const clusterA = metadata(0, [[1, '10.0.0.1', 9092]]);
-const inClusterB = (...says: Said[]): Talk => ({
+const inClusterB = (...script: ScriptedExchange[]): ScriptedConnection => ({
   client: '10.0.0.9:2',
   server: '10.0.0.2:9092',
-  says: [metadata(0, [[1, '10.0.0.2', 9092]], 'cluster-b'), ...says],
+  script: [metadata(0, [[1, '10.0.0.2', 9092]], 'cluster-b'), ...script],
 });
 
-async function printed(t: ExecutionContext, words: readonly string[], says: readonly Said[], columns?: number): Promise<string> {
-  const args = [...words, '-f', 'table', '--no-color', '--no-pager', scratchFile(t, 'lab.pcap', captureOf({ says }))];
+async function printed(
+  t: ExecutionContext,
+  words: readonly string[],
+  script: readonly ScriptedExchange[],
+  columns?: number,
+): Promise<string> {
+  const args = [...words, '-f', 'table', '--no-color', '--no-pager', scratchFile(t, 'lab.pcap', captureOf({ script }))];
   const { stdout } = await runInProcess(args, columns === undefined ? null : { columns, rows: 100 });
   return stdout.toString().replaceAll(/ +/g, ' ');
 }
 
 const refused = produce(100, { 'orders-0': { records: [batch(1)], errorCode: 10 } });
-for (const [title, says, ending] of [
+for (const [title, script, ending] of [
   ['a description', [read(99, LIMIT, '20', TOPIC), refused], `topic "orders", ${LIMIT} was 20 bytes (set on the topic).`],
   ['a later one', [refused, read(105, LIMIT, '20', ALL_BROKERS)], '20 bytes (set for all brokers, first observed 5 s later).'],
   ['a CreateTopics response', [created, refused], '20 bytes (static broker config, last seen 100 s earlier).'],
@@ -44,12 +49,12 @@ for (const [title, says, ending] of [
   ],
 ] as const)
   test(`a finding that names a key has its value from ${title}`, async (t) => {
-    const found = (await findingsIn([{ says }])).find(({ code }) => code === 'records-refused');
+    const found = (await findingsIn([{ script }])).find(({ code }) => code === 'records-refused');
     t.is(found?.text.slice(-ending.length), ending);
   });
 
 test('a finding has no value from another cluster', async (t) => {
-  const found = await findingsIn([{ says: [clusterA, refused] }, inClusterB(read(99, LIMIT, '20', TOPIC))]);
+  const found = await findingsIn([{ script: [clusterA, refused] }, inClusterB(read(99, LIMIT, '20', TOPIC))]);
   t.false(found.find(({ code }) => code === 'records-refused')?.text.includes('20 bytes'));
 });
 
@@ -61,11 +66,11 @@ for (const [key, hint] of [
   ['vendor.placement', /vendor.placement"\.$/],
 ] as const)
   test(`a refusal of the topic key ${key} says what the catalogue knows`, async (t) => {
-    const says = [create(1, { [key]: '1' }, { errorCode: 40, errorMessage: `Unknown topic config name: ${key}` })];
-    t.regex((await findingsIn([{ says }]))[0]?.text ?? '', hint);
+    const script = [create(1, { [key]: '1' }, { errorCode: 40, errorMessage: `Unknown topic config name: ${key}` })];
+    t.regex((await findingsIn([{ script }]))[0]?.text ?? '', hint);
   });
 
-function withSynonyms(at: number, ...chain: readonly (readonly [value: string, source: number])[]): Said {
+function withSynonyms(at: number, ...chain: readonly (readonly [value: string, source: number])[]): ScriptedExchange {
   const synonyms = chain.map(([value, source]) => ({ name: source === TOPIC ? LIMIT : BROKER_LIMIT, value, source }));
   const configs = chain.slice(0, 1).map(([value, source]) => ({ ...entry(LIMIT, value, source), synonyms }));
   const results = [{ errorCode: 0, errorMessage: null, resourceType: 2, resourceName: 'orders', configs }];
@@ -80,7 +85,7 @@ const [own, shared, fixed] = [
 ];
 const removal = alter(5, 'topic:orders', [[LIMIT, 1, null]]);
 const hours = [read(0, 'log.retention.hours', '1', STATIC, 'broker:1'), read(1, 'retention.ms', '3600000', DEFAULT)];
-for (const [title, words, says, chain] of [
+for (const [title, words, script, chain] of [
   ['synonyms', [LIMIT], [three(0)], [own, shared, fixed]],
   ['a deleted override that a lagging broker still shows', [LIMIT], [three(0), removal, three(6)], [shared, fixed]],
   ['the end of the chosen time', [LIMIT, '--until', '+2s'], [three(0), removal], [own, shared, fixed]],
@@ -96,7 +101,7 @@ for (const [title, words, says, chain] of [
   ["a default that is not Kafka's", ['retention.ms'], hours.slice(1), ["retention.ms 3600000 (1 h) the broker's default"]],
 ] as const)
   test.serial(`timeline --key shows where the value comes from: ${title}`, async (t) => {
-    const lines = (await printed(t, ['timeline', '--key', ...words], says)).match(/(?<=^ )(in effect|overridden) .*/gm);
+    const lines = (await printed(t, ['timeline', '--key', ...words], script)).match(/(?<=^ )(in effect|overridden) .*/gm);
     t.deepEqual(
       [...(lines ?? [])],
       chain.map((line, rank) => `${rank === 0 ? 'in effect' : 'overridden'} ${line}`),
@@ -111,7 +116,7 @@ test('--redact hides the names and values of a chain', async (t) => {
 
 const unwanted = ['flush.ms', 'segment.ms', 'segment.bytes', 'preallocate'].map((key) => [key, 1, null] as const);
 const rounds = [1, 2, 3, 4].map((at) => alter(at, 'topic:orders', [['retention.ms', 0, '9'], ...unwanted]));
-const deletion: Said = {
+const deletion: ScriptedExchange = {
   api: 20,
   version: 4,
   at: 2,
@@ -133,7 +138,7 @@ for (const words of [['timeline'], ['summary']])
   }
 
 const twoClusters = captureOf(
-  { says: [clusterA, created, read(1, LIMIT, '30', TOPIC, 'topic:stock')] },
+  { script: [clusterA, created, read(1, LIMIT, '30', TOPIC, 'topic:stock')] },
   inClusterB(read(1, LIMIT, '40', TOPIC)),
 );
 for (const [left, right, expected] of [

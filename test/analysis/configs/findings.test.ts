@@ -1,8 +1,8 @@
 import test from 'ava';
-import { from } from '../cluster-lab.ts';
+import { connectionFrom } from '../cluster-lab.ts';
 import { outOfRange, reads } from '../consumer-lab.ts';
 import { range } from '../group-lab.ts';
-import { alter, describe, describeAll, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
+import { alter, describe, describeAll, metadata, replaceAll, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { batch, produce } from '../traffic-lab.ts';
 import { create } from './topic-lab.ts';
@@ -18,21 +18,21 @@ const set = (at: number, configs: Readonly<Record<string, string>>) =>
     Object.entries(configs).map(([key, value]) => [key, SET, value]),
   );
 const replace = (at: number, configs: Readonly<Record<string, string>>) => replaceAll(at, 'topic:orders', configs);
-const ops = (...says: Said[]) => from('ops', says);
-const other = (...says: Said[]) => from('other', says, { client: '10.0.0.7:40001' });
+const ops = (...script: ScriptedExchange[]) => connectionFrom('ops', script);
+const other = (...script: ScriptedExchange[]) => connectionFrom('other', script, { client: '10.0.0.7:40001' });
 
-async function verdictsOf(talks: readonly Talk[]): Promise<string[]> {
-  return (await findingsIn(talks)).map(({ severity, code }) => `${severity} ${code}`).sort();
+async function verdictsOf(connections: readonly ScriptedConnection[]): Promise<string[]> {
+  return (await findingsIn(connections)).map(({ severity, code }) => `${severity} ${code}`).sort();
 }
 
 const created = create(1, { 'retention.ms': WEEK, 'cleanup.policy': 'delete' });
 const configured = (at: number) => set(at, { 'retention.ms': HOUR, 'cleanup.policy': 'compact,delete' });
 const written = (at: number) => other(produce(at, { 'orders-0': { records: [batch(2)] } }));
 const AT_RISK = ['problem retention-cut', 'problem safety-lowered'];
-const inCluster = (clusterId: string, host: string, ...says: Said[]) =>
-  from('ops', [metadata(0, [[1, host, 9092]], clusterId), ...says], { server: `${host}:9092` });
+const inCluster = (clusterId: string, host: string, ...script: ScriptedExchange[]) =>
+  connectionFrom('ops', [metadata(0, [[1, host, 9092]], clusterId), ...script], { server: `${host}:9092` });
 
-for (const [title, talks, verdicts] of [
+for (const [title, connections, verdicts] of [
   ['is no problem right after its creation', [ops(created, configured(1.05))], ['notice config-changed']],
   ['is no problem if its records come later', [ops(created, configured(3)), written(4)], ['notice config-changed']],
   ['is a problem once it has records', [ops(created, configured(3)), written(2)], AT_RISK],
@@ -45,14 +45,14 @@ for (const [title, talks, verdicts] of [
   ],
 ] as const) {
   test(`configuring a new topic ${title}`, async (t) => {
-    t.deepEqual(await verdictsOf(talks), [...verdicts]);
+    t.deepEqual(await verdictsOf(connections), [...verdicts]);
   });
 }
 
 test('only consumers in the same cluster show that a retention without a known old value was a cut', async (t) => {
   const reader = (clusterId: string, host: string) => inCluster(clusterId, host, reads(1, 0, 10, 10), outOfRange(200, 10));
-  const cutsWith = async (talk: Talk) => {
-    const verdicts = await verdictsOf([inCluster('a', '10.0.0.1', set(2, { 'retention.ms': '1000' })), talk]);
+  const cutsWith = async (connection: ScriptedConnection) => {
+    const verdicts = await verdictsOf([inCluster('a', '10.0.0.1', set(2, { 'retention.ms': '1000' })), connection]);
     return verdicts.includes('problem retention-cut');
   };
   t.true(await cutsWith(reader('a', '10.0.0.1')));
@@ -66,13 +66,13 @@ const unchanged = describe(0, 'topic:orders', [
 const withOverride = { 'flush.ms': '1', 'segment.ms': HOUR };
 const withoutOverride = { 'flush.ms': '1' };
 
-for (const [title, talks, severity] of [
+for (const [title, connections, severity] of [
   ['its own AlterConfigs', [ops(unchanged, replace(1, withOverride), replace(2, withoutOverride))], 'notice'],
   ['its own IncrementalAlterConfigs', [ops(unchanged, set(1, withOverride), replace(2, withoutOverride))], 'problem'],
   ["another client's AlterConfigs", [other(unchanged, replace(1, withOverride)), ops(replace(2, withoutOverride))], 'problem'],
 ] as const) {
   test(`an AlterConfigs that leaves out the override from ${title} is a ${severity}`, async (t) => {
-    const resets = (await verdictsOf(talks)).filter((verdict) => verdict.endsWith('configs-reset'));
+    const resets = (await verdictsOf(connections)).filter((verdict) => verdict.endsWith('configs-reset'));
     t.deepEqual(resets, [`${severity} configs-reset`]);
   });
 }
@@ -91,7 +91,7 @@ test('an internal key is not expected in a later DescribeConfigs response', asyn
 
 const pods = (hosts: number, requests: number) =>
   range(hosts).map((host) =>
-    from(
+    connectionFrom(
       'adminclient-1',
       range(requests).map((round) => describe(round + host / 100, 'topic:orders', [])),
       { client: `10.1.0.${host + 1}:40000` },
@@ -123,8 +123,8 @@ test("a finding at a listener that is not advertised has the configs of that lis
   ]);
   const found = await findingsIn([
     ops(nodes, limit(1, '900')),
-    from('ops', [limit(2, '20')], { server: '10.0.0.2:9092' }),
-    from('app', [write(2, 0), write(3, MESSAGE_TOO_LARGE)], { server: '10.0.0.2:9094' }),
+    connectionFrom('ops', [limit(2, '20')], { server: '10.0.0.2:9092' }),
+    connectionFrom('app', [write(2, 0), write(3, MESSAGE_TOO_LARGE)], { server: '10.0.0.2:9094' }),
   ]);
   t.regex(found.find(({ code }) => code === 'records-refused')?.text ?? '', /broker 2, message.max.bytes was 20 bytes/);
 });

@@ -3,28 +3,33 @@ import test from 'ava';
 import fc from 'fast-check';
 import { canonical } from '../../../src/analysis/model/configs/values.ts';
 import { type HistoryRow, type ReadSettings, summary, timeline } from '../../../src/index.ts';
-import { alter, captureOf, describe, envelope, metadata, type Said, type Talk } from '../lab.ts';
+import { alter, captureOf, describe, envelope, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
 const [OWN, OF_BROKER, OF_CLUSTER, STATIC, DEFAULT] = [1, 2, 3, 4, 5];
 const KEY = 'cleanup.policy';
 
-const nodes: Talk = {
+const nodes: ScriptedConnection = {
   client: '10.0.0.5:1',
-  says: [
+  script: [
     metadata(
       0,
       [1, 2, 3].map((id) => [id, `10.0.0.${id}`, 9092]),
     ),
   ],
 };
-const broker = (id: number, ...says: readonly Said[]): Talk => ({ client: `10.0.0.9:4000${id}`, server: `10.0.0.${id}:9092`, says });
+const broker = (id: number, ...script: readonly ScriptedExchange[]): ScriptedConnection => ({
+  client: `10.0.0.9:4000${id}`,
+  server: `10.0.0.${id}:9092`,
+  script,
+});
 const read = (at: number, value: string, source = OWN) => describe(at, 'topic:orders', [{ key: KEY, value, source }]);
-const write = (at: number, op: number, value: string, more: Partial<Said> = {}) => alter(at, 'topic:orders', [[KEY, op, value]], more);
+const write = (at: number, op: number, value: string, more: Partial<ScriptedExchange> = {}) =>
+  alter(at, 'topic:orders', [[KEY, op, value]], more);
 const writeDefault = (at: number, name: string, value: string) => alter(at, `broker:${name}`, [[`log.${KEY}`, SET, value]]);
 
-async function historyOf(talks: readonly Talk[], settings: ReadSettings = {}): Promise<HistoryRow[]> {
-  return (await timeline(captureOf(nodes, ...talks), settings)).filter((row) => row.type === 'history');
+async function historyOf(connections: readonly ScriptedConnection[], settings: ReadSettings = {}): Promise<HistoryRow[]> {
+  return (await timeline(captureOf(nodes, ...connections), settings)).filter((row) => row.type === 'history');
 }
 
 function textOf({ from, to, by, inherited, effect, broker: only }: HistoryRow): string {
@@ -32,7 +37,7 @@ function textOf({ from, to, by, inherited, effect, broker: only }: HistoryRow): 
   return `${from.value ?? '?'} -> ${to.value ?? '?'} ${who} ${effect}${only === null ? '' : ` on ${only}`}`;
 }
 
-const cases: readonly (readonly [title: string, talks: readonly Talk[], history: readonly string[]])[] = [
+const cases: readonly (readonly [title: string, connections: readonly ScriptedConnection[], history: readonly string[]])[] = [
   [
     'before and after from two brokers',
     [broker(1, read(1, 'a'), write(2, DELETE, '')), broker(2, read(3, 'b', DEFAULT))],
@@ -107,9 +112,9 @@ const cases: readonly (readonly [title: string, talks: readonly Talk[], history:
   ],
 ];
 
-for (const [title, talks, history] of cases) {
+for (const [title, connections, history] of cases) {
   test(title, async (t) => {
-    t.deepEqual((await historyOf(talks)).map(textOf), history);
+    t.deepEqual((await historyOf(connections)).map(textOf), history);
   });
 }
 
@@ -128,24 +133,24 @@ test('however brokers lag, the history is that of the requests', async (t) => {
       const value = states.findLast((state) => state.at <= at - lag)?.value;
       return value ? read(at, value) : read(at, 'd', DEFAULT);
     };
-    const talks = readers.map(({ lag, reads: chosen }, index) => {
+    const connections = readers.map(({ lag, reads: chosen }, index) => {
       const times = new Set(chosen.map(([step, delay]) => Number(((states[step]?.at ?? 1) + delay).toFixed(2))));
       return broker(index + 1, ...(index === 0 ? [readAt(0.5, 0)] : []), ...[...times].sort((a, b) => a - b).map((at) => readAt(at, lag)));
     });
-    const says = states.slice(1).map(({ at, value }, index) => write(at, value ? SET : DELETE, value ?? '', { clientId: `w${index}` }));
+    const script = states.slice(1).map(({ at, value }, index) => write(at, value ? SET : DELETE, value ?? '', { clientId: `w${index}` }));
     const expected = steps.map(({ value }, index) => {
       const before = states[index]?.value;
       return `${before ?? 'd'} -> ${value ?? 'd'} w${index} ${before === value ? 'none' : 'changed'}`;
     });
-    deepStrictEqual((await historyOf([...talks, { client: '10.0.0.8:5', says }])).map(textOf), expected);
+    deepStrictEqual((await historyOf([...connections, { client: '10.0.0.8:5', script }])).map(textOf), expected);
   });
   await t.notThrowsAsync(fc.assert(property, { seed: 29, numRuns: 100 }));
 });
 
 test('a time filter leaves out earlier requests, and a client filter those of others', async (t) => {
-  const talks = [broker(1, write(2, SET, 'a', { clientId: 'early' }), read(11, 'a'), write(12, SET, 'b'))];
-  t.deepEqual((await historyOf(talks, { filter: { since: '+10s' } })).map(textOf), ['a -> b tool changed']);
-  t.deepEqual((await historyOf(talks, { filter: { clientId: 'early' } })).map(textOf), ['? -> a early unknown']);
+  const connections = [broker(1, write(2, SET, 'a', { clientId: 'early' }), read(11, 'a'), write(12, SET, 'b'))];
+  t.deepEqual((await historyOf(connections, { filter: { since: '+10s' } })).map(textOf), ['a -> b tool changed']);
+  t.deepEqual((await historyOf(connections, { filter: { clientId: 'early' } })).map(textOf), ['? -> a early unknown']);
 });
 
 test('two clusters with a topic of the same name have a history each', async (t) => {
@@ -158,9 +163,13 @@ test('two clusters with a topic of the same name have a history each', async (t)
 });
 
 const request = write(2, SET, 'b', { takes: 1 });
-const copies = (...says: readonly Said[]): Talk => ({ client: '10.0.0.1:50000', server: '10.0.0.3:9093', says });
+const copies = (...script: readonly ScriptedExchange[]): ScriptedConnection => ({
+  client: '10.0.0.1:50000',
+  server: '10.0.0.3:9093',
+  script,
+});
 const copy = (at: number, inner = request, host = 9) => envelope(at, inner, 'User:alice', [10, 0, 0, host]);
-const forwardings: readonly (readonly [title: string, envelopes: readonly Said[], principals: readonly (string | null)[]])[] = [
+const forwardings: readonly (readonly [title: string, envelopes: readonly ScriptedExchange[], principals: readonly (string | null)[]])[] = [
   ['is the same request, and names its principal', [copy(2.1)], ['User:alice']],
   ['may be sent twice', [copy(2.1), copy(2.5)], ['User:alice']],
   ['may be completed last', [{ ...copy(2.1), takes: 2 }], ['User:alice']],
@@ -208,7 +217,7 @@ test("a broker's values are its responses in order of time, with equal neighbour
     hasMore: fc.boolean(),
   });
   const property = fc.asyncProperty(fc.array(response, { maxLength: 12 }), async (responses) => {
-    const says = responses.map(({ value, source, clientId, hasMore }, at) =>
+    const script = responses.map(({ value, source, clientId, hasMore }, at) =>
       describe(at, 'topic:orders', [{ key: KEY, value, source }, ...(hasMore ? [{ key: 'more', value }] : [])], {
         clientId,
         keys: hasMore ? null : [KEY],
@@ -220,7 +229,7 @@ test("a broker's values are its responses in order of time, with equal neighbour
       const counts = expected.at(-1)?.[1] ?? {};
       counts[clientId] = (counts[clientId] ?? 0) + 1;
     }
-    const rows = await timeline(captureOf(broker(1, ...says)), { filter: { key: KEY } });
+    const rows = await timeline(captureOf(broker(1, ...script)), { filter: { key: KEY } });
     deepStrictEqual(
       rows.flatMap((row) => (row.type === 'value' ? [[`${row.value}${row.source}`, row.clients]] : [])),
       expected,

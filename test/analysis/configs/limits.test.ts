@@ -30,8 +30,8 @@ test('distinct keys are stored up to MAX_CONFIG_BYTES', (t) => {
 
 test('past the limit, timeline and diff say so, --strict fails, and alterations are still found', async (t) => {
   const length = Math.ceil(MAX_CONFIG_TEXT / (2 * 6 * LONG));
-  const says = Array.from({ length }, (_, at) => describe(at, `topic:t${at}`, [{ key: 'k', value: String(at).padEnd(LONG, '\x01') }]));
-  const path = scratchFile(t, 'full.pcap', captureOf({ says: [...says, alter(length, 'topic:orders', [['retention.ms', 0, '1']])] }));
+  const script = Array.from({ length }, (_, at) => describe(at, `topic:t${at}`, [{ key: 'k', value: String(at).padEnd(LONG, '\x01') }]));
+  const path = scratchFile(t, 'full.pcap', captureOf({ script: [...script, alter(length, 'topic:orders', [['retention.ms', 0, '1']])] }));
   const table = await runCli(['timeline', '--strict', '-f', 'table', path]);
   t.regex(table.stdout, /topic orders.*A limit was reached/s);
   t.is(table.code, 3);

@@ -12,10 +12,10 @@ import {
   frame,
   metadata,
   type Raw,
-  type Said,
+  type ScriptedConnection,
+  type ScriptedExchange,
   saslAuthenticate,
   saslHandshake,
-  type Talk,
 } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { batch, produce } from '../traffic-lab.ts';
@@ -28,22 +28,27 @@ const THROTTLE = 'leader.replication.throttled.rate';
 const throttled: Config = { key: THROTTLE, value: '1000', source: ON_BROKER };
 const fewKeys: Config[] = [{ key: 'num.partitions', value: '1' }];
 
-async function printed(t: ExecutionContext, words: readonly string[], says: Talk['says'], columns?: number): Promise<string> {
-  const args = [...words, '--no-color', '--no-pager', scratchFile(t, 'lab.pcap', captureOf({ says }))];
+async function printed(
+  t: ExecutionContext,
+  words: readonly string[],
+  script: ScriptedConnection['script'],
+  columns?: number,
+): Promise<string> {
+  const args = [...words, '--no-color', '--no-pager', scratchFile(t, 'lab.pcap', captureOf({ script }))];
   const { stdout } = await runInProcess(args, columns === undefined ? null : { columns, rows: 100 });
   return stdout.toString().replaceAll(/ +/g, ' ');
 }
 
-async function history(says: Talk['says']) {
-  return (await timeline(captureOf({ says }))).filter((row) => row.type === 'history');
+async function history(script: ScriptedConnection['script']) {
+  return (await timeline(captureOf({ script }))).filter((row) => row.type === 'history');
 }
 
-async function codes(says: Talk['says']): Promise<string[]> {
-  return (await findingsIn([{ says }])).map(({ code }) => code);
+async function codes(script: ScriptedConnection['script']): Promise<string[]> {
+  return (await findingsIn([{ script }])).map(({ code }) => code);
 }
 
-async function textOf(code: string, says: Talk['says']): Promise<string> {
-  return (await findingsIn([{ says }])).find((row) => row.code === code)?.text ?? '';
+async function textOf(code: string, script: ScriptedConnection['script']): Promise<string> {
+  return (await findingsIn([{ script }])).find((row) => row.code === code)?.text ?? '';
 }
 
 test("a key that a broker's complete description lacks was not set", async (t) => {
@@ -73,12 +78,14 @@ test('diff knows that a throttle is gone, and that one was not set', async (t) =
   const [set, unset] = [alter(5, 'broker:1', [[THROTTLE, SET, '1000']]), alter(25, 'broker:1', [[THROTTLE, DELETE, null]])];
   const sides = (left: string, right: string) => ['diff', '-f', 'table', '--left', `@22:13:${left}Z`, '--right', `@22:13:${right}Z`];
   t.regex(await printed(t, sides('21', '59'), [describeAll(0, 'broker:1'), set, unset, describeAll(30, 'broker:1')]), /^No differences/);
-  const says = [describeAll(0, 'broker:1'), set, describeAll(10, 'broker:1', [throttled])];
-  t.regex(await printed(t, sides('21', '59'), says), /throttled\.rate not set 1000/);
+  const script = [describeAll(0, 'broker:1'), set, describeAll(10, 'broker:1', [throttled])];
+  t.regex(await printed(t, sides('21', '59'), script), /throttled\.rate not set 1000/);
 });
 
 test('diff concludes nothing from the keys that another server leaves out', async (t) => {
-  const captures = [describeAll(0, 'broker:1', fewKeys), describe(0, 'broker:1', fewKeys)].map((said) => captureOf({ says: [said] }));
+  const captures = [describeAll(0, 'broker:1', fewKeys), describe(0, 'broker:1', fewKeys)].map((scripted) =>
+    captureOf({ script: [scripted] }),
+  );
   t.deepEqual(await diff(captures), []);
 });
 
@@ -103,16 +110,19 @@ test('defaults that two brokers reported at different times disagree only on Apa
     [1, '10.0.0.1', 9092],
     [2, '10.0.0.2', 9092],
   ]);
-  const disagree = async (read: (at: number, resource: string, configs: Config[]) => Said) => {
-    const said = (at: number, value: string) => read(at, 'topic:orders', [{ key: 'retention.ms', value, source: DEFAULT }]);
-    const talks = [{ says: [nodes, said(1, '1000')] }, { client: '10.0.0.9:2', server: '10.0.0.2:9092', says: [said(60, '2000')] }];
-    return (await findingsIn(talks)).some(({ code }) => code === 'brokers-disagree');
+  const disagree = async (read: (at: number, resource: string, configs: Config[]) => ScriptedExchange) => {
+    const scripted = (at: number, value: string) => read(at, 'topic:orders', [{ key: 'retention.ms', value, source: DEFAULT }]);
+    const connections = [
+      { script: [nodes, scripted(1, '1000')] },
+      { client: '10.0.0.9:2', server: '10.0.0.2:9092', script: [scripted(60, '2000')] },
+    ];
+    return (await findingsIn(connections)).some(({ code }) => code === 'brokers-disagree');
   };
   t.deepEqual([await disagree(describeAll), await disagree(describe)], [true, false]);
 });
 
-function listing(at: number, replicas: readonly number[] | null): Said {
-  const said = metadata(at, [[1, '10.0.0.1', 9092]]);
+function listing(at: number, replicas: readonly number[] | null): ScriptedExchange {
+  const scripted = metadata(at, [[1, '10.0.0.1', 9092]]);
   const nodes = [...(replicas ?? [])];
   const partition = {
     errorCode: 0,
@@ -125,13 +135,13 @@ function listing(at: number, replicas: readonly number[] | null): Said {
   };
   const topic = { errorCode: 0, name: 'orders', isInternal: false, partitions: [partition], topicAuthorizedOperations: 0 };
   const request = { topics: null, allowAutoTopicCreation: false };
-  return { ...said, version: 7, request, response: { ...said.response, topics: replicas === null ? [] : [topic] } };
+  return { ...scripted, version: 7, request, response: { ...scripted.response, topics: replicas === null ? [] : [topic] } };
 }
 
 test('Metadata that shows the new replicas outweighs a description that lacks replication.factor', async (t) => {
-  const says = [listing(0, [1]), alter(1, 'topic:orders', [['replication.factor', SET, '3']]), describeAll(20, 'topic:orders')];
-  t.true((await codes(says)).includes('change-without-effect'));
-  const confirmed = [...says, listing(21, [1, 2, 3])];
+  const script = [listing(0, [1]), alter(1, 'topic:orders', [['replication.factor', SET, '3']]), describeAll(20, 'topic:orders')];
+  t.true((await codes(script)).includes('change-without-effect'));
+  const confirmed = [...script, listing(21, [1, 2, 3])];
   t.false((await codes(confirmed)).includes('change-without-effect'));
   t.regex(await textOf('config-changed', confirmed), /A later Metadata response listed 3 replicas instead of 1\.$/);
 });
@@ -149,11 +159,11 @@ for (const [title, config, isShown] of [
 ] as const)
   test(`a vendor's key that the broker describes ${title} is ${isShown ? 'no' : 'a'} secret`, async (t) => {
     const read = describe(2, 'broker:1', [{ ...config, value: 'true', source: ON_ALL_BROKERS }]);
-    const says = [alter(1, 'broker:', [[config.key, SET, 'true']]), read];
-    t.is((await history(says))[0]?.to.value === 'true', isShown);
-    t.is((await codes(says)).includes('secrets-readable'), !isShown);
+    const script = [alter(1, 'broker:', [[config.key, SET, 'true']]), read];
+    t.is((await history(script))[0]?.to.value === 'true', isShown);
+    t.is((await codes(script)).includes('secrets-readable'), !isShown);
     t.is(
-      (await summary(captureOf({ says }))).some(({ type }) => type === 'exposure'),
+      (await summary(captureOf({ script }))).some(({ type }) => type === 'exposure'),
       !isShown,
     );
   });
@@ -165,14 +175,14 @@ test('an empty value is no exposed password', async (t) => {
       [alter(0, 'broker:1', [['ssl.key.password', SET, value]])],
       [saslHandshake(0, 'PLAIN'), saslAuthenticate(1, `\0alice\0${value}`)],
     ];
-    return Promise.all(all.map(async (says) => (await codes(says)).includes('secrets-readable')));
+    return Promise.all(all.map(async (script) => (await codes(script)).includes('secrets-readable')));
   };
   t.deepEqual(await exposes(''), [false, false, false]);
   t.deepEqual(await exposes('x'), [true, true, true]);
 });
 
 /** The exchange, with bytes after the body of its response. */
-function padded({ api, version, at, request, response }: Said): Raw[] {
+function padded({ api, version, at, request, response }: ScriptedExchange): Raw[] {
   const bytes = Buffer.concat([frame(api, version, 'response', { correlationId: 7 }, response ?? {}), Buffer.alloc(5, 1)]);
   bytes.writeInt32BE(bytes.length - 4);
   return [
@@ -182,14 +192,14 @@ function padded({ api, version, at, request, response }: Said): Raw[] {
 }
 
 const slowed = metadata(2, [[1, '10.0.0.1', 9092]]);
-for (const [code, said] of [
+for (const [code, scripted] of [
   ['throttled', { ...slowed, response: { ...slowed.response, throttleTimeMs: 20_000 } }],
   ['request-refused', alter(2, 'topic:orders', [['retention.ms', SET, 'x']], { errorCode: 40 })],
   ['config-changed', describe(2, 'topic:orders', [{ key: 'retention.ms', value: '9000', source: ON_TOPIC }])],
 ] as const)
   test(`${code} does not rest on a response with bytes that were not decoded`, async (t) => {
-    t.true((await codes([retention(0, '1000'), said])).includes(code));
-    t.false((await codes([retention(0, '1000'), ...padded(said)])).includes(code));
+    t.true((await codes([retention(0, '1000'), scripted])).includes(code));
+    t.false((await codes([retention(0, '1000'), ...padded(scripted)])).includes(code));
   });
 
 test('a value that is read back in another spelling is shown in both', async (t) => {
@@ -210,7 +220,7 @@ test('an empty answer to a request for all topics says "0 topics"', async (t) =>
 
 test('timeline --key has the values of a CreateTopics response', async (t) => {
   const configs = [{ name: 'retention.ms', value: '5000', configSource: STATIC, readOnly: false, isSensitive: false }];
-  const rows = await timeline(captureOf({ says: [create(0, {}, { configs })] }), { filter: { key: 'retention.ms' } });
+  const rows = await timeline(captureOf({ script: [create(0, {}, { configs })] }), { filter: { key: 'retention.ms' } });
   t.like(rows, [{ type: 'value', resourceName: 'orders', value: '5000', source: STATIC }]);
 });
 

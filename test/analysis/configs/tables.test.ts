@@ -1,13 +1,13 @@
 import test from 'ava';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { alter, captureOf, describe, metadata, type Talk } from '../lab.ts';
+import { alter, captureOf, describe, metadata, type ScriptedConnection } from '../lab.ts';
 
 const read = (at: number, value: string, source = 1) => describe(at, 'topic:orders', [{ key: 'retention.ms', value, source }]);
 const set = (at: number, value: string) => alter(at, 'topic:orders', [['retention.ms', 0, value]]);
-const twoBrokers = (one: string, other: string): Talk[] => [
+const twoBrokers = (one: string, other: string): ScriptedConnection[] => [
   {
-    says: [
+    script: [
       metadata(
         0,
         [1, 2].map((id) => [id, `10.0.0.${id}`, 9092]),
@@ -15,27 +15,32 @@ const twoBrokers = (one: string, other: string): Talk[] => [
       read(1, one, 4),
     ],
   },
-  { client: '10.0.0.9:2', server: '10.0.0.2:9092', says: [read(2, other, 4)] },
+  { client: '10.0.0.9:2', server: '10.0.0.2:9092', script: [read(2, other, 4)] },
 ];
 const DIFF = ['diff', '--left', '@+1s', '--right', '@+9s'];
 
-const cases: readonly (readonly [title: string, command: readonly string[], capture: readonly Talk[] | string, says: RegExp])[] = [
+const cases: readonly (readonly [
+  title: string,
+  command: readonly string[],
+  capture: readonly ScriptedConnection[] | string,
+  script: RegExp,
+])[] = [
   ['no packets', ['timeline'], [], /^Cannot tell.*no packets/s],
   ['only TLS', ['timeline'], 'captures/kafka4.1-java-tls1.3-client-certificate.pcap', /^Cannot tell.*not decrypted/s],
   ['only TLS', DIFF, 'captures/kafka4.1-java-tls1.3-client-certificate.pcap', /^Cannot tell.*not decrypted/s],
-  ['a key that nobody read', ['timeline', '--key', 'segment.ms'], [{ says: [read(1, '1')] }], /^Nothing matches --key segment.ms/],
+  ['a key that nobody read', ['timeline', '--key', 'segment.ms'], [{ script: [read(1, '1')] }], /^Nothing matches --key segment.ms/],
   [
     'an alteration without a response',
     ['timeline'],
-    [{ says: [{ ...set(1, '1'), response: null }] }],
+    [{ script: [{ ...set(1, '1'), response: null }] }],
     /^Cannot tell.*may have taken effect/s,
   ],
-  ['configs that stayed', ['timeline'], [{ says: [read(1, '1'), read(2, '1')] }], /^No change found/],
-  ['a write that changes nothing', ['timeline'], [{ says: [read(1, '1'), set(2, '1')] }], /tool set it \(packet 6\); nothing changed/],
+  ['configs that stayed', ['timeline'], [{ script: [read(1, '1'), read(2, '1')] }], /^No change found/],
+  ['a write that changes nothing', ['timeline'], [{ script: [read(1, '1'), set(2, '1')] }], /tool set it \(packet 6\); nothing changed/],
   [
     'a write that changes nothing',
     ['summary', '--rows', 'alteration'],
-    [{ says: [read(1, '1'), set(2, '1')] }],
+    [{ script: [read(1, '1'), set(2, '1')] }],
     /changed nothing: retention/,
   ],
   [
@@ -46,19 +51,19 @@ const cases: readonly (readonly [title: string, command: readonly string[], capt
   ],
   ['brokers that agree', ['timeline', '--key', '*'], twoBrokers('1', '1'), /^Filter.*\nUnchanged.*\n +retention.ms +1 +topic orders\n$/],
   ['brokers that disagree', ['timeline', '--key', '*'], twoBrokers('1', '2'), /1 +topic orders on broker 1\n.*2 +topic orders on broker 2/],
-  ['configs that stayed', DIFF, [{ says: [read(0, '1'), read(5, '1')] }], /^No differences\.\n$/],
-  ['a change that was not read back', DIFF, [{ says: [read(0, '1'), set(5, '2')] }], /^Cannot tell.*altered and not read again: 1/s],
+  ['configs that stayed', DIFF, [{ script: [read(0, '1'), read(5, '1')] }], /^No differences\.\n$/],
+  ['a change that was not read back', DIFF, [{ script: [read(0, '1'), set(5, '2')] }], /^Cannot tell.*altered and not read again: 1/s],
   [
     'an override read back at another broker',
     DIFF,
-    [{ says: [read(0, '1')] }, { client: '10.0.0.9:2', server: '10.0.0.2:9092', says: [read(5, '2')] }],
+    [{ script: [read(0, '1')] }, { client: '10.0.0.9:2', server: '10.0.0.2:9092', script: [read(5, '2')] }],
     /retention.ms +1 +2/,
   ],
 ];
 
-for (const [title, command, capture, says] of cases) {
+for (const [title, command, capture, script] of cases) {
   test(`${command[0]}: ${title}`, async (t) => {
     const path = typeof capture === 'string' ? capture : scratchFile(t, 'lab.pcap', captureOf(...capture));
-    t.regex((await runCli([...command, '-f', 'table', path])).stdout, says);
+    t.regex((await runCli([...command, '-f', 'table', path])).stdout, script);
   });
 }

@@ -3,7 +3,7 @@ import test from 'ava';
 import type { ChangeRow, TimelineRow, ValueRow } from '../../../src/contract/rows.ts';
 import type { FilterOptions } from '../../../src/filters/filter-options.ts';
 import { timeline } from '../../../src/index.ts';
-import { alter, captureOf, describe, envelope, metadata, replaceAll, type Talk, timeAt } from '../lab.ts';
+import { alter, captureOf, describe, envelope, metadata, replaceAll, type ScriptedConnection, timeAt } from '../lab.ts';
 
 interface Options {
   readonly filter?: FilterOptions;
@@ -21,8 +21,8 @@ async function timelineOf(captures: readonly (string | Uint8Array)[], options: O
   return timeline(given, { filter, showSecrets });
 }
 
-async function timelineOfTalks(...talks: readonly Talk[]): Promise<TimelineRow[]> {
-  return timelineOf([captureOf(...talks)]);
+async function timelineOfTalks(...connections: readonly ScriptedConnection[]): Promise<TimelineRow[]> {
+  return timelineOf([captureOf(...connections)]);
 }
 
 function valuesOf(rows: readonly TimelineRow[]): string[] {
@@ -87,15 +87,15 @@ test('rows are in order of time, a change before the value that it led to', asyn
 });
 
 test('what had one value alone is shown where it is asked for', async (t) => {
-  const bytes = captureOf({ says: [retention(0, '1'), retention(5, '1')] });
+  const bytes = captureOf({ script: [retention(0, '1'), retention(5, '1')] });
   t.is((await timelineOf([bytes], { onlyChanges: true })).length, 0);
   t.deepEqual(valuesOf(await timelineOf([bytes])), ['10.0.0.1:9092 retention.ms=1/1 x2']);
 });
 
 test('two brokers that answer differently are not a change', async (t) => {
   const rows = await timelineOfTalks(
-    { server: '10.0.0.1:9092', says: [retention(0, '1'), retention(2, '1')] },
-    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', says: [retention(1, '2'), retention(3, '2')] },
+    { server: '10.0.0.1:9092', script: [retention(0, '1'), retention(2, '1')] },
+    { server: '10.0.0.2:9092', client: '10.0.0.9:40001', script: [retention(1, '2'), retention(3, '2')] },
   );
   t.deepEqual(valuesOf(rows), ['10.0.0.1:9092 retention.ms=1/1 x2', '10.0.0.2:9092 retention.ms=2/1 x2']);
 });
@@ -104,11 +104,11 @@ test('two listeners of a broker are one, even if Metadata tells so only later', 
   const nodes = [[1, '10.0.0.1', 9092]] as const;
   const sasl = [[1, '10.0.0.1', 9094]] as const;
   const rows = await timelineOfTalks(
-    { server: '10.0.0.1:9092', says: [retention(0, '1'), retention(4, '2'), metadata(5, nodes), retention(6, '2')] },
+    { server: '10.0.0.1:9092', script: [retention(0, '1'), retention(4, '2'), metadata(5, nodes), retention(6, '2')] },
     {
       server: '10.0.0.1:9094',
       client: '10.0.0.9:40001',
-      says: [retention(1, '1'), retention(3, '2'), metadata(4.5, sasl), retention(8, '3')],
+      script: [retention(1, '1'), retention(3, '2'), metadata(4.5, sasl), retention(8, '3')],
     },
   );
   t.deepEqual(valuesOf(rows), ['1 retention.ms=1/1 x2', '1 retention.ms=2/1 x3', '1 retention.ms=3/1 x1']);
@@ -123,18 +123,20 @@ test('two listeners of a broker are one, even if Metadata tells so only later', 
 
 test('version 0 tells no source: it opens, extends and closes nothing', async (t) => {
   const old = (at: number, value: string) => describe(at, 'topic:orders', [{ key: 'retention.ms', value }], { version: 0 });
-  const rows = await timelineOfTalks({ says: [old(0, '9'), retention(1, '1'), old(2, '9'), old(3, '1'), retention(4, '1'), old(5, '1')] });
+  const rows = await timelineOfTalks({
+    script: [old(0, '9'), retention(1, '1'), old(2, '9'), old(3, '1'), retention(4, '1'), old(5, '1')],
+  });
   t.deepEqual(valuesOf(rows), ['10.0.0.1:9092 retention.ms=1/1 x2']);
 });
 
 test('a refused answer and an unanswered request tell nothing', async (t) => {
   const refused = describe(1, 'topic:orders', [{ key: 'retention.ms', value: '2' }], { errorCode: 29 });
-  const rows = await timelineOfTalks({ says: [retention(0, '1'), refused, describe(2, 'topic:orders', [], { response: null })] });
+  const rows = await timelineOfTalks({ script: [retention(0, '1'), refused, describe(2, 'topic:orders', [], { response: null })] });
   t.deepEqual(valuesOf(rows), ['10.0.0.1:9092 retention.ms=1/1 x1']);
 });
 
 test('a change has no causes but the successful requests on its config within its span', async (t) => {
-  const says = [
+  const script = [
     alter(0, 'topic:orders', [['retention.ms', 0, '0']]),
     retention(1, '1'),
     alter(2, 'topic:orders', [['retention.ms', 0, '2']], { errorCode: 29 }),
@@ -146,7 +148,7 @@ test('a change has no causes but the successful requests on its config within it
     retention(8, '2'),
     alter(9, 'topic:orders', [['retention.ms', 0, '3']]),
   ];
-  const [change] = changesOf(await timelineOfTalks({ says }));
+  const [change] = changesOf(await timelineOfTalks({ script }));
   t.is(change?.by.length, 1);
   t.like(change?.by[0], {
     op: 'SET',
@@ -160,9 +162,9 @@ test('a change has no causes but the successful requests on its config within it
 
 test('a request that was under way at either end of the span may be the cause', async (t) => {
   const rows = await timelineOfTalks(
-    { says: [retention(1, '1'), retention(3, '2')] },
-    { client: '10.0.0.9:40001', says: [alter(0.5, 'topic:orders', [['retention.ms', 0, '2']], { takes: 1 })] },
-    { client: '10.0.0.9:40002', says: [alter(2.5, 'topic:orders', [['retention.ms', 0, '2']], { takes: 1 })] },
+    { script: [retention(1, '1'), retention(3, '2')] },
+    { client: '10.0.0.9:40001', script: [alter(0.5, 'topic:orders', [['retention.ms', 0, '2']], { takes: 1 })] },
+    { client: '10.0.0.9:40002', script: [alter(2.5, 'topic:orders', [['retention.ms', 0, '2']], { takes: 1 })] },
   );
   t.is(changesOf(rows)[0]?.by.length, 2);
 });
@@ -170,13 +172,13 @@ test('a request that was under way at either end of the span may be the cause', 
 test('AlterConfigs is a cause of what it does not name', async (t) => {
   const segment = (at: number, value: string, source: number) => describe(at, 'topic:orders', [{ key: 'segment.bytes', value, source }]);
   const rows = await timelineOfTalks({
-    says: [segment(0, '5', 1), replaceAll(1, 'topic:orders', { 'retention.ms': '1' }), segment(2, '9', 5)],
+    script: [segment(0, '5', 1), replaceAll(1, 'topic:orders', { 'retention.ms': '1' }), segment(2, '9', 5)],
   });
   t.like(changesOf(rows)[0]?.by[0], { apiName: 'AlterConfigs', op: 'REPLACE_ALL', value: null });
 });
 
 test('an inherited value comes from the default that its source names, not from another broker', async (t) => {
-  const says = [
+  const script = [
     metadata(0, [[1, '10.0.0.1', 9092]]),
     retention(1, '1', 4),
     alter(2, 'broker:1', [['log.retention.ms', 0, '2']]),
@@ -185,7 +187,7 @@ test('an inherited value comes from the default that its source names, not from 
     alter(5, 'broker:1', [['log.segment.bytes', 0, '2']]),
     retention(6, '2', 2),
   ];
-  const [change] = changesOf(await timelineOfTalks({ says }));
+  const [change] = changesOf(await timelineOfTalks({ script }));
   t.deepEqual(change?.by, []);
   t.deepEqual(
     change?.inherited.map(({ resourceName, key }) => [resourceName, key]),
@@ -194,9 +196,9 @@ test('an inherited value comes from the default that its source names, not from 
 });
 
 test('a broker without a known id falls back on what was altered as itself', async (t) => {
-  const says = [retention(1, '1', 4), alter(2, 'broker:1', [['log.retention.ms', 0, '2']]), retention(6, '2', 2)];
-  const elsewhere = { server: '10.0.0.2:9092', client: '10.0.0.9:40001', says: [alter(3, 'broker:2', [['log.retention.ms', 0, '2']])] };
-  const [change] = changesOf(await timelineOfTalks({ says }, elsewhere));
+  const script = [retention(1, '1', 4), alter(2, 'broker:1', [['log.retention.ms', 0, '2']]), retention(6, '2', 2)];
+  const elsewhere = { server: '10.0.0.2:9092', client: '10.0.0.9:40001', script: [alter(3, 'broker:2', [['log.retention.ms', 0, '2']])] };
+  const [change] = changesOf(await timelineOfTalks({ script }, elsewhere));
   t.deepEqual(
     change?.inherited.map(({ resourceName }) => resourceName),
     ['1'],
@@ -206,7 +208,7 @@ test('a broker without a known id falls back on what was altered as itself', asy
 test("a broker's config falls back on that of all brokers, and theirs on nothing", async (t) => {
   const threads = (at: number, resource: string, value: string, source: number) =>
     describe(at, resource, [{ key: 'log.cleaner.threads', value, source }]);
-  const says = [
+  const script = [
     threads(0, 'broker:1', '1', 5),
     threads(1, 'broker:', '1', 3),
     alter(2, 'broker:', [['log.cleaner.threads', 0, '2']]),
@@ -214,7 +216,7 @@ test("a broker's config falls back on that of all brokers, and theirs on nothing
     threads(4, 'broker:', '2', 3),
   ];
   t.deepEqual(
-    changesOf(await timelineOfTalks({ says })).map(({ resourceName, by, inherited }) => [resourceName, by.length, inherited.length]),
+    changesOf(await timelineOfTalks({ script })).map(({ resourceName, by, inherited }) => [resourceName, by.length, inherited.length]),
     [
       ['1', 0, 1],
       ['', 1, 0],
@@ -225,11 +227,11 @@ test("a broker's config falls back on that of all brokers, and theirs on nothing
 test('another cluster is no cause', async (t) => {
   const nodes = (server: string) => [[1, server, 9092]] as const;
   const rows = await timelineOfTalks(
-    { server: '10.0.0.1:9092', says: [metadata(0, nodes('10.0.0.1'), 'a'), retention(1, '1'), retention(9, '2')] },
+    { server: '10.0.0.1:9092', script: [metadata(0, nodes('10.0.0.1'), 'a'), retention(1, '1'), retention(9, '2')] },
     {
       server: '10.0.0.2:9092',
       client: '10.0.0.9:40001',
-      says: [metadata(0, nodes('10.0.0.2'), 'b'), alter(5, 'topic:orders', [['retention.ms', 0, '2']])],
+      script: [metadata(0, nodes('10.0.0.2'), 'b'), alter(5, 'topic:orders', [['retention.ms', 0, '2']])],
     },
   );
   t.deepEqual(changesOf(rows)[0]?.by, []);
@@ -238,15 +240,15 @@ test('another cluster is no cause', async (t) => {
 test('an alteration that only an Envelope shows is a cause', async (t) => {
   const inner = alter(0, 'topic:orders', [['retention.ms', 0, '2']], { clientId: 'laptop' });
   const rows = await timelineOfTalks(
-    { says: [retention(0, '1'), retention(9, '2')] },
-    { server: '10.0.0.3:9093', client: '10.0.0.1:50000', says: [envelope(5, inner, 'User:alice', [10, 0, 0, 77])] },
+    { script: [retention(0, '1'), retention(9, '2')] },
+    { server: '10.0.0.3:9093', client: '10.0.0.1:50000', script: [envelope(5, inner, 'User:alice', [10, 0, 0, 77])] },
   );
   t.like(changesOf(rows)[0]?.by[0], { principal: 'User:alice', client: '10.0.0.77', clientId: 'laptop' });
 });
 
 test('sensitive values are compared, and shown only where asked', async (t) => {
   const secret = (at: number, value: string) => describe(at, 'broker:1', [{ key: 'my.key', value, source: 2, isSensitive: true }]);
-  const bytes = captureOf({ says: [secret(0, 'aaaa'), alter(1, 'broker:1', [['ssl.key.password', 0, 'pass']]), secret(2, 'bbbb')] });
+  const bytes = captureOf({ script: [secret(0, 'aaaa'), alter(1, 'broker:1', [['ssl.key.password', 0, 'pass']]), secret(2, 'bbbb')] });
   const rows = await timelineOf([bytes]);
   t.is(changesOf(rows).length, 1);
   t.like(rows[0], { value: '<redacted, 4 bytes>', valueRedacted: true, isSensitive: true });
@@ -255,8 +257,8 @@ test('sensitive values are compared, and shown only where asked', async (t) => {
 });
 
 test('only what somebody had set at some time, with all its values', async (t) => {
-  const says = [retention(0, '1', 1), retention(1, '2', 5), describe(2, 'topic:orders', [{ key: 'segment.ms', value: '3' }])];
-  t.deepEqual(valuesOf(await timelineOf([captureOf({ says })], { onlySet: true })), [
+  const script = [retention(0, '1', 1), retention(1, '2', 5), describe(2, 'topic:orders', [{ key: 'segment.ms', value: '3' }])];
+  t.deepEqual(valuesOf(await timelineOf([captureOf({ script })], { onlySet: true })), [
     '10.0.0.1:9092 retention.ms=1/1 x1',
     '10.0.0.1:9092 retention.ms=2/5 x1',
   ]);
@@ -264,13 +266,16 @@ test('only what somebody had set at some time, with all its values', async (t) =
 
 test('observations are counted by client', async (t) => {
   const from = (at: number, clientId: string | null) => ({ ...retention(at, '1'), clientId });
-  const [row] = await timelineOfTalks({ says: [from(0, 'a'), from(1, 'b'), from(2, 'a'), from(3, null), from(4, '__proto__')] });
+  const [row] = await timelineOfTalks({ script: [from(0, 'a'), from(1, 'b'), from(2, 'a'), from(3, null), from(4, '__proto__')] });
   t.deepEqual(JSON.parse(JSON.stringify(row)).observations, 5);
   t.is(JSON.stringify((row as ValueRow).clients), '{"a":2,"b":1,"(null)":1,"__proto__":1}');
 });
 
 test('rows name the captures where several are read', async (t) => {
-  const rows = await timelineOf([captureOf({ says: [retention(0, '1')] }), captureOf({ client: '10.0.0.8:1', says: [retention(5, '1')] })]);
+  const rows = await timelineOf([
+    captureOf({ script: [retention(0, '1')] }),
+    captureOf({ client: '10.0.0.8:1', script: [retention(5, '1')] }),
+  ]);
   t.like(rows, [{ firstCapture: 'lab-0.pcap', lastCapture: 'lab-1.pcap', observations: 2 }]);
 });
 
@@ -278,7 +283,7 @@ test('equal responses around the change of a password each keep their client', a
   const key = 'ssl.key.password';
   const read = (at: number, clientId: string) =>
     describe(at, 'broker:1', [{ key, value: null, source: 2, isSensitive: true }], { clientId });
-  const rows = await timelineOfTalks({ says: [read(1, 'before'), alter(2, 'broker:1', [[key, 0, 'new']]), read(3, 'after')] });
+  const rows = await timelineOfTalks({ script: [read(1, 'before'), alter(2, 'broker:1', [[key, 0, 'new']]), read(3, 'after')] });
   t.deepEqual(
     rows.flatMap((row) => (row.type === 'value' ? [row.clients] : [])),
     [{ before: 1 }, { after: 1 }],

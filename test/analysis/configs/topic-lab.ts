@@ -1,5 +1,5 @@
 import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
-import type { Said } from '../lab.ts';
+import type { ScriptedExchange } from '../lab.ts';
 
 const TOPIC = { name: 'orders', numPartitions: -1, replicationFactor: -1 };
 
@@ -9,7 +9,7 @@ export function create(
   wanted: Readonly<Record<string, string>>,
   result: EncodableStruct = {},
   request: EncodableStruct = {},
-): Said {
+): ScriptedExchange {
   const configs = Object.entries(wanted).map(([name, value]) => ({ name, value }));
   return {
     api: 19,

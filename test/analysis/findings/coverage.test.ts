@@ -3,7 +3,7 @@ import { summary, trace } from '../../../src/index.ts';
 import type { Packet } from '../../../src/pipeline/capture/packet.ts';
 import { readPackets, segmentsOf } from '../../helpers/dissect-packets.ts';
 import { pcapFile } from '../../helpers/packets.ts';
-import { from, orders, unanswered } from '../cluster-lab.ts';
+import { connectionFrom, ordersMetadata, unanswered } from '../cluster-lab.ts';
 import { captureOf, describe } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
@@ -54,22 +54,22 @@ for (const [lacking, keeps] of Object.entries(faults)) {
   });
 }
 
-for (const [name, says] of Object.entries({ frozen: /^Broker 3 .* responded to nothing/, killed: /^Broker 1 .* It stopped/ })) {
+for (const [name, script] of Object.entries({ frozen: /^Broker 3 .* responded to nothing/, killed: /^Broker 1 .* It stopped/ })) {
   test(`a ${name} broker is found although 2 % of the packets are missing`, async (t) => {
-    t.regex((await problemsIn(await worsened(`test/data/cluster/broker-${name}.pcap.gz`, drops(2))))[0] ?? '', says);
+    t.regex((await problemsIn(await worsened(`test/data/cluster/broker-${name}.pcap.gz`, drops(2))))[0] ?? '', script);
   });
 }
 
 const read = (at: number, takes = 0.001) => describe(at, 'topic:orders', [], { correlationId: at, takes });
-const monitor = from('monitor', [orders(0), orders(60)], { server: '10.0.0.2:9092' });
+const monitor = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(60)], { server: '10.0.0.2:9092' });
 
 test('a missing first response, in mid-connection, is not one that the broker left out', async (t) => {
-  const capture = captureOf(from('app', [read(1), read(2), read(3)], { handshake: false }));
+  const capture = captureOf(connectionFrom('app', [read(1), read(2), read(3)], { handshake: false }));
   t.deepEqual(await problemsIn(await worsened(capture, ({ index }) => index !== 1)), []);
 });
 
 test("no response is overdue because one host's capture ended before another's", async (t) => {
-  const waiting = ['a', 'b'].map((id) => from(id, [read(1), unanswered(read(2))], { closedBy: null }));
+  const waiting = ['a', 'b'].map((id) => connectionFrom(id, [read(1), unanswered(read(2))], { closedBy: null }));
   t.is((await problemsIn(captureOf(monitor, ...waiting))).length, 1);
   const rows = await summary([captureOf(monitor), captureOf(...waiting)]);
   t.deepEqual(
@@ -79,21 +79,27 @@ test("no response is overdue because one host's capture ended before another's",
 });
 
 test('a client did not give up where packets are missing, and with them the only response of its connection', async (t) => {
-  const capture = captureOf(from('a', [read(1)], { handshake: false, closedAt: 30 }), from('b', [read(2), read(3), read(4)]));
+  const capture = captureOf(
+    connectionFrom('a', [read(1)], { handshake: false, closedAt: 30 }),
+    connectionFrom('b', [read(2), read(3), read(4)]),
+  );
   t.deepEqual(await problemsIn(await worsened(capture, ({ index }) => index !== 1 && index !== 8)), []);
 });
 
 test('a connection accepted as the broker died is part of its stop, without the refusals that an extract lacks', async (t) => {
   const dies = { closedBy: 'server', closedAt: 10 } as const;
-  const busy = ['a', 'b', 'c'].map((id) => from(id, [read(1), unanswered(fetch(9.9, {}, {}))], dies));
-  const late = from('d', [unanswered(read(10.1))], { ...dies, closedAt: 10.2 });
+  const busy = ['a', 'b', 'c'].map((id) => connectionFrom(id, [read(1), unanswered(fetch(9.9, {}, {}))], dies));
+  const late = connectionFrom('d', [unanswered(read(10.1))], { ...dies, closedAt: 10.2 });
   const codes = (await findingsIn([monitor, ...busy, late])).map(({ code }) => code);
   t.deepEqual(codes, ['broker-stopped']);
 });
 
 test('late responses prove a freeze whichever other packet is missing', async (t) => {
   const write = produce(6, { 'orders-0': { records: [batch(1)] } }, { takes: 10 });
-  const capture = captureOf(from('a', [read(1), write, read(17)]), ...['b', 'c'].map((id) => from(id, [read(2), read(6, 10), read(18)])));
+  const capture = captureOf(
+    connectionFrom('a', [read(1), write, read(17)]),
+    ...['b', 'c'].map((id) => connectionFrom(id, [read(2), read(6, 10), read(18)])),
+  );
   for (const missing of (await readPackets(capture)).keys()) {
     const problems = await problemsIn(await worsened(capture, ({ index }) => index !== missing));
     t.regex(problems.join(), /responded to nothing/, `without packet ${missing + 1}`);
@@ -102,7 +108,7 @@ test('late responses prove a freeze whichever other packet is missing', async (t
 
 test("a FIN that acknowledges the client's, which the capture lacks, is no close by the server", async (t) => {
   const fireAndForget = produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 });
-  const capture = captureOf(from('shop', [orders(1), fireAndForget], { closedBy: 'client' }));
+  const capture = captureOf(connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'client' }));
   const clientsFin = 6;
   const worse = await worsened(capture, ({ index }) => index !== clientsFin);
   t.deepEqual(await problemsIn(worse), []);
@@ -110,13 +116,13 @@ test("a FIN that acknowledges the client's, which the capture lacks, is no close
 });
 
 test('the rest of a ClientHello whose SYN and beginning are missing is no plaintext', async (t) => {
-  const says = (from: 'client' | 'server', at: number, ...bytes: number[]) => ({ from, at, bytes: Uint8Array.from(bytes) });
+  const script = (from: 'client' | 'server', at: number, ...bytes: number[]) => ({ from, at, bytes: Uint8Array.from(bytes) });
   const handshake = [
-    says('client', 1, 22, 3, 1, 0, 9, 1),
-    says('client', 1.1, ...Array(8).fill(65)),
-    says('server', 1.2, 22, 3, 3, 0, 1, 2),
+    script('client', 1, 22, 3, 1, 0, 9, 1),
+    script('client', 1.1, ...Array(8).fill(65)),
+    script('server', 1.2, 22, 3, 3, 0, 1, 2),
   ];
-  t.deepEqual(await problemsIn(await worsened(captureOf({ says: handshake }), ({ index }) => index === 1 || index > 3)), []);
+  t.deepEqual(await problemsIn(await worsened(captureOf({ script: handshake }), ({ index }) => index === 1 || index > 3)), []);
 });
 
 test('a hole that the receiver still had when the capture ended is not blamed on the capture', async (t) => {
@@ -127,9 +133,9 @@ test('a hole that the receiver still had when the capture ended is not blamed on
 test('a producer did not stop where the capture lacks the time in which it may have written', async (t) => {
   const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } });
   const INVALID_RECORD = 87;
-  const producer = from('shop', [...[2, 4, 6, 8, 10, 12, 14].map((at) => write(at)), write(16, INVALID_RECORD)]);
+  const producer = connectionFrom('shop', [...[2, 4, 6, 8, 10, 12, 14].map((at) => write(at)), write(16, INVALID_RECORD)]);
   const reads = [0, 17, 30, 45, 59, 60].map((at) => read(at));
-  const capture = captureOf(producer, from('monitor', reads));
+  const capture = captureOf(producer, connectionFrom('monitor', reads));
   const hasStopped = async (keeps: Keeps) =>
     (await findingsIn(await worsened(capture, keeps))).some(({ code }) => code === 'producer-stopped');
   t.true(await hasStopped(() => true));
@@ -137,8 +143,10 @@ test('a producer did not stop where the capture lacks the time in which it may h
 });
 
 test('a reset whose SYN is missing does not show that a stopped broker was back', async (t) => {
-  const busy = ['a', 'b', 'c'].map((id) => from(id, [read(1), unanswered(fetch(9.9, {}, {}))], { closedBy: 'server', closedAt: 10 }));
-  const capture = captureOf(monitor, ...busy, from('a', [], { syn: 'refused', closedAt: 30 }));
+  const busy = ['a', 'b', 'c'].map((id) =>
+    connectionFrom(id, [read(1), unanswered(fetch(9.9, {}, {}))], { closedBy: 'server', closedAt: 10 }),
+  );
+  const capture = captureOf(monitor, ...busy, connectionFrom('a', [], { syn: 'refused', closedAt: 30 }));
   const withoutSyn = await worsened(capture, ({ share, isRequest }) => !(isRequest && share > 0.4 && share < 0.6));
   t.regex((await problemsIn(withoutSyn)).join(), /not seen again/);
 });

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { trace } from '../../../src/index.ts';
 import { range } from '../group-lab.ts';
-import { captureOf, type Said, type Talk } from '../lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { batch, produce } from '../traffic-lab.ts';
 
@@ -13,10 +13,11 @@ const write = (at: number, baseOffset: number, takes = 0.001, timestamp = NOW, e
   produce(at, { 'orders-0': { records: [batch(1, { timestamp })], baseOffset, errorCode } }, { takes });
 const fails = (at: number, errorCode: number) => write(at, -1, 0.001, NOW, errorCode);
 const others = (from: number, count: number) => range(count).map((n) => write(from + n / 100, 100 + n, 0.001, NOW + 1 + n));
-const connections = (...all: Said[][]): Talk[] => all.map((says, index) => ({ client: `10.0.0.9:${40_000 + index}`, says }));
+const connections = (...all: ScriptedExchange[][]): ScriptedConnection[] =>
+  all.map((script, index) => ({ client: `10.0.0.9:${40_000 + index}`, script }));
 
 // biome-ignore format: a table
-const resends: readonly (readonly [about: string, talks: readonly Talk[], severity: string | undefined, mark: string | undefined])[] = [
+const resends: readonly (readonly [about: string, scriptedConnections: readonly ScriptedConnection[], severity: string | undefined, mark: string | undefined])[] = [
   ['after 700 ms', connections([write(1, 5, 0.8)], [write(1.7, 6)]), 'problem', 'same batch as'],
   ['after a prompt response', connections([write(1, 5, 0.4)], [write(1.7, 6)]), undefined, undefined],
   ['on the same connection', connections([write(1, 5, 0.8), write(2, 6)]), undefined, undefined],
@@ -27,10 +28,10 @@ const resends: readonly (readonly [about: string, talks: readonly Talk[], severi
     'notice', 'batch sent again'],
 ];
 
-for (const [about, talks, severity, mark] of resends) {
+for (const [about, scriptedConnections, severity, mark] of resends) {
   test(`summary and trace agree on a batch that is sent again ${about}`, async (t) => {
-    const finding = (await findingsIn(talks)).find(({ code }) => code === 'records-duplicated');
-    const steps = (await trace(captureOf(...talks))).map(({ text }) => text).join('\n');
+    const finding = (await findingsIn(scriptedConnections)).find(({ code }) => code === 'records-duplicated');
+    const steps = (await trace(captureOf(...scriptedConnections))).map(({ text }) => text).join('\n');
     t.deepEqual([finding?.severity, /same batch as|batch sent again/.exec(steps)?.[0]], [severity, mark]);
   });
 }

@@ -4,47 +4,47 @@ import { type CapturedPacket, pcapFile } from '../../helpers/packets.ts';
 import { scriptedPackets } from '../../helpers/tcp-script.ts';
 import { exchanges, on, silence } from '../../helpers/tcp-situations.ts';
 import { captureFile, pageOf, removeCaptures } from '../../page/incident.ts';
-import { exchange, from, orders, unanswered } from '../cluster-lab.ts';
+import { connectionFrom, exchange, ordersMetadata, unanswered } from '../cluster-lab.ts';
 import { range } from '../group-lab.ts';
-import { captureOf, describe, type Said, type Talk, timeAt } from '../lab.ts';
+import { captureOf, describe, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
 
 test.after.always(removeCaptures);
 
 const server = '10.0.0.3:9092';
-const monitor = from('monitor', [orders(0), describe(60, 'topic:orders', [])]);
+const monitor = connectionFrom('monitor', [ordersMetadata(0), describe(60, 'topic:orders', [])]);
 const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } });
 const read = (at: number, takes = 0.001) => describe(at, 'topic:orders', [], { takes });
-const closed = (...says: Said[]) => from('app', [read(1), ...says], { server, closedBy: 'server', closedAt: 30 });
-const refused = from('app', [], { server, syn: 'refused', closedAt: 31 });
+const closed = (...script: ScriptedExchange[]) => connectionFrom('app', [read(1), ...script], { server, closedBy: 'server', closedAt: 30 });
+const refused = connectionFrom('app', [], { server, syn: 'refused', closedAt: 31 });
 const fetching = closed(unanswered(fetch(29.9, {}, {})));
-const leftIsr = (at: number) => from('ui', [orders(at, { isrNodes: [1, 2] })]);
+const leftIsr = (at: number) => connectionFrom('ui', [ordersMetadata(at, { isrNodes: [1, 2] })]);
 const shutdown = (remainingPartitions: { topicName: string; partitionIndex: number }[]) =>
   exchange(27, 'ControlledShutdown', 3, { brokerId: 3, brokerEpoch: 1 }, { remainingPartitions });
 
 // biome-ignore format: a table
-const stops: readonly (readonly [about: string, talks: readonly Talk[], says: RegExp])[] = [
+const stops: readonly (readonly [about: string, connections: readonly ScriptedConnection[], script: RegExp])[] = [
   ['that left the ISR before, with consumers of its rack', [fetching, closed(write(26, 6)), leftIsr(26)], /^notice .* handed over/],
   ['that left the ISR afterwards', [fetching, leftIsr(39)], /^problem .* no sign of a controlled shutdown/],
   ['that lost one partition and led another', [closed(write(10, 6), write(29.5))], /^problem .* no sign of a controlled shutdown/],
-  ['that nobody in the capture needed', [closed(), from('shop', [write(40)])], /^notice .* the capture does not show how/],
-  ['that the controller let go', [closed(), from('3', [shutdown([])])], /handed over/],
-  ['that the controller did not answer', [closed(), from('3', [unanswered(shutdown([]))])], /asked for a controlled shutdown, and stopped/],
-  ['whose partitions could not all move', [closed(), from('3', [shutdown([{ topicName: 'orders', partitionIndex: 0 }])])], /asked for/],
+  ['that nobody in the capture needed', [closed(), connectionFrom('shop', [write(40)])], /^notice .* the capture does not show how/],
+  ['that the controller let go', [closed(), connectionFrom('3', [shutdown([])])], /handed over/],
+  ['that the controller did not answer', [closed(), connectionFrom('3', [unanswered(shutdown([]))])], /asked for a controlled shutdown, and stopped/],
+  ['whose partitions could not all move', [closed(), connectionFrom('3', [shutdown([{ topicName: 'orders', partitionIndex: 0 }])])], /asked for/],
 ];
 
-for (const [about, talks, says] of stops) {
+for (const [about, connections, script] of stops) {
   test(`the stop of a broker ${about}`, async (t) => {
-    const found = (await findingsIn([monitor, refused, ...talks])).find(({ code }) => code === 'broker-stopped');
-    t.regex(`${found?.severity} ${found?.text}`, says);
+    const found = (await findingsIn([monitor, refused, ...connections])).find(({ code }) => code === 'broker-stopped');
+    t.regex(`${found?.severity} ${found?.text}`, script);
   });
 }
 
 test('a freeze begins at the last response of any listener, not at a waiting long poll', async (t) => {
   const poll = fetch(7, {}, {}, { takes: 11, fields: { maxWaitMs: 5000 } });
-  const other = from('b', [read(10), read(11, 7)], { server: '10.0.0.1:9094' });
-  t.like(await findingsIn([monitor, from('reader', [poll]), from('a', [read(9), read(11, 7)]), other]), {
+  const other = connectionFrom('b', [read(10), read(11, 7)], { server: '10.0.0.1:9094' });
+  t.like(await findingsIn([monitor, connectionFrom('reader', [poll]), connectionFrom('a', [read(9), read(11, 7)]), other]), {
     length: 1,
     0: { code: 'broker-unresponsive', firstTime: timeAt(10.001), lastTime: timeAt(18) },
   });
@@ -61,8 +61,8 @@ test("a killed broker's listeners share one finding and one lane", async (t) => 
 });
 
 const frozenFor = (seconds: number, clients: number) =>
-  range(clients).map((n) => from(`app-${n}`, [read(1), read(2, seconds)], { server }));
-const tooLargeFor20Seconds = from('shop', [write(1, 10), write(21, 10), write(22)]);
+  range(clients).map((n) => connectionFrom(`app-${n}`, [read(1), read(2, seconds)], { server }));
+const tooLargeFor20Seconds = connectionFrom('shop', [write(1, 10), write(21, 10), write(22)]);
 
 for (const [clients, seconds, code] of [
   [2, 8, 'records-refused'],
@@ -81,7 +81,7 @@ test('the replication listeners of a recorded cluster have no lanes of their own
 
 test('a broker that froze together with another did not wait for it as a follower', async (t) => {
   const frozen = (server: string, at: number) =>
-    ['a', 'b'].map((id) => from(id, [read(1), id === 'a' ? read(at, 8) : { ...write(at), takes: 8 }], { server }));
+    ['a', 'b'].map((id) => connectionFrom(id, [read(1), id === 'a' ? read(at, 8) : { ...write(at), takes: 8 }], { server }));
   const found = await findingsIn([monitor, ...frozen(server, 2), ...frozen('10.0.0.2:9092', 2.5)]);
   t.deepEqual(
     found.map(({ code }) => code),
@@ -91,8 +91,8 @@ test('a broker that froze together with another did not wait for it as a followe
 
 test('a broker that refuses connections after it was lost as a follower is one problem', async (t) => {
   const follows = (at: number) => fetch(at, { 'orders-0': { fetchOffset: 0 } }, {}, { fields: { replicaId: 3, maxWaitMs: 500 } });
-  const follower = from('fetcher', range(5).map(follows), { closedBy: 'client', closedAt: 4.5 });
-  const held = from('shop', [write(1), { ...write(5), takes: 9 }]);
+  const follower = connectionFrom('fetcher', range(5).map(follows), { closedBy: 'client', closedAt: 4.5 });
+  const held = connectionFrom('shop', [write(1), { ...write(5), takes: 9 }]);
   const found = await findingsIn([monitor, follower, held, { ...refused, closedAt: 6 }, leftIsr(14)]);
   t.deepEqual(
     found.filter(({ severity }) => severity === 'problem').map(({ code }) => code),
@@ -117,7 +117,7 @@ test('two unreadable listeners of a host that fall silent together are one findi
 });
 
 test('an unreadable listener joins the freeze of a readable one', async (t) => {
-  const readable = await readPackets(captureOf(...['a', 'b'].map((id) => from(id, [read(1), read(2, 8)]))));
+  const readable = await readPackets(captureOf(...['a', 'b'].map((id) => connectionFrom(id, [read(1), read(2, 8)]))));
   const copies = readable.map((each) => ({ ...each, bytes: each.bytes.subarray(each.start, each.end) }));
   const [text, ...others] = await freezesIn(copies, silentListener(9093));
   t.regex(text ?? '', /responded to nothing for 8 s/);
@@ -126,13 +126,13 @@ test('an unreadable listener joins the freeze of a readable one', async (t) => {
 
 test('a follower that waits for its leader is not reported as silent', async (t) => {
   const follows = (at: number) => fetch(at, {}, {}, { fields: { replicaId: 3 } });
-  const others = from(
+  const others = connectionFrom(
     'ui',
     range(15).map((n) => read(2 * n)),
   );
-  const held = from('shop', [write(1), { ...write(6), takes: 10 }]);
-  const isReported = async (lastFetch: Said) => {
-    const found = await findingsIn([monitor, others, held, from('fetcher', [follows(3), lastFetch], { closedBy: null })]);
+  const held = connectionFrom('shop', [write(1), { ...write(6), takes: 10 }]);
+  const isReported = async (lastFetch: ScriptedExchange) => {
+    const found = await findingsIn([monitor, others, held, connectionFrom('fetcher', [follows(3), lastFetch], { closedBy: null })]);
     return found.some(({ code }) => code === 'broker-unresponsive');
   };
   t.true(await isReported(follows(5)));
@@ -140,8 +140,8 @@ test('a follower that waits for its leader is not reported as silent', async (t)
 });
 
 const following = (...times: number[]) => times.map((at) => fetch(at, {}, {}, { fields: { replicaId: 3 } }));
-const heldBack = (at = '10.0.0.1:9092') => from('shop', [write(1), { ...write(6), takes: 10 }], { server: at });
-const slowReader = () => from('app', [read(1), read(6, 10)], { server });
+const heldBack = (at = '10.0.0.1:9092') => connectionFrom('shop', [write(1), { ...write(6), takes: 10 }], { server: at });
+const slowReader = () => connectionFrom('app', [read(1), read(6, 10)], { server });
 const idle = () => [closed(), closed(), closed()];
 const cutOff = () => range(3).map(() => closed(unanswered(fetch(29.9, {}, {}))));
 const [STOPPED, SHUTDOWN, UNRESPONSIVE] = [
@@ -152,28 +152,28 @@ const [STOPPED, SHUTDOWN, UNRESPONSIVE] = [
 
 // The table at the head of outages.ts. Its rows on TLS server names, unreadable listeners and waiting followers have tests of their own.
 // biome-ignore format: a table
-const verdicts: readonly (readonly [sign: string, talks: readonly Talk[], title?: string])[] = [
+const verdicts: readonly (readonly [sign: string, connections: readonly ScriptedConnection[], title?: string])[] = [
   ['closes all connections and refuses new ones', [...idle(), refused], STOPPED],
   ['closes all connections and ignores new ones', [...idle(), { ...refused, syn: 'ignored', retransmissions: 2 }], STOPPED],
   ['closes all connections during Fetch', cutOff(), 'Broker 3 stopped abruptly'],
-  ['closes all connections during Fetch, and is back at once', [...cutOff(), from('app', [read(32.5)], { server })]],
+  ['closes all connections during Fetch, and is back at once', [...cutOff(), connectionFrom('app', [read(32.5)], { server })]],
   ['closes all connections after it sent clients to other leaders', [closed(write(28, 6))], SHUTDOWN],
   ['closes all its idle connections', idle()],
   ['responds on neither of two connections', [slowReader(), slowReader()], UNRESPONSIVE],
   ['does not respond on its only connection', [slowReader()]],
   ['holds back only acks=all', [heldBack(server), heldBack(server)]],
-  ['asks for a controlled shutdown', [from('3', [shutdown([])])], SHUTDOWN],
-  ['stops following and closes its connection', [heldBack(), from('f', following(1, 3, 5))], 'Broker 3 stopped replicating from its leader'],
-  ['stops following with its connection open', [heldBack(), from('f', following(1, 3, 5, 25))], 'Broker 3 did not replicate for 20 s'],
+  ['asks for a controlled shutdown', [connectionFrom('3', [shutdown([])])], SHUTDOWN],
+  ['stops following and closes its connection', [heldBack(), connectionFrom('f', following(1, 3, 5))], 'Broker 3 stopped replicating from its leader'],
+  ['stops following with its connection open', [heldBack(), connectionFrom('f', following(1, 3, 5, 25))], 'Broker 3 did not replicate for 20 s'],
 ];
 
-async function outageTitles(talks: readonly Talk[]) {
-  return (await findingsIn(talks)).filter(({ code }) => code.startsWith('broker-')).map(({ title }) => title);
+async function outageTitles(connections: readonly ScriptedConnection[]) {
+  return (await findingsIn(connections)).filter(({ code }) => code.startsWith('broker-')).map(({ title }) => title);
 }
 
-for (const [sign, talks, title] of verdicts) {
+for (const [sign, connections, title] of verdicts) {
   test(`the verdict on a broker that ${sign}`, async (t) => {
-    t.deepEqual(await outageTitles([monitor, ...talks]), title === undefined ? [] : [title]);
+    t.deepEqual(await outageTitles([monitor, ...connections]), title === undefined ? [] : [title]);
   });
 }
 
@@ -181,13 +181,13 @@ const sized = (...bytes: number[]) => [bytes.length >> 8, bytes.length & 0xff, .
 const INGRESS = '10.0.0.5:9093';
 
 /** A TLS connection to a server name behind one address, which the server closes at `closedAt`. */
-function named(name: string, at: number, closedAt: number | null, isServed = true): Talk {
+function named(name: string, at: number, closedAt: number | null, isServed = true): ScriptedConnection {
   const serverName = [0, 0, ...sized(...sized(0, ...sized(...Buffer.from(name))))];
   const hello = [3, 3, ...Array(32).fill(at), 0, ...sized(0x13, 0x01), 1, 0, ...sized(...serverName)];
   const clientHello = { from: 'client', at, bytes: Uint8Array.from([22, 3, 1, ...sized(1, 0, ...sized(...hello))]) } as const;
   const reply = { from: 'server', at: at + 0.01, bytes: Uint8Array.from([23, 3, 3, ...sized(...Array(40).fill(7))]) } as const;
   const end = closedAt === null ? { closedBy: null } : ({ closedBy: 'server', closedAt } as const);
-  return { ...from('', [], { server: INGRESS, ...end }), says: isServed ? [clientHello, reply] : [clientHello] };
+  return { ...connectionFrom('', [], { server: INGRESS, ...end }), script: isServed ? [clientHello, reply] : [clientHello] };
 }
 
 const dropped = (name: string, ...times: number[]) => times.map((at) => named(name, at, at + 0.1, false));
@@ -206,7 +206,7 @@ test('two brokers behind a shared address that stop together are two outages', a
 });
 
 test('the TLS server names of an address that refuses connections are one outage', async (t) => {
-  const talks = [named('b1.example', 1, 30), named('bootstrap.example', 2, 30), { ...refused, server: INGRESS }];
-  const found = (await findingsIn(talks)).filter(({ severity }) => severity === 'problem');
+  const connections = [named('b1.example', 1, 30), named('bootstrap.example', 2, 30), { ...refused, server: INGRESS }];
+  const found = (await findingsIn(connections)).filter(({ severity }) => severity === 'problem');
   t.like(found, { length: 1, 0: { code: 'broker-stopped', count: 2 } });
 });

@@ -100,10 +100,10 @@ test("the count of a client's busiest minute is capped", (t) => {
 });
 
 test('past a limit the summary itself says so, and --strict exits with 3', async (t) => {
-  const says = Array.from({ length: MAX_STORE_TEXT / 30_000 + 2 }, (_, n) =>
+  const script = Array.from({ length: MAX_STORE_TEXT / 30_000 + 2 }, (_, n) =>
     describe(n, 'topic:orders', [], { clientId: `${n}`.padEnd(30_000) }),
   );
-  const path = scratchFile(t, 'many.pcap', captureOf({ says }));
+  const path = scratchFile(t, 'many.pcap', captureOf({ script }));
   const { code, stdout, stderr } = await runCli(['summary', '--strict', '-f', 'table', '--rows', 'finding', path]);
   t.is(code, 3);
   t.regex(stdout, /A limit was reached, so findings may be missing\.\s+The\s+analysis\s+dropped\s+\d+\s+clients/);

@@ -2,7 +2,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { summary } from '../../../src/index.ts';
 import { bigEndian, concat, ethernet, ipv4, pcapFile, udp } from '../../helpers/packets.ts';
-import { captureOf, metadata, type Said } from '../lab.ts';
+import { captureOf, metadata, type ScriptedExchange } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { fetch } from '../traffic-lab.ts';
 
@@ -23,9 +23,9 @@ function packet(message: Uint8Array, second: number) {
 }
 
 /** Metadata that advertises the name, then DNS responses 10 seconds apart. */
-function captured(messages: readonly Uint8Array[], ...more: Said[]): Uint8Array {
+function captured(messages: readonly Uint8Array[], ...more: ScriptedExchange[]): Uint8Array {
   const packets = messages.map((message, index) => packet(message, 10 + 10 * index));
-  return concat(captureOf({ says: [metadata(1, [[1, NAME, 9092]]), ...more] }), pcapFile(packets).subarray(FILE_HEADER_BYTES));
+  return concat(captureOf({ script: [metadata(1, [[1, NAME, 9092]]), ...more] }), pcapFile(packets).subarray(FILE_HEADER_BYTES));
 }
 
 const failure = response(NAME, NXDOMAIN);
@@ -69,7 +69,7 @@ for (const [title, resolvedAt, failedAt, expected] of [
 ] as const) {
   test(`the error of a second name server ${title}`, async (t) => {
     const [before, after] = resolvedAt === 0 ? [[packet(success, 0)], []] : [[], [packet(success, resolvedAt)]];
-    const kafka = captureOf({ says: [metadata(1, [[1, NAME, 9092]])] });
+    const kafka = captureOf({ script: [metadata(1, [[1, NAME, 9092]])] });
     const rest = pcapFile([...after, packet(failure, failedAt)]);
     const findings = await findingsIn(concat(pcapFile(before), kafka.subarray(FILE_HEADER_BYTES), rest.subarray(FILE_HEADER_BYTES)));
     t.deepEqual(

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { summary, trace, traffic } from '../../../src/index.ts';
-import { alter, captureOf, type Raw, type Said, type Talk } from '../lab.ts';
+import { alter, captureOf, type Raw, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
 
 const [CLIENT, PROXY, BROKER] = ['203.0.113.7', '10.0.0.5', '10.0.0.1:9092'];
@@ -9,7 +9,7 @@ const REQUESTS = 20;
 const header = (at: number): Raw => ({ from: 'client', at, bytes: Buffer.from(`PROXY TCP4 ${CLIENT} ${PROXY} 40000 9092\r\n`) });
 
 /** A Produce each second, `delay` later than the client sent it. */
-function produces(delay: number, change: (index: number) => Partial<Said> = () => ({})): Said[] {
+function produces(delay: number, change: (index: number) => Partial<ScriptedExchange> = () => ({})): ScriptedExchange[] {
   return Array.from({ length: REQUESTS }, (_, index) => ({
     ...produce(index + delay, { 'orders-0': { records: [batch(5, { valueBytes: 10 + index })], baseOffset: 5 * index } }),
     clientId: 'shop',
@@ -19,39 +19,40 @@ function produces(delay: number, change: (index: number) => Partial<Said> = () =
   }));
 }
 
-const clientLeg: Talk = { client: `${CLIENT}:40000`, server: `${PROXY}:9092`, says: produces(0) };
-const brokerLeg: Talk = { client: `${PROXY}:50000`, server: BROKER, says: produces(0.001) };
-const withHeader: Talk = { client: '10.1.0.5:50000', server: BROKER, says: [header(0.001), ...brokerLeg.says] };
+const clientLeg: ScriptedConnection = { client: `${CLIENT}:40000`, server: `${PROXY}:9092`, script: produces(0) };
+const brokerLeg: ScriptedConnection = { client: `${PROXY}:50000`, server: BROKER, script: produces(0.001) };
+const withHeader: ScriptedConnection = { client: '10.1.0.5:50000', server: BROKER, script: [header(0.001), ...brokerLeg.script] };
 
-const cases: readonly (readonly [title: string, talks: readonly Talk[], requests: Readonly<Record<string, number>>])[] = [
-  ['both legs count once', [clientLeg, brokerLeg], { [CLIENT]: REQUESTS }],
-  ['both legs count once by a PROXY header, whatever address the proxy sends from', [clientLeg, withHeader], { [CLIENT]: REQUESTS }],
+const cases: readonly (readonly [title: string, connections: readonly ScriptedConnection[], requests: Readonly<Record<string, number>>])[] =
   [
-    // Without a SYN a request is known only with its response, which the broker's leg has first.
-    'both legs count once after the first exchange in a capture that began late',
-    [clientLeg, brokerLeg].map((leg) => ({ ...leg, handshake: false })),
-    { [CLIENT]: REQUESTS, [PROXY]: 1 },
-  ],
-  [
-    'a client on another host that sends the same requests is no proxy',
-    [clientLeg, { ...brokerLeg, client: '10.0.0.6:50000' }],
-    { [CLIENT]: REQUESTS, '10.0.0.6': REQUESTS },
-  ],
-  [
-    "a client on the server's host is no proxy if its requests come after the responses",
-    [clientLeg, { ...brokerLeg, says: produces(0.5, () => ({ takes: 0.001 })) }],
-    { [CLIENT]: REQUESTS, [PROXY]: REQUESTS },
-  ],
-  [
-    "a client on the server's host counts from the first request that differs",
-    [clientLeg, { ...brokerLeg, says: produces(0.001, (index) => ({ correlationId: 100 * index })) }],
-    { [CLIENT]: REQUESTS, [PROXY]: REQUESTS - 1 },
-  ],
-];
+    ['both legs count once', [clientLeg, brokerLeg], { [CLIENT]: REQUESTS }],
+    ['both legs count once by a PROXY header, whatever address the proxy sends from', [clientLeg, withHeader], { [CLIENT]: REQUESTS }],
+    [
+      // Without a SYN a request is known only with its response, which the broker's leg has first.
+      'both legs count once after the first exchange in a capture that began late',
+      [clientLeg, brokerLeg].map((leg) => ({ ...leg, handshake: false })),
+      { [CLIENT]: REQUESTS, [PROXY]: 1 },
+    ],
+    [
+      'a client on another host that sends the same requests is no proxy',
+      [clientLeg, { ...brokerLeg, client: '10.0.0.6:50000' }],
+      { [CLIENT]: REQUESTS, '10.0.0.6': REQUESTS },
+    ],
+    [
+      "a client on the server's host is no proxy if its requests come after the responses",
+      [clientLeg, { ...brokerLeg, script: produces(0.5, () => ({ takes: 0.001 })) }],
+      { [CLIENT]: REQUESTS, [PROXY]: REQUESTS },
+    ],
+    [
+      "a client on the server's host counts from the first request that differs",
+      [clientLeg, { ...brokerLeg, script: produces(0.001, (index) => ({ correlationId: 100 * index })) }],
+      { [CLIENT]: REQUESTS, [PROXY]: REQUESTS - 1 },
+    ],
+  ];
 
-for (const [title, talks, requests] of cases) {
+for (const [title, connections, requests] of cases) {
   test(title, async (t) => {
-    const flows = (await traffic(captureOf(...talks))).filter((row) => row.type === 'flow');
+    const flows = (await traffic(captureOf(...connections))).filter((row) => row.type === 'flow');
     t.deepEqual(Object.fromEntries(flows.map((flow) => [flow.client.split(':')[0], flow.requests])), requests);
   });
 }
@@ -75,8 +76,8 @@ test("--server chooses the broker's leg", async (t) => {
 
 test('a finding names the source in the PROXY header, and its client member stays the TCP peer', async (t) => {
   const change = { ...alter(1, 'topic:orders', [['segment.ms', 0, '60000']]), clientId: 'adminclient-1' };
-  const finding = (await summary(captureOf({ ...withHeader, says: [header(0), change] }))).find((row) => row.type === 'finding');
+  const finding = (await summary(captureOf({ ...withHeader, script: [header(0), change] }))).find((row) => row.type === 'finding');
   t.is(finding?.client, withHeader.client);
   t.regex(finding?.text ?? '', /203\.0\.113\.7/);
-  t.like(await trace(captureOf({ ...withHeader, says: [header(0), change] })), [{ client: withHeader.client, clientHost: CLIENT }]);
+  t.like(await trace(captureOf({ ...withHeader, script: [header(0), change] })), [{ client: withHeader.client, clientHost: CLIENT }]);
 });

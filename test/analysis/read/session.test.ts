@@ -92,7 +92,10 @@ for (const [sessionLifetimeMs, errorCode, lifetimeMillis] of [
   test(`a login that the broker answers with error ${errorCode} and ${sessionLifetimeMs} ms lasts ${lifetimeMillis ?? 'without end'}`, async (t) => {
     let told: number | undefined;
     const login = saslAuthenticate(2, '\0ann\0pass', '', errorCode);
-    const says = [saslHandshake(1, 'PLAIN'), { ...login, response: { ...login.response, sessionLifetimeMs: sessionLifetimeMs as number } }];
+    const script = [
+      saslHandshake(1, 'PLAIN'),
+      { ...login, response: { ...login.response, sessionLifetimeMs: sessionLifetimeMs as number } },
+    ];
     const reader = new ClusterReader(
       [
         {
@@ -103,7 +106,7 @@ for (const [sessionLifetimeMs, errorCode, lifetimeMillis] of [
       ],
       new Scope(null),
     );
-    await observe([captureOf({ says })], reader);
+    await observe([captureOf({ script })], reader);
     t.is(told, lifetimeMillis);
   });
 }

@@ -4,30 +4,30 @@ import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
 import { quotaKeys } from '../../../src/protocol/schema/quotas.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { aclChange, exchange, from, OK, quota } from '../cluster-lab.ts';
-import { captureOf, describe, type Said, type Talk } from '../lab.ts';
+import { aclChange, connectionFrom, exchange, OK, quota } from '../cluster-lab.ts';
+import { captureOf, describe, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
 import { findingsIn } from './scene.ts';
 import { wordingFaults } from './wording.ts';
 
 const [DENIED, KEY] = [29, 'producer_byte_rate'];
 const DENY = { permissionType: 2 };
-const ops = (...says: Said[]) => from('ops', says);
+const ops = (...script: ScriptedExchange[]) => connectionFrom('ops', script);
 const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(2, { valueBytes: 1500 })], errorCode } });
-const throttled = from('shop', [{ ...write(3), response: { ...write(3).response, throttleTimeMs: 4000 } }]);
-const refused = from('shop', [write(3, DENIED)]);
-const stopped = from('shop', [write(1), write(3, DENIED)]);
+const throttled = connectionFrom('shop', [{ ...write(3), response: { ...write(3).response, throttleTimeMs: 4000 } }]);
+const refused = connectionFrom('shop', [write(3, DENIED)]);
+const stopped = connectionFrom('shop', [write(1), write(3, DENIED)]);
 const listed = (fields: EncodableStruct, at = 0) => aclChange(at, 'DescribeAcls', fields);
 
 /** A DescribeClientQuotas with one quota. It asks for all of them, or only for those of this type. */
-function listedQuota(at: number, entityType: string, entityName: string | null, value: number, isAll = true): Said {
+function listedQuota(at: number, entityType: string, entityName: string | null, value: number, isAll = true): ScriptedExchange {
   const components = isAll ? [] : [{ entityType, matchType: 2, match: null }];
   const entries = [{ entity: [{ entityType, entityName }], values: [{ key: KEY, value }] }];
   return exchange(at, 'DescribeClientQuotas', 1, { components, strict: !isAll }, { entries, ...OK });
 }
 
 /** The pattern is matched against `code: text` of the findings, one a line. */
-const cases: readonly (readonly [about: string, talks: Talk[], said: RegExp, isBlamed: boolean])[] = [
+const cases: readonly (readonly [about: string, connections: ScriptedConnection[], scripted: RegExp, isBlamed: boolean])[] = [
   [
     'a default user precedes a new quota of a client id',
     [ops(quota(2, KEY, 100), listedQuota(60, 'user', null, 2048, false)), throttled],
@@ -114,15 +114,15 @@ const cases: readonly (readonly [about: string, talks: Talk[], said: RegExp, isB
   ],
 ];
 
-for (const [about, talks, said, isBlamed] of cases) {
+for (const [about, connections, scripted, isBlamed] of cases) {
   test(`ACLs and quotas: ${about}`, async (t) => {
-    const findings = await findingsIn(talks);
+    const findings = await findingsIn(connections);
     t.regex(
       findings
         .map(({ code, text }) => `${code}: ${text}`)
         .sort()
         .join('\n'),
-      new RegExp(said, 'm'),
+      new RegExp(scripted, 'm'),
     );
     t.is(
       findings.some(({ code }) => code === 'change-broke-requests'),
@@ -168,8 +168,8 @@ test('explain knows each key of a quota', async (t) => {
 
 test('listings beyond MAX_LISTINGS are dropped and reported, and repetitions take no room', async (t) => {
   const dropped = async (rateOf: (index: number) => number) => {
-    const says = Array.from({ length: MAX_LISTINGS + 2 }, (_, index) => listedQuota(index, 'user', 'ann', rateOf(index)));
-    const path = scratchFile(t, 'listings.pcap', captureOf(from('ui', says)));
+    const script = Array.from({ length: MAX_LISTINGS + 2 }, (_, index) => listedQuota(index, 'user', 'ann', rateOf(index)));
+    const path = scratchFile(t, 'listings.pcap', captureOf(connectionFrom('ui', script)));
     const { stdout } = await runCli(['timeline', '-q', '--key', 'retention.ms', path]);
     return /(\d+) lists of quotas were dropped/.exec(String(stdout))?.[1];
   };

@@ -1,24 +1,24 @@
-import { exchange, from, orders, unanswered } from '../cluster-lab.ts';
-import { describe, type Talk } from '../lab.ts';
+import { connectionFrom, exchange, ordersMetadata, unanswered } from '../cluster-lab.ts';
+import { describe, type ScriptedConnection } from '../lab.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
 
 const BROKER_3 = '10.0.0.3:9092';
 /** Shows the brokers, and keeps the capture going. */
-const monitor = from('monitor', [orders(0), orders(60)]);
+const monitor = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(60)]);
 const write = (at: number, takes = 0.001, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } }, { takes });
 const poll = (at: number, maxWaitMs = 500, replicaId = -1) => fetch(at, {}, {}, { fields: { maxWaitMs, replicaId } });
 const closedAt = (at: number, closedBy: 'client' | 'server' = 'server') =>
-  ['a', 'b', 'c'].map((id) => from(id, [orders(at - 5)], { server: BROKER_3, closedBy, closedAt: at }));
-const refusedAt = (at: number) => from('a', [], { server: BROKER_3, syn: 'refused', closedAt: at });
+  ['a', 'b', 'c'].map((id) => connectionFrom(id, [ordersMetadata(at - 5)], { server: BROKER_3, closedBy, closedAt: at }));
+const refusedAt = (at: number) => connectionFrom('a', [], { server: BROKER_3, syn: 'refused', closedAt: at });
 const servedAt = (...times: number[]) =>
-  from(
+  connectionFrom(
     'a',
-    times.map((at) => orders(at)),
+    times.map((at) => ordersMetadata(at)),
     { server: BROKER_3 },
   );
 const heartbeat = (wantShutDown: boolean) =>
-  from(
+  connectionFrom(
     '3',
     [
       exchange(
@@ -31,16 +31,17 @@ const heartbeat = (wantShutDown: boolean) =>
     ],
     { server: '10.0.0.7:9093' },
   );
-const follower = (times: number[], more: Partial<Talk> = { closedBy: null }) =>
-  from(
+const follower = (times: number[], more: Partial<ScriptedConnection> = { closedBy: null }) =>
+  connectionFrom(
     'f',
     times.map((at) => poll(at, 500, 3)),
     more,
   );
 const steadily = Array.from({ length: 30 }, (_, index) => 2 * index + 1);
-const heldBack = from('shop', [write(1), write(6, 10)]);
+const heldBack = connectionFrom('shop', [write(1), write(6, 10)]);
 const waiting = [describe(1, 'topic:orders', []), unanswered(describe(2, 'topic:orders', []))];
-const minIsr = (value: string) => from('ops', [orders(0), describe(1, 'topic:orders', [{ key: 'min.insync.replicas', value }])]);
+const minIsr = (value: string) =>
+  connectionFrom('ops', [ordersMetadata(0), describe(1, 'topic:orders', [{ key: 'min.insync.replicas', value }])]);
 const stoppedTwice = [monitor, ...closedAt(10), refusedAt(11), ...closedAt(30), refusedAt(31), servedAt(40)];
 
 export const brokerScenes: readonly Scene[] = [
@@ -48,115 +49,121 @@ export const brokerScenes: readonly Scene[] = [
     code: 'broker-stopped',
     about: 'closes all connections and refuses the next, unlike one that goes on accepting',
     trigger: [monitor, ...closedAt(10), refusedAt(12), servedAt(20)],
-    says: /^problem: Broker 3 stopped \| Broker 3 \(10.0.0.3:9092\) closed all .* 1 connection attempt failed\. The broker was back within 10 s\.$/,
+    script:
+      /^problem: Broker 3 stopped \| Broker 3 \(10.0.0.3:9092\) closed all .* 1 connection attempt failed\. The broker was back within 10 s\.$/,
     nearMiss: [monitor, ...closedAt(10), servedAt(12)],
   },
   {
     code: 'broker-stopped',
     about: 'stays down, unlike one that keeps a connection',
     trigger: [monitor, ...closedAt(10), refusedAt(12)],
-    says: /^problem: .* The broker was not seen again\.$/,
+    script: /^problem: .* The broker was not seen again\.$/,
     nearMiss: [monitor, ...closedAt(10), refusedAt(12), servedAt(4, 30)],
   },
   {
     code: 'broker-stopped',
     about: 'a second and shorter stop does not hide the first, and clients that leave are none',
     trigger: stoppedTwice,
-    says: /^problem: .* was back within 15 s\.$/,
+    script: /^problem: .* was back within 15 s\.$/,
     nearMiss: [monitor, ...closedAt(10, 'client')],
   },
   {
     code: 'broker-stopped',
     about: 'a second and longer stop is reported too',
     trigger: [...stoppedTwice.slice(0, -1), servedAt(55)],
-    says: /^problem: .* was back within 25 s\.$/,
+    script: /^problem: .* was back within 25 s\.$/,
     nearMiss: [monitor, refusedAt(31), servedAt(55)],
   },
   {
     code: 'broker-stopped',
     about: 'a controlled shutdown is a notice',
     trigger: [monitor, heartbeat(true), ...closedAt(10), refusedAt(12), servedAt(20)],
-    says: /^notice: Broker 3 .* controlled shutdown\. The broker was back within 12 s\.$/,
+    script: /^notice: Broker 3 .* controlled shutdown\. The broker was back within 12 s\.$/,
     nearMiss: [monitor, heartbeat(false)],
   },
   {
     code: 'broker-stopped',
     about: "the handover shows without the controller's traffic",
-    trigger: [monitor, from('shop', [write(8, 0.001, 6)], { server: BROKER_3 }), ...closedAt(10), refusedAt(12)],
-    says: /^notice: Broker 3 .* controlled shutdown/,
-    nearMiss: [monitor, from('shop', [write(8, 0.001, 6)], { server: BROKER_3 })],
+    trigger: [monitor, connectionFrom('shop', [write(8, 0.001, 6)], { server: BROKER_3 }), ...closedAt(10), refusedAt(12)],
+    script: /^notice: Broker 3 .* controlled shutdown/,
+    nearMiss: [monitor, connectionFrom('shop', [write(8, 0.001, 6)], { server: BROKER_3 })],
   },
   {
     code: 'broker-stopped',
     about: 'seen from its leader, unlike a follower that leaves without holding anything up',
     trigger: [monitor, follower([1, 3, 5], {}), heldBack],
-    says: /^problem: Broker 3 .* stopped fetching as a follower .* One Produce request of client "shop" waited 10 s/,
+    script: /^problem: Broker 3 .* stopped fetching as a follower .* One Produce request of client "shop" waited 10 s/,
     also: ['answers-slow'],
-    nearMiss: [monitor, follower([1, 3, 5], {}), from('shop', [write(6)])],
+    nearMiss: [monitor, follower([1, 3, 5], {}), connectionFrom('shop', [write(6)])],
   },
   {
     code: 'broker-unresponsive',
     about: 'responds to nothing, unlike a leader that holds back only acks=all',
-    trigger: [monitor, heldBack, from('reader', [{ ...poll(6), takes: 10 }])],
-    says: /^problem: No response came from broker 1 for 10 s \| Broker 1 .* responded to nothing for 10 s.* Then the broker recovered\.$/,
-    nearMiss: [monitor, heldBack, from('other', [write(6, 10)])],
+    trigger: [monitor, heldBack, connectionFrom('reader', [{ ...poll(6), takes: 10 }])],
+    script: /^problem: No response came from broker 1 for 10 s \| Broker 1 .* responded to nothing for 10 s.* Then the broker recovered\.$/,
+    nearMiss: [monitor, heldBack, connectionFrom('other', [write(6, 10)])],
   },
   {
     code: 'broker-unresponsive',
     about: 'is named by its leadership where it is advertised by host name, and a long poll is no freeze',
-    trigger: [from('m', [orders(0, { host: 'kafka-N' })]), heldBack, from('reader', [{ ...poll(6), takes: 10 }])],
-    says: /^problem: .* \| Broker 1 \(10.0.0.1:9092\)/,
-    nearMiss: [monitor, heldBack, from('reader', [{ ...poll(6, 10_000), takes: 10 }])],
+    trigger: [
+      connectionFrom('m', [ordersMetadata(0, { host: 'kafka-N' })]),
+      heldBack,
+      connectionFrom('reader', [{ ...poll(6), takes: 10 }]),
+    ],
+    script: /^problem: .* \| Broker 1 \(10.0.0.1:9092\)/,
+    nearMiss: [monitor, heldBack, connectionFrom('reader', [{ ...poll(6, 10_000), takes: 10 }])],
   },
   {
     code: 'broker-unresponsive',
     about: 'a silent follower is blamed, not its leader',
     trigger: [monitor, follower(steadily.filter((at) => at < 6 || at > 24)), heldBack],
-    says: /^problem: Broker 3 .* was silent as a follower for 20 s/,
+    script: /^problem: Broker 3 .* was silent as a follower for 20 s/,
     also: ['answers-slow'],
     nearMiss: [monitor, follower(steadily), heldBack],
   },
   {
     code: 'isr-shrunk',
     about: 'a replica leaves, unlike one that is reassigned',
-    trigger: [monitor, from('ui', [orders(10, { isrNodes: [1, 2] })])],
-    says: 'notice: 1 partition was under-replicated while broker 3 was out of sync | Broker 3 left the ISR of partition 0 of topic "orders". It rejoined the ISR later.',
-    nearMiss: [from('ui', [orders(0), orders(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
+    trigger: [monitor, connectionFrom('ui', [ordersMetadata(10, { isrNodes: [1, 2] })])],
+    script:
+      'notice: 1 partition was under-replicated while broker 3 was out of sync | Broker 3 left the ISR of partition 0 of topic "orders". It rejoined the ISR later.',
+    nearMiss: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
   },
   {
     code: 'isr-shrunk',
     about: 'is a problem where acks=all waited for it',
-    trigger: [monitor, heldBack, from('ui', [orders(17, { isrNodes: [1, 2] })])],
-    says: /^problem: .* \| Broker 3 left the ISR .* One Produce request of client "shop" waited 10 s\.$/,
+    trigger: [monitor, heldBack, connectionFrom('ui', [ordersMetadata(17, { isrNodes: [1, 2] })])],
+    script: /^problem: .* \| Broker 3 left the ISR .* One Produce request of client "shop" waited 10 s\.$/,
     also: ['answers-slow'],
     nearMiss: [monitor, heldBack],
   },
   {
     code: 'leader-changed',
     about: "a higher epoch, unlike a stale broker's lower one",
-    trigger: [from('ui', [orders(0), orders(9, { leaderId: 2, leaderEpoch: 1 })])],
-    says: /^notice: .* got a new leader \| The leadership of partition 0 of topic "orders" moved from broker 1 to broker 2\.$/,
-    nearMiss: [from('ui', [orders(0, { leaderEpoch: 2 }), orders(9, { leaderId: 2, leaderEpoch: 1 })])],
+    trigger: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(9, { leaderId: 2, leaderEpoch: 1 })])],
+    script: /^notice: .* got a new leader \| The leadership of partition 0 of topic "orders" moved from broker 1 to broker 2\.$/,
+    nearMiss: [connectionFrom('ui', [ordersMetadata(0, { leaderEpoch: 2 }), ordersMetadata(9, { leaderId: 2, leaderEpoch: 1 })])],
   },
   {
     code: 'leader-changed',
     about: 'no leader is a problem',
-    trigger: [from('ui', [orders(0), orders(9, { leaderId: -1, leaderEpoch: 1 })])],
-    says: /^problem: Partition 0 of topic "orders" went offline \| .* had no leader\. The last leader was broker 1\.$/,
+    trigger: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(9, { leaderId: -1, leaderEpoch: 1 })])],
+    script: /^problem: Partition 0 of topic "orders" went offline \| .* had no leader\. The last leader was broker 1\.$/,
     nearMiss: [monitor],
   },
   {
     code: 'answers-slow',
     about: 'five late responses, unlike long polls',
     trigger: [
-      from(
+      connectionFrom(
         'shop',
         [1, 4, 7, 10, 13].map((at) => write(at, 2)),
       ),
     ],
-    says: /^notice: .* \| 5 responses to Produce from broker 10.0.0.1:9092 came late, by up to 2 s\. .* a follower may be/,
+    script: /^notice: .* \| 5 responses to Produce from broker 10.0.0.1:9092 came late, by up to 2 s\. .* a follower may be/,
     nearMiss: [
-      from(
+      connectionFrom(
         'shop',
         [1, 4, 7, 10, 13].map((at) => ({ ...poll(at, 2000), takes: 2 })),
       ),
@@ -165,29 +172,34 @@ export const brokerScenes: readonly Scene[] = [
   {
     code: 'given-up',
     about: 'after 30 seconds, unlike at once',
-    trigger: [monitor, from('tool', waiting, { closedAt: 32 })],
-    says: /^problem: Client "tool" gave up .* \| One DescribeConfigs request .* from broker 1 \(10.0.0.1:9092\)\. .* after waiting 30 s\.$/,
-    nearMiss: [monitor, from('tool', waiting)],
+    trigger: [monitor, connectionFrom('tool', waiting, { closedAt: 32 })],
+    script:
+      /^problem: Client "tool" gave up .* \| One DescribeConfigs request .* from broker 1 \(10.0.0.1:9092\)\. .* after waiting 30 s\.$/,
+    nearMiss: [monitor, connectionFrom('tool', waiting)],
   },
   {
     code: 'given-up',
     about: 'mid-connection, with the broker on the higher port',
-    trigger: [from('tool', waiting, { closedAt: 32, handshake: false, server: '10.0.0.1:60000' })],
-    says: /^problem: Client "tool" gave up .* after 30 s/,
-    nearMiss: [from('tool', waiting, { closedAt: 32, handshake: false, server: '10.0.0.1:60000', closedBy: 'server' })],
+    trigger: [connectionFrom('tool', waiting, { closedAt: 32, handshake: false, server: '10.0.0.1:60000' })],
+    script: /^problem: Client "tool" gave up .* after 30 s/,
+    nearMiss: [connectionFrom('tool', waiting, { closedAt: 32, handshake: false, server: '10.0.0.1:60000', closedBy: 'server' })],
   },
   {
     code: 'answer-overdue',
     about: "unlike a request behind the client's own long poll",
-    trigger: [monitor, from('tool', waiting, { closedBy: null })],
-    says: /^problem: .* \| One DescribeConfigs request of client "tool" had no response by the end .* broker 1 \(10.0.0.1:9092\) had lasted 58 s\.$/,
-    nearMiss: [monitor, from('tool', [orders(1), unanswered(poll(50, 10_000)), unanswered(orders(51))], { closedBy: null })],
+    trigger: [monitor, connectionFrom('tool', waiting, { closedBy: null })],
+    script:
+      /^problem: .* \| One DescribeConfigs request of client "tool" had no response by the end .* broker 1 \(10.0.0.1:9092\) had lasted 58 s\.$/,
+    nearMiss: [
+      monitor,
+      connectionFrom('tool', [ordersMetadata(1), unanswered(poll(50, 10_000)), unanswered(ordersMetadata(51))], { closedBy: null }),
+    ],
   },
   {
     code: 'replicas-short',
     about: 'more than there are',
     trigger: [minIsr('4')],
-    says:
+    script:
       'notice: Config min.insync.replicas of topic "orders" exceeds the replication factor | ' +
       `Topic "orders" has only 3 replicas, but min.insync.replicas is 4 (the broker's default). ` +
       'Brokers before Kafka 3.7 refuse writes with acks=all to such a topic.',

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { aclChange, exchange, from, OK, orders, unanswered } from '../cluster-lab.ts';
-import { alter, describe, type Said, type Talk, timeAt } from '../lab.ts';
+import { aclChange, connectionFrom, exchange, OK, ordersMetadata, unanswered } from '../cluster-lab.ts';
+import { alter, describe, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
 import { batch, commit, fetch, produce } from '../traffic-lab.ts';
 import { findingsIn } from './scene.ts';
 
@@ -8,34 +8,34 @@ const [OUT_OF_RANGE, UNKNOWN_TOPIC, TOO_FEW_REPLICAS, CONCURRENT, ID_DENIED, INV
 const BY_ID = { version: 13 };
 const BROKER_3 = '10.0.0.3:9092';
 
-const during = (first: number, last: number, make: (at: number) => Said) =>
+const during = (first: number, last: number, make: (at: number) => ScriptedExchange) =>
   Array.from({ length: last - first + 1 }, (_, index) => make(first + index));
-const changed = (said: Said, fields: Said['request']): Said => ({
-  ...said,
-  request: { ...said.request, ...fields },
-  response: { ...said.response, ...fields },
+const changed = (scripted: ScriptedExchange, fields: ScriptedExchange['request']): ScriptedExchange => ({
+  ...scripted,
+  request: { ...scripted.request, ...fields },
+  response: { ...scripted.response, ...fields },
 });
-const ops = (...says: Said[]) => from('ops', says);
-const shop = (...says: Said[]) => from('shop', says, { handshake: false });
+const ops = (...script: ScriptedExchange[]) => connectionFrom('ops', script);
+const shop = (...script: ScriptedExchange[]) => connectionFrom('shop', script, { handshake: false });
 const set = (at: number, key: string, value: string, topic = 'orders') => alter(at, `topic:${topic}`, [[key, 0, value]]);
 const has = (key: string, value: string) => describe(0, 'topic:orders', [{ key, value, source: 1 }]);
-const write = (at: number, errorCode = 0, more: Partial<Said> = {}) =>
+const write = (at: number, errorCode = 0, more: Partial<ScriptedExchange> = {}) =>
   produce(at, { 'orders-0': { records: [batch(1)], errorCode, baseOffset: at } }, more);
 const read = (at: number, errorCode = 0) => fetch(at, { 'orders-0': { fetchOffset: 1 } }, { 'orders-0': { errorCode } }, BY_ID);
 const committed = commit(1.5, 'billing', { 'orders-0': { committedOffset: 1 } });
 
-const monitor = from('monitor', [orders(0), orders(60)]);
-const byName = (...says: Said[]) => from('monitor', [orders(0, { host: 'kafka-N' }), ...says, write(60)]);
+const monitor = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(60)]);
+const byName = (...script: ScriptedExchange[]) => connectionFrom('monitor', [ordersMetadata(0, { host: 'kafka-N' }), ...script, write(60)]);
 const stopped = [
-  from('a', [describe(5, 'topic:orders', [])], { server: BROKER_3, closedBy: 'server', closedAt: 10 }),
-  from('a', [], { server: BROKER_3, syn: 'refused', closedAt: 12 }),
+  connectionFrom('a', [describe(5, 'topic:orders', [])], { server: BROKER_3, closedBy: 'server', closedAt: 10 }),
+  connectionFrom('a', [], { server: BROKER_3, syn: 'refused', closedAt: 12 }),
 ];
 const follower = (first: number, last: number, replicaId = 3) =>
-  from(
+  connectionFrom(
     'follower',
     during(first, last, (at) => fetch(at, {}, {}, { fields: { replicaId } })),
   );
-const shutdown = from(
+const shutdown = connectionFrom(
   '3',
   [
     exchange(
@@ -49,8 +49,8 @@ const shutdown = from(
   { server: '10.0.0.7:9093' },
 );
 
-const leavesIsr = from('monitor', [orders(0), orders(15, { isrNodes: [1, 2] })]);
-const ignored = ['a', 'b'].map((id) => from(id, [unanswered(write(1))], { server: BROKER_3, closedBy: null }));
+const leavesIsr = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(15, { isrNodes: [1, 2] })]);
+const ignored = ['a', 'b'].map((id) => connectionFrom(id, [unanswered(write(1))], { server: BROKER_3, closedBy: null }));
 
 const compact = set(2, 'cleanup.policy', 'compact');
 const keyless = (at: number) => shop(write(1, 0, BY_ID), write(at, INVALID_RECORD, BY_ID));
@@ -61,11 +61,11 @@ const userQuota = exchange(2, 'AlterClientQuotas', 1, { entries }, { entries });
 const throttled = shop(write(1), changed(write(4), { throttleTimeMs: 900 }));
 const minIsr = (value: string) => [set(2, 'min.insync.replicas', '3'), set(20, 'min.insync.replicas', value)];
 const underMinIsr = shop(write(1), write(11, TOO_FEW_REPLICAS), write(19, TOO_FEW_REPLICAS), write(21));
-const overtaken = from('reader', [read(1), committed, read(200, OUT_OF_RANGE)]);
+const overtaken = connectionFrom('reader', [read(1), committed, read(200, OUT_OF_RANGE)]);
 const steadyWriter = shop(...during(1, 40, write));
 
 /** The findings that stand under no other, in order, each as `code: text`. */
-const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> = {
+const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ...RegExp[]]>> = {
   'transactions that cannot complete are symptoms of a stopped broker': [
     [monitor, ...stopped, shop(write(3, CONCURRENT), write(4), ...during(11, 25, (at) => write(at, CONCURRENT)))],
     /^broker-stopped/,
@@ -75,7 +75,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
     /^broker-stopped.* waited 11.5 s/,
   ],
   "refusals at a stopped broker's other listener are its symptoms": [
-    [monitor, ...stopped, from('a', [], { server: '10.0.0.3:9093', syn: 'refused', closedAt: 13 })],
+    [monitor, ...stopped, connectionFrom('a', [], { server: '10.0.0.3:9093', syn: 'refused', closedAt: 13 })],
     /^broker-stopped/,
   ],
   'a broker that died before the capture refuses connections and leaves the ISR': [
@@ -87,7 +87,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   'a broker that follows again is back': [[monitor, ...stopped, follower(1, 10), follower(30, 60)], /back within 20 s\.$/],
   'a broker with a host name is the follower that vanished': [[byName(), ...stopped, follower(1, 10)], /^broker-stopped: Broker 3 /],
   'a broker with a host name is the replica that left the ISR': [
-    [byName(orders(20, { host: 'kafka-N', isrNodes: [1, 2] })), ...stopped],
+    [byName(ordersMetadata(20, { host: 'kafka-N', isrNodes: [1, 2] })), ...stopped],
     /^broker-stopped: Broker 3 /,
   ],
   'a broker stays unnamed where two followers vanished': [
@@ -95,7 +95,7 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
     /^broker-stopped: Broker 10.0.0.3/,
   ],
   'a shutdown under a raised min.insync.replicas is no crash, and the cure is no risk': [
-    [monitor, shutdown, follower(1, 9), ops(...minIsr('2')), underMinIsr, from('other', [write(9, 0, { takes: 11 })])],
+    [monitor, shutdown, follower(1, 9), ops(...minIsr('2')), underMinIsr, connectionFrom('other', [write(9, 0, { takes: 11 })])],
     /^change-broke-requests/,
     /^broker-stopped.* in a controlled shutdown/,
     /^config-changed/,
@@ -120,14 +120,14 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
     /^config-changed/,
   ],
   "a user's quota is the likely cause where the login was not captured": [
-    [from('ops', [userQuota], { server: BROKER_3 }), throttled],
+    [connectionFrom('ops', [userQuota], { server: BROKER_3 }), throttled],
     /^change-broke-requests.*not proven, because the login/,
   ],
   'not on a listener without logins': [[ops(userQuota), throttled], /^cluster-changed/, /^throttled/],
   'the first ACL of a transactional id locks its producer out': [
     [
       ops(aclChange(2, 'CreateAcls', { resourceType: 5, resourceName: 'tx', principal: 'User:ann' })),
-      shop(...[write(1), write(3, ID_DENIED)].map((said) => changed(said, { transactionalId: 'tx' }))),
+      shop(...[write(1), write(3, ID_DENIED)].map((scripted) => changed(scripted, { transactionalId: 'tx' }))),
     ],
     /^change-broke-requests/,
   ],
@@ -136,7 +136,10 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
     /^retention-cut/,
   ],
   'not if it was set afterwards': [[ops(set(210, 'retention.ms', '1000')), overtaken], /^records-passed-over/, /^config-changed/],
-  'a consumer that fetches by id and commits by name hangs': [[steadyWriter, from('reader', [read(1), committed])], /^consumer-stopped/],
+  'a consumer that fetches by id and commits by name hangs': [
+    [steadyWriter, connectionFrom('reader', [read(1), committed])],
+    /^consumer-stopped/,
+  ],
   'a backlog is a symptom of late responses that began after the producer did': [
     [
       shop(
@@ -153,8 +156,8 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
   'a missing topic is one finding for all APIs': [
     [
-      shop(...during(1, 9, (at) => orders(at, { errorCode: UNKNOWN_TOPIC }))),
-      from(
+      shop(...during(1, 9, (at) => ordersMetadata(at, { errorCode: UNKNOWN_TOPIC }))),
+      connectionFrom(
         'reader',
         during(1, 9, (at) => commit(at, 'billing', { 'orders-0': { committedOffset: 1, errorCode: UNKNOWN_TOPIC } })),
       ),
@@ -163,9 +166,9 @@ const cases: Readonly<Record<string, readonly [readonly Talk[], ...RegExp[]]>> =
   ],
 };
 
-for (const [about, [talks, ...expected]] of Object.entries(cases)) {
+for (const [about, [connections, ...expected]] of Object.entries(cases)) {
   test(about, async (t) => {
-    const causes = (await findingsIn(talks)).filter(({ causedBy }) => causedBy === null).map(({ code, text }) => `${code}: ${text}`);
+    const causes = (await findingsIn(connections)).filter(({ causedBy }) => causedBy === null).map(({ code, text }) => `${code}: ${text}`);
     t.is(causes.length, expected.length, causes.join('\n'));
     for (const [index, pattern] of expected.entries()) t.regex(causes[index] ?? '', pattern);
   });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { from, unanswered } from '../cluster-lab.ts';
+import { connectionFrom, unanswered } from '../cluster-lab.ts';
 import { describe } from '../lab.ts';
 import { findingsIn } from './scene.ts';
 
@@ -14,8 +14,8 @@ for (const [title, proxyHost, at, blamed] of [
 ] as const) {
   test(title, async (t) => {
     const findings = await findingsIn([
-      from('app', closedAt(30), { server: PROXY, closedBy: 'server', closedAt: 30.2 }),
-      from('proxy', closedAt(at), { client: `${proxyHost}:40000`, server: BROKER, closedBy: 'server' }),
+      connectionFrom('app', closedAt(30), { server: PROXY, closedBy: 'server', closedAt: 30.2 }),
+      connectionFrom('proxy', closedAt(at), { client: `${proxyHost}:40000`, server: BROKER, closedBy: 'server' }),
     ]);
     t.deepEqual(
       findings.map(({ code, server }) => `${code} ${server}`).sort(),

@@ -1,17 +1,21 @@
 import { create } from '../configs/topic-lab.ts';
-import { alter, describe, describeAll, envelope, metadata, replaceAll, type Said, type Talk } from '../lab.ts';
+import { alter, describe, describeAll, envelope, metadata, replaceAll, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import type { Scene } from './scene.ts';
 
 const [SET, DELETE, APPEND] = [0, 1, 2];
 const [OWN, STATIC, DEFAULT] = [1, 4, 5];
 const [hour, week] = ['3600000', '604800000'];
 
-const talk =
+const connection =
   (clientId: string, client: string, server = '10.0.0.1:9092') =>
-  (...says: readonly Said[]): Talk => ({ client, server, says: says.map((said) => ({ ...said, clientId })) });
-const ops = talk('ops', '10.0.0.8:40000');
-const oncall = talk('oncall', '10.0.0.7:40001');
-const atOtherBroker = talk('ui', '10.0.0.9:40002', '10.0.0.2:9092');
+  (...script: readonly ScriptedExchange[]): ScriptedConnection => ({
+    client,
+    server,
+    script: script.map((scripted) => ({ ...scripted, clientId })),
+  });
+const ops = connection('ops', '10.0.0.8:40000');
+const oncall = connection('oncall', '10.0.0.7:40001');
+const atOtherBroker = connection('ui', '10.0.0.9:40002', '10.0.0.2:9092');
 const nodes = metadata(0, [
   [1, '10.0.0.1', 9092],
   [2, '10.0.0.2', 9092],
@@ -32,17 +36,17 @@ const compactedAgainstDefault = (topic: string) => [
   ops(read(1, { 'cleanup.policy': 'compact' }, OWN, `topic:${topic}`), set(2, 'log.cleanup.policy', 'delete', 'broker:')),
 ];
 const topics = (length: number) => Array.from({ length }, (_, at) => `topic:t${at + 1}`);
-const forwarded = (said: Said): Talk => ({
+const forwarded = (scripted: ScriptedExchange): ScriptedConnection => ({
   client: '10.0.0.2:40003',
   server: '10.0.0.3:9093',
-  says: [envelope(said.at, { ...said, clientId: 'laptop' }, 'User:alice', [10, 0, 0, 6])],
+  script: [envelope(scripted.at, { ...scripted, clientId: 'laptop' }, 'User:alice', [10, 0, 0, 6])],
 });
 const COMPACT = { 'cleanup.policy': 'compact' };
 const EXISTS = { errorCode: 36 };
 const partitions = [
   { errorCode: 0, leaderEpoch: 0, offlineReplicas: [], partitionIndex: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1] },
 ];
-const onePartition: Said = {
+const onePartition: ScriptedExchange = {
   ...nodes,
   at: 2,
   version: 7,
@@ -61,7 +65,7 @@ export const configScenes: readonly Scene[] = [
     code: 'topic-differs',
     about: 'a topic that should be compacted exists with the default, not as wanted',
     trigger: [ops(create(1, COMPACT, EXISTS), read(2, { 'cleanup.policy': 'delete' }))],
-    says:
+    script:
       'problem: CreateTopics did not give topic "orders" the requested cleanup.policy | ' +
       'Client "ops" asked to create topic "orders", which already existed. ' +
       "The value of cleanup.policy was delete (Kafka's default) instead of compact. " +
@@ -72,7 +76,7 @@ export const configScenes: readonly Scene[] = [
     code: 'topic-differs',
     about: 'somebody else corrects it, not the client that asked',
     trigger: [ops(create(1, { 'retention.ms': hour }, EXISTS), retention(2, week)), oncall(set(9, 'retention.ms', hour))],
-    says:
+    script:
       'notice: CreateTopics did not give topic "orders" the requested retention.ms | ' +
       'Client "ops" asked to create topic "orders", which already existed. ' +
       "The value of retention.ms was 7 days (Kafka's default, corrected later) instead of 1 hour.",
@@ -83,7 +87,7 @@ export const configScenes: readonly Scene[] = [
     code: 'topic-differs',
     about: 'by a description from its own cluster, not from another',
     trigger: [ops(nodes, create(1, COMPACT, EXISTS)), atOtherBroker(read(2, { 'cleanup.policy': 'delete' }))],
-    says:
+    script:
       'problem: CreateTopics did not give topic "orders" the requested cleanup.policy | ' +
       'Client "ops" asked to create topic "orders", which already existed. ' +
       "The value of cleanup.policy was delete (Kafka's default) instead of compact. " +
@@ -97,7 +101,7 @@ export const configScenes: readonly Scene[] = [
     code: 'topic-differs',
     about: 'other partitions and replicas, unless they were left to the broker',
     trigger: [ops(create(1, {}, EXISTS, { numPartitions: 6, replicationFactor: 3 }), onePartition)],
-    says:
+    script:
       'notice: CreateTopics did not give topic "orders" the requested settings | ' +
       'Client "ops" asked to create topic "orders", which already existed. There was 1 partition instead of 6. ' +
       'There was 1 replica instead of 3.',
@@ -107,7 +111,7 @@ export const configScenes: readonly Scene[] = [
     code: 'topic-differs',
     about: 'a service gives a new topic other replicas than it was asked for',
     trigger: [ops(create(1, {}, { replicationFactor: 3 }, { replicationFactor: 1 }))],
-    says:
+    script:
       'notice: CreateTopics did not give topic "orders" the requested replication factor | ' +
       'Client "ops" created topic "orders", but did not get what it asked for. There were 3 replicas instead of 1.',
     nearMiss: [ops(create(1, {}, { replicationFactor: 3 }, { replicationFactor: 3 }))],
@@ -116,7 +120,7 @@ export const configScenes: readonly Scene[] = [
     code: 'config-overridden',
     about: "a topic's own value hides a new default, unless it is deleted",
     trigger: [ops(retention(1, hour, OWN), set(2, 'log.retention.ms', week, 'broker:'))],
-    says:
+    script:
       'notice: The new default of log.retention.ms has no effect on topic "orders" | ' +
       'Client "ops" set log.retention.ms of all brokers to 7 days. ' +
       'This has no effect on topic "orders", whose own retention.ms of 1 hour overrides the default.',
@@ -128,7 +132,7 @@ export const configScenes: readonly Scene[] = [
       code: 'config-overridden',
       about: `a compacted topic is told to keep its override, and ${own} is not reported`,
       trigger: compactedAgainstDefault('connect-offsets'),
-      says:
+      script:
         'notice: The new default of log.cleanup.policy has no effect on topic "connect-offsets" | ' +
         'Client "ops" set log.cleanup.policy of all brokers to delete. ' +
         'This has no effect on topic "connect-offsets", whose own cleanup.policy of compact overrides the default. ' +
@@ -141,7 +145,7 @@ export const configScenes: readonly Scene[] = [
     code: 'config-overridden',
     about: "a broker's dynamic value hides that of all brokers, its static one doesn't",
     trigger: [ops(read(1, { 'num.io.threads': '4' }, 2, 'broker:1'), set(2, 'num.io.threads', '8', 'broker:'))],
-    says:
+    script:
       'notice: The new default of num.io.threads has no effect on broker 1 | Client "ops" set num.io.threads of all brokers to 8. ' +
       'This has no effect on broker 1, whose own num.io.threads of 4 overrides the default.',
     also: ['config-changed'],
@@ -151,7 +155,7 @@ export const configScenes: readonly Scene[] = [
     code: 'change-without-effect',
     about: "a topic's key on the brokers, not a vendor's",
     trigger: [ops(set(1, 'max.message.bytes', '5000000', 'broker:'))],
-    says:
+    script:
       'problem: Setting max.message.bytes on all brokers had no effect | ' +
       'Client "ops" set max.message.bytes of all brokers, with no effect. ' +
       'The key max.message.bytes is a topic config, which brokers call message.max.bytes.',
@@ -161,7 +165,7 @@ export const configScenes: readonly Scene[] = [
     code: 'change-without-effect',
     about: "a client's key on a broker, unless the broker shows that it knows it",
     trigger: [ops(set(1, 'max.request.size', '9', 'broker:1'))],
-    says:
+    script:
       'problem: Setting max.request.size on broker 1 had no effect | Client "ops" set max.request.size of broker 1, with no effect. ' +
       "The key max.request.size is a client config, which belongs in the client's own settings.",
     nearMiss: [ops(set(1, 'max.request.size', '9', 'broker:1'), read(2, { 'max.request.size': '9' }, 2, 'broker:1'))],
@@ -170,7 +174,7 @@ export const configScenes: readonly Scene[] = [
     code: 'change-without-effect',
     about: 'a key is missing from a description of all keys, not of some',
     trigger: [ops(set(1, 'vendor.key', hour), describeAll(2, 'topic:orders'))],
-    says:
+    script:
       'notice: DescribeConfigs did not list vendor.key of topic "orders" after a change | ' +
       'Client "ops" set vendor.key of topic "orders", probably with no effect. ' +
       'The change was accepted, but the key is missing from a later description of all configs.',
@@ -182,7 +186,7 @@ export const configScenes: readonly Scene[] = [
     about: 'an unknown broker key that is named like a password',
     also: ['config-changed'],
     trigger: [ops(set(1, 'vendor.ldap.bind.pwd', 'x', 'broker:'))],
-    says: /^problem: Passwords or tokens of client "ops" .* carried 1 secret in plaintext/,
+    script: /^problem: Passwords or tokens of client "ops" .* carried 1 secret in plaintext/,
     nearMiss: [ops(set(1, 'password.encoder.iterations', '9', 'broker:'))],
   },
   {
@@ -190,14 +194,14 @@ export const configScenes: readonly Scene[] = [
     about: "an unknown broker key may hold one, a topic's key doesn't",
     also: ['config-changed'],
     trigger: [ops(set(1, 'vendor.ldap.bind', 'x', 'broker:'))],
-    says: /^notice: .* Client "ops" sent the value of vendor.ldap.bind in plaintext\. .* may be a plugin's secret\.$/,
+    script: /^notice: .* Client "ops" sent the value of vendor.ldap.bind in plaintext\. .* may be a plugin's secret\.$/,
     nearMiss: [ops(set(1, 'max.message.bytes', '5000000', 'broker:'))],
   },
   {
     code: 'config-changed',
     about: 'without an old value it says "set"',
     trigger: [ops(remove(1, 'retention.ms'))],
-    says:
+    script:
       'notice: Config retention.ms of topic "orders" was set to the default | ' +
       'Client "ops" set retention.ms of topic "orders" to the default. The capture does not show what was set before.',
     nearMiss: [ops(retention(0, week), remove(1, 'retention.ms'))],
@@ -206,7 +210,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'a lower retention, not an unlimited one',
     trigger: changing('retention.ms', week, hour),
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -216,7 +220,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'a cut that is undone, not a raise that is undone',
     trigger: [...changing('retention.ms', week, hour), oncall(set(14, 'retention.ms', week))],
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. Client "oncall" undid the change 12 s later.',
     also: ['config-changed'],
@@ -226,7 +230,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'of a topic that deletes, not of one that only compacts',
     trigger: [ops(read(1, { 'cleanup.policy': 'compact,delete', 'retention.ms': week }), set(2, 'retention.ms', hour))],
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -236,7 +240,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'a DELETE falls back on the default that another topic shows, whatever value it carries',
     trigger: [ops(retention(1, '-1', OWN), read(1.5, { 'retention.ms': week }, DEFAULT, 'topic:other'), remove(2, 'retention.ms', '-1'))],
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from unlimited to 7 days | ' +
       'Client "ops" cut retention.ms of topic "orders" from unlimited back to the default of 7 days. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -251,7 +255,7 @@ export const configScenes: readonly Scene[] = [
         set(2, 'log.retention.ms', hour, 'broker:'),
       ),
     ],
-    says:
+    script:
       'problem: Default retention of all brokers was cut from 7 days to 1 hour | ' +
       'Client "ops" cut log.retention.ms of all brokers from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -266,7 +270,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'the default of all brokers, as a topic without an override shows it',
     trigger: [ops(retention(1, week), set(2, 'log.retention.ms', hour, 'broker:'))],
-    says:
+    script:
       'problem: Default retention of all brokers was cut from 7 days to 1 hour | ' +
       'Client "ops" cut log.retention.ms of all brokers from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -276,7 +280,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'many topics are one finding',
     trigger: [ops(...topics(5).flatMap((name, at) => [set(at, 'retention.ms', week, name), set(at + 0.5, 'retention.ms', hour, name)]))],
-    says:
+    script:
       'problem: Retention of 5 topics was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topics "t1", "t2", "t3" and 2 more from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -287,7 +291,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'without its request, but not at an address that alternates',
     trigger: [ops(retention(1, week), retention(20, hour, OWN))],
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Somebody whose request was not seen cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -297,7 +301,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'read at another server, unless that never shows it and may be another cluster',
     trigger: [atOtherBroker(retention(1, week), retention(20, hour, OWN)), ops(set(2, 'retention.ms', hour))],
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -307,7 +311,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'seen only in an Envelope, and accepted',
     trigger: [ops(retention(1, week)), forwarded(set(2, 'retention.ms', hour))],
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "laptop" (User:alice) cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -320,7 +324,7 @@ export const configScenes: readonly Scene[] = [
       ops(nodes, retention(1, week, OWN), retention(30, week, OWN)),
       atOtherBroker(retention(1.5, week, OWN), retention(2, hour, OWN), retention(31, hour, OWN)),
     ],
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Somebody whose request was not seen cut retention.ms of topic "orders" from 7 days to 1 hour. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -334,7 +338,7 @@ export const configScenes: readonly Scene[] = [
     code: 'config-changed',
     about: 'many keys in one request are listed in short sentences',
     trigger: [ops(alter(1, 'topic:orders', manyKeys))],
-    says:
+    script:
       'notice: 5 configs of topic "orders" were set | Client "ops" set 5 configs of topic "orders". ' +
       'It set flush.ms to 1 hour and segment.ms to 1 hour. It also set segment.jitter.ms to 1 hour. ' +
       'The others were delete.retention.ms and file.delete.delay.ms. The capture does not show what was set before.',
@@ -344,7 +348,7 @@ export const configScenes: readonly Scene[] = [
     code: 'safety-lowered',
     about: 'fewer in-sync replicas, unless that undoes a raise',
     trigger: changing('min.insync.replicas', '3', '2'),
-    says:
+    script:
       'problem: The minimum number of in-sync replicas was lowered for topic "orders" | ' +
       'Client "ops" changed min.insync.replicas of topic "orders" from 3 to 2. ' +
       'Writes with acks=all are then acknowledged with fewer copies.',
@@ -354,7 +358,7 @@ export const configScenes: readonly Scene[] = [
     code: 'safety-lowered',
     about: 'unclean leader election, whatever it was',
     trigger: [ops(set(2, 'unclean.leader.election.enable', 'TRUE'))],
-    says:
+    script:
       'problem: Unclean leader election was enabled for topic "orders" | ' +
       'Client "ops" set unclean.leader.election.enable of topic "orders" to true. ' +
       'An out-of-sync replica may then become leader, which loses records.',
@@ -364,7 +368,7 @@ export const configScenes: readonly Scene[] = [
     code: 'safety-lowered',
     about: 'a compacted topic that deletes as well',
     trigger: [ops(read(1, { 'cleanup.policy': 'compact' }, OWN), alter(2, 'topic:orders', [['cleanup.policy', APPEND, 'delete']]))],
-    says:
+    script:
       'problem: Deletion of old records was enabled for topic "orders" | ' +
       'Client "ops" changed cleanup.policy of topic "orders" from compact to compact,delete. ' +
       'Retention will then delete old records, even the latest of a key.',
@@ -374,7 +378,7 @@ export const configScenes: readonly Scene[] = [
     code: 'safety-lowered',
     about: 'a topic that begins to be compacted',
     trigger: changing('cleanup.policy', 'delete', 'compact'),
-    says:
+    script:
       'problem: Compaction was enabled for topic "orders" | ' +
       'Client "ops" changed cleanup.policy of topic "orders" from delete to compact. ' +
       'Compaction will keep only the latest record of each key.',
@@ -384,7 +388,7 @@ export const configScenes: readonly Scene[] = [
     code: 'safety-lowered',
     about: 'remote storage turned off',
     trigger: changing('remote.storage.enable', 'true', 'false'),
-    says:
+    script:
       'problem: Remote storage was disabled for topic "orders" | ' +
       'Client "ops" changed remote.storage.enable of topic "orders" from true to false. The segments in remote storage will be deleted.',
     nearMiss: changing('remote.storage.enable', 'false', 'true'),
@@ -393,7 +397,7 @@ export const configScenes: readonly Scene[] = [
     code: 'configs-reset',
     about: 'an override that an AlterConfigs leaves out',
     trigger: [ops(retention(1, '-1', OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), afterReset)],
-    says:
+    script:
       'problem: AlterConfigs reset retention.ms of topic "orders" to the default | ' +
       'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
       'That API replaces all configs, so this reset retention.ms (was unlimited) to the default. Records will be deleted sooner.',
@@ -407,7 +411,7 @@ export const configScenes: readonly Scene[] = [
       oncall(...topics(5).map((name) => set(1, 'segment.ms', hour, name))),
       ops(...topics(5).map((name) => replaceAll(2, name, {}))),
     ],
-    says:
+    script:
       'problem: AlterConfigs reset segment.ms of 5 topics to the default | ' +
       'Client "ops" used AlterConfigs on topics "t1", "t2", "t3" and 2 more, and named no configs. ' +
       'That API replaces all configs, so this reset segment.ms (was 1 hour) to the default.',
@@ -418,7 +422,7 @@ export const configScenes: readonly Scene[] = [
     code: 'safety-lowered',
     about: 'a DELETE that falls back on fewer replicas, not on more',
     trigger: [ops(read(1, { 'min.insync.replicas': '2' }, OWN), remove(2, 'min.insync.replicas'), read(3, { 'min.insync.replicas': '1' }))],
-    says:
+    script:
       'problem: The minimum number of in-sync replicas was lowered for topic "orders" | ' +
       'Client "ops" changed min.insync.replicas of topic "orders" from 2 back to the default of 1. ' +
       'Writes with acks=all are then acknowledged with fewer copies.',
@@ -430,7 +434,7 @@ export const configScenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'by a request without a response, if a broker shows its value',
     trigger: [oncall(retention(1, week), retention(20, hour, OWN)), ops({ ...set(2, 'retention.ms', hour), response: null })],
-    says:
+    script:
       'problem: Retention of topic "orders" was cut from 7 days to 1 hour | ' +
       'Client "ops" probably cut retention.ms of topic "orders" from 7 days to 1 hour. No response confirms the request. ' +
       'Brokers delete any records beyond the new limit at their next retention check.',
@@ -440,7 +444,7 @@ export const configScenes: readonly Scene[] = [
     code: 'configs-replaced',
     about: 'an AlterConfigs of a resource that was never read',
     trigger: [ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
-    says:
+    script:
       'notice: AlterConfigs replaced all configs of topic "orders" | ' +
       'Client "ops" used AlterConfigs on topic "orders", and named only segment.ms. ' +
       'That API replaces all configs, so any other override is back to the default. The capture does not show which overrides existed.',
@@ -451,7 +455,7 @@ export const configScenes: readonly Scene[] = [
     code: 'change-undone',
     about: 'twice, not once',
     trigger: [oncall(set(1, 'segment.ms', hour), set(11, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
-    says:
+    script:
       'problem: Two clients keep overwriting segment.ms of topic "orders" | ' +
       'Client "oncall" set segment.ms of topic "orders" to 1 hour. ' +
       `Client "ops" undid that client's changes twice, the first time after 2 s.`,
@@ -461,7 +465,7 @@ export const configScenes: readonly Scene[] = [
     code: 'change-without-effect',
     about: 'the old value long after, not just after',
     trigger: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(20, week))],
-    says:
+    script:
       'problem: Config retention.ms of topic "orders" still had its old value after a change | ' +
       'Client "ops" set retention.ms of topic "orders" to 1 hour. ' +
       "The change was accepted, but 18 s later the value was still 7 days (Kafka's default). " +
@@ -472,7 +476,7 @@ export const configScenes: readonly Scene[] = [
     code: 'change-redundant',
     about: 'the same value in another spelling',
     trigger: changing('min.cleanable.dirty.ratio', '0.5', '.50'),
-    says:
+    script:
       'notice: Writing min.cleanable.dirty.ratio of topic "orders" changed nothing | ' +
       'Client "ops" set min.cleanable.dirty.ratio of topic "orders", but nothing changed. The config already had the requested value.',
     nearMiss: changing('min.cleanable.dirty.ratio', '0.5', '0.05'),
@@ -481,7 +485,7 @@ export const configScenes: readonly Scene[] = [
     code: 'change-redundant',
     about: 'a DELETE of what was not set',
     trigger: [ops(retention(1, week), remove(2, 'retention.ms'))],
-    says:
+    script:
       'notice: Writing retention.ms of topic "orders" changed nothing | ' +
       'Client "ops" deleted retention.ms of topic "orders", but nothing changed. There was no override to delete.',
     nearMiss: [ops(remove(2, 'retention.ms'))],
@@ -490,7 +494,7 @@ export const configScenes: readonly Scene[] = [
     code: 'config-changed',
     about: '-2 is the whole retention',
     trigger: changing('local.retention.ms', hour, '-2'),
-    says:
+    script:
       'notice: Config local.retention.ms of topic "orders" was changed to the same as retention.ms | ' +
       'Client "ops" changed local.retention.ms of topic "orders" from 1 hour to the same as retention.ms.',
     nearMiss: changing('local.retention.ms', '-2', '-2'),
@@ -506,7 +510,7 @@ export const configScenes: readonly Scene[] = [
         ]),
       ),
     ],
-    says:
+    script:
       'notice: 2 configs of broker 1 were set | Client "ops" set 2 configs of broker 1. ' +
       'It set ssl.key.password to a secret value and log.cleanup.policy by adding compact. ' +
       'The capture does not show what was set before.',
@@ -517,7 +521,7 @@ export const configScenes: readonly Scene[] = [
     code: 'config-changed',
     about: 'many different values of one key are one finding',
     trigger: [ops(...topics(9).map((name, at) => set(at, 'leader.replication.throttled.replicas', `0:${at}`, name)))],
-    says:
+    script:
       'notice: Config leader.replication.throttled.replicas of 9 topics was set | ' +
       'Client "ops" set leader.replication.throttled.replicas of topics "t1", "t2", "t3" and 6 more, in 9 writes. ' +
       'The first one set leader.replication.throttled.replicas to "0:0". The capture does not show what was set before.',
@@ -530,7 +534,7 @@ export const configScenes: readonly Scene[] = [
       ops(nodes, retention(1, week, OWN), retention(30, week, OWN)),
       atOtherBroker(retention(2, hour, OWN), retention(31, hour, OWN)),
     ],
-    says:
+    script:
       'notice: Brokers report different values for retention.ms of topic "orders" | ' +
       'Brokers disagree on retention.ms of topic "orders". ' +
       'Broker 1 reports 7 days (set on the topic), and broker 2 reports 1 hour (set on the topic).',
@@ -543,7 +547,7 @@ export const configScenes: readonly Scene[] = [
     code: 'brokers-disagree',
     about: 'in their files, if they are of one cluster',
     trigger: [ops(nodes, allKeys(1, week, DEFAULT)), atOtherBroker(allKeys(2, hour, STATIC))],
-    says:
+    script:
       'notice: Brokers report different values for retention.ms of topic "orders" | ' +
       'Brokers disagree on retention.ms of topic "orders". ' +
       "Broker 1 reports 7 days (Kafka's default), and broker 2 reports 1 hour (static broker config).",

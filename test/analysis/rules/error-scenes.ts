@@ -1,19 +1,20 @@
-import { aclChange, createTopic, deleteTopic, exchange, from, OK, orders, quota } from '../cluster-lab.ts';
-import { alter, describe, envelope, type Said, saslAuthenticate, saslHandshake, type Talk } from '../lab.ts';
+import { aclChange, connectionFrom, createTopic, deleteTopic, exchange, OK, ordersMetadata, quota } from '../cluster-lab.ts';
+import { alter, describe, envelope, type ScriptedConnection, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../lab.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
 
-const ops = (...says: Said[]) => from('ops', says);
-const shop = (...says: Said[]) => from('shop', says);
-const app = (index: number, said: Said) => from(`app-${index}`, [said], { client: `10.0.1.${index + 1}:40000` });
+const ops = (...script: ScriptedExchange[]) => connectionFrom('ops', script);
+const shop = (...script: ScriptedExchange[]) => connectionFrom('shop', script);
+const app = (index: number, scripted: ScriptedExchange) =>
+  connectionFrom(`app-${index}`, [scripted], { client: `10.0.1.${index + 1}:40000` });
 const [TOO_LARGE, NOT_LEADER, TOO_FEW_REPLICAS, DENIED] = [10, 6, 19, 29];
 /** Two records, 3 kB in all. */
 const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(2, { valueBytes: 1500 })], errorCode } });
-const throttledAt = (at: number): Said => ({ ...write(at), response: { ...write(at).response, throttleTimeMs: 4000 } });
+const throttledAt = (at: number): ScriptedExchange => ({ ...write(at), response: { ...write(at).response, throttleTimeMs: 4000 } });
 const set = (at: number, key: string, value: string | null, resource = 'topic:orders') =>
   alter(at, resource, [[key, value === null ? 1 : 0, value]]);
 const has = (key: string, value: string, source = 1) => describe(0, 'topic:orders', [{ key, value, source }]);
-const each = (count: number, make: (at: number) => Said) => Array.from({ length: count }, (_, index) => make(index + 3));
+const each = (count: number, make: (at: number) => ScriptedExchange) => Array.from({ length: count }, (_, index) => make(index + 3));
 const tooLarge = shop(write(1), write(3, TOO_LARGE), write(5, TOO_LARGE), write(9));
 const denied = shop(write(1), write(3, DENIED));
 const login = (errorCode: number) => shop(saslHandshake(3, 'SCRAM-SHA-256'), saslAuthenticate(4, 'n,,n=eve,r=x', '', errorCode));
@@ -31,7 +32,7 @@ const followerFetch = (errorCode: number) => fetch(1, {}, { 'orders-0': { errorC
 const fireAndForget = produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 });
 
 /** An admin request about partition 0 of `orders`, with the fields of all such APIs. */
-function about(api: string, version: number, errorCode = 0, fields = {}): Talk {
+function about(api: string, version: number, errorCode = 0, fields = {}): ScriptedConnection {
   const partitions = [{ partitionIndex: 0, partitionId: 0, offset: 5, lowWatermark: 5, replicas: null, ...OK, errorCode }];
   const topics = [
     {
@@ -51,7 +52,7 @@ function about(api: string, version: number, errorCode = 0, fields = {}): Talk {
 }
 
 /** The response has the entries in reverse order. */
-function twoQuotas(errorCode: number): Talk {
+function twoQuotas(errorCode: number): ScriptedConnection {
   const entry = (entityName: string, code: number) => ({
     entity: [{ entityType: 'user', entityName }],
     ops: [{ key: 'request_percentage', value: 5, remove: false }],
@@ -66,8 +67,9 @@ export const errorScenes: readonly Scene[] = [
   {
     code: 'change-broke-requests',
     about: 'max.message.bytes, unlike segment.bytes',
-    trigger: [ops(set(2, 'max.message.bytes', '2048')), from('oncall', [set(7, 'max.message.bytes', null)]), tooLarge],
-    says: 'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was set | Client "ops" set max.message.bytes of topic "orders" to 2 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. This lasted until client "oncall" removed the override.',
+    trigger: [ops(set(2, 'max.message.bytes', '2048')), connectionFrom('oncall', [set(7, 'max.message.bytes', null)]), tooLarge],
+    script:
+      'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was set | Client "ops" set max.message.bytes of topic "orders" to 2 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. This lasted until client "oncall" removed the override.',
     also: ['records-refused', 'config-changed'],
     nearMiss: [ops(set(2, 'segment.bytes', '2048')), tooLarge],
   },
@@ -75,7 +77,8 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'a limit that the batch had met, unlike one that it exceeded anyway',
     trigger: [ops(has('max.message.bytes', '4096'), set(2, 'max.message.bytes', '1024')), tooLarge],
-    says: 'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was changed | Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded.',
+    script:
+      'problem: The cluster refused 4 records after max.message.bytes of topic "orders" was changed | Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded.',
     also: ['records-refused'],
     nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
   },
@@ -83,7 +86,8 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: "the brokers' default, unless the topic overrides it",
     trigger: [ops(set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
-    says: 'problem: The cluster refused 4 records after message.max.bytes of all brokers was set | Client "ops" set message.max.bytes of all brokers to 1 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded.',
+    script:
+      'problem: The cluster refused 4 records after message.max.bytes of all brokers was set | Client "ops" set message.max.bytes of all brokers to 1 KiB. Then the cluster refused 4 records from client "shop" with MESSAGE_TOO_LARGE within 2 s. Later requests succeeded.',
     also: ['records-refused'],
     nearMiss: [ops(has('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
   },
@@ -91,7 +95,8 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'min.insync.replicas, unless the error came before',
     trigger: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1), write(3, TOO_FEW_REPLICAS))],
-    says: 'problem: Produce failed once after min.insync.replicas of topic "orders" was set | Client "ops" set min.insync.replicas of topic "orders" to 2. Then Produce from client "shop" failed once with NOT_ENOUGH_REPLICAS.',
+    script:
+      'problem: Produce failed once after min.insync.replicas of topic "orders" was set | Client "ops" set min.insync.replicas of topic "orders" to 2. Then Produce from client "shop" failed once with NOT_ENOUGH_REPLICAS.',
     also: ['records-refused'],
     nearMiss: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1, TOO_FEW_REPLICAS), write(3, TOO_FEW_REPLICAS))],
   },
@@ -99,7 +104,8 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'compaction, unless it was undone long before',
     trigger: [ops(set(2, 'cleanup.policy', 'compact')), shop(write(30, 87))],
-    says: 'problem: The cluster refused 2 records after cleanup.policy of topic "orders" was set | Client "ops" set cleanup.policy of topic "orders" to compact. Then the cluster refused 2 records from client "shop" with INVALID_RECORD.',
+    script:
+      'problem: The cluster refused 2 records after cleanup.policy of topic "orders" was set | Client "ops" set cleanup.policy of topic "orders" to compact. Then the cluster refused 2 records from client "shop" with INVALID_RECORD.',
     also: ['records-refused'],
     nearMiss: [ops(set(2, 'cleanup.policy', 'compact'), set(4, 'cleanup.policy', 'delete')), shop(write(30, 87))],
   },
@@ -107,7 +113,8 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'a deleted ACL, unlike one for another operation',
     trigger: [ops(aclChange(2, 'DeleteAcls'), aclChange(5, 'CreateAcls')), denied],
-    says: 'problem: The cluster refused 2 records after an ACL on topic "orders" was deleted | Client "ops" deleted the ACL that allows "User:ANONYMOUS" WRITE on topic "orders". Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. This lasted until client "ops" created the ACL again.',
+    script:
+      'problem: The cluster refused 2 records after an ACL on topic "orders" was deleted | Client "ops" deleted the ACL that allows "User:ANONYMOUS" WRITE on topic "orders". Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED. This lasted until client "ops" created the ACL again.',
     also: ['right-missing', 'cluster-changed'],
     nearMiss: [ops(aclChange(2, 'DeleteAcls', { operation: 11 })), denied],
   },
@@ -115,7 +122,8 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'a DENY on a prefix, unlike one on another',
     trigger: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'ord' })), denied],
-    says: 'problem: The cluster refused 2 records after an ACL on topic "ord" (a prefix) was created | Client "ops" created an ACL that denies "User:ANONYMOUS" WRITE on topic "ord" (a prefix). Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED.',
+    script:
+      'problem: The cluster refused 2 records after an ACL on topic "ord" (a prefix) was created | Client "ops" created an ACL that denies "User:ANONYMOUS" WRITE on topic "ord" (a prefix). Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED.',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'pay' })), denied],
   },
@@ -123,7 +131,8 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'the first ACL of a topic, unlike a further one',
     trigger: [ops(aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
-    says: 'problem: The cluster refused 2 records after an ACL on topic "orders" was created | Client "ops" created an ACL that allows "User:bob" WRITE on topic "orders". It was probably the first ACL on topic "orders", but the capture shows only some of the ACLs. With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out. Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED.',
+    script:
+      'problem: The cluster refused 2 records after an ACL on topic "orders" was created | Client "ops" created an ACL that allows "User:bob" WRITE on topic "orders". It was probably the first ACL on topic "orders", but the capture shows only some of the ACLs. With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out. Then the cluster refused 2 records from client "shop" with TOPIC_AUTHORIZATION_FAILED.',
     also: ['right-missing'],
     nearMiss: [ops(aclChange(1, 'DescribeAcls', { principal: 'User:ann' }), aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
   },
@@ -131,7 +140,8 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'a producer quota, unlike a consumer quota',
     trigger: [ops(quota(2, 'producer_byte_rate', 1024), quota(6, 'producer_byte_rate', null)), shop(throttledAt(3))],
-    says: 'problem: Requests were throttled once after quota producer_byte_rate was set | Client "ops" set the quota producer_byte_rate of client-id "shop" to 1024 bytes per second. Then a quota throttled client "shop" for up to 4 s, once. This lasted until client "ops" removed the quota.',
+    script:
+      'problem: Requests were throttled once after quota producer_byte_rate was set | Client "ops" set the quota producer_byte_rate of client-id "shop" to 1024 bytes per second. Then a quota throttled client "shop" for up to 4 s, once. This lasted until client "ops" removed the quota.',
     also: ['throttled', 'cluster-changed'],
     nearMiss: [ops(quota(2, 'consumer_byte_rate', 1024)), shop(throttledAt(3))],
   },
@@ -139,86 +149,93 @@ export const errorScenes: readonly Scene[] = [
     code: 'change-broke-requests',
     about: 'a password, unlike that of another mechanism',
     trigger: [ops(password(1)), login(58)],
-    says: 'problem: The login failed once after the password of user "eve" was deleted | Client "ops" deleted the SCRAM-SHA-256 password of user "eve". Then the login from client "shop" failed once with SASL_AUTHENTICATION_FAILED.',
+    script:
+      'problem: The login failed once after the password of user "eve" was deleted | Client "ops" deleted the SCRAM-SHA-256 password of user "eve". Then the login from client "shop" failed once with SASL_AUTHENTICATION_FAILED.',
     also: ['login-refused'],
     nearMiss: [ops(password(2)), login(58)],
   },
   {
     code: 'change-broke-requests',
     about: 'a deleted topic that others still use',
-    trigger: [ops(deleteTopic(2)), shop(...each(3, (at) => orders(at, { errorCode: 3 })))],
-    says: 'problem: Metadata failed 3 times after topic "orders" was deleted | Client "ops" deleted topic "orders". Then Metadata from client "shop" failed 3 times in 2 s with UNKNOWN_TOPIC_OR_PARTITION.',
+    trigger: [ops(deleteTopic(2)), shop(...each(3, (at) => ordersMetadata(at, { errorCode: 3 })))],
+    script:
+      'problem: Metadata failed 3 times after topic "orders" was deleted | Client "ops" deleted topic "orders". Then Metadata from client "shop" failed 3 times in 2 s with UNKNOWN_TOPIC_OR_PARTITION.',
     also: ['request-refused'],
-    nearMiss: [ops(deleteTopic(2)), shop(orders(3, { errorCode: 3 }))],
+    nearMiss: [ops(deleteTopic(2)), shop(ordersMetadata(3, { errorCode: 3 }))],
   },
   {
     code: 'topic-replaced',
     about: "unlike a client's own trial",
     trigger: [ops(has('retention.ms', '604800000'), deleteTopic(2), createTopic(5, { 'retention.ms': '3600000' }))],
-    says: 'problem: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 3 s later. The records of the old topic are gone. In the new topic, retention.ms went from 7 days to 1 hour.',
+    script:
+      'problem: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 3 s later. The records of the old topic are gone. In the new topic, retention.ms went from 7 days to 1 hour.',
     nearMiss: [ops(createTopic(1), deleteTopic(2), createTopic(3))],
   },
   {
     code: 'cluster-changed',
     about: 'a trial that ends with other configs',
     trigger: [ops(createTopic(1, { 'retention.ms': '1000' }), deleteTopic(2), createTopic(3, { 'retention.ms': '2000' }))],
-    says: 'notice: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 1 s later. The records of the old topic are gone. In the new topic, retention.ms went from 1 second to 2 seconds.',
+    script:
+      'notice: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 1 s later. The records of the old topic are gone. In the new topic, retention.ms went from 1 second to 2 seconds.',
     nearMiss: [ops(createTopic(1), deleteTopic(2), createTopic(3))],
   },
   {
     code: 'records-deleted',
     about: 'a topic, seen only in an Envelope',
-    trigger: [{ says: [envelope(2, deleteTopic(2), 'User:ann', [10, 0, 0, 8])] }],
-    says: 'problem: Topic "orders" was deleted | Client "tool" (User:ann) deleted topic "orders".',
+    trigger: [{ script: [envelope(2, deleteTopic(2), 'User:ann', [10, 0, 0, 8])] }],
+    script: 'problem: Topic "orders" was deleted | Client "tool" (User:ann) deleted topic "orders".',
     nearMiss: [ops(createTopic(1), deleteTopic(2))],
   },
   {
     code: 'records-deleted',
     about: 'records, unless refused',
     trigger: [about('DeleteRecords', 2)],
-    says: 'problem: Records of topic "orders" were deleted | Client "ops" deleted records of topic "orders".',
+    script: 'problem: Records of topic "orders" were deleted | Client "ops" deleted records of topic "orders".',
     nearMiss: [about('DeleteRecords', 2, DENIED)],
   },
   {
     code: 'records-deleted',
     about: 'an unclean election, unlike a preferred one',
     trigger: [about('ElectLeaders', 2, 0, { electionType: 1 })],
-    says: 'problem: An unclean leader election was forced for topic "orders" | Client "ops" forced an unclean leader election for topic "orders".',
+    script:
+      'problem: An unclean leader election was forced for topic "orders" | Client "ops" forced an unclean leader election for topic "orders".',
     nearMiss: [about('ElectLeaders', 2, 0, { electionType: 0 })],
   },
   {
     code: 'cluster-changed',
     about: 'more partitions, unless only validated',
     trigger: [about('CreatePartitions', 3)],
-    says: 'notice: Partitions were added to topic "orders" | Client "ops" increased topic "orders" to 12 partitions. Record keys now map to different partitions.',
+    script:
+      'notice: Partitions were added to topic "orders" | Client "ops" increased topic "orders" to 12 partitions. Record keys now map to different partitions.',
     nearMiss: [about('CreatePartitions', 3, 0, { validateOnly: true })],
   },
   {
     code: 'cluster-changed',
     about: 'null replicas cancel a reassignment',
     trigger: [about('AlterPartitionReassignments', 0)],
-    says: 'notice: The reassignment of topic "orders" was cancelled | Client "ops" cancelled the reassignment of topic "orders".',
+    script: 'notice: The reassignment of topic "orders" was cancelled | Client "ops" cancelled the reassignment of topic "orders".',
     nearMiss: [about('AlterPartitionReassignments', 0, 85)],
   },
   {
     code: 'cluster-changed',
     about: 'deleted offsets',
     trigger: [about('OffsetDelete', 0)],
-    says: 'notice: The offsets of group "billing" were deleted | Client "ops" deleted the offsets of group "billing" in topic "orders".',
+    script: 'notice: The offsets of group "billing" were deleted | Client "ops" deleted the offsets of group "billing" in topic "orders".',
     nearMiss: [about('OffsetDelete', 0, 86)],
   },
   {
     code: 'cluster-changed',
     about: 'a deleted group',
     trigger: [about('DeleteGroups', 2)],
-    says: 'notice: Group "billing" was deleted | Client "ops" deleted group "billing".',
+    script: 'notice: Group "billing" was deleted | Client "ops" deleted group "billing".',
     nearMiss: [about('DeleteGroups', 2, 68)],
   },
   {
     code: 'cluster-changed',
     about: 'quotas are matched by entity, not by position',
     trigger: [twoQuotas(0)],
-    says: 'notice: Quota request_percentage was set for user "bob" | Client "ops" set the quota request_percentage of user "bob" to 5 percent of a thread.',
+    script:
+      'notice: Quota request_percentage was set for user "bob" | Client "ops" set the quota request_percentage of user "bob" to 5 percent of a thread.',
     also: ['request-refused'],
     nearMiss: [twoQuotas(42)],
   },
@@ -226,119 +243,135 @@ export const errorScenes: readonly Scene[] = [
     code: 'records-refused',
     about: 'too few replicas, unlike a leader that moved',
     trigger: [shop(write(1, TOO_FEW_REPLICAS))],
-    says: 'problem: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written.',
+    script:
+      'problem: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written.',
     nearMiss: [shop(write(1, NOT_LEADER))],
   },
   {
     code: 'records-refused',
     about: 'a retry that succeeds is no problem',
     trigger: [shop(write(1, TOO_FEW_REPLICAS), write(2))],
-    says: 'notice: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written. Later requests succeeded.',
+    script:
+      'notice: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written. Later requests succeeded.',
     nearMiss: [shop(write(2))],
   },
   {
     code: 'records-refused',
     about: 'retries that go on failing, unlike many that each succeed',
     trigger: [shop(...each(20, (at) => write(at, NOT_LEADER)))],
-    says: 'problem: Produce to topic "orders" failed 20 times with NOT_LEADER_OR_FOLLOWER | Produce from client "shop" for topic "orders" failed 20 times in 19 s with NOT_LEADER_OR_FOLLOWER. This broker is not the partition\'s leader.',
+    script:
+      'problem: Produce to topic "orders" failed 20 times with NOT_LEADER_OR_FOLLOWER | Produce from client "shop" for topic "orders" failed 20 times in 19 s with NOT_LEADER_OR_FOLLOWER. This broker is not the partition\'s leader.',
     nearMiss: [shop(...each(40, (at) => write(at, at % 2 === 0 ? 0 : NOT_LEADER)))],
   },
   {
     code: 'records-refused',
     about: 'acks=0, by closing',
-    trigger: [from('shop', [orders(1), fireAndForget], { closedBy: 'server' })],
-    says: 'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after such a Produce once. The records were probably refused and are lost, since a broker has no other way to report an error with acks=0.',
-    nearMiss: [from('shop', [orders(1), fireAndForget], { closedBy: 'server', closedAt: 600 })],
+    trigger: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server' })],
+    script:
+      'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after such a Produce once. The records were probably refused and are lost, since a broker has no other way to report an error with acks=0.',
+    nearMiss: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server', closedAt: 600 })],
   },
   {
     code: 'right-missing',
     about: 'many clients that lack one ACL are one finding',
     trigger: Array.from({ length: 30 }, (_, index) => app(index, write(1, DENIED))),
-    says: 'problem: Client "app-0" and 29 other clients lack an ACL for WRITE on topic "orders" | Produce from clients "app-0", "app-1", "app-2" and 27 more failed 30 times with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for WRITE on topic "orders".',
+    script:
+      'problem: Client "app-0" and 29 other clients lack an ACL for WRITE on topic "orders" | Produce from clients "app-0", "app-1", "app-2" and 27 more failed 30 times with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for WRITE on topic "orders".',
     nearMiss: [shop(write(1))],
   },
   {
     code: 'right-missing',
     about: 'a group that only the request names',
     trigger: [shop(coordinator(1, 0, 30))],
-    says: 'problem: Client "shop" lacks an ACL for DESCRIBE on group "billing" | FindCoordinator from client "shop" failed once with GROUP_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for DESCRIBE on group "billing".',
+    script:
+      'problem: Client "shop" lacks an ACL for DESCRIBE on group "billing" | FindCoordinator from client "shop" failed once with GROUP_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for DESCRIBE on group "billing".',
     nearMiss: [shop(coordinator(1, 0, 15))],
   },
   {
     code: 'right-missing',
     about: 'a follower',
     trigger: [shop(followerFetch(DENIED))],
-    says: 'problem: Client "shop" lacks an ACL for CLUSTER_ACTION on the cluster | Fetch from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for CLUSTER_ACTION on the cluster.',
+    script:
+      'problem: Client "shop" lacks an ACL for CLUSTER_ACTION on the cluster | Fetch from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for CLUSTER_ACTION on the cluster.',
     nearMiss: [shop(followerFetch(0))],
   },
   {
     code: 'right-missing',
     about: 'CREATE, for a topic known to be missing',
-    trigger: [shop(orders(1, { errorCode: 3 }), orders(2, { errorCode: DENIED, allowAutoTopicCreation: true }))],
-    says: 'problem: Client "shop" lacks an ACL for CREATE on topic "orders" | Metadata from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for CREATE on topic "orders".',
-    nearMiss: [shop(orders(1, { errorCode: 3 }))],
+    trigger: [shop(ordersMetadata(1, { errorCode: 3 }), ordersMetadata(2, { errorCode: DENIED, allowAutoTopicCreation: true }))],
+    script:
+      'problem: Client "shop" lacks an ACL for CREATE on topic "orders" | Metadata from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. Principal "User:ANONYMOUS" lacks an ACL for CREATE on topic "orders".',
+    nearMiss: [shop(ordersMetadata(1, { errorCode: 3 }))],
   },
   {
     code: 'login-refused',
     about: 'with user and mechanism',
     trigger: [login(58)],
-    says: 'problem: The SASL login of client "shop" failed once | Broker 10.0.0.1:9092 refused the login of client "shop" once with SASL_AUTHENTICATION_FAILED. The client tried to log in as user "eve" with mechanism SCRAM-SHA-256. The broker rejected the credentials.',
+    script:
+      'problem: The SASL login of client "shop" failed once | Broker 10.0.0.1:9092 refused the login of client "shop" once with SASL_AUTHENTICATION_FAILED. The client tried to log in as user "eve" with mechanism SCRAM-SHA-256. The broker rejected the credentials.',
     nearMiss: [login(0)],
   },
   {
     code: 'request-refused',
     about: 'no coordinator for long, unlike for a moment',
     trigger: [shop(...each(10, (at) => coordinator(at, 1, 15)))],
-    says: 'problem: FindCoordinator from client "shop" failed with COORDINATOR_NOT_AVAILABLE | FindCoordinator from client "shop" failed 10 times in 9 s with COORDINATOR_NOT_AVAILABLE. Probably the internal topic __transaction_state has no leader, or transaction.state.log.replication.factor exceeds the number of brokers.',
+    script:
+      'problem: FindCoordinator from client "shop" failed with COORDINATOR_NOT_AVAILABLE | FindCoordinator from client "shop" failed 10 times in 9 s with COORDINATOR_NOT_AVAILABLE. Probably the internal topic __transaction_state has no leader, or transaction.state.log.replication.factor exceeds the number of brokers.',
     nearMiss: [shop(...each(3, (at) => coordinator(at, 1, 15)))],
   },
   {
     code: 'request-refused',
     about: 'with the field that explains it, unlike a topic that exists',
     trigger: [ops(createTopic(1, {}, 38))],
-    says: 'problem: CreateTopics for topic "orders" failed with INVALID_REPLICATION_FACTOR | CreateTopics from client "ops" for topic "orders" failed once with INVALID_REPLICATION_FACTOR. The replication factor is below 1 or above the number of available brokers. The request has replicationFactor 5.',
+    script:
+      'problem: CreateTopics for topic "orders" failed with INVALID_REPLICATION_FACTOR | CreateTopics from client "ops" for topic "orders" failed once with INVALID_REPLICATION_FACTOR. The replication factor is below 1 or above the number of available brokers. The request has replicationFactor 5.',
     nearMiss: [ops(createTopic(1, {}, 36))],
   },
   {
     code: 'request-refused',
     about: 'a mistyped name is a notice',
     trigger: [ops(describe(1, 'topic:order', [], { errorCode: 3 }))],
-    says: 'notice: DescribeConfigs for topic "order" failed with UNKNOWN_TOPIC_OR_PARTITION | DescribeConfigs from client "ops" for topic "order" failed once with UNKNOWN_TOPIC_OR_PARTITION. The broker has no topic of this name, so the topic is misspelt, was deleted or is in another cluster.',
+    script:
+      'notice: DescribeConfigs for topic "order" failed with UNKNOWN_TOPIC_OR_PARTITION | DescribeConfigs from client "ops" for topic "order" failed once with UNKNOWN_TOPIC_OR_PARTITION. The broker has no topic of this name, so the topic is misspelt, was deleted or is in another cluster.',
     nearMiss: [ops(describe(1, 'topic:orders', []))],
   },
   {
     code: 'request-refused',
     about: 'a topic that was just created',
     trigger: [ops(createTopic(1)), shop(describe(1.1, 'topic:orders', [], { errorCode: 3 }))],
-    says: 'notice: DescribeConfigs for topic "orders" failed with UNKNOWN_TOPIC_OR_PARTITION | DescribeConfigs from client "shop" for topic "orders" failed once with UNKNOWN_TOPIC_OR_PARTITION. The topic had just been created, and this broker did not know it yet.',
+    script:
+      'notice: DescribeConfigs for topic "orders" failed with UNKNOWN_TOPIC_OR_PARTITION | DescribeConfigs from client "shop" for topic "orders" failed once with UNKNOWN_TOPIC_OR_PARTITION. The topic had just been created, and this broker did not know it yet.',
     nearMiss: [ops(createTopic(1))],
   },
   {
     code: 'throttled',
     about: 'by a quota from before the capture',
     trigger: [shop(throttledAt(1))],
-    says: 'notice: Brokers throttled client "shop" for up to 4 s | A quota throttled client "shop" for up to 4 s, once. The throttle time was in responses to Produce.',
+    script:
+      'notice: Brokers throttled client "shop" for up to 4 s | A quota throttled client "shop" for up to 4 s, once. The throttle time was in responses to Produce.',
     nearMiss: [shop(write(1))],
   },
   {
     code: 'throttled',
     about: 'many clients are one finding',
     trigger: Array.from({ length: 30 }, (_, index) => app(index, throttledAt(1))),
-    says: 'notice: Brokers throttled client "app-0" and 29 other clients for up to 4 s | A quota throttled clients "app-0", "app-1", "app-2" and 27 more for up to 4 s, 30 times. The throttle time was in responses to Produce.',
+    script:
+      'notice: Brokers throttled client "app-0" and 29 other clients for up to 4 s | A quota throttled clients "app-0", "app-1", "app-2" and 27 more for up to 4 s, 30 times. The throttle time was in responses to Produce.',
     nearMiss: [shop(write(1))],
   },
   {
     code: 'topic-by-asking',
     about: 'unless the request forbids it',
-    trigger: [shop(orders(1, { errorCode: 3, allowAutoTopicCreation: true }), orders(2))],
-    says: 'notice: Metadata was requested for missing topic "orders", which then appeared | Client "shop" asked for the metadata of topic "orders", which did not exist. The topic existed within seconds, so a broker probably auto-created it (auto.create.topics.enable).',
-    nearMiss: [shop(orders(1, { errorCode: 3 }), orders(2))],
+    trigger: [shop(ordersMetadata(1, { errorCode: 3, allowAutoTopicCreation: true }), ordersMetadata(2))],
+    script:
+      'notice: Metadata was requested for missing topic "orders", which then appeared | Client "shop" asked for the metadata of topic "orders", which did not exist. The topic existed within seconds, so a broker probably auto-created it (auto.create.topics.enable).',
+    nearMiss: [shop(ordersMetadata(1, { errorCode: 3 }), ordersMetadata(2))],
   },
   {
     code: 'config-storm',
     about: '100 requests in a minute',
     trigger: [ops(...each(100, (at) => describe(at / 10, 'topic:orders', [])))],
-    says:
+    script:
       'notice: Client "ops" asked for all configs 100 times within a minute | ' +
       'Client "ops" sent 100 DescribeConfigs requests within a minute. Every request asked for all configs instead of naming keys.',
     nearMiss: [ops(...each(99, (at) => describe(at / 10, 'topic:orders', [])))],

@@ -1,14 +1,14 @@
 import { commits, reads } from '../consumer-lab.ts';
-import { by, changed, endTxn, epoch, heartbeat, initProducerId, join, leaders, leave, range, sync } from '../group-lab.ts';
-import type { Said } from '../lab.ts';
+import { changed, connectionOnPort, endTxn, epoch, heartbeat, initProducerId, join, leaders, leave, range, sync } from '../group-lab.ts';
+import type { ScriptedExchange } from '../lab.ts';
 import { rejoin, restart, synced } from '../rebalance-lab.ts';
 import type { Scene } from './scene.ts';
 
-const deployment = (members: number) => range(members).map((n) => by(`worker-${n}`, n, join(n, n + 1, `m${n}`)));
-const asStatic = (said: Said, groupId = 'billing') => changed(said, { groupInstanceId: 'pod-0', groupId });
+const deployment = (members: number) => range(members).map((n) => connectionOnPort(`worker-${n}`, n, join(n, n + 1, `m${n}`)));
+const asStatic = (scripted: ScriptedExchange, groupId = 'billing') => changed(scripted, { groupInstanceId: 'pod-0', groupId });
 const twoMembers = (...nodes: number[]) => [
-  by('first', 0, leaders(0, ...nodes), join(1, 1, 'a'), sync(2, 'a', [0]), heartbeat(5, 'a')),
-  by('second', 1, join(1, 1, 'b'), sync(2, 'b', []), heartbeat(5, 'b')),
+  connectionOnPort('first', 0, leaders(0, ...nodes), join(1, 1, 'a'), sync(2, 'a', [0]), heartbeat(5, 'a')),
+  connectionOnPort('second', 1, join(1, 1, 'b'), sync(2, 'b', []), heartbeat(5, 'b')),
 ];
 
 /** Three stays of 4 s, before each of which the log grows by ten records. */
@@ -16,23 +16,38 @@ const visits = (period: number, committed: (visit: number) => number) =>
   range(3).map((n) => {
     const at = period * n;
     const commit = changed(commits(at + 3, committed(n)), { memberId: `m${n}` });
-    return by(`consumer-${n}`, n, reads(at, 0, 0, 10 * n + 10), join(at + 1, 2 * n + 1, `m${n}`), commit, leave(at + 5, `m${n}`));
+    return connectionOnPort(
+      `consumer-${n}`,
+      n,
+      reads(at, 0, 0, 10 * n + 10),
+      join(at + 1, 2 * n + 1, `m${n}`),
+      commit,
+      leave(at + 5, `m${n}`),
+    );
   });
-const newcomer = (waits: number) => by('new', 1, { ...join(5, 2, 'b'), takes: waits });
+const newcomer = (waits: number) => connectionOnPort('new', 1, { ...join(5, 2, 'b'), takes: waits });
 const twoTopics = (leaderGives: Parameters<typeof synced>[2], until: number) => [
-  by('audit', 0, leaders(0, 1), rejoin(1, 'a', { a: 'audit', b: 'orders' }), synced(2, 'a', leaderGives), heartbeat(until, 'a')),
-  by('orders', 1, rejoin(1, 'b', { a: 'audit', b: 'orders' }), synced(2, 'b', leaderGives)),
+  connectionOnPort(
+    'audit',
+    0,
+    leaders(0, 1),
+    rejoin(1, 'a', { a: 'audit', b: 'orders' }),
+    synced(2, 'a', leaderGives),
+    heartbeat(until, 'a'),
+  ),
+  connectionOnPort('orders', 1, rejoin(1, 'b', { a: 'audit', b: 'orders' }), synced(2, 'b', leaderGives)),
 ];
-const goneStatic = by('gone', 1, asStatic(heartbeat(1, 'b')));
+const goneStatic = connectionOnPort('gone', 1, asStatic(heartbeat(1, 'b')));
 const BOTH = { a: 'orders', b: 'orders' };
-const follower = (waits: number) => by('follower', 1, rejoin(1, 'b', BOTH), { ...synced(1.001, 'b', {}), takes: waits });
+const follower = (waits: number) => connectionOnPort('follower', 1, rejoin(1, 'b', BOTH), { ...synced(1.001, 'b', {}), takes: waits });
 
 export const groupScenes: readonly Scene[] = [
   {
     code: 'group-unsettled',
     about: 'restarts under new client ids get nowhere; not a job that drains its topic',
     trigger: visits(300, () => 5),
-    says: /^problem: .* \| A consumer on 10.0.0.9, last seen as client "consumer-2", left and rejoined twice\. .* The consumer probably keeps restarting\.$/,
+    script:
+      /^problem: .* \| A consumer on 10.0.0.9, last seen as client "consumer-2", left and rejoined twice\. .* The consumer probably keeps restarting\.$/,
     also: ['consumer-stopped'],
     nearMiss: visits(300, (n) => 10 * n + 10),
   },
@@ -40,144 +55,177 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'a consumer that keeps up is back within 10 seconds; a job stays away for longer',
     trigger: visits(14, (n) => 10 * n + 10),
-    says: /^notice: .* keeps restarting\.$/,
+    script: /^notice: .* keeps restarting\.$/,
     nearMiss: visits(14.1, (n) => 10 * n + 10),
   },
   {
     code: 'rebalance-slow',
     about: 'a killed member is waited for, 10 seconds or more',
-    trigger: [by('old', 0, heartbeat(1, 'a')), newcomer(10)],
-    says: 'notice: Group "billing" waited 10 s in a rebalance for a session timeout | Group "billing" waited 10 s in a rebalance for the session timeout of client "old". That member had gone without LeaveGroup.',
-    nearMiss: [by('old', 0, heartbeat(1, 'a')), newcomer(9.9)],
+    trigger: [connectionOnPort('old', 0, heartbeat(1, 'a')), newcomer(10)],
+    script:
+      'notice: Group "billing" waited 10 s in a rebalance for a session timeout | Group "billing" waited 10 s in a rebalance for the session timeout of client "old". That member had gone without LeaveGroup.',
+    nearMiss: [connectionOnPort('old', 0, heartbeat(1, 'a')), newcomer(9.9)],
   },
   {
     code: 'rebalance-slow',
     about: 'a busy member rejoins late; not a static member that restarts later',
-    trigger: [by('busy', 0, heartbeat(6, 'a', 27), rejoin(65, 'a', { b: 'orders', a: 'orders' })), newcomer(60.001)],
-    says: /^problem: .* for a slow member \| Group "billing" waited (60 s|1 min) in a rebalance for client "busy" to rejoin\.$/,
-    nearMiss: [by('static', 0, rejoin(65, 'a', { b: 'orders', a: 'orders' })), newcomer(1)],
+    trigger: [connectionOnPort('busy', 0, heartbeat(6, 'a', 27), rejoin(65, 'a', { b: 'orders', a: 'orders' })), newcomer(60.001)],
+    script: /^problem: .* for a slow member \| Group "billing" waited (60 s|1 min) in a rebalance for client "busy" to rejoin\.$/,
+    nearMiss: [connectionOnPort('static', 0, rejoin(65, 'a', { b: 'orders', a: 'orders' })), newcomer(1)],
   },
   {
     code: 'rebalance-slow',
     about: 'it is still waiting when the capture ends',
-    trigger: [by('hung', 0, heartbeat(15, 'a', 27)), by('other', 1, heartbeat(4, 'b', 27), { ...rejoin(5, 'b', BOTH), response: null })],
-    says: /has been waiting 10 s in a rebalance for client "hung"\. That member still sent requests, but did not rejoin\.$/,
-    nearMiss: [by('hung', 0, heartbeat(14, 'a', 27)), by('other', 1, heartbeat(4, 'b', 27), { ...rejoin(5, 'b', BOTH), response: null })],
+    trigger: [
+      connectionOnPort('hung', 0, heartbeat(15, 'a', 27)),
+      connectionOnPort('other', 1, heartbeat(4, 'b', 27), { ...rejoin(5, 'b', BOTH), response: null }),
+    ],
+    script: /has been waiting 10 s in a rebalance for client "hung"\. That member still sent requests, but did not rejoin\.$/,
+    nearMiss: [
+      connectionOnPort('hung', 0, heartbeat(14, 'a', 27)),
+      connectionOnPort('other', 1, heartbeat(4, 'b', 27), { ...rejoin(5, 'b', BOTH), response: null }),
+    ],
   },
   {
     code: 'rebalance-slow',
     about: 'a member that left is not blamed',
-    trigger: [by('old', 0, heartbeat(1, 'a'), leave(2, 'a')), newcomer(20)],
-    says: /Either its coordinator waited for a member outside the capture, or the group was empty and group.initial.rebalance.delay.ms applied\.$/,
-    nearMiss: [by('old', 0, heartbeat(1, 'a'), leave(2, 'a')), newcomer(3)],
+    trigger: [connectionOnPort('old', 0, heartbeat(1, 'a'), leave(2, 'a')), newcomer(20)],
+    script:
+      /Either its coordinator waited for a member outside the capture, or the group was empty and group.initial.rebalance.delay.ms applied\.$/,
+    nearMiss: [connectionOnPort('old', 0, heartbeat(1, 'a'), leave(2, 'a')), newcomer(3)],
   },
   {
     code: 'rebalance-slow',
     about: 'the leader never syncs',
-    trigger: [by('leader', 0, rejoin(1, 'a', BOTH)), follower(30)],
-    says: /waited 30 s in a rebalance for its leader, client "leader"\. The leader never sent SyncGroup\.$/,
-    nearMiss: [by('leader', 0, rejoin(1, 'a', BOTH), synced(2, 'a', {}), heartbeat(40, 'a')), by('follower', 1, rejoin(1, 'b', BOTH))],
+    trigger: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH)), follower(30)],
+    script: /waited 30 s in a rebalance for its leader, client "leader"\. The leader never sent SyncGroup\.$/,
+    nearMiss: [
+      connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), synced(2, 'a', {}), heartbeat(40, 'a')),
+      connectionOnPort('follower', 1, rejoin(1, 'b', BOTH)),
+    ],
   },
   {
     code: 'rebalance-slow',
     about: 'a leader that continues on another connection may have synced unseen',
-    trigger: [by('leader', 0, rejoin(1, 'a', BOTH), heartbeat(20, 'a')), follower(30)],
-    says: /The leader never sent SyncGroup\.$/,
-    nearMiss: [by('leader', 0, rejoin(1, 'a', BOTH)), by('leader', 2, heartbeat(20, 'a')), follower(30)],
+    trigger: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), heartbeat(20, 'a')), follower(30)],
+    script: /The leader never sent SyncGroup\.$/,
+    nearMiss: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH)), connectionOnPort('leader', 2, heartbeat(20, 'a')), follower(30)],
   },
   {
     code: 'rebalance-slow',
     about: 'a static member is gone and keeps its partition; not one that restarts in time',
-    trigger: [goneStatic, by('leader', 0, { ...rejoin(5, 'a', BOTH), takes: 60 }, synced(65, 'a', { a: ['orders', 0], b: ['orders', 1] }))],
-    says:
+    trigger: [
+      goneStatic,
+      connectionOnPort('leader', 0, { ...rejoin(5, 'a', BOTH), takes: 60 }, synced(65, 'a', { a: ['orders', 0], b: ['orders', 1] })),
+    ],
+    script:
       'problem: Group "billing" waited 1 min in a rebalance for a static member | Group "billing" waited 1 min in a rebalance for client "gone", which did not rejoin. ' +
       'A static member (group.instance.id "pod-0") stays in the group until its session timeout. That member got partition 1 of topic "orders", which nobody else reads meanwhile.',
-    nearMiss: [goneStatic, by('back', 2, restart(30, 1, 'pod-0', 'b2', 'a'))],
+    nearMiss: [goneStatic, connectionOnPort('back', 2, restart(30, 1, 'pod-0', 'b2', 'a'))],
   },
   {
     code: 'rebalance-slow',
     about: 'a new group waits for its initial delay, which each member that joins extends',
-    trigger: [by('first', 0, { ...join(0, 1, 'a'), takes: 10 })],
-    says: /^notice: .* for the initial delay \| .* The group was new, so its coordinator waited for more members as group.initial.rebalance.delay.ms requires\.$/,
-    nearMiss: [0, 3, 6, 9, 11.5].map((at, n) => by(`m${n}`, n, { ...changed(join(at, 1, `m${n}`), {}, { leader: 'm0' }), takes: 12 - at })),
+    trigger: [connectionOnPort('first', 0, { ...join(0, 1, 'a'), takes: 10 })],
+    script:
+      /^notice: .* for the initial delay \| .* The group was new, so its coordinator waited for more members as group.initial.rebalance.delay.ms requires\.$/,
+    nearMiss: [0, 3, 6, 9, 11.5].map((at, n) =>
+      connectionOnPort(`m${n}`, n, { ...changed(join(at, 1, `m${n}`), {}, { leader: 'm0' }), takes: 12 - at }),
+    ),
   },
   {
     code: 'rebalance-slow',
     about: 'a group with earlier members has no initial delay',
-    trigger: [by('stays', 0, heartbeat(0, 'a'), { ...rejoin(1, 'a', { a: 'orders' }), takes: 10 })],
-    says: /Its coordinator probably waited for a member outside the capture\.$/,
-    nearMiss: [by('stays', 0, heartbeat(0, 'a'), { ...rejoin(1, 'a', { a: 'orders' }), takes: 9.9 })],
+    trigger: [connectionOnPort('stays', 0, heartbeat(0, 'a'), { ...rejoin(1, 'a', { a: 'orders' }), takes: 10 })],
+    script: /Its coordinator probably waited for a member outside the capture\.$/,
+    nearMiss: [connectionOnPort('stays', 0, heartbeat(0, 'a'), { ...rejoin(1, 'a', { a: 'orders' }), takes: 9.9 })],
   },
   {
     code: 'rebalance-slow',
     about: 'the leader takes long to assign',
-    trigger: [by('leader', 0, rejoin(1, 'a', BOTH), synced(11, 'a', {})), follower(10)],
-    says: /for its leader, client "leader", to send the assignment\.$/,
-    nearMiss: [by('leader', 0, rejoin(1, 'a', BOTH), synced(10, 'a', {})), follower(9)],
+    trigger: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), synced(11, 'a', {})), follower(10)],
+    script: /for its leader, client "leader", to send the assignment\.$/,
+    nearMiss: [connectionOnPort('leader', 0, rejoin(1, 'a', BOTH), synced(10, 'a', {})), follower(9)],
   },
   {
     code: 'rebalance-slow',
     about: 'KIP-848: a member takes long to revoke',
-    trigger: [by('worker', 0, epoch(0, 0, 1, [0, 1]), epoch(5, 1, 1, [0]), epoch(15, 1, 2))],
-    says: /waited 10 s in a rebalance for client "worker" to revoke partitions\.$/,
-    nearMiss: [by('worker', 0, epoch(0, 0, 1, [0]), epoch(5, 1, 1, [0, 1]), epoch(15, 1, 2))],
+    trigger: [connectionOnPort('worker', 0, epoch(0, 0, 1, [0, 1]), epoch(5, 1, 1, [0]), epoch(15, 1, 2))],
+    script: /waited 10 s in a rebalance for client "worker" to revoke partitions\.$/,
+    nearMiss: [connectionOnPort('worker', 0, epoch(0, 0, 1, [0]), epoch(5, 1, 1, [0, 1]), epoch(15, 1, 2))],
   },
   {
     code: 'assignment-mismatch',
     about: 'the leader hands out its own topic alone; different subscriptions are no fault',
     trigger: twoTopics({ a: ['audit', 0], b: ['audit', 1] }, 12),
-    says: /^problem: .* \| Client "orders" in group "billing" subscribes to topic "orders", but got partition 1 of topic "audit"\. Nobody was assigned topic "orders"/,
+    script:
+      /^problem: .* \| Client "orders" in group "billing" subscribes to topic "orders", but got partition 1 of topic "audit"\. Nobody was assigned topic "orders"/,
     nearMiss: twoTopics({ a: ['audit', 0, 1], b: ['orders', 0] }, 12),
   },
   {
     code: 'assignment-mismatch',
     about: 'it lasts 10 seconds',
     trigger: twoTopics({ a: ['audit', 0, 1] }, 12),
-    says: 'problem: The assignment of group "billing" does not match its members\' subscriptions | Nobody was assigned topic "orders", although members of group "billing" subscribe to it.',
+    script:
+      'problem: The assignment of group "billing" does not match its members\' subscriptions | Nobody was assigned topic "orders", although members of group "billing" subscribe to it.',
     nearMiss: twoTopics({ a: ['audit', 0, 1] }, 11.9),
   },
   {
     code: 'group-unsettled',
     about: 'a member polls too late, not just once',
-    trigger: [by('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120), join(121, 5))],
-    says: 'problem: Group "billing" rebalanced 3 times in 2 min as a consumer kept rejoining | Client "worker" on 10.0.0.9 left and rejoined twice. Group "billing" rebalanced 3 times in 2 min. The consumer probably exceeds max.poll.interval.ms.',
-    nearMiss: [by('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
+    trigger: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120), join(121, 5))],
+    script:
+      'problem: Group "billing" rebalanced 3 times in 2 min as a consumer kept rejoining | Client "worker" on 10.0.0.9 left and rejoined twice. Group "billing" rebalanced 3 times in 2 min. The consumer probably exceeds max.poll.interval.ms.',
+    nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
   },
   {
     code: 'group-unsettled',
     about: 'a member gives a reason and settles; rejoins hours apart are no loop',
-    trigger: [by('worker', 0, join(1, 1), leave(6, 'member-1', 'poll timeout'), join(7, 3), leave(12), join(13, 5), heartbeat(73))],
-    says: /twice\. .* The consumer gave the reason "poll timeout"\. The group has been stable for 1 min since then\.$/,
-    nearMiss: [by('worker', 0, join(1, 1), leave(3600), join(3601, 3), leave(7200), join(7201, 5))],
+    trigger: [
+      connectionOnPort('worker', 0, join(1, 1), leave(6, 'member-1', 'poll timeout'), join(7, 3), leave(12), join(13, 5), heartbeat(73)),
+    ],
+    script: /twice\. .* The consumer gave the reason "poll timeout"\. The group has been stable for 1 min since then\.$/,
+    nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(3600), join(3601, 3), leave(7200), join(7201, 5))],
   },
   {
     code: 'group-unsettled',
     about: 'one process restarts, not three with one client id in turn',
-    trigger: range(3).map((n) => by('worker', n, join(10 * n, n + 1, `m${n}`), leave(10 * n + 9, `m${n}`))),
-    says: /probably keeps restarting\.$/,
-    nearMiss: range(6).map((n) => by('worker', n, join(10 * n, n + 1, `m${n}`), leave(10 * n + 29, `m${n}`))),
+    trigger: range(3).map((n) => connectionOnPort('worker', n, join(10 * n, n + 1, `m${n}`), leave(10 * n + 9, `m${n}`))),
+    script: /probably keeps restarting\.$/,
+    nearMiss: range(6).map((n) => connectionOnPort('worker', n, join(10 * n, n + 1, `m${n}`), leave(10 * n + 29, `m${n}`))),
   },
   {
     code: 'group-unsettled',
     about: 'a process crashes without leaving',
-    trigger: range(3).map((n) => by('worker', n, join(60 * n, n + 1, `m${n}`))),
-    says: /probably keeps restarting\.$/,
-    nearMiss: range(3).map((n) => by('worker', n, join(60 * n, n + 1, `m${n}`), heartbeat(130, `m${n}`))),
+    trigger: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`))),
+    script: /probably keeps restarting\.$/,
+    nearMiss: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`), heartbeat(130, `m${n}`))),
   },
   {
     code: 'group-unsettled',
     about: 'sessions expire',
-    trigger: [by('worker', 0, heartbeat(1, 'a', 25), join(2, 3, 'b'), heartbeat(50, 'b', 25), join(51, 5, 'c'))],
-    says: /removed by the coordinator/,
-    nearMiss: [by('worker', 0, ...[1, 2, 3].map((n) => [heartbeat(n, 'a', 27), changed(join(n + 0.5, n + 1, 'a'), { memberId: 'a' })]))],
+    trigger: [connectionOnPort('worker', 0, heartbeat(1, 'a', 25), join(2, 3, 'b'), heartbeat(50, 'b', 25), join(51, 5, 'c'))],
+    script: /removed by the coordinator/,
+    nearMiss: [
+      connectionOnPort(
+        'worker',
+        0,
+        ...[1, 2, 3].map((n) => [heartbeat(n, 'a', 27), changed(join(n + 0.5, n + 1, 'a'), { memberId: 'a' })]),
+      ),
+    ],
   },
   {
     code: 'group-unsettled',
     about: 'KIP-848, from the middle of a connection',
-    trigger: [{ ...by('worker', 0, epoch(0, 1, 1), epoch(1, -1, -1), epoch(2, 0, 3), epoch(8, -1, -1), epoch(9, 0, 5)), handshake: false }],
-    says: /rebalanced twice in 7 s.*max.poll.interval.ms\.$/,
+    trigger: [
+      {
+        ...connectionOnPort('worker', 0, epoch(0, 1, 1), epoch(1, -1, -1), epoch(2, 0, 3), epoch(8, -1, -1), epoch(9, 0, 5)),
+        handshake: false,
+      },
+    ],
+    script: /rebalanced twice in 7 s.*max.poll.interval.ms\.$/,
     nearMiss: [
-      by(
+      connectionOnPort(
         'worker',
         0,
         range(5).map((n) => epoch(n, n, n + 1)),
@@ -188,45 +236,55 @@ export const groupScenes: readonly Scene[] = [
     code: 'group-started-over',
     about: 'a deployment of many members',
     trigger: deployment(6),
-    says: 'notice: Group "billing" rebalanced 6 times in 5 s | Group "billing" rebalanced 6 times in 5 s, while 6 members joined and 0 left. Its members were clients "worker-0", "worker-1", "worker-2" and 3 more.',
+    script:
+      'notice: Group "billing" rebalanced 6 times in 5 s | Group "billing" rebalanced 6 times in 5 s, while 6 members joined and 0 left. Its members were clients "worker-0", "worker-1", "worker-2" and 3 more.',
     nearMiss: deployment(5),
   },
   {
     code: 'assignment-empty',
     about: 'more members than partitions, not a cooperative handover',
     trigger: twoMembers(1),
-    says: 'notice: Group "billing" has no partition for client "second" | No partition was assigned to client "second" in group "billing". The group has 2 members for 1 partition of topic "orders".',
+    script:
+      'notice: Group "billing" has no partition for client "second" | No partition was assigned to client "second" in group "billing". The group has 2 members for 1 partition of topic "orders".',
     nearMiss: twoMembers(1, 1),
   },
   {
     code: 'assignment-empty',
     about: 'KIP-848',
-    trigger: [by('worker', 0, leaders(0, 1), epoch(1, 0, 2, []), epoch(16, 2, 2))],
-    says: 'notice: Group "billing" has no partition for client "worker" | No partition was assigned to client "worker" in group "billing". The group subscribes to topic "orders".',
-    nearMiss: [by('worker', 0, leaders(0, 1), epoch(1, 0, 2, []), epoch(6, 2, 2, [0]), epoch(26, 2, 2))],
+    trigger: [connectionOnPort('worker', 0, leaders(0, 1), epoch(1, 0, 2, []), epoch(16, 2, 2))],
+    script:
+      'notice: Group "billing" has no partition for client "worker" | No partition was assigned to client "worker" in group "billing". The group subscribes to topic "orders".',
+    nearMiss: [connectionOnPort('worker', 0, leaders(0, 1), epoch(1, 0, 2, []), epoch(6, 2, 2, [0]), epoch(26, 2, 2))],
   },
   {
     code: 'clients-fenced',
     about: 'two producers with one transactional.id',
-    trigger: [by('a', 0, endTxn(3, 'pay', 90)), by('b', 1, initProducerId(2, 'pay'))],
-    says: 'problem: Several clients use the same transactional.id "pay" | Client "a" on 10.0.0.9 and client "b" on 10.0.0.9 use the same transactional.id "pay". The broker fenced client "a" on 10.0.0.9, and refused 1 request with PRODUCER_FENCED.',
+    trigger: [connectionOnPort('a', 0, endTxn(3, 'pay', 90)), connectionOnPort('b', 1, initProducerId(2, 'pay'))],
+    script:
+      'problem: Several clients use the same transactional.id "pay" | Client "a" on 10.0.0.9 and client "b" on 10.0.0.9 use the same transactional.id "pay". The broker fenced client "a" on 10.0.0.9, and refused 1 request with PRODUCER_FENCED.',
     also: ['request-refused'],
-    nearMiss: [by('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', 90)), by('b', 1, initProducerId(2, 'ship'))],
+    nearMiss: [
+      connectionOnPort('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', 90)),
+      connectionOnPort('b', 1, initProducerId(2, 'ship')),
+    ],
   },
   {
     code: 'clients-fenced',
     about: 'two processes with one client id, not a restart and then a timeout',
-    trigger: [by('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', 90)), by('a', 1, initProducerId(2, 'pay'))],
-    says: /^problem: .* \| Several instances of client "a" on 10.0.0.9 use .* The broker fenced all but one of them/,
+    trigger: [connectionOnPort('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', 90)), connectionOnPort('a', 1, initProducerId(2, 'pay'))],
+    script: /^problem: .* \| Several instances of client "a" on 10.0.0.9 use .* The broker fenced all but one of them/,
     also: ['request-refused'],
-    nearMiss: [by('a', 0, initProducerId(1, 'pay')), by('a', 1, initProducerId(2, 'pay'), endTxn(70, 'pay', 90))],
+    nearMiss: [
+      connectionOnPort('a', 0, initProducerId(1, 'pay')),
+      connectionOnPort('a', 1, initProducerId(2, 'pay'), endTxn(70, 'pay', 90)),
+    ],
   },
   {
     code: 'clients-fenced',
     about: 'two static members with one id in one group',
-    trigger: [by('a', 0, asStatic(heartbeat(3, 'old', 82))), by('b', 1, asStatic(join(2, 1)))],
-    says: /the same group.instance.id "pod-0" in group "billing"/,
+    trigger: [connectionOnPort('a', 0, asStatic(heartbeat(3, 'old', 82))), connectionOnPort('b', 1, asStatic(join(2, 1)))],
+    script: /the same group.instance.id "pod-0" in group "billing"/,
     also: ['request-refused'],
-    nearMiss: [by('a', 0, asStatic(heartbeat(3, 'old', 82))), by('b', 1, asStatic(join(2, 1), 'shipping'))],
+    nearMiss: [connectionOnPort('a', 0, asStatic(heartbeat(3, 'old', 82))), connectionOnPort('b', 1, asStatic(join(2, 1), 'shipping'))],
   },
 ];

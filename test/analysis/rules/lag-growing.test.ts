@@ -1,12 +1,12 @@
 import test from 'ava';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { commits, each, endAt, reader, writer } from '../consumer-lab.ts';
-import { by, changed } from '../group-lab.ts';
-import { captureOf, metadata, type Talk } from '../lab.ts';
+import { commits, consumerConnection, endAt, everySecond, writer } from '../consumer-lab.ts';
+import { changed, connectionOnPort } from '../group-lab.ts';
+import { captureOf, metadata, type ScriptedConnection } from '../lab.ts';
 import { findingsIn } from './scene.ts';
 
-const lagging = (lagAt: (second: number) => number) => reader(each(40, (n) => commits(n + 0.5, endAt(n) - lagAt(n))));
+const lagging = (lagAt: (second: number) => number) => consumerConnection(everySecond(40, (n) => commits(n + 0.5, endAt(n) - lagAt(n))));
 
 const cases: Record<string, [lagAt: (second: number) => number, peak: number]> = {
   'is still behind': [(n) => 5 * n, 195],
@@ -23,13 +23,15 @@ for (const [title, [lagAt, peak]] of Object.entries(cases)) {
 }
 
 test('the lag of a group is not added to that of its namesake in another cluster', async (t) => {
-  const elsewhere = (talk: Talk): Talk => ({ ...talk, server: '10.0.1.1:9092' });
-  const steady = each(40, (n) => changed(commits(n + 0.5, endAt(n) - 10), { memberId: 'member-2' }));
+  const elsewhere = (connection: ScriptedConnection): ScriptedConnection => ({ ...connection, server: '10.0.1.1:9092' });
+  const steady = everySecond(40, (n) => changed(commits(n + 0.5, endAt(n) - 10), { memberId: 'member-2' }));
   const findings = await findingsIn([
-    by('admin', 5, metadata(0, [[1, '10.0.0.1', 9092]], 'cluster-a')),
+    connectionOnPort('admin', 5, metadata(0, [[1, '10.0.0.1', 9092]], 'cluster-a')),
     writer,
     lagging((n) => 5 * n),
-    ...[by('admin', 6, metadata(0, [[1, '10.0.1.1', 9092]], 'cluster-b')), writer, by('other', 1, steady)].map(elsewhere),
+    ...[connectionOnPort('admin', 6, metadata(0, [[1, '10.0.1.1', 9092]], 'cluster-b')), writer, connectionOnPort('other', 1, steady)].map(
+      elsewhere,
+    ),
   ]);
   t.deepEqual(
     findings.filter(({ code }) => code === 'lag-growing').map(({ count }) => count),

@@ -3,7 +3,7 @@ import test from 'ava';
 import { type Cause, SIGNS, type Sign, type SignName } from '../../../src/analysis/rules/network/shared/causes.ts';
 import { type FindingRow, summary, trace } from '../../../src/index.ts';
 import { repeated, type ScriptOptions, scripted } from '../../helpers/tcp-script.ts';
-import { exchange, exchanges, handshake, lostSegment, needlessProbe, on, timeouts } from '../../helpers/tcp-situations.ts';
+import { exchange, exchanges, handshake, lostSegment, on, spuriousProbe, timeouts } from '../../helpers/tcp-situations.ts';
 
 /** How findings name each cause. */
 const WORDS: Record<Cause, RegExp> = {
@@ -87,7 +87,7 @@ const flights = (count: number, window: number) =>
 /** For each sign: a capture that has it, nearly the same without it, and the causes that the findings name in each. */
 const cases: Record<SignName, readonly [withSign: Rows, causes: string, without: Rows, causesWithout: string]> = {
   repeatedFailures: [[timeouts(1000, 5)], 'cut host-down', [timeouts(1000, 2)], ''],
-  slowRepair: [
+  lateRetransmission: [
     [['1000 > 100'], retransmitted(100, 100, 2000, 6000), ['6002 < 0']],
     'loss',
     [['1000 > 100'], retransmitted(100, 100, 2000, 3000, 6000), ['6002 < 0']],
@@ -135,7 +135,7 @@ const cases: Record<SignName, readonly [withSign: Rows, causes: string, without:
   neededRetransmissions: [[losses(5)], 'loss', [losses(4)], ''],
   singleBurst: [[oneBurst], '', [oneBurst, repeated(2, 1000, (at) => lostSegment(4000 + at))], 'loss'],
   reordering: [[losses(5), lateOriginals], '', [losses(5), lateOriginals.slice(0, 20)], 'loss'],
-  mostlySpurious: [[tailLosses, repeated(5, 100, (at) => needlessProbe(7000 + at))], '', [tailLosses], 'loss'],
+  mostlySpurious: [[tailLosses, repeated(5, 100, (at) => spuriousProbe(7000 + at))], '', [tailLosses], 'loss'],
   sentAtDelayedAck: [[nagleWaits(10)], 'nagle', [nagleWaits(9)], ''],
   smallWithoutWaiting: [[eagerWrites, nagleWaits(10)], '', [on('port=40001', eagerWrites), nagleWaits(10)], 'nagle'],
   steadyFlight: [

@@ -2,32 +2,32 @@ import test from 'ava';
 import { summary } from '../../../src/index.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import type { Talk } from '../lab.ts';
+import type { ScriptedConnection } from '../lab.ts';
 import { captureOf } from '../lab.ts';
 
 // Kafka 4.1 and real clients on Linux hosts, with a router between them that has the fault.
 const recording = (name: string) => `test/data/network/${name}.pcap.gz`;
 
-const cases: readonly (readonly [captures: readonly string[], chain: readonly string[], says: RegExp])[] = [
+const cases: readonly (readonly [captures: readonly string[], chain: readonly string[], script: RegExp])[] = [
   [['loss-at-client'], ['packet-loss'], /"parcels-api".*At least 48 of .* \(4.\d %\).*Produce took up to 337 ms/],
   [['partition-at-client'], ['never-acknowledged', 'answers-slow'], /14 s.*path was cut/],
   [['idle-reset-at-client'], ['reset-in-transit'], /4 connections .*TTL 64.*idle for 8.1 s/],
   [['mtu-produce-at-broker'], ['never-acknowledged'], /1 other client host got responses.*MTU black hole/],
   [['mtu-produce-at-client', 'mtu-produce-at-broker'], ['never-acknowledged', 'answer-overdue'], /MTU black hole/],
 ];
-for (const [captures, chain, says] of cases) {
+for (const [captures, chain, script] of cases) {
   test(`${captures.join(' with ')} blames neither the broker nor the capture`, async (t) => {
     const findings = (await summary(captures.map(recording))).filter((row) => row.type === 'finding');
     t.deepEqual(
       findings.map(({ code, causedBy }) => [code, causedBy]),
       chain.map((code, index) => [code, index === 0 ? null : 'f1']),
     );
-    t.regex(findings[0]?.text ?? '', says);
+    t.regex(findings[0]?.text ?? '', script);
   });
 }
 
 const UNDECIDED = 'The capture lacks the TCP evidence to tell the broker from the network';
-for (const [capture, code, says] of [
+for (const [capture, code, script] of [
   [
     recording('partition-at-client'),
     'broker-unresponsive',
@@ -44,7 +44,7 @@ for (const [capture, code, says] of [
       const rows = await summary(extract);
       const finding = rows.find((row) => row.type === 'finding');
       t.is(finding?.code, code);
-      t.regex(finding?.text ?? '', new RegExp(says));
+      t.regex(finding?.text ?? '', new RegExp(script));
       t.like(
         rows.find((row) => row.type === 'path'),
         { toServer: { lost: null }, toClient: { lost: null } },
@@ -96,18 +96,20 @@ test('TLS connections that the snapshot length cut are no failed handshakes', as
 
 test('a TLS listener on a higher port than its clients is the server', async (t) => {
   const bytes = Uint8Array.of(23, 3, 3, 0, 40, ...Array(40).fill(0xee));
-  const says = [1, 2, 3, 4].map((at) => ({ at, bytes, from: at % 2 === 0 ? ('client' as const) : ('server' as const) }));
-  const talks = [40_000, 40_001].map((port): Talk => ({ client: `10.0.0.9:${port}`, server: '10.0.0.1:55000', handshake: false, says }));
-  const rows = (await summary(captureOf(...talks))).filter((row) => row.type === 'tls');
+  const script = [1, 2, 3, 4].map((at) => ({ at, bytes, from: at % 2 === 0 ? ('client' as const) : ('server' as const) }));
+  const scriptedConnections = [40_000, 40_001].map(
+    (port): ScriptedConnection => ({ client: `10.0.0.9:${port}`, server: '10.0.0.1:55000', handshake: false, script }),
+  );
+  const rows = (await summary(captureOf(...scriptedConnections))).filter((row) => row.type === 'tls');
   t.like(rows, [{ server: '10.0.0.1:55000', connections: 2 }]);
 });
 
 test('refused handshakes last until the latest one, whichever host made it', async (t) => {
-  const says = (at: number, from: 'client' | 'server', text: string) => ({ at, from, bytes: Buffer.from(text, 'latin1') });
-  const refused = (at: number): Talk => ({
+  const script = (at: number, from: 'client' | 'server', text: string) => ({ at, from, bytes: Buffer.from(text, 'latin1') });
+  const refused = (at: number): ScriptedConnection => ({
     client: `10.0.0.${at}:${40_000 + at}`,
     closedBy: 'server',
-    says: [says(at, 'client', '\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00'), says(at + 0.1, 'server', '\x15\x03\x03\x00\x02\x02\x28')],
+    script: [script(at, 'client', '\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00'), script(at + 0.1, 'server', '\x15\x03\x03\x00\x02\x02\x28')],
   });
   const rows = await summary(captureOf(refused(2), refused(60)), { filter: { since: '+30s', client: '10.0.0.60' } });
   t.regex(rows.find((row) => row.type === 'finding')?.text ?? '', /^TLS failed on 2 connections from several hosts to /);

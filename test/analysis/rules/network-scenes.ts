@@ -1,7 +1,7 @@
 import { repeated, scripted } from '../../helpers/tcp-script.ts';
-import { closedWindow, exchange, exchanges, lostSegment, needlessProbe, on, silence, timeouts } from '../../helpers/tcp-situations.ts';
-import { from, unanswered } from '../cluster-lab.ts';
-import { apiVersions, type Raw, type Talk } from '../lab.ts';
+import { closedWindow, exchange, exchanges, lostSegment, on, silence, spuriousProbe, timeouts } from '../../helpers/tcp-situations.ts';
+import { connectionFrom, unanswered } from '../cluster-lab.ts';
+import { apiVersions, type Raw, type ScriptedConnection } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
 import type { Captures, Scene } from './scene.ts';
 
@@ -17,18 +17,19 @@ const flights = (period: number, window: number) =>
   scripted([...farHandshake, ...repeated(45, period, (at) => [`${5000 + at} > 16000`, `${5080 + at} < 0 win=${window}`])]);
 const bothEnds = (clockMillis: number) => ({ files: [scripted(exchanges(80)), scripted(exchanges(80), { clockMillis })] });
 
-const each = (length: number, talk: (at: number) => Talk) => Array.from({ length }, (_, index) => talk(index + 1));
+const each = (length: number, connection: (at: number) => ScriptedConnection) =>
+  Array.from({ length }, (_, index) => connection(index + 1));
 const apiKeys = [3, 18, 32].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion: 12 }));
 const hello = (at: number) => ({ ...apiVersions(at, 'kgo', 'v1'), response: { errorCode: 0, throttleTimeMs: 0, apiKeys } });
-const rejected = each(3, (at) => from('late', [unanswered(hello(at))], { closedBy: 'server' }));
-const oneRecord = (at: number) => from('shop', [produce(at, { 'orders-0': { records: [batch(1)] } })]);
+const rejected = each(3, (at) => connectionFrom('late', [unanswered(hello(at))], { closedBy: 'server' }));
+const oneRecord = (at: number) => connectionFrom('shop', [produce(at, { 'orders-0': { records: [batch(1)] } })]);
 /** TLS records of these sizes, from client and server by turns; the first two are of the handshake. */
 const tlsTalk =
   (closedBy: 'client' | 'server', sizes: readonly number[]) =>
-  (at: number): Talk => ({
+  (at: number): ScriptedConnection => ({
     client: `10.0.0.9:${40_000 + at}`,
     closedBy,
-    says: sizes.map((size, index): Raw => {
+    script: sizes.map((size, index): Raw => {
       const bytes = new Uint8Array(size);
       bytes.set([index < 2 ? 22 : 23, 3, 3, 0, size - 5, index + 1]);
       return { at: at + index / 100, from: index % 2 === 0 ? 'client' : 'server', bytes };
@@ -41,7 +42,8 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'packet-loss',
     about: 'five repairs, and a host without any',
     trigger: after(losses(5), otherHost),
-    says: /^problem: Packet loss of at least \d+(\.\d)? % between host 10.0.0.9 and server 10.0.0.1:9093 \| .* 5 of \d+ segments .* 212 ms. Meanwhile 1 other client host had no packet loss.$/,
+    script:
+      /^problem: Packet loss of at least \d+(\.\d)? % between host 10.0.0.9 and server 10.0.0.1:9093 \| .* 5 of \d+ segments .* 212 ms. Meanwhile 1 other client host had no packet loss.$/,
     also: ['capture-incomplete'],
     nearMiss: after(losses(4)),
   },
@@ -49,15 +51,15 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'packet-loss',
     about: 'quick repairs are a notice, needless retransmissions nothing',
     trigger: after(losses(5, 190)),
-    says: /^notice: /,
+    script: /^notice: /,
     also: ['capture-incomplete'],
-    nearMiss: after(repeated(20, 100, (at) => needlessProbe(1000 + at))),
+    nearMiss: after(repeated(20, 100, (at) => spuriousProbe(1000 + at))),
   },
   {
     code: 'packet-loss',
     about: 'with the stall that such loss brings about, unlike a single burst',
     trigger: after(losses(5), timeouts(5500, 4), ['8502 < 0']),
-    says: /^problem: .* The network lost .* delayed data by up to 3 s.$/,
+    script: /^problem: .* The network lost .* delayed data by up to 3 s.$/,
     also: ['capture-incomplete'],
     nearMiss: after(repeated(5, 20, (at) => lostSegment(1000 + at, 5))),
   },
@@ -65,7 +67,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'never-acknowledged',
     about: 'a stall amid slight loss, not amid heavy loss',
     trigger: after(losses(5), on('port=40001', exchanges(400, 1000, 10)), timeouts(5500, 4), ['8502 < 0']),
-    says: /was not acknowledged for 3 s/,
+    script: /was not acknowledged for 3 s/,
     also: ['packet-loss', 'capture-incomplete'],
     nearMiss: after(losses(5), timeouts(5500, 4), ['8502 < 0']),
   },
@@ -73,7 +75,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'never-acknowledged',
     about: 'full-size segments in both directions',
     trigger: after(timeouts(1000, 5, 1448), on('port=40002', timeouts(1000, 5, 1448, '<')), on('port=40001', exchanges(20, 0, 500))),
-    says: /Data between host 10.0.0.9 and server 10.0.0.1:9093 .* dropped full-size segments/,
+    script: /Data between host 10.0.0.9 and server 10.0.0.1:9093 .* dropped full-size segments/,
     also: ['capture-incomplete'],
     nearMiss: after(timeouts(1000, 2, 1448)),
   },
@@ -81,7 +83,8 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'never-acknowledged',
     about: 'a cut that heals while another host is served',
     trigger: after(timeouts(1000, 4), ['4002 < 0'], otherHost),
-    says: /3 s, despite 4 retransmissions. Meanwhile 1 other client host got responses. Probably the network path was cut. Then the connection recovered.$/,
+    script:
+      /3 s, despite 4 retransmissions. Meanwhile 1 other client host got responses. Probably the network path was cut. Then the connection recovered.$/,
     also: ['capture-incomplete'],
     nearMiss: after(timeouts(1000, 3), ['2402 < 0']),
   },
@@ -89,7 +92,8 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'never-acknowledged',
     about: "the server's data, unlike an ACK that the capture lacks",
     trigger: after(timeouts(1000, 5, 100, '<')),
-    says: /^problem: Traffic from server 10.0.0.1:9093 to host 10.0.0.9 stalled for at least 6.2 s .* or the client's whole host was down.$/,
+    script:
+      /^problem: Traffic from server 10.0.0.1:9093 to host 10.0.0.9 stalled for at least 6.2 s .* or the client's whole host was down.$/,
     also: ['capture-incomplete'],
     nearMiss: after(timeouts(1000, 2, 100, '<'), exchange(60_000)),
   },
@@ -97,7 +101,8 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'never-acknowledged',
     about: 'full-size segments, seen from behind the fault, unlike those that the capture lacks',
     trigger: after(['1000 < 2896 unseen', '1001 < 300', '1001.1 > 0 lacks=3196 sack=300'], otherHost),
-    says: /^notice: Full-size segments from server .* did not arrive .* MTU black hole. The capture has no later packet of that connection/,
+    script:
+      /^notice: Full-size segments from server .* did not arrive .* MTU black hole. The capture has no later packet of that connection/,
     also: ['capture-incomplete'],
     nearMiss: after(['1000 < 2896 unseen', '1001 < 300', '1001.1 > 0'], otherHost),
   },
@@ -105,7 +110,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'never-acknowledged',
     about: 'full-size segments, while small ones pass on another connection',
     trigger: after(timeouts(1000, 5, 1448), on('port=40001', exchanges(20, 0, 500))),
-    says: /MTU black hole/,
+    script: /MTU black hole/,
     also: ['capture-incomplete'],
     nearMiss: after(timeouts(1000, 2, 1448)),
   },
@@ -113,7 +118,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'never-acknowledged',
     about: 'an idle connection, while a new one works; unlike keep-alives',
     trigger: after(timeouts(8555, 5), on('port=40001', exchanges(3, 15_000))),
-    says: /The connection had been idle for 8 s, and another connection worked. Probably a firewall or NAT had forgotten/,
+    script: /The connection had been idle for 8 s, and another connection worked. Probably a firewall or NAT had forgotten/,
     also: ['capture-incomplete'],
     nearMiss: after(repeated(9, 1000, (at) => [`${8000 + at} > 1 back=1`])),
   },
@@ -121,7 +126,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'reset-in-transit',
     about: "unlike a reset with the server's TTL",
     trigger: reset(255),
-    says: /^problem: Something between .* TTL 255, while the server's packets have TTL 64. .* idle for 9 s, and 1 had data in flight/,
+    script: /^problem: Something between .* TTL 255, while the server's packets have TTL 64. .* idle for 9 s, and 1 had data in flight/,
     also: ['capture-incomplete'],
     nearMiss: reset(64),
   },
@@ -129,7 +134,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'zero-window',
     about: 'a client that pauses once',
     trigger: after(closedWindow(1000, 5001)),
-    says: /^problem: Host 10.0.0.9 stopped reading from server 10.0.0.1:9093 for 5 s \| .* TCP receive window was closed/,
+    script: /^problem: Host 10.0.0.9 stopped reading from server 10.0.0.1:9093 for 5 s \| .* TCP receive window was closed/,
     also: ['capture-incomplete'],
     nearMiss: after(closedWindow(1000, 2990)),
   },
@@ -137,7 +142,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'zero-window',
     about: 'a slow poll loop is a notice, a window update that the capture lacks nothing',
     trigger: after(repeated(3, 8100, (at) => closedWindow(1000 + at, 8000))),
-    says: /^notice: .* 3 times, for up to 8 s/,
+    script: /^notice: .* 3 times, for up to 8 s/,
     also: ['capture-incomplete'],
     nearMiss: after(['1000 < 1000', '1001 > 0 win=0'], exchange(60_000)),
   },
@@ -145,7 +150,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'zero-window',
     about: 'a server, unless it goes on responding',
     trigger: after(repeated(7, 1000, (at) => [`${1000 + at} < 0 win=0`])),
-    says: /^problem: Server 10.0.0.1:9093 stopped reading from host 10.0.0.9 for at least 6 s/,
+    script: /^problem: Server 10.0.0.1:9093 stopped reading from host 10.0.0.9 for at least 6 s/,
     also: ['capture-incomplete'],
     nearMiss: after(repeated(7, 1000, (at) => [`${1000 + at} < 50 win=0`])),
   },
@@ -153,7 +158,8 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'window-limited',
     about: 'unlike a producer with acks=0 that sends by a timer',
     trigger: flights(81, 16_384),
-    says: /^notice: .* 198 kB\/s per connection \| Only 16 kB from host 10.0.0.9 .* per round trip of 80 ms.* the server's receive buffer.$/,
+    script:
+      /^notice: .* 198 kB\/s per connection \| Only 16 kB from host 10.0.0.9 .* per round trip of 80 ms.* the server's receive buffer.$/,
     also: ['capture-incomplete'],
     nearMiss: flights(100, 60_000),
   },
@@ -161,7 +167,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'nagle-delay',
     about: 'unlike writes that ignore the delayed ACK',
     trigger: nagle(0.2),
-    says: /^notice: .* Host 10.0.0.9 held small writes back 10 times, for 42 ms on average.* Nagle's algorithm/,
+    script: /^notice: .* Host 10.0.0.9 held small writes back 10 times, for 42 ms on average.* Nagle's algorithm/,
     also: ['capture-incomplete'],
     nearMiss: nagle(3),
   },
@@ -169,7 +175,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'broker-unresponsive',
     about: 'from TCP alone, unless it serves somebody',
     trigger: after(silence(1000, 8000)),
-    says: /^problem: .* \| Server 10.0.0.1:9093 sent no data to anybody in the capture for 8 s.* 2 connections .*inferred.*recovered\.$/,
+    script: /^problem: .* \| Server 10.0.0.1:9093 sent no data to anybody in the capture for 8 s.* 2 connections .*inferred.*recovered\.$/,
     also: ['capture-incomplete'],
     nearMiss: after(silence(1000, 8000), otherHost),
   },
@@ -177,7 +183,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'broker-unresponsive',
     about: 'from TCP alone, unlike long polls',
     trigger: after(silence(1000, 5000), silence(6010, 5000), silence(11_020, 9000)),
-    says: /for 9 s/,
+    script: /for 9 s/,
     also: ['capture-incomplete'],
     nearMiss: after(repeated(3, 5010, (at) => silence(1000 + at, 5000))),
   },
@@ -185,29 +191,31 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'clock-offset',
     about: 'two captures of the same packets',
     trigger: bothEnds(101),
-    says: /^notice: The clocks of captures 1 and 2 are 101 ms apart \| The clock of capture 2 is 101 ms ahead of the clock of capture 1\./,
+    script:
+      /^notice: The clocks of captures 1 and 2 are 101 ms apart \| The clock of capture 2 is 101 ms ahead of the clock of capture 1\./,
     also: ['capture-incomplete'],
     nearMiss: bothEnds(99),
   },
   {
     code: 'connection-limit',
     about: 'only while older connections stay open',
-    trigger: [from('early', [hello(0), hello(9)]), ...rejected],
-    says: /^problem: Broker 10.0.0.1:9092 immediately closed 3 new connections from host 10.0.0.9 .* client "late" .*max.connections.per.ip/,
-    nearMiss: [from('early', [hello(0)]), ...rejected],
+    trigger: [connectionFrom('early', [hello(0), hello(9)]), ...rejected],
+    script:
+      /^problem: Broker 10.0.0.1:9092 immediately closed 3 new connections from host 10.0.0.9 .* client "late" .*max.connections.per.ip/,
+    nearMiss: [connectionFrom('early', [hello(0)]), ...rejected],
   },
   {
     code: 'connection-churn',
     about: 'a producer for each record',
     trigger: each(30, oneRecord),
-    says: /^notice: .* Client "shop" .* opened 30 connections .* 30 carried a single Produce/,
+    script: /^notice: .* Client "shop" .* opened 30 connections .* 30 carried a single Produce/,
     nearMiss: each(29, oneRecord),
   },
   {
     code: 'closed-after-handshake',
     about: 'unlike clients that leave',
     trigger: each(3, tlsTalk('server', login)),
-    says: /^problem: Host 10.0.0.9 lost 3 connections .* to server 10.0.0.1:9092.* Probably the SASL login failed/,
+    script: /^problem: Host 10.0.0.9 lost 3 connections .* to server 10.0.0.1:9092.* Probably the SASL login failed/,
     also: ['capture-incomplete'],
     nearMiss: each(3, tlsTalk('client', login)),
   },
@@ -215,7 +223,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'closed-after-handshake',
     about: "unlike a server whose FIN answers the client's close_notify",
     trigger: each(3, tlsTalk('server', [...login.slice(0, -1), 40, 24])),
-    says: /Probably the SASL login failed/,
+    script: /Probably the SASL login failed/,
     also: ['capture-incomplete'],
     nearMiss: each(3, tlsTalk('server', [...login, 40, 40])),
   },
@@ -223,7 +231,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'closed-after-handshake',
     about: 'where the server closes a fifth of the connections first, not fewer',
     trigger: each(15, (at) => tlsTalk(at <= 3 ? 'server' : 'client', login)(at)),
-    says: /^problem: Host 10.0.0.9 lost 15 connections/,
+    script: /^problem: Host 10.0.0.9 lost 15 connections/,
     also: ['capture-incomplete'],
     nearMiss: each(16, (at) => tlsTalk(at <= 3 ? 'server' : 'client', login)(at)),
   },
@@ -231,7 +239,7 @@ export const networkScenes: readonly Scene<Captures>[] = [
     code: 'tls-refused',
     about: 'an encrypted alert in place of Finished',
     trigger: each(3, tlsTalk('client', [200, 200, 24])),
-    says: /^problem: Host 10.0.0.9 aborted 3 TLS handshakes with server 10.0.0.1:9092 .* certificate.* inferred/,
+    script: /^problem: Host 10.0.0.9 aborted 3 TLS handshakes with server 10.0.0.1:9092 .* certificate.* inferred/,
     also: ['capture-incomplete'],
     nearMiss: each(3, tlsTalk('client', [200, 200, 58])),
   },

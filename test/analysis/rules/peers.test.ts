@@ -4,7 +4,16 @@ import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { reads } from '../consumer-lab.ts';
 import { changed, heartbeat, join, range } from '../group-lab.ts';
-import { apiVersions, captureOf, metadata, type Raw, type Said, saslAuthenticate, saslHandshake, type Talk } from '../lab.ts';
+import {
+  apiVersions,
+  captureOf,
+  metadata,
+  type Raw,
+  type ScriptedConnection,
+  type ScriptedExchange,
+  saslAuthenticate,
+  saslHandshake,
+} from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
 import { findingsIn } from './scene.ts';
 
@@ -15,13 +24,18 @@ const [SASL_AUTHENTICATION_FAILED, INVALID_RECORD] = [58, 87];
 const PEER_WORDS = /logged in (as the same|at the same)|wrote to|read from|succeeded with|working connection|while .* used/;
 
 let ports = 40_000;
-function talk(clientId: string, host: string, says: readonly Said[], more: Partial<Talk> = {}): Talk {
-  return { client: `${host}:${ports++}`, says: says.map((said) => ({ ...said, clientId })), ...more };
+function connection(
+  clientId: string,
+  host: string,
+  script: readonly ScriptedExchange[],
+  more: Partial<ScriptedConnection> = {},
+): ScriptedConnection {
+  return { client: `${host}:${ports++}`, script: script.map((scripted) => ({ ...scripted, clientId })), ...more };
 }
-const old = (says: readonly Said[], more?: Partial<Talk>) => talk('old', '10.0.0.8', says, more);
-const peer = (says: readonly Said[], more?: Partial<Talk>) => talk('new', '10.0.0.9', says, more);
+const old = (script: readonly ScriptedExchange[], more?: Partial<ScriptedConnection>) => connection('old', '10.0.0.8', script, more);
+const peer = (script: readonly ScriptedExchange[], more?: Partial<ScriptedConnection>) => connection('new', '10.0.0.9', script, more);
 
-function hello(at: number, version: string): Said {
+function hello(at: number, version: string): ScriptedExchange {
   const apiKeys = [0, 1, 3, 32].map((apiKey) => ({ apiKey, minVersion: 3, maxVersion: 12 }));
   return changed(apiVersions(at, 'librdkafka', version), {}, { apiKeys });
 }
@@ -31,7 +45,7 @@ function scram(
   version: string,
   errorCode: number,
   { user = 'ann', nonce = 'abcXYZ', mechanism = 'SCRAM-SHA-512' } = {},
-): Said[] {
+): ScriptedExchange[] {
   return [
     hello(at, version),
     saslHandshake(at + 0.1, mechanism),
@@ -46,30 +60,30 @@ const writes = (errorCode: number, version = 9, topic = 'orders', acks = -1) =>
   range(20).map((at) => produce(at + 1, { [`${topic}-0`]: { errorCode, baseOffset: at, records: [batch(1)] } }, { version, acks }));
 const inCluster = (id: string, host: string) => metadata(0.5, [[1, host, 9092]], id);
 const stays = range(8).map((at) => metadata(at, [[1, '10.0.0.1', 9092]]));
-const syns = (syn: 'refused' | 'ignored', client: string, server: string): Talk => ({
+const syns = (syn: 'refused' | 'ignored', client: string, server: string): ScriptedConnection => ({
   client,
   server,
-  says: [],
+  script: [],
   syn,
   closedAt: 3,
   retransmissions: syn === 'ignored' ? 3 : 0,
 });
 const overIpv4 = syns('refused', '10.0.0.8:50000', '10.0.0.1:9092');
-const overIpv6 = (says: readonly Said[]) => talk('new', '[2001:db8::9]', says, { server: '[2001:db8::1]:9092' });
+const overIpv6 = (script: readonly ScriptedExchange[]) => connection('new', '[2001:db8::9]', script, { server: '[2001:db8::1]:9092' });
 const unanswered = (version: number) =>
   old([hello(1, '1.9.2'), produce(2, { 'orders-0': { records: [batch(1)] } }, { version, response: null })], { closedBy: 'server' });
 const tls = (at: number, from: Raw['from'], text: string): Raw => ({ at, from, bytes: Buffer.from(text, 'latin1') });
 const clientHello = tls(1, 'client', '\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00');
-const alerted: Talk = { client: '10.0.0.8:50000', says: [clientHello, tls(1.1, 'server', '\x15\x03\x03\x00\x02\x02\x28')] };
-const encrypted = (responses: number): Talk => ({
+const alerted: ScriptedConnection = { client: '10.0.0.8:50000', script: [clientHello, tls(1.1, 'server', '\x15\x03\x03\x00\x02\x02\x28')] };
+const encrypted = (responses: number): ScriptedConnection => ({
   client: '10.0.0.9:50000',
-  says: range(2 * responses).map((at) => tls(at + 1, at % 2 ? 'server' : 'client', `\x17\x03\x03\x00\x40${'x'.repeat(64)}`)),
+  script: range(2 * responses).map((at) => tls(at + 1, at % 2 ? 'server' : 'client', `\x17\x03\x03\x00\x40${'x'.repeat(64)}`)),
 });
 const refusedJoins = range(20).map((at) => changed(join(at + 1, -1, ''), {}, { errorCode: INCONSISTENT_GROUP_PROTOCOL }));
 const member = [hello(0, '2.16.0'), join(0.5, 1), heartbeat(10)];
 
 /** How the text of the finding ends; null where it must name no peer. */
-const cases: Record<string, [code: string, talks: Talk[], ending: string | null]> = {
+const cases: Record<string, [code: string, connections: ScriptedConnection[], ending: string | null]> = {
   'the same user with other software': [
     'login-refused',
     [...refusedLogins, peer(scram(3, '2.16.0', 0))],
@@ -82,12 +96,12 @@ const cases: Record<string, [code: string, talks: Talk[], ending: string | null]
   ],
   'a peer whose software is known, rather than one whose is not': [
     'login-refused',
-    [...refusedLogins, talk('unknown', '10.0.0.7', scram(2, '', 0).slice(1)), peer(scram(3, '2.16.0', 0))],
+    [...refusedLogins, connection('unknown', '10.0.0.7', scram(2, '', 0).slice(1)), peer(scram(3, '2.16.0', 0))],
     'Client "new" logged in as the same user. It used librdkafka 2.16.0, while client "old" used librdkafka 2.3.0.',
   ],
   'a peer that does not differ, rather than one that does': [
     'login-refused',
-    [...refusedLogins, peer(scram(2, '2.16.0', 0)), talk('twin', '10.0.0.7', scram(3, '2.3.0', 0))],
+    [...refusedLogins, peer(scram(2, '2.16.0', 0)), connection('twin', '10.0.0.7', scram(3, '2.3.0', 0))],
     'Client "twin" logged in as the same user.',
   ],
   'another process with the same client id': [
@@ -97,7 +111,7 @@ const cases: Record<string, [code: string, talks: Talk[], ending: string | null]
   ],
   'failing clients that differ among themselves': [
     'login-refused',
-    [...refusedLogins, talk('older', '10.0.0.7', scram(2, '1.9.2', SASL_AUTHENTICATION_FAILED)), peer(scram(3, '2.16.0', 0))],
+    [...refusedLogins, connection('older', '10.0.0.7', scram(2, '1.9.2', SASL_AUTHENTICATION_FAILED)), peer(scram(3, '2.16.0', 0))],
     'Client "new" logged in as the same user.',
   ],
   'a login of the failing client itself': ['login-refused', [...refusedLogins, old(scram(0, '2.3.0', 0))], null],
@@ -147,7 +161,7 @@ const cases: Record<string, [code: string, talks: Talk[], ending: string | null]
   ],
   'a member of another group': [
     'request-refused',
-    [old(refusedJoins), peer(member.map((said) => changed(said, { groupId: 'audit' })))],
+    [old(refusedJoins), peer(member.map((scripted) => changed(scripted, { groupId: 'audit' })))],
     null,
   ],
   'the same port in the other address family': [
@@ -181,16 +195,16 @@ const cases: Record<string, [code: string, talks: Talk[], ending: string | null]
   'a client that sends other requests': ['closed-unanswered', [unanswered(9), peer(stays)], null],
 };
 
-async function textOf(code: string, talks: readonly Talk[]): Promise<string> {
-  const found = await findingsIn(talks);
+async function textOf(code: string, connections: readonly ScriptedConnection[]): Promise<string> {
+  const found = await findingsIn(connections);
   const text = found.find((finding) => finding.code === code)?.text;
   if (text === undefined) throw new Error(`no ${code} among ${found.map((finding) => finding.code)}`);
   return text;
 }
 
-for (const [name, [code, talks, ending]] of Object.entries(cases))
+for (const [name, [code, connections, ending]] of Object.entries(cases))
   test(`${code} ${ending === null ? 'does not compare' : 'compares'} with ${name}`, async (t) => {
-    const text = await textOf(code, talks);
+    const text = await textOf(code, connections);
     if (ending === null) t.notRegex(text, PEER_WORDS);
     else t.is(text.slice(-ending.length), ending);
   });
@@ -203,7 +217,7 @@ test('login-refused says that the SCRAM nonce differs, without printing it', asy
 });
 
 test('--redact replaces the names of a peer, and keeps its software', async (t) => {
-  const capture = captureOf(...refusedLogins, talk('payroll', '10.0.0.9', scram(3, '2.16.0', 0)));
+  const capture = captureOf(...refusedLogins, connection('payroll', '10.0.0.9', scram(3, '2.16.0', 0)));
   const { stdout } = await runCli(['summary', '--redact', '--rows', 'finding', '-f', 'ndjson', scratchFile(t, 'peers.pcap', capture)]);
   t.regex(stdout, /logged in as the same user\. It used librdkafka 2\.16\.0/);
   t.notRegex(stdout, /payroll/);

@@ -1,89 +1,104 @@
 import test from 'ava';
-import { commits, commitsAll, each, endAt, keepsUp, outOfRange, reader, reads } from '../consumer-lab.ts';
-import { by, changed, heartbeat, join, leave, listOffsets, offsetFetch, range, sync } from '../group-lab.ts';
-import { captureOf, type Said, type Talk } from '../lab.ts';
+import { commits, commitsAll, consumerConnection, endAt, everySecond, keepsUp, outOfRange, reads } from '../consumer-lab.ts';
+import { changed, connectionOnPort, heartbeat, join, leave, listOffsets, offsetFetch, range, sync } from '../group-lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, commit, produce } from '../traffic-lab.ts';
 import { type Capture, findingsIn } from './scene.ts';
 
 // Whether a consumer that makes no progress is a problem, a notice or nothing, on both sides of each threshold.
 
 /** From another host, ten records a second to each of two partitions. */
-function writer(seconds: number, step = 1): Talk {
+function writer(seconds: number, step = 1): ScriptedConnection {
   const fields = (n: number) => ({ baseOffset: 10 * n * step, records: [batch(10)] });
-  const says = each(seconds / step + 1, (n) => produce(n * step, { 'orders-0': fields(n), 'orders-1': fields(n) }));
-  return { ...by('writer', 9, says), client: '10.0.0.8:40009' };
+  const script = everySecond(seconds / step + 1, (n) => produce(n * step, { 'orders-0': fields(n), 'orders-1': fields(n) }));
+  return { ...connectionOnPort('writer', 9, script), client: '10.0.0.8:40009' };
 }
-const works = (seconds: number) => each(seconds, (n) => [keepsUp(n), commitsAll(n)]);
-const beats = (until: number) => each(Math.floor(until / 10) + 1, (n) => heartbeat(until - 10 * n + 0.1));
+const works = (seconds: number) => everySecond(seconds, (n) => [keepsUp(n), commitsAll(n)]);
+const beats = (until: number) => everySecond(Math.floor(until / 10) + 1, (n) => heartbeat(until - 10 * n + 0.1));
 const commitsOther = (at: number, committedOffset: number) => commit(at, 'billing', { 'orders-1': { committedOffset } });
 const exporter = (offset: number, ...times: number[]) =>
-  by(
+  connectionOnPort(
     'exporter',
     5,
     times.map((at) => offsetFetch(at, offset)),
   );
 /** A member that keeps up for some seconds, and leaves. */
 const run = (connection: number, at: number, memberId: string, seconds = 5) =>
-  by(
+  connectionOnPort(
     'job',
     connection,
-    each(seconds, (n) => changed(commitsAll(at + n), { memberId })),
+    everySecond(seconds, (n) => changed(commitsAll(at + n), { memberId })),
     leave(at + seconds, memberId),
   );
 const waitsAt = (at: number, lastStableOffset: number) =>
   changed(reads(at, lastStableOffset, 0, 500, { lastStableOffset }), { isolationLevel: 1 });
 const setsOffset = (at: number, offset: number) => changed(commits(at, offset), { memberId: '', generationIdOrMemberEpoch: -1 });
 /** Six processes in turn get the last record of the log, at offset 9. */
-const restarts = (said: (at: number) => Said) =>
-  range(6).map((n) => by('reader', n, join(9 * n, n + 1), reads(9 * n + 1, 9, 1, 10), said(9 * n + 2)));
-const describes: Said = { api: 15, version: 0, at: 0, request: { groups: ['billing'] }, response: { groups: [] } };
-const purges = (name: string): Said => {
+const restarts = (scripted: (at: number) => ScriptedExchange) =>
+  range(6).map((n) => connectionOnPort('reader', n, join(9 * n, n + 1), reads(9 * n + 1, 9, 1, 10), scripted(9 * n + 2)));
+const describes: ScriptedExchange = { api: 15, version: 0, at: 0, request: { groups: ['billing'] }, response: { groups: [] } };
+const purges = (name: string): ScriptedExchange => {
   const body = { topics: [{ name, partitions: [{ partitionIndex: 0, offset: 5, lowWatermark: 5, errorCode: 0 }] }] };
   return { api: 21, version: 1, at: 0, request: { ...body, timeoutMs: 0 }, response: { ...body, throttleTimeMs: 0 } };
 };
-const deletesAt = (at: number, handshake = false): Talk => {
+const deletesAt = (at: number, handshake = false): ScriptedConnection => {
   const [request, response] = [{ topicNames: ['orders'], timeoutMs: 0 }, { responses: [{ name: 'orders', errorCode: 0 }] }];
-  return { ...by('ci', 0, describes, { api: 20, version: 0, at, request, response }), handshake };
+  return { ...connectionOnPort('ci', 0, describes, { api: 20, version: 0, at, request, response }), handshake };
 };
 
 /** A capture that lacks the packets with a text in them. */
-function without(text: string, ...talks: Talk[]): Uint8Array {
-  const file = Buffer.from(captureOf(...talks));
+function without(text: string, ...connections: ScriptedConnection[]): Uint8Array {
+  const file = Buffer.from(captureOf(...connections));
   const parts = [file.subarray(0, 24)];
   for (let at = 24; at < file.length; at += parts.at(-1)?.length ?? 0) parts.push(file.subarray(at, at + 16 + file.readUInt32LE(at + 8)));
   return Buffer.concat(parts.filter((part) => !part.includes(text)));
 }
-const numbered = (talk: Talk): Talk => ({ ...talk, says: talk.says.map((said, correlationId) => ({ ...said, correlationId })) });
+const numbered = (scriptedConnection: ScriptedConnection): ScriptedConnection => ({
+  ...scriptedConnection,
+  script: scriptedConnection.script.map((scripted, correlationId) => ({ ...scripted, correlationId })),
+});
 
-const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
-  'a hang of 14 seconds': [[writer(24), reader(works(10), beats(24))], null],
-  'a hang of 15 seconds': [[writer(25), reader(works(10), beats(25))], /^notice: .*too short to tell this from a slow poll or a pause\.$/],
-  'a hang of 59 seconds': [[writer(69), reader(works(10), beats(69))], /^notice: /],
-  'a hang of 60 seconds': [[writer(70), reader(works(10), beats(70))], /^problem: .* usually advances within 1 s.* stayed in the group\.$/],
-  'a hang after three moves': [[writer(70), reader(works(4), beats(70))], /^problem: /],
-  'a hang after two moves': [[writer(70), reader(works(3), beats(70))], /^notice: /],
-  'a hang that ends after a minute': [[writer(70), reader(works(10), beats(70), commitsAll(70))], /^problem: .* Then the group resumed\.$/],
+const cases: Record<string, [capture: Capture, script: RegExp | null]> = {
+  'a hang of 14 seconds': [[writer(24), consumerConnection(works(10), beats(24))], null],
+  'a hang of 15 seconds': [
+    [writer(25), consumerConnection(works(10), beats(25))],
+    /^notice: .*too short to tell this from a slow poll or a pause\.$/,
+  ],
+  'a hang of 59 seconds': [[writer(69), consumerConnection(works(10), beats(69))], /^notice: /],
+  'a hang of 60 seconds': [
+    [writer(70), consumerConnection(works(10), beats(70))],
+    /^problem: .* usually advances within 1 s.* stayed in the group\.$/,
+  ],
+  'a hang after three moves': [[writer(70), consumerConnection(works(4), beats(70))], /^problem: /],
+  'a hang after two moves': [[writer(70), consumerConnection(works(3), beats(70))], /^notice: /],
+  'a hang that ends after a minute': [
+    [writer(70), consumerConnection(works(10), beats(70), commitsAll(70))],
+    /^problem: .* Then the group resumed\.$/,
+  ],
   'a commit that the capture lost': [
-    without('lost', writer(70), numbered(reader(works(10), changed(commitsAll(20), { groupInstanceId: 'lost' }), beats(70)))),
+    without('lost', writer(70), numbered(consumerConnection(works(10), changed(commitsAll(20), { groupInstanceId: 'lost' }), beats(70)))),
     null,
   ],
   'a hang, up to the first packet that the capture lost': [
-    without('lost', writer(100), numbered(reader(works(10), heartbeat(85, 'lost'), beats(100)))),
+    without('lost', writer(100), numbered(consumerConnection(works(10), heartbeat(85, 'lost'), beats(100)))),
     /^problem: .* for (6\d|70)[.\d]* s/,
   ],
-  'a slow poll that is late by less than three times': [[writer(175), reader([0, 30, 60, 90].map(commitsAll), beats(175))], null],
+  'a slow poll that is late by less than three times': [
+    [writer(175), consumerConnection([0, 30, 60, 90].map(commitsAll), beats(175))],
+    null,
+  ],
   'a slow poll that is later': [
-    [writer(180), reader([0, 30, 60, 90].map(commitsAll), beats(180))],
+    [writer(180), consumerConnection([0, 30, 60, 90].map(commitsAll), beats(180))],
     /^problem: .*usually advances within 30 s/,
   ],
   'one of two members with one client id': [
     [
       writer(70),
-      reader(works(10), beats(70)),
-      by(
+      consumerConnection(works(10), beats(70)),
+      connectionOnPort(
         'reader',
         1,
-        each(70, (n) => changed(commitsOther(n + 0.5, endAt(n)), { memberId: 'b' })),
+        everySecond(70, (n) => changed(commitsOther(n + 0.5, endAt(n)), { memberId: 'b' })),
       ),
     ],
     /^problem: .* partition 0 .* Client "reader" \(10.0.0.9:40000\) stayed in the group\.$/,
@@ -91,9 +106,9 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   'a paused partition': [
     [
       writer(70),
-      reader(
+      consumerConnection(
         works(10),
-        each(71, (n) => commitsOther(n + 0.6, endAt(n))),
+        everySecond(71, (n) => commitsOther(n + 0.6, endAt(n))),
       ),
     ],
     /^problem: .* partition 0 .* went on with other partitions\.$/,
@@ -101,9 +116,9 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   'a partition that waits for the backlog of another': [
     [
       writer(70),
-      reader(
+      consumerConnection(
         works(10),
-        each(71, (n) => commitsOther(n + 0.6, n)),
+        everySecond(71, (n) => commitsOther(n + 0.6, n)),
       ),
     ],
     /^problem: The lag of group "billing" [^\n]*$/,
@@ -111,7 +126,7 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   'a partition that went to a member outside the capture': [
     [
       writer(70),
-      reader(
+      consumerConnection(
         works(10),
         changed(join(10, 2), { memberId: 'member-1' }),
         changed(sync(10.5, 'member-1', [1]), { generationId: 2 }),
@@ -123,24 +138,33 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
   'an assigned partition that is never committed': [
     [
       writer(70),
-      reader(
+      consumerConnection(
         join(0, 1),
         sync(0.2, 'member-1', [0, 1]),
         offsetFetch(0.3, 0),
-        each(71, (n) => commitsOther(n + 0.6, endAt(n))),
+        everySecond(71, (n) => commitsOther(n + 0.6, endAt(n))),
       ),
     ],
     /^problem: .* from offset 0 in partition 0 of topic "orders" /,
   ],
   'a hang since before the capture, within max.poll.interval.ms': [
-    [writer(300, 10), reader(beats(300)), exporter(0, 1, 300)],
+    [writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 300)],
     /^notice: .*"reader" sent heartbeats but no commit\. The capture is too short/,
   ],
-  'a hang since before the capture, beyond it': [[writer(300, 10), reader(beats(300)), exporter(0, 1, 302)], /^problem: /],
+  'a hang since before the capture, beyond it': [[writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 302)], /^problem: /],
   'a group that nobody uses': [[writer(400, 10), exporter(0, 1, 400)], null],
-  'a sink that fetches for 149 seconds without a commit': [[reader(commitsAll(0), each(150, keepsUp), beats(150))], null],
-  'a sink that fetches for longer': [[reader(commitsAll(0), each(152, keepsUp), beats(152))], /^notice: .* just commits rarely\.$/],
-  'a job that drains and leaves': [[writer(400, 10), reader(join(0, 1), works(1), leave(2))], /^notice: .* a job that will run again\.$/],
+  'a sink that fetches for 149 seconds without a commit': [
+    [consumerConnection(commitsAll(0), everySecond(150, keepsUp), beats(150))],
+    null,
+  ],
+  'a sink that fetches for longer': [
+    [consumerConnection(commitsAll(0), everySecond(152, keepsUp), beats(152))],
+    /^notice: .* just commits rarely\.$/,
+  ],
+  'a job that drains and leaves': [
+    [writer(400, 10), consumerConnection(join(0, 1), works(1), leave(2))],
+    /^notice: .* a job that will run again\.$/,
+  ],
   'the time between two runs of a job': [
     [writer(400, 5), run(0, 20, 'first'), exporter(endAt(24), 150, 319), run(1, 320, 'second')],
     /^notice: .* Then the group resumed\. .* a scheduled job\.$/,
@@ -149,66 +173,87 @@ const cases: Record<string, [capture: Capture, says: RegExp | null]> = {
     [writer(400, 5), run(0, 0, 'first', 70), exporter(endAt(69), 150, 319), run(1, 320, 'second')],
     /^problem: .* Then the group resumed\.$/,
   ],
-  'a service that leaves after 59 seconds': [[writer(130), reader(works(59), leave(59.5))], /^notice: .* a job that will run again\.$/],
-  'a service that leaves after a minute': [[writer(130), reader(works(61), leave(61))], /^problem: .* "reader" left the group\.$/],
-  'a member that is killed': [[writer(40), reader(works(5))], /^notice: .* fell silent/],
+  'a service that leaves after 59 seconds': [
+    [writer(130), consumerConnection(works(59), leave(59.5))],
+    /^notice: .* a job that will run again\.$/,
+  ],
+  'a service that leaves after a minute': [
+    [writer(130), consumerConnection(works(61), leave(61))],
+    /^problem: .* "reader" left the group\.$/,
+  ],
+  'a member that is killed': [[writer(40), consumerConnection(works(5))], /^notice: .* fell silent/],
   'a member whose partition a consumer of no known group takes over': [
-    [writer(40), reader(works(5)), by('successor', 1, each(40, keepsUp).slice(10))],
+    [writer(40), consumerConnection(works(5)), connectionOnPort('successor', 1, everySecond(40, keepsUp).slice(10))],
     null,
   ],
-  'a member that is killed before a rebalance': [[writer(40), reader(works(5)), by('successor', 1, join(10, 2, 'member-2'))], null],
+  'a member that is killed before a rebalance': [
+    [writer(40), consumerConnection(works(5)), connectionOnPort('successor', 1, join(10, 2, 'member-2'))],
+    null,
+  ],
   'a member that is killed while a monitor lists its offset': [
-    [writer(40), reader(works(5)), by('successor', 1, join(10, 2, 'member-2')), exporter(endAt(4), 40)],
+    [writer(40), consumerConnection(works(5)), connectionOnPort('successor', 1, join(10, 2, 'member-2')), exporter(endAt(4), 40)],
     /^notice: .* fell silent/,
   ],
   'a pause in one partition while the consumer works on the backlog of another': [
     [
       writer(70),
-      reader(
+      consumerConnection(
         works(10),
-        each(71, (n) => commitsOther(n + 0.6, n)),
+        everySecond(71, (n) => commitsOther(n + 0.6, n)),
         commitsAll(70),
       ),
     ],
     /^problem: The lag of group "billing" [^\n]*$/,
   ],
-  'a hang that ends after two moves': [[writer(70), reader(works(2), beats(70), commitsAll(70))], null],
+  'a hang that ends after two moves': [[writer(70), consumerConnection(works(2), beats(70), commitsAll(70))], null],
   'a group that waits for a transaction of over a minute': [
-    [reader(works(10), waitsAt(10, 100), waitsAt(75, 100), beats(75))],
+    [consumerConnection(works(10), waitsAt(10, 100), waitsAt(75, 100), beats(75))],
     /^notice: A transaction has been open .*\nnotice: Group "billing" did not advance /,
   ],
   'restarts at the last record, which is never committed': [restarts((at) => offsetFetch(at, 9)), /^problem: .* is stuck at offset 9 /m],
   'restarts at the last record, whose own offset is committed': [restarts((at) => commits(at, 9)), /^(?!.* stuck ).* one too low/s],
   'an offset above a recent high watermark': [
-    [reader(listOffsets(1, -1, 125), outOfRange(2, 126))],
+    [consumerConnection(listOffsets(1, -1, 125), outOfRange(2, 126))],
     /beyond the end of the log, which is at 125/,
   ],
-  'an offset above an old high watermark': [[reader(listOffsets(1, -1, 125), outOfRange(61, 126))], /does not show whether/],
-  'a transaction of two minutes': [[reader(waitsAt(0, 50), waitsAt(120, 50))], /^notice: .* commits that rarely\.$/],
-  'a longer transaction': [[reader(waitsAt(0, 50), waitsAt(121, 50))], /^problem: A transaction has been open/],
-  'regular long transactions': [[reader(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))], /^notice: .* took 50 s\.$/],
-  'a transaction thrice as long as before': [[reader(waitsAt(0, 9), waitsAt(20, 9), waitsAt(21, 50), waitsAt(82, 50))], /^problem: /],
+  'an offset above an old high watermark': [[consumerConnection(listOffsets(1, -1, 125), outOfRange(61, 126))], /does not show whether/],
+  'a transaction of two minutes': [[consumerConnection(waitsAt(0, 50), waitsAt(120, 50))], /^notice: .* commits that rarely\.$/],
+  'a longer transaction': [[consumerConnection(waitsAt(0, 50), waitsAt(121, 50))], /^problem: A transaction has been open/],
+  'regular long transactions': [
+    [consumerConnection(waitsAt(0, 9), waitsAt(50, 9), waitsAt(51, 50), waitsAt(200, 50))],
+    /^notice: .* took 50 s\.$/,
+  ],
+  'a transaction thrice as long as before': [
+    [consumerConnection(waitsAt(0, 9), waitsAt(20, 9), waitsAt(21, 50), waitsAt(82, 50))],
+    /^problem: /,
+  ],
   'a reset of an empty group': [
-    [by('tool', 0, describes, offsetFetch(1, 120), setsOffset(2, 500))],
+    [connectionOnPort('tool', 0, describes, offsetFetch(1, 120), setsOffset(2, 500))],
     /120 to 500, so the group skips up to 380 records\.$/,
   ],
-  'a rewind': [[by('tool', 0, offsetFetch(1, 120), setsOffset(2, 0))], /120 to 0, so the group reads up to 120 records again\.$/],
-  'a reset under the client id of a member': [[reader(leave(0)), by('reader', 1, setsOffset(2, 0))], /reset the offsets/],
-  'a commit of a consumer that assigns its partitions': [[reader(offsetFetch(1, 120), setsOffset(2, 500))], null],
-  'offsets that a mirror keeps in sync': [[by('mirror', 0, describes, setsOffset(1, 5), setsOffset(61, 9))], null],
-  'a purge by a foreign-key join': [[reader(purges('app-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic'))], null],
-  'a purge by a named foreign-key join': [[reader(purges('app-prices-subscription-registration-topic'))], null],
+  'a rewind': [
+    [connectionOnPort('tool', 0, offsetFetch(1, 120), setsOffset(2, 0))],
+    /120 to 0, so the group reads up to 120 records again\.$/,
+  ],
+  'a reset under the client id of a member': [
+    [consumerConnection(leave(0)), connectionOnPort('reader', 1, setsOffset(2, 0))],
+    /reset the offsets/,
+  ],
+  'a commit of a consumer that assigns its partitions': [[consumerConnection(offsetFetch(1, 120), setsOffset(2, 500))], null],
+  'offsets that a mirror keeps in sync': [[connectionOnPort('mirror', 0, describes, setsOffset(1, 5), setsOffset(61, 9))], null],
+  'a purge by a foreign-key join': [[consumerConnection(purges('app-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic'))], null],
+  'a purge by a named foreign-key join': [[consumerConnection(purges('app-prices-subscription-registration-topic'))], null],
   'a topic deleted within the first minute': [[deletesAt(59)], /^notice: .* begins too late to tell/],
   'a topic deleted later': [[deletesAt(60)], /^problem: /],
   'a topic deleted on a new connection': [[deletesAt(5, true)], /^problem: /],
   'a topic deleted that another client uses': [[writer(1), deletesAt(5)], /^problem: /],
-  'a purge of another topic': [[reader(purges('subscription-topic'))], /^problem: .* deleted records/],
+  'a purge of another topic': [[consumerConnection(purges('subscription-topic'))], /^problem: .* deleted records/],
 };
 
-for (const [title, [capture, says]] of Object.entries(cases)) {
-  test(`${title} is ${says === null ? 'not reported' : 'reported'}`, async (t) => {
+for (const [title, [capture, script]] of Object.entries(cases)) {
+  test(`${title} is ${script === null ? 'not reported' : 'reported'}`, async (t) => {
     const findings = (await findingsIn(capture)).filter(({ resourceName }) => resourceName !== undefined);
     const text = findings.map((finding) => `${finding.severity}: ${finding.text}`).join('\n');
-    t.regex(text, says ?? /^$/);
+    t.regex(text, script ?? /^$/);
   });
 }

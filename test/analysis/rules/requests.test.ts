@@ -1,9 +1,9 @@
 import test from 'ava';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import { summary } from '../../../src/index.ts';
-import { aclChange, createTopic, deleteTopic, exchange, from, orders, quota } from '../cluster-lab.ts';
+import { aclChange, connectionFrom, createTopic, deleteTopic, exchange, ordersMetadata, quota } from '../cluster-lab.ts';
 import { range } from '../group-lab.ts';
-import { alter, describe, envelope, metadata, type Said, type Talk } from '../lab.ts';
+import { alter, describe, envelope, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, commit, fetch, produce } from '../traffic-lab.ts';
 import { findingsIn, inputOf } from './scene.ts';
 
@@ -11,111 +11,118 @@ const [UNKNOWN_TOPIC, NOT_LEADER, TOO_LARGE] = [3, 6, 10];
 const [TOPIC_DENIED, CLUSTER_DENIED, INVALID_REQUEST] = [29, 31, 42];
 
 const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(1, { valueBytes: 3000 })], errorCode } });
-const throttledAt = (at: number): Said => ({ ...write(at), response: { ...write(at).response, throttleTimeMs: 4000 } });
+const throttledAt = (at: number): ScriptedExchange => ({ ...write(at), response: { ...write(at).response, throttleTimeMs: 4000 } });
 const lowerLimit = (at: number) => alter(at, 'topic:orders', [['max.message.bytes', 0, '2048']]);
-const asNonMember = (said: Said): Said => ({ ...said, request: { ...said.request, generationIdOrMemberEpoch: -1, memberId: '' } });
-const askToCreate = (at: number) => orders(at, { errorCode: UNKNOWN_TOPIC, allowAutoTopicCreation: true });
+const asNonMember = (scripted: ScriptedExchange): ScriptedExchange => ({
+  ...scripted,
+  request: { ...scripted.request, generationIdOrMemberEpoch: -1, memberId: '' },
+});
+const askToCreate = (at: number) => ordersMetadata(at, { errorCode: UNKNOWN_TOPIC, allowAutoTopicCreation: true });
 
 /** A connection to the only broker of a cluster, which first says which cluster it is. */
 const inCluster =
   (clusterId: string, host: string) =>
-  (clientId: string, ...says: Said[]): Talk =>
-    from(clientId, [metadata(0, [[1, host, 9092]], clusterId), ...says], { server: `${host}:9092` });
+  (clientId: string, ...script: ScriptedExchange[]): ScriptedConnection =>
+    connectionFrom(clientId, [metadata(0, [[1, host, 9092]], clusterId), ...script], { server: `${host}:9092` });
 const here = inCluster('cluster-a', '10.0.0.1');
 const there = inCluster('cluster-b', '10.0.1.1');
 /** The same connection, from another host. */
-const elsewhere = (talk: Talk): Talk => ({ ...talk, client: talk.client?.replace('10.0.0.9', '10.0.0.8') ?? '' });
+const elsewhere = (connection: ScriptedConnection): ScriptedConnection => ({
+  ...connection,
+  client: connection.client?.replace('10.0.0.9', '10.0.0.8') ?? '',
+});
 
 /** The codes of the findings, each symptom indented below its cause. A client of both clusters also gives `clusters-mixed`, which is left out. */
-async function codesOf(talks: readonly Talk[]): Promise<string[]> {
-  const findings = (await findingsIn(talks)).filter(({ code }) => code !== 'clusters-mixed');
+async function codesOf(connections: readonly ScriptedConnection[]): Promise<string[]> {
+  const findings = (await findingsIn(connections)).filter(({ code }) => code !== 'clusters-mixed');
   return findings.map(({ code, causedBy }) => (causedBy === null ? code : ` ${code}`));
 }
 
 type Codes = readonly (FindingCode | ` ${FindingCode}`)[];
 
 /** `other` connects to the same cluster as `here`, and then to another. */
-const clusterCases: readonly (readonly [about: string, scene: (other: typeof here) => Talk[], inOne: Codes, inTwo: Codes])[] = [
-  ['a creation before a deletion', (other) => [other('ops', createTopic(1)), here('ops', deleteTopic(2))], [], ['records-deleted']],
+const clusterCases: readonly (readonly [about: string, scene: (other: typeof here) => ScriptedConnection[], inOne: Codes, inTwo: Codes])[] =
   [
-    'a creation after a deletion',
-    (other) => [here('ops', deleteTopic(1)), other('ops', createTopic(2))],
-    ['topic-replaced'],
-    ['records-deleted'],
-  ],
-  [
-    'a deletion during the same deletion',
-    (other) => [here('ops', { ...deleteTopic(1), takes: 2 }), other('ops', deleteTopic(2))],
-    ['records-deleted'],
-    ['records-deleted', 'records-deleted'],
-  ],
-  [
-    'errors after a config change',
-    (other) => [other('ops', lowerLimit(2)), here('shop', write(1), write(3, TOO_LARGE))],
-    ['change-broke-requests', ' records-refused'],
-    ['records-refused', 'config-changed'],
-  ],
-  [
-    'the same error before a change',
-    (other) => [other('app', write(1, TOO_LARGE)), here('ops', lowerLimit(2)), here('shop', write(1), write(3, TOO_LARGE))],
-    ['records-refused', 'config-changed'],
-    ['change-broke-requests', ' records-refused', 'records-refused'],
-  ],
-  [
-    'the errors of one client',
-    (other) => [here('shop', write(1, TOO_LARGE)), other('shop', write(2, TOO_LARGE))],
-    ['records-refused'],
-    ['records-refused', 'records-refused'],
-  ],
-  [
-    'successes between errors',
-    (other) => [here('shop', ...range(20).map((n) => write(n + 1, NOT_LEADER))), other('shop', ...range(20).map((n) => write(n + 1.5)))],
-    [],
-    ['records-refused'],
-  ],
-  [
-    'an ACL that was listed before the first was created',
-    (other) => [
-      other('ui', aclChange(1, 'DescribeAcls', { principal: 'User:ann' })),
-      here('ops', aclChange(2, 'CreateAcls', { principal: 'User:bob' })),
-      here('shop', write(1), write(3, TOPIC_DENIED)),
+    ['a creation before a deletion', (other) => [other('ops', createTopic(1)), here('ops', deleteTopic(2))], [], ['records-deleted']],
+    [
+      'a creation after a deletion',
+      (other) => [here('ops', deleteTopic(1)), other('ops', createTopic(2))],
+      ['topic-replaced'],
+      ['records-deleted'],
     ],
-    ['right-missing', 'cluster-changed'],
-    ['change-broke-requests', ' right-missing'],
-  ],
-  [
-    'an ACL that was created before the first',
-    (other) => [
-      other('ui', aclChange(0.5, 'CreateAcls')),
-      here('ops', aclChange(2, 'CreateAcls', { principal: 'User:bob' })),
-      here('shop', write(1), write(3, TOPIC_DENIED)),
+    [
+      'a deletion during the same deletion',
+      (other) => [here('ops', { ...deleteTopic(1), takes: 2 }), other('ops', deleteTopic(2))],
+      ['records-deleted'],
+      ['records-deleted', 'records-deleted'],
     ],
-    ['right-missing', 'cluster-changed', 'cluster-changed'],
-    ['change-broke-requests', ' right-missing', 'cluster-changed'],
-  ],
-  [
-    'access before the first ACL',
-    (other) => [
-      other('shop', write(1)),
-      here('ops', aclChange(2, 'CreateAcls', { principal: 'User:bob' })),
-      here('shop', write(3, TOPIC_DENIED)),
+    [
+      'errors after a config change',
+      (other) => [other('ops', lowerLimit(2)), here('shop', write(1), write(3, TOO_LARGE))],
+      ['change-broke-requests', ' records-refused'],
+      ['records-refused', 'config-changed'],
     ],
-    ['change-broke-requests', ' right-missing'],
-    ['right-missing', 'cluster-changed'],
-  ],
-  [
-    'two writes of a quota',
-    (other) => [other('ops', quota(1, 'producer_byte_rate', 1024)), here('ops', quota(2, 'producer_byte_rate', 2048))],
-    ['cluster-changed'],
-    ['cluster-changed', 'cluster-changed'],
-  ],
-  [
-    'a CreateTopics beside an automatic creation',
-    (other) => [other('ops', createTopic(1.5)), from('shop', [askToCreate(1), orders(2)])],
-    [],
-    ['topic-by-asking'],
-  ],
-];
+    [
+      'the same error before a change',
+      (other) => [other('app', write(1, TOO_LARGE)), here('ops', lowerLimit(2)), here('shop', write(1), write(3, TOO_LARGE))],
+      ['records-refused', 'config-changed'],
+      ['change-broke-requests', ' records-refused', 'records-refused'],
+    ],
+    [
+      'the errors of one client',
+      (other) => [here('shop', write(1, TOO_LARGE)), other('shop', write(2, TOO_LARGE))],
+      ['records-refused'],
+      ['records-refused', 'records-refused'],
+    ],
+    [
+      'successes between errors',
+      (other) => [here('shop', ...range(20).map((n) => write(n + 1, NOT_LEADER))), other('shop', ...range(20).map((n) => write(n + 1.5)))],
+      [],
+      ['records-refused'],
+    ],
+    [
+      'an ACL that was listed before the first was created',
+      (other) => [
+        other('ui', aclChange(1, 'DescribeAcls', { principal: 'User:ann' })),
+        here('ops', aclChange(2, 'CreateAcls', { principal: 'User:bob' })),
+        here('shop', write(1), write(3, TOPIC_DENIED)),
+      ],
+      ['right-missing', 'cluster-changed'],
+      ['change-broke-requests', ' right-missing'],
+    ],
+    [
+      'an ACL that was created before the first',
+      (other) => [
+        other('ui', aclChange(0.5, 'CreateAcls')),
+        here('ops', aclChange(2, 'CreateAcls', { principal: 'User:bob' })),
+        here('shop', write(1), write(3, TOPIC_DENIED)),
+      ],
+      ['right-missing', 'cluster-changed', 'cluster-changed'],
+      ['change-broke-requests', ' right-missing', 'cluster-changed'],
+    ],
+    [
+      'access before the first ACL',
+      (other) => [
+        other('shop', write(1)),
+        here('ops', aclChange(2, 'CreateAcls', { principal: 'User:bob' })),
+        here('shop', write(3, TOPIC_DENIED)),
+      ],
+      ['change-broke-requests', ' right-missing'],
+      ['right-missing', 'cluster-changed'],
+    ],
+    [
+      'two writes of a quota',
+      (other) => [other('ops', quota(1, 'producer_byte_rate', 1024)), here('ops', quota(2, 'producer_byte_rate', 2048))],
+      ['cluster-changed'],
+      ['cluster-changed', 'cluster-changed'],
+    ],
+    [
+      'a CreateTopics beside an automatic creation',
+      (other) => [other('ops', createTopic(1.5)), connectionFrom('shop', [askToCreate(1), ordersMetadata(2)])],
+      [],
+      ['topic-by-asking'],
+    ],
+  ];
 
 for (const [about, scene, inOne, inTwo] of clusterCases) {
   test(`relates only within a cluster: ${about}`, async (t) => {
@@ -125,7 +132,12 @@ for (const [about, scene, inOne, inTwo] of clusterCases) {
 }
 
 /** `other` leaves a connection on its host, and then moves it to another. */
-const hostCases: readonly (readonly [about: string, scene: (other: typeof elsewhere) => Talk[], onOne: Codes, onTwo: Codes])[] = [
+const hostCases: readonly (readonly [
+  about: string,
+  scene: (other: typeof elsewhere) => ScriptedConnection[],
+  onOne: Codes,
+  onTwo: Codes,
+])[] = [
   [
     'a creation before a deletion',
     (other) => [other(here('adminclient-1', createTopic(1))), here('adminclient-1', deleteTopic(2))],
@@ -142,12 +154,12 @@ const hostCases: readonly (readonly [about: string, scene: (other: typeof elsewh
 
 for (const [about, scene, onOne, onTwo] of hostCases) {
   test(`tells apart two hosts with one client id: ${about}`, async (t) => {
-    t.deepEqual(await codesOf(scene((talk) => talk)), onOne);
+    t.deepEqual(await codesOf(scene((connection) => connection)), onOne);
     t.deepEqual(await codesOf(scene(elsewhere)), onTwo);
   });
 }
 
-const firstText = async (talks: readonly Talk[]) => (await findingsIn(talks))[0]?.text ?? '';
+const firstText = async (connections: readonly ScriptedConnection[]) => (await findingsIn(connections))[0]?.text ?? '';
 
 test('a finding about two hosts with one client id names both', async (t) => {
   for (const request of [(at: number) => createTopic(at, {}, INVALID_REQUEST), throttledAt])
@@ -168,14 +180,14 @@ test('offsets that are copied regularly are no reset, unless the group has membe
 
 test('a request and its copy in an Envelope are one deletion, with the principal of the copy', async (t) => {
   const deletion = { ...deleteTopic(2), takes: 1, clientId: 'ops' };
-  const forwarded = { client: '10.0.0.1:40000', server: '10.0.0.7:9093', says: [envelope(2.5, deletion, 'User:ann', [10, 0, 0, 9])] };
-  const findings = await findingsIn([from('ops', [deletion], { handshake: false }), forwarded]);
+  const forwarded = { client: '10.0.0.1:40000', server: '10.0.0.7:9093', script: [envelope(2.5, deletion, 'User:ann', [10, 0, 0, 9])] };
+  const findings = await findingsIn([connectionFrom('ops', [deletion], { handshake: false }), forwarded]);
   t.like(findings, [{ code: 'records-deleted', count: 1, principal: 'User:ann' }]);
   t.is(findings.length, 1);
 });
 
 test('a client that resets the offsets of a group in two clusters did so in both', async (t) => {
-  const reset = (at: number): Said[] => [
+  const reset = (at: number): ScriptedExchange[] => [
     exchange(at - 0.5, 'DescribeGroups', 0, { groups: ['billing'] }, { groups: [] }),
     asNonMember(commit(at, 'billing', { 'orders-0': { committedOffset: 1 } })),
   ];
@@ -184,8 +196,8 @@ test('a client that resets the offsets of a group in two clusters did so in both
 
 test('an ACL that is created in another cluster does not end the errors', async (t) => {
   const textWith = async (other: typeof here) => {
-    const talks = [here('ops', aclChange(2, 'DeleteAcls')), other('oncall', aclChange(5, 'CreateAcls'))];
-    const [finding] = await findingsIn([...talks, here('shop', write(1), write(3, TOPIC_DENIED))]);
+    const connections = [here('ops', aclChange(2, 'DeleteAcls')), other('oncall', aclChange(5, 'CreateAcls'))];
+    const [finding] = await findingsIn([...connections, here('shop', write(1), write(3, TOPIC_DENIED))]);
     return finding?.text ?? '';
   };
   t.regex(await textWith(here), /"oncall"/);
@@ -195,7 +207,10 @@ test('an ACL that is created in another cluster does not end the errors', async 
 test('a topic that is missing in another cluster does not show that CREATE is the missing ACL', async (t) => {
   const textWith = async (other: typeof here) => {
     const missing = other('shop', describe(1, 'topic:orders', [], { errorCode: UNKNOWN_TOPIC }));
-    const [finding] = await findingsIn([missing, here('shop', orders(2, { errorCode: TOPIC_DENIED, allowAutoTopicCreation: true }))]);
+    const [finding] = await findingsIn([
+      missing,
+      here('shop', ordersMetadata(2, { errorCode: TOPIC_DENIED, allowAutoTopicCreation: true })),
+    ]);
     return finding?.text ?? '';
   };
   t.regex(await textWith(here), /CREATE on topic "orders"/);
@@ -244,7 +259,7 @@ const heartbeat = (at: number, errorCode: number) =>
 const allocateIds = (at: number, errorCode: number) =>
   exchange(at, 'AllocateProducerIds', 0, { brokerId: 3, brokerEpoch: 1 }, { errorCode, producerIdStart: 0, producerIdLen: 0 });
 
-const severities: readonly (readonly [about: string, says: readonly Said[], severities: readonly string[]])[] = [
+const severities: readonly (readonly [about: string, script: readonly ScriptedExchange[], severities: readonly string[]])[] = [
   ["a consumer's Fetch fails once", [consume(1, INVALID_REQUEST)], ['problem']],
   ["a follower's Fetch fails once", [replicate(1, INVALID_REQUEST)], ['notice']],
   ["a follower's Fetch fails five times", range(5).map((n) => replicate(n + 1, INVALID_REQUEST)), ['problem']],
@@ -254,9 +269,9 @@ const severities: readonly (readonly [about: string, says: readonly Said[], seve
   ['a follower retries for 9 s', range(10).map((n) => replicate(n + 1, NOT_LEADER)), []],
 ];
 
-for (const [about, says, expected] of severities) {
+for (const [about, script, expected] of severities) {
   test(`errors between brokers are judged more leniently: ${about}`, async (t) => {
-    const findings = await findingsIn([from('client', says)]);
+    const findings = await findingsIn([connectionFrom('client', script)]);
     t.deepEqual(
       findings.map(({ severity }) => severity),
       expected,

@@ -8,15 +8,15 @@ import { analysed, findingsIn } from './scene.ts';
 import { scenes } from './scenes.ts';
 import { unstatedNames, wordingFaults, wordsOf } from './wording.ts';
 
-for (const { code, about, trigger, says, also = [], nearMiss } of scenes) {
+for (const { code, about, trigger, script, also = [], nearMiss } of scenes) {
   test(`${code}: ${about}`, async (t) => {
     const analysis = await analysed(trigger);
     const all = analysis.map(({ row }) => row);
     const found = all.find((row) => row.code === code);
     if (found === undefined) return t.fail(`found only: ${all.map(({ text }) => text).join('\n')}`);
-    const said = `${found.severity}: ${found.title} | ${found.text}`;
-    if (typeof says === 'string') t.is(said, says);
-    else t.regex(said, says);
+    const scripted = `${found.severity}: ${found.title} | ${found.text}`;
+    if (typeof script === 'string') t.is(scripted, script);
+    else t.regex(scripted, script);
     t.deepEqual([...new Set(all.map((row) => row.code))].sort(), [code, ...also].sort(), 'the trigger has other findings');
     for (const each of analysis.filter(({ row }) => row.code === code)) {
       t.deepEqual(wordingFaults(each.row), []);

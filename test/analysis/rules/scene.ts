@@ -6,10 +6,10 @@ import type { FindingRow } from '../../../src/contract/rows.ts';
 import { summary } from '../../../src/index.ts';
 import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
-import { captureOf, type Talk } from '../lab.ts';
+import { captureOf, type ScriptedConnection } from '../lab.ts';
 
 /** Connections of the lab, the bytes of a capture, or its path. */
-export type Capture = readonly Talk[] | Uint8Array | string;
+export type Capture = readonly ScriptedConnection[] | Uint8Array | string;
 export type Captures = Capture | { readonly files: readonly Uint8Array[] };
 
 /** A capture that triggers a rule, and one that is nearly the same and doesn't. A rule may have several scenes. */
@@ -18,7 +18,7 @@ export interface Scene<Input = Capture> {
   readonly about: string;
   readonly trigger: Input;
   /** `severity: title | text` of the first finding with that code. */
-  readonly says: string | RegExp;
+  readonly script: string | RegExp;
   /** The codes of all other findings of the trigger. */
   readonly also?: readonly FindingCode[];
   readonly nearMiss: Input;

@@ -5,7 +5,7 @@ import { parseTexts } from '../../../src/filters/pattern.ts';
 import { parseResources } from '../../../src/filters/resource-pattern.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { exchange, from, OK, orders } from '../cluster-lab.ts';
+import { connectionFrom, exchange, OK, ordersMetadata } from '../cluster-lab.ts';
 import { captureOf, describe } from '../lab.ts';
 import { findingsIn } from './scene.ts';
 
@@ -21,7 +21,7 @@ test('the pattern for a name matches that name and no other', (t) => {
 for (const id of ['-x', 'CN=a,OU=b', 'app-*', '/srv/x', 'app ']) {
   test(`the suggested command finds client ${JSON.stringify(id)} and no other`, async (t) => {
     const refused = (topic: string) => [describe(1, `topic:${topic}`, [], { errorCode: 29 })];
-    const capture = captureOf(from(id, refused('evidence')), from('app-2', refused('bystander')));
+    const capture = captureOf(connectionFrom(id, refused('evidence')), connectionFrom('app-2', refused('bystander')));
     const [finding] = await findingsIn(capture);
     const { stdout } = await runCli([...(finding?.see ?? []), scratchFile(t, 'a.pcap', capture)]);
     t.regex(stdout, /evidence/);
@@ -32,12 +32,12 @@ for (const id of ['-x', 'CN=a,OU=b', 'app-*', '/srv/x', 'app ']) {
 test('--redact leaves no IPv6 address, advertised host or SCRAM user, and gives a name one pseudonym', async (t) => {
   const upsertions = [{ name: 'mallory', mechanism: 1, iterations: 4096, salt: 'c2FsdA==', saltedPassword: 'c2FsdA==' }];
   const capture = captureOf(
-    from(
+    connectionFrom(
       'rdkafka',
-      [1, 2, 3, 4, 5, 6].map((at) => orders(at, { host: 'kafka-N.payments.example' })),
+      [1, 2, 3, 4, 5, 6].map((at) => ordersMetadata(at, { host: 'kafka-N.payments.example' })),
       { client: '[2001:db8::9]:40000', server: '[2001:db8::1]:9092' },
     ),
-    from('ops', [
+    connectionFrom('ops', [
       exchange(1, 'AlterUserScramCredentials', 0, { deletions: [], upsertions }, { results: [{ user: 'mallory', ...OK }] }),
       describe(2, 'topic:orders', [], { errorCode: 29 }),
     ]),

@@ -1,29 +1,36 @@
 import test from 'ava';
-import { deleteTopic, from, orders, unanswered } from '../cluster-lab.ts';
+import { connectionFrom, deleteTopic, ordersMetadata, unanswered } from '../cluster-lab.ts';
 import { range } from '../group-lab.ts';
-import { alter, describe, type Said, type Talk } from '../lab.ts';
+import { alter, describe, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
 import { findingsIn } from './scene.ts';
 
 const server = '10.0.0.3:9092';
 const [UNKNOWN_TOPIC, NOT_LEADER, DENIED, INVALID_RECORD] = [3, 6, 29, 87];
-const monitor = from('monitor', [orders(0), orders(200)]);
+const monitor = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(200)]);
 const write = (at: number, errorCode = 0, more = {}) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } }, more);
 const read = (at: number, takes = 0.001) => describe(at, 'topic:orders', [], { takes });
-const shop = (...says: Said[]) => from('shop', says);
+const shop = (...script: ScriptedExchange[]) => connectionFrom('shop', script);
 const spread = (count: number, seconds: number) => range(count).map((index) => 1 + (index * seconds) / (count - 1));
-const closed = (closedAt: number, ...says: Said[]) => from('app', [orders(1), ...says], { server, closedBy: 'server', closedAt });
+const closed = (closedAt: number, ...script: ScriptedExchange[]) =>
+  connectionFrom('app', [ordersMetadata(1), ...script], { server, closedBy: 'server', closedAt });
 const cutOff = (count: number) => range(count).map(() => closed(50, unanswered(fetch(49.9, {}, {}))));
-const refused = (closedAt: number) => from('app', [], { server, syn: 'refused', closedAt });
-const served = (at: number) => from('app', [orders(at)], { server });
+const refused = (closedAt: number) => connectionFrom('app', [], { server, syn: 'refused', closedAt });
+const served = (at: number) => connectionFrom('app', [ordersMetadata(at)], { server });
 const policy = (at: number, value: string) => alter(at, 'topic:orders', [['cleanup.policy', 0, value]]);
 const large = { 'orders-0': { records: [batch(1, { valueBytes: 4000 })] } };
 const closesAtLarge = (at: number, after = 0.01) =>
-  from('app', [fetch(at, {}, large, { fields: { maxBytes: 3000 } })], { closedAt: at + after });
-const asksFor = (times: number[]) => [shop(...times.map((at) => orders(at, { host: 'kafka-N.example' })))];
+  connectionFrom('app', [fetch(at, {}, large, { fields: { maxBytes: 3000 } })], { closedAt: at + after });
+const asksFor = (times: number[]) => [shop(...times.map((at) => ordersMetadata(at, { host: 'kafka-N.example' })))];
 
-/** `says` is matched against `severity code text`, with `symptom` as the severity of a finding that has a cause. */
-type Threshold = readonly [about: string, says: RegExp, trigger: number, nearMiss: number, scene: (value: number) => readonly Talk[]];
+/** `script` is matched against `severity code text`, with `symptom` as the severity of a finding that has a cause. */
+type Threshold = readonly [
+  about: string,
+  script: RegExp,
+  trigger: number,
+  nearMiss: number,
+  scene: (value: number) => readonly ScriptedConnection[],
+];
 
 // biome-ignore format: a table
 const thresholds: readonly Threshold[] = [
@@ -40,34 +47,34 @@ const thresholds: readonly Threshold[] = [
   ['seconds from a wait to the stop behind it', /symptom answers-slow/, 1.9, 2.1,
     (s) => [monitor, ...cutOff(3), shop(write(50 - s, 0, { takes: 6 }))]],
   ['seconds from a restart to a smaller ISR', /symptom isr-shrunk/, 9.9, 10.1,
-    (s) => [monitor, ...cutOff(3), served(60), shop(orders(60 + s, { isrNodes: [1, 2] }))]],
+    (s) => [monitor, ...cutOff(3), served(60), shop(ordersMetadata(60 + s, { isrNodes: [1, 2] }))]],
   ['seconds from a change to its contradiction', /rejoined/, 2.1, 1.9,
-    (s) => [shop(orders(0), orders(9, { isrNodes: [1, 2] }), orders(9 + s))]],
+    (s) => [shop(ordersMetadata(0), ordersMetadata(9, { isrNodes: [1, 2] }), ordersMetadata(9 + s))]],
   ['seconds of a freeze', /broker-unresponsive/, 4.1, 3.9, (s) => [monitor, shop(read(9, s)), shop(read(9, s))]],
   ['connections that wait in a freeze', /broker-unresponsive/, 2, 1, (n) => [monitor, ...range(n).map(() => shop(read(9, 8)))]],
   ['late responses', /answers-slow/, 5, 4, (n) => [shop(...spread(n, 20).map((at) => read(at, 2)))]],
   ['seconds that a response is late', /answers-slow/, 1.05, 0.95, (s) => [shop(...spread(5, 20).map((at) => read(at, s)))]],
-  ['seconds until a client gives up', /given-up/, 5.1, 4.9, (s) => [from('app', [read(1), unanswered(read(2))], { closedAt: 2 + s })]],
+  ['seconds until a client gives up', /given-up/, 5.1, 4.9, (s) => [connectionFrom('app', [read(1), unanswered(read(2))], { closedAt: 2 + s })]],
   ['seconds unanswered at the end', /answer-overdue/, 5.1, 4.9,
-    (s) => [monitor, from('app', [read(1), unanswered(read(200 - s))], { closedBy: null })]],
+    (s) => [monitor, connectionFrom('app', [read(1), unanswered(read(200 - s))], { closedBy: null })]],
   ['retriable errors in a row', /problem records-refused/, 5, 4, (n) => [shop(...spread(n, 8).map((at) => write(at, NOT_LEADER)))]],
   ['seconds of retries that never succeed', /problem records-refused/, 5.1, 4.9,
     (s) => [shop(...spread(5, s).map((at) => write(at, NOT_LEADER)))]],
   ['seconds of retries until a Produce succeeds', /problem records-refused/, 10.1, 9.9,
     (s) => [shop(...spread(5, s).map((at) => write(at, NOT_LEADER)), write(12))]],
   ['seconds of retries until Metadata succeeds', /problem request-refused/, 30.1, 29.9,
-    (s) => [shop(...spread(5, s).map((at) => orders(at, { errorCode: 5 })), orders(32))]],
+    (s) => [shop(...spread(5, s).map((at) => ordersMetadata(at, { errorCode: 5 })), ordersMetadata(32))]],
   ['seconds between the errors of one episode', /problem records-refused/, 9.9, 10.1,
     (s) => [shop(...spread(5, 4 * s).map((at) => write(at, NOT_LEADER)))]],
   ['seconds from acks=0 to the closing', /acks=0/, 0.9, 1.1, (s) => [closed(2 + s, write(2, 0, { acks: 0 }))]],
   ['seconds from undoing a change to an error', /change-broke-requests/, 9.9, 10.1,
-    (s) => [from('ops', [policy(2, 'compact'), policy(4, 'delete')]), shop(write(4 + s, INVALID_RECORD))]],
+    (s) => [connectionFrom('ops', [policy(2, 'compact'), policy(4, 'delete')]), shop(write(4 + s, INVALID_RECORD))]],
   ['errors after a topic was deleted', /change-broke-requests/, 3, 2,
-    (n) => [from('ops', [deleteTopic(0)]), shop(...spread(n, 2).map((at) => orders(at, { errorCode: UNKNOWN_TOPIC })))]],
+    (n) => [connectionFrom('ops', [deleteTopic(0)]), shop(...spread(n, 2).map((at) => ordersMetadata(at, { errorCode: UNKNOWN_TOPIC })))]],
   ['seconds until a requested topic exists', /topic-by-asking/, 9.9, 10.1,
-    (s) => [shop(orders(1, { errorCode: UNKNOWN_TOPIC, allowAutoTopicCreation: true }), orders(1 + s))]],
+    (s) => [shop(ordersMetadata(1, { errorCode: UNKNOWN_TOPIC, allowAutoTopicCreation: true }), ordersMetadata(1 + s))]],
   ['clients that lack an ACL, to be one finding', /right-missing.* more/, 6, 5,
-    (n) => range(n).map((index) => from(`app-${index}`, [produce(1, { [`t${index}-0`]: { errorCode: DENIED } })]))],
+    (n) => range(n).map((index) => connectionFrom(`app-${index}`, [produce(1, { [`t${index}-0`]: { errorCode: DENIED } })]))],
   ['seconds from a large response to the closing', /response-too-large/, 0.24, 0.26, (s) => [closesAtLarge(1, s), closesAtLarge(2, s)]],
   ['seconds between two such closings', /response-too-large/, 19, 21, (s) => [closesAtLarge(1), closesAtLarge(1 + s)]],
   ['KiB of a request that may be too large', /may be too large/, 32, 31,
@@ -76,14 +83,14 @@ const thresholds: readonly Threshold[] = [
   ['seconds that five such requests take', /advertised-unreachable/, 24, 26, (s) => asksFor(spread(5, s))],
 ];
 
-async function linesOf(talks: readonly Talk[]): Promise<string> {
-  const rows = await findingsIn(talks);
+async function linesOf(connections: readonly ScriptedConnection[]): Promise<string> {
+  const rows = await findingsIn(connections);
   return rows.map(({ causedBy, severity, code, text }) => `${causedBy ? 'symptom' : severity} ${code} ${text}`).join('\n');
 }
 
-for (const [about, says, trigger, nearMiss, scene] of thresholds) {
+for (const [about, script, trigger, nearMiss, scene] of thresholds) {
   test(`${about}: ${trigger}, but not ${nearMiss}`, async (t) => {
-    t.regex(await linesOf(scene(trigger)), says);
-    t.notRegex(await linesOf(scene(nearMiss)), says);
+    t.regex(await linesOf(scene(trigger)), script);
+    t.notRegex(await linesOf(scene(nearMiss)), script);
   });
 }

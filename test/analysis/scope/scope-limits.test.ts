@@ -6,7 +6,7 @@ import { Filter } from '../../../src/filters/filter.ts';
 import { summary } from '../../../src/index.ts';
 import { MAX_CONFIG_TEXT, MAX_FLOWS, MAX_SUMMARY_ROWS } from '../../../src/limits.ts';
 import { TOPIC } from '../../../src/protocol/schema/enums.ts';
-import { from } from '../cluster-lab.ts';
+import { connectionFrom } from '../cluster-lab.ts';
 import { captureOf, describe } from '../lab.ts';
 
 function originIn({ cluster }: Scope): Origin {
@@ -53,7 +53,10 @@ test("the chosen client's error outlasts a flood of others", async (t) => {
     resourceName: `t${at}`,
     configs: [],
   }));
-  const capture = captureOf(from('app', [refused]), from('ui', [{ ...refused, at: 2, response: { throttleTimeMs: 0, results } }]));
+  const capture = captureOf(
+    connectionFrom('app', [refused]),
+    connectionFrom('ui', [{ ...refused, at: 2, response: { throttleTimeMs: 0, results } }]),
+  );
   const isFound = async (clientId?: string) =>
     (await summary(capture, { filter: { clientId } })).some((row) => row.type === 'finding' && row.clientId === 'app');
   t.deepEqual([await isFound(), await isFound('app')], [false, true]);

@@ -3,7 +3,7 @@ import { BoundedList } from '../../../src/analysis/model/bounded.ts';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { Filter } from '../../../src/filters/filter.ts';
 import { type FilterOptions, summary, timeline, traffic } from '../../../src/index.ts';
-import { from } from '../cluster-lab.ts';
+import { connectionFrom } from '../cluster-lab.ts';
 import { captureOf, describe } from '../lab.ts';
 import { inputOf } from '../rules/scene.ts';
 import { scenes } from '../rules/scenes.ts';
@@ -47,7 +47,7 @@ test('a request that is still overdue in the chosen time is reported', async (t)
 
 test('a filter finds a name that the sentence only counts', async (t) => {
   const refused = [...'abcdefg'].map((name, at) => describe(at, `topic:${name}`, [], { errorCode: 29 }));
-  const rows = await summary(captureOf(from('ui', refused)), { filter: { topic: 'g' } });
+  const rows = await summary(captureOf(connectionFrom('ui', refused)), { filter: { topic: 'g' } });
   t.true(rows.some((row) => row.type === 'finding'));
 });
 

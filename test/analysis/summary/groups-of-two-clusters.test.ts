@@ -1,25 +1,28 @@
 import test from 'ava';
 import { summary } from '../../../src/index.ts';
-import { by, changed, endTxn, epoch, heartbeat, initProducerId, join, range } from '../group-lab.ts';
-import { captureOf, metadata, type Talk } from '../lab.ts';
+import { changed, connectionOnPort, endTxn, epoch, heartbeat, initProducerId, join, range } from '../group-lab.ts';
+import { captureOf, metadata, type ScriptedConnection } from '../lab.ts';
 import { asStatic } from '../rebalance-lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 
-const atSecondServer = (talk: Talk): Talk => ({ ...talk, server: '10.0.0.2:9092' });
+const atSecondServer = (connection: ScriptedConnection): ScriptedConnection => ({ ...connection, server: '10.0.0.2:9092' });
 
 /** The first server is of `cluster-a`. Both say so only at the time `at`. */
 const clusters = (secondId: string, at: number) => [
-  by('admin', 90, metadata(at, [[1, '10.0.0.1', 9092]])),
-  atSecondServer(by('admin', 91, metadata(at, [[2, '10.0.0.2', 9092]], secondId))),
+  connectionOnPort('admin', 90, metadata(at, [[1, '10.0.0.1', 9092]])),
+  atSecondServer(connectionOnPort('admin', 91, metadata(at, [[2, '10.0.0.2', 9092]], secondId))),
 ];
 
-const deployment = range(6).map((n) => by(`worker-${n}`, n, join(1 + n, n + 1, `m${n}`)));
+const deployment = range(6).map((n) => connectionOnPort(`worker-${n}`, n, join(1 + n, n + 1, `m${n}`)));
 
 /** Connections that give a finding in one cluster, and none in two. */
 const mixed = {
-  'rebalance-slow': [by('old', 0, heartbeat(1, 'a')), atSecondServer(by('new', 1, { ...join(5, 2, 'b'), takes: 20 }))],
+  'rebalance-slow': [
+    connectionOnPort('old', 0, heartbeat(1, 'a')),
+    atSecondServer(connectionOnPort('new', 1, { ...join(5, 2, 'b'), takes: 20 })),
+  ],
   'group-started-over': [...deployment.slice(0, 3), ...deployment.slice(3).map(atSecondServer)],
-  'clients-fenced': [by('a', 0, endTxn(3, 'pay', 90)), atSecondServer(by('b', 1, initProducerId(2, 'pay')))],
+  'clients-fenced': [connectionOnPort('a', 0, endTxn(3, 'pay', 90)), atSecondServer(connectionOnPort('b', 1, initProducerId(2, 'pay')))],
 };
 
 for (const [when, at] of [
@@ -43,16 +46,16 @@ for (const [when, at] of [
 }
 
 test('a static member of another cluster is not taken for the rival of a fenced one', async (t) => {
-  const fenced = by('fenced', 0, asStatic(heartbeat(4, 'a', 82), 'pod'));
-  const rival = by('rival', 1, asStatic(join(2, 1, 'b'), 'pod'));
-  const namesake = atSecondServer(by('namesake', 2, asStatic(heartbeat(3, 'c'), 'pod')));
+  const fenced = connectionOnPort('fenced', 0, asStatic(heartbeat(4, 'a', 82), 'pod'));
+  const rival = connectionOnPort('rival', 1, asStatic(join(2, 1, 'b'), 'pod'));
+  const namesake = atSecondServer(connectionOnPort('namesake', 2, asStatic(heartbeat(3, 'c'), 'pod')));
   const findings = await findingsIn([fenced, rival, namesake, ...clusters('cluster-b', 0)]);
   t.regex(findings.find(({ code }) => code === 'clients-fenced')?.text ?? '', /^Client "fenced" on 10.0.0.9 and client "rival" /);
 });
 
 test('the same epoch of a group in two clusters is two rebalances', async (t) => {
-  const other = atSecondServer(by('worker', 1, changed(epoch(1, 0, 1, [0]), { memberId: 'b' }, { memberId: 'b' })));
-  const rows = await summary(captureOf(by('worker', 0, epoch(1, 0, 1, [0])), other, ...clusters('cluster-b', 5)));
+  const other = atSecondServer(connectionOnPort('worker', 1, changed(epoch(1, 0, 1, [0]), { memberId: 'b' }, { memberId: 'b' })));
+  const rows = await summary(captureOf(connectionOnPort('worker', 0, epoch(1, 0, 1, [0])), other, ...clusters('cluster-b', 5)));
   t.deepEqual(
     rows.flatMap((row) => (row.type === 'rebalance' ? `${row.server} ${row.members.length}` : [])),
     ['10.0.0.1:9092 1', '10.0.0.2:9092 1'],

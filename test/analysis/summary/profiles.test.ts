@@ -3,20 +3,34 @@ import { type ProfileRow, type ReadSettings, summary } from '../../../src/index.
 import { pcapFile } from '../../helpers/packets.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { by, changed, endTxn, epoch, heartbeat, initProducerId, join, leave, range, sync } from '../group-lab.ts';
-import { apiVersions, captureOf, frame, metadata, type Said, saslAuthenticate, saslHandshake, type Talk } from '../lab.ts';
+import { changed, connectionOnPort, endTxn, epoch, heartbeat, initProducerId, join, leave, range, sync } from '../group-lab.ts';
+import {
+  apiVersions,
+  captureOf,
+  frame,
+  metadata,
+  type ScriptedConnection,
+  type ScriptedExchange,
+  saslAuthenticate,
+  saslHandshake,
+} from '../lab.ts';
 import { batch, commit, fetch, legacyMessage, produce } from '../traffic-lab.ts';
 
-async function profilesOf(talks: readonly Talk[], settings: ReadSettings = {}): Promise<ProfileRow[]> {
-  return (await summary(captureOf(...talks), settings)).filter((row) => row.type === 'profile');
+async function profilesOf(connections: readonly ScriptedConnection[], settings: ReadSettings = {}): Promise<ProfileRow[]> {
+  return (await summary(captureOf(...connections), settings)).filter((row) => row.type === 'profile');
 }
 
-async function profileOf(...talks: readonly Talk[]): Promise<ProfileRow> {
-  return (await profilesOf(talks)).find(({ clientId }) => clientId === 'app') as ProfileRow;
+async function profileOf(...connections: readonly ScriptedConnection[]): Promise<ProfileRow> {
+  return (await profilesOf(connections)).find(({ clientId }) => clientId === 'app') as ProfileRow;
 }
 
-const app = (port: number, ...says: readonly (Said | readonly Said[])[]) => by('app', port, ...says);
-const closed = (talk: Talk, more: Partial<Talk> = {}): Talk => ({ ...talk, closedBy: 'client', ...more });
+const app = (port: number, ...script: readonly (ScriptedExchange | readonly ScriptedExchange[])[]) =>
+  connectionOnPort('app', port, ...script);
+const closed = (connection: ScriptedConnection, more: Partial<ScriptedConnection> = {}): ScriptedConnection => ({
+  ...connection,
+  closedBy: 'client',
+  ...more,
+});
 const brokers = (at: number, count = 1) =>
   metadata(
     at,
@@ -30,13 +44,13 @@ const joined = (at: number, member = 'member-1') => [brokers(at), join(at + 0.1,
 const committed = (at: number, errorCode = 0) => commit(at, 'billing', { 'orders-0': { committedOffset: 10, errorCode } });
 /** Another client, so that the capture goes on. */
 const until = (seconds: number) =>
-  by(
+  connectionOnPort(
     'other',
     99,
     range(seconds + 1).map((at) => write(at)),
   );
 
-const settings: Record<string, [Said[], ProfileRow['configs']]> = {
+const settings: Record<string, [ScriptedExchange[], ProfileRow['configs']]> = {
   'an idempotent producer': [
     [write(0, {}, [batch(1, { producerId: 7, sequence: 0, attributes: 3 })])],
     { acks: 'all', 'compression.type': 'lz4', 'enable.idempotence': 'true' },
@@ -75,9 +89,9 @@ const settings: Record<string, [Said[], ProfileRow['configs']]> = {
   ],
   'a follower': [[read(0, 0, { fields: { replicaId: 2 } })], {}],
 };
-for (const [name, [says, configs]] of Object.entries(settings)) {
+for (const [name, [script, configs]] of Object.entries(settings)) {
   test(`a profile has the settings of ${name}`, async (t) => {
-    t.deepEqual({ ...(await profileOf(app(1, says))).configs }, configs);
+    t.deepEqual({ ...(await profileOf(app(1, script))).configs }, configs);
   });
 }
 
@@ -97,9 +111,10 @@ test('a profile says who a client is, and how far it got', async (t) => {
   ]);
 });
 
-const every = (seconds: number, say: (at: number, index: number) => Said) => range(6).map((index) => say(index * seconds, index));
+const every = (seconds: number, say: (at: number, index: number) => ScriptedExchange) =>
+  range(6).map((index) => say(index * seconds, index));
 /** Broker, asked wait, pause and throttle, in milliseconds. */
-const timings: Record<string, [Said[], number[], string[]]> = {
+const timings: Record<string, [ScriptedExchange[], number[], string[]]> = {
   'a producer that pauses': [every(1, (at) => write(at, { takes: 0.016 })), [16, 0, 984, 0], []],
   'a slow broker': [every(1, (at) => write(at, { takes: 0.9 })), [900, 0, 100, 0], ['slow-broker']],
   'a throttled producer': [every(1, (at) => changed(write(at), {}, { throttleTimeMs: 900 })), [1, 0, 99, 900], []],
@@ -112,9 +127,9 @@ const timings: Record<string, [Said[], number[], string[]]> = {
     ['waits-for-min-bytes'],
   ],
 };
-for (const [name, [says, millis, unusual]] of Object.entries(timings)) {
+for (const [name, [script, millis, unusual]] of Object.entries(timings)) {
   test(`a profile divides the time of ${name}`, async (t) => {
-    const profile = await profileOf(app(1, says));
+    const profile = await profileOf(app(1, script));
     const [{ brokerMs, askedWaitMs, pauseMs, throttledMs }] = profile.timing as [ProfileRow['timing'][number]];
     t.deepEqual(
       [brokerMs, askedWaitMs, pauseMs, throttledMs].map((each) => Math.round(each ?? -1)),
@@ -126,22 +141,22 @@ for (const [name, [says, millis, unusual]] of Object.entries(timings)) {
 
 test('the time of pipelined requests counts once', async (t) => {
   const requests = range(4).map((n) => write(n / 100, { correlationId: n, takes: 0.1 * (n + 1) - n / 100 }));
-  const says = requests.flatMap((said) => [
-    { from: 'client' as const, at: said.at, bytes: frameOf(said, 'request') },
-    { from: 'server' as const, at: said.at + (said.takes ?? 0), bytes: frameOf(said, 'response') },
+  const script = requests.flatMap((scripted) => [
+    { from: 'client' as const, at: scripted.at, bytes: frameOf(scripted, 'request') },
+    { from: 'server' as const, at: scripted.at + (scripted.takes ?? 0), bytes: frameOf(scripted, 'response') },
   ]);
-  const { timing, text } = await profileOf({ says: says.sort((one, other) => one.at - other.at), closedBy: null });
+  const { timing, text } = await profileOf({ script: script.sort((one, other) => one.at - other.at), closedBy: null });
   t.deepEqual([Math.round(timing[0]?.brokerMs ?? 0), timing[0]?.pauseMs], [100, 0]);
   t.regex(text, /most are sent before the previous response/);
 });
 
-function frameOf({ api, version, correlationId = 0, ...said }: Said, side: 'request' | 'response'): Uint8Array {
-  return frame(api, version, side, { correlationId, clientId: 'app' }, said[side] ?? {});
+function frameOf({ api, version, correlationId = 0, ...scripted }: ScriptedExchange, side: 'request' | 'response'): Uint8Array {
+  return frame(api, version, side, { correlationId, clientId: 'app' }, scripted[side] ?? {});
 }
 
 const beats = (from: number, to: number) => range((to - from) / 5).map((n) => heartbeat(from + 5 * (n + 1)));
 /** The connections, what is unusual, what the text says, and what it must not say. */
-const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> = {
+const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegExp, RegExp?]> = {
   'an ordinary member': [[app(1, joined(0), read(1, 0), committed(2), heartbeat(3))], [], /10 records .*; 1 commit\./],
   'a member that never commits': [[closed(app(1, joined(0), read(1, 0), leave(2)))], ['no-commit', 'ended'], /never committed/],
   'a member whose commit is not yet due': [
@@ -158,7 +173,10 @@ const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> 
   ],
   'a consumer whose coordinator is not captured': [[closed(app(1, brokers(0), read(1, 0)))], ['ended'], /10 records/, /commit/],
   'a member whose producer commits for it': [
-    [closed(app(1, joined(0), read(1, 0), leave(3))), by('producer', 2, { ...committed(2), api: 28, version: 3 }, endTxn(2.1, 'txn'))],
+    [
+      closed(app(1, joined(0), read(1, 0), leave(3))),
+      connectionOnPort('producer', 2, { ...committed(2), api: 28, version: 3 }, endTxn(2.1, 'txn')),
+    ],
     ['ended'],
     /10 records/,
     /commit/,
@@ -232,7 +250,7 @@ const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> 
     /Got as far as asking for metadata/,
   ],
   'a client that sends its handshake without its id': [
-    [{ says: [{ ...brokers(0), clientId: 'app' }, write(1)] }],
+    [{ script: [{ ...brokers(0), clientId: 'app' }, write(1)] }],
     [],
     /Sent Metadata/,
     /no Produce/,
@@ -261,10 +279,10 @@ const stories: Record<string, [Talk[], ProfileRow['unusual'], RegExp, RegExp?]> 
     /Got NOT_LEADER_OR_FOLLOWER for Produce\./,
   ],
 };
-for (const [name, [talks, unusual, says, never = /^$/]] of Object.entries(stories)) {
+for (const [name, [connections, unusual, script, never = /^$/]] of Object.entries(stories)) {
   test(`a profile tells of ${name}`, async (t) => {
-    const profile = await profileOf(...talks);
-    t.regex(profile.text, says);
+    const profile = await profileOf(...connections);
+    t.regex(profile.text, script);
     t.notRegex(profile.text, never);
     t.deepEqual(profile.unusual, unusual);
   });
@@ -302,14 +320,18 @@ test('a profile lists the 1,000 largest topics, and sums all', async (t) => {
 const neverCommits = closed(app(1, joined(0), read(1, 0), leave(2)));
 
 test('a filter chooses profiles, and changes none of their facts', async (t) => {
-  const talks = [neverCommits, until(3)];
-  const whole = await profileOf(...talks);
-  t.deepEqual(await profilesOf(talks, { filter: { clientId: 'app', since: '+1.5s' } }), [whole]);
+  const connections = [neverCommits, until(3)];
+  const whole = await profileOf(...connections);
+  t.deepEqual(await profilesOf(connections, { filter: { clientId: 'app', since: '+1.5s' } }), [whole]);
 });
 
 test('--redact hides the names in a profile, and keeps its settings', async (t) => {
   const member = changed(join(0, 1), { groupInstanceId: 'pod-0' });
-  const path = scratchFile(t, 'a.pcap', captureOf(closed(by('mailer', 1, member, initProducerId(0.5, 'all'), read(1, 0), leave(2)))));
+  const path = scratchFile(
+    t,
+    'a.pcap',
+    captureOf(closed(connectionOnPort('mailer', 1, member, initProducerId(0.5, 'all'), read(1, 0), leave(2)))),
+  );
   for (const args of [['summary'], ['summary', '-f', 'table', '--rows', 'profile'], ['trace', '-f', 'table'], ['report', '-o', '-']]) {
     const { stdout } = await runCli([...args, '--redact', path]);
     t.notRegex(stdout, /mailer|billing|orders|pod-0|10\.0\.0\.9|transactional\.id\W+all/, args.join(' '));
@@ -318,8 +340,10 @@ test('--redact hides the names in a profile, and keeps its settings', async (t) 
 });
 
 test('without a problem, summary shows the unusual clients of 5,000 on one screen', async (t) => {
-  const steady = range(4000).map((n) => by(`steady-${n}`, 2000 + n, write(n / 4000), write(2)));
-  const brief = range(999).map((n) => closed(by(`job-${n}`, 1, write(n / 1000)), { client: `10.1.${n >> 8}.${n & 255}:${30_000 + n}` }));
+  const steady = range(4000).map((n) => connectionOnPort(`steady-${n}`, 2000 + n, write(n / 4000), write(2)));
+  const brief = range(999).map((n) =>
+    closed(connectionOnPort(`job-${n}`, 1, write(n / 1000)), { client: `10.1.${n >> 8}.${n & 255}:${30_000 + n}` }),
+  );
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
   const [screen = ''] = String(stdout).split(/\n\nNetwork/);
@@ -334,7 +358,11 @@ test('without a problem, summary shows the unusual clients of 5,000 on one scree
 
 test('summary shows steady clients only where there are few', async (t) => {
   const screenOf = async (count: number) => {
-    const path = scratchFile(t, `${count}.pcap`, captureOf(...range(count).map((n) => by(`steady-${n}`, n, write(0), write(1)))));
+    const path = scratchFile(
+      t,
+      `${count}.pcap`,
+      captureOf(...range(count).map((n) => connectionOnPort(`steady-${n}`, n, write(0), write(1)))),
+    );
     return (await runCli(['summary', '-f', 'table', path])).stdout;
   };
   t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms in the client/);

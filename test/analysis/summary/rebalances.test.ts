@@ -5,20 +5,25 @@ import { summary } from '../../../src/index.ts';
 import { MAX_STORE_TEXT } from '../../../src/limits.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
-import { by, epoch, heartbeat, join, leaders, leave } from '../group-lab.ts';
-import { captureOf, type Talk, timeAt } from '../lab.ts';
+import { connectionOnPort, epoch, heartbeat, join, leaders, leave } from '../group-lab.ts';
+import { captureOf, type ScriptedConnection, timeAt } from '../lab.ts';
 import { asStatic, rejoin, synced } from '../rebalance-lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 
-async function rebalancesIn(talks: readonly Talk[], settings: Parameters<typeof summary>[1] = {}) {
-  return (await summary(captureOf(...talks), settings)).filter((row) => row.type === 'rebalance');
+async function rebalancesIn(connections: readonly ScriptedConnection[], settings: Parameters<typeof summary>[1] = {}) {
+  return (await summary(captureOf(...connections), settings)).filter((row) => row.type === 'rebalance');
 }
 
 const TOPICS = { a: 'orders', b: 'orders', unseen: 'audit' };
 const classic = [
-  by('first', 0, { ...rejoin(2, 'a', TOPICS), takes: 3 }, synced(6, 'a', { a: ['orders', 0], b: ['orders', 1, 2], unseen: ['audit', 0] })),
-  by('second', 1, heartbeat(3, 'b', 27), { ...rejoin(4.9, 'b', TOPICS), takes: 0.2 }, heartbeat(20, 'b')),
-  by('third', 2, heartbeat(0, 'c'), leave(1, 'c', 'closing')),
+  connectionOnPort(
+    'first',
+    0,
+    { ...rejoin(2, 'a', TOPICS), takes: 3 },
+    synced(6, 'a', { a: ['orders', 0], b: ['orders', 1, 2], unseen: ['audit', 0] }),
+  ),
+  connectionOnPort('second', 1, heartbeat(3, 'b', 27), { ...rejoin(4.9, 'b', TOPICS), takes: 0.2 }, heartbeat(20, 'b')),
+  connectionOnPort('third', 2, heartbeat(0, 'c'), leave(1, 'c', 'closing')),
 ];
 
 test('a classic rebalance has every member, also those that only the leader names', async (t) => {
@@ -34,7 +39,7 @@ test('a classic rebalance has every member, also those that only the leader name
 });
 
 test('KIP-848: an epoch keeps the subscription, and has the partitions that come later', async (t) => {
-  const rows = await rebalancesIn([by('worker', 0, epoch(0, 0, 1, []), epoch(5, 1, 1, [0]), epoch(9, 1, 2), leaders(10, 1))]);
+  const rows = await rebalancesIn([connectionOnPort('worker', 0, epoch(0, 0, 1, []), epoch(5, 1, 1, [0]), epoch(9, 1, 2), leaders(10, 1))]);
   const member = { topics: ['orders'], assignment: [{ topic: 'orders', partitions: [0] }], synced: null };
   t.like(rows, [
     { generation: 1, protocol: 'heartbeat', hasAllMembers: false, members: [{ ...member, outcome: 'joined' }] },
@@ -43,16 +48,19 @@ test('KIP-848: an epoch keeps the subscription, and has the partitions that come
 });
 
 test('a group that begins anew has two rebalances of one generation', async (t) => {
-  t.is((await rebalancesIn([by('ci', 0, join(0, 1, 'a'), leave(1, 'a'), join(600, 1, 'b'))])).length, 2);
+  t.is((await rebalancesIn([connectionOnPort('ci', 0, join(0, 1, 'a'), leave(1, 'a'), join(600, 1, 'b'))])).length, 2);
 });
 
 test('generations stay in order when the earlier JoinGroup is handled later', async (t) => {
-  const rows = await rebalancesIn([by('slow', 0, { ...join(1, 2, 'b'), takes: 0.5 }), by('quick', 1, join(1.1, 1, 'a'))]);
+  const rows = await rebalancesIn([
+    connectionOnPort('slow', 0, { ...join(1, 2, 'b'), takes: 0.5 }),
+    connectionOnPort('quick', 1, join(1.1, 1, 'a')),
+  ]);
   t.like(rows, [{ generation: 1 }, { generation: 2 }]);
 });
 
 test('the trace suggested for a wrong assignment begins before the subscriptions', async (t) => {
-  const talk = by(
+  const connection = connectionOnPort(
     'first',
     0,
     leaders(0, 1),
@@ -60,7 +68,7 @@ test('the trace suggested for a wrong assignment begins before the subscriptions
     synced(6, 'a', { a: ['audit', 0] }),
     heartbeat(20, 'a'),
   );
-  const finding = (await summary(captureOf(talk)))
+  const finding = (await summary(captureOf(connection)))
     .filter((row) => row.type === 'finding')
     .find(({ code }) => code === 'assignment-mismatch');
   const since = finding?.see[finding.see.indexOf('--since') + 1];
@@ -102,14 +110,19 @@ test('a shared subscription counts once towards MAX_STORE_TEXT, and beyond it th
 });
 
 test('the trace suggested for a finding about a group begins at its cause', async (t) => {
-  const sinceOf = async (code: string, ...talks: Talk[]) => {
-    const { see = [] } = (await findingsIn([by('early', 9, leaders(0, 1)), ...talks])).find((row) => row.code === code) ?? {};
+  const sinceOf = async (code: string, ...connections: ScriptedConnection[]) => {
+    const { see = [] } =
+      (await findingsIn([connectionOnPort('early', 9, leaders(0, 1)), ...connections])).find((row) => row.code === code) ?? {};
     return Date.parse(`${timeAt(0).slice(0, 11)}${see[see.indexOf('--since') + 1]}Z`) - Date.parse(timeAt(0));
   };
-  const gone = await sinceOf('rebalance-slow', by('old', 0, heartbeat(2, 'a')), by('new', 1, { ...join(9, 2, 'b'), takes: 20 }));
+  const gone = await sinceOf(
+    'rebalance-slow',
+    connectionOnPort('old', 0, heartbeat(2, 'a')),
+    connectionOnPort('new', 1, { ...join(9, 2, 'b'), takes: 20 }),
+  );
   t.true(gone > 1000 && gone <= 2000);
   // The rival joins on one connection, and sends heartbeats on another.
-  const rival = [by('b', 1, asStatic(join(2, 1, 'b'), 'pod')), by('b', 2, asStatic(heartbeat(5, 'b'), 'pod'))];
-  const fenced = await sinceOf('clients-fenced', ...rival, by('a', 0, asStatic(heartbeat(6, 'a', 82), 'pod')));
+  const rival = [connectionOnPort('b', 1, asStatic(join(2, 1, 'b'), 'pod')), connectionOnPort('b', 2, asStatic(heartbeat(5, 'b'), 'pod'))];
+  const fenced = await sinceOf('clients-fenced', ...rival, connectionOnPort('a', 0, asStatic(heartbeat(6, 'a', 82), 'pod')));
   t.true(fenced > 1000 && fenced <= 2000);
 });

@@ -1,11 +1,11 @@
 import test from 'ava';
 import { summary } from '../../../src/index.ts';
-import { by, changed, epoch, heartbeat, join, range } from '../group-lab.ts';
-import { captureOf, type Said, type Talk } from '../lab.ts';
+import { changed, connectionOnPort, epoch, heartbeat, join, range } from '../group-lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { asStatic, rejoin, restart, synced } from '../rebalance-lab.ts';
 
-async function accountOf(...talks: readonly Talk[]) {
-  const rows = await summary(captureOf(...talks));
+async function accountOf(...connections: readonly ScriptedConnection[]) {
+  const rows = await summary(captureOf(...connections));
   return {
     rebalances: rows.filter((row) => row.type === 'rebalance'),
     codes: rows.flatMap((row) => (row.type === 'finding' ? row.code : [])),
@@ -14,8 +14,10 @@ async function accountOf(...talks: readonly Talk[]) {
 
 const BOTH = { a: 'orders', b: 'orders' };
 const GIVEN = { a: ['orders', 0], b: ['orders', 1] } as const;
-const inGeneration2 = (said: Said) => changed(said, { generationId: 2 });
-const formation = ['a', 'b'].map((id, port) => by(id, port, asStatic(rejoin(1, id, BOTH), id), asStatic(synced(2, id, GIVEN), id)));
+const inGeneration2 = (scripted: ScriptedExchange) => changed(scripted, { generationId: 2 });
+const formation = ['a', 'b'].map((id, port) =>
+  connectionOnPort(id, port, asStatic(rejoin(1, id, BOTH), id), asStatic(synced(2, id, GIVEN), id)),
+);
 
 const restarts = {
   'a follower': restart(10, 2, 'b', 'b2', 'a'),
@@ -23,54 +25,63 @@ const restarts = {
   'the leader before version 9, which is told its former id': { ...restart(10, 2, 'a', 'a2', 'a'), version: 5 },
 };
 
-for (const [who, said] of Object.entries(restarts)) {
+for (const [who, scripted] of Object.entries(restarts)) {
   test(`a static member restarts without a rebalance: ${who}`, async (t) => {
-    const again = by('again', 2, said, synced(11, String(said.response?.['memberId']), { other: ['orders'] }));
+    const again = connectionOnPort('again', 2, scripted, synced(11, String(scripted.response?.['memberId']), { other: ['orders'] }));
     t.deepEqual((await accountOf(...formation, again)).rebalances, (await accountOf(...formation)).rebalances);
-    t.deepEqual((await accountOf(by('a', 0, inGeneration2(heartbeat(1, 'a'))), again)).rebalances, []);
+    t.deepEqual((await accountOf(connectionOnPort('a', 0, inGeneration2(heartbeat(1, 'a'))), again)).rebalances, []);
     t.deepEqual((await accountOf(again)).rebalances, []);
   });
 }
 
 test('a static member that joins a later generation, or has to wait, is part of a rebalance', async (t) => {
-  const later = await accountOf(by('a', 0, heartbeat(1, 'a')), by('b', 1, restart(10, 2, 'b', 'b2', 'a')));
-  const waiting = await accountOf(by('b', 1, { ...restart(10, 2, 'b', 'b2', 'a'), takes: 0.1 }));
+  const later = await accountOf(connectionOnPort('a', 0, heartbeat(1, 'a')), connectionOnPort('b', 1, restart(10, 2, 'b', 'b2', 'a')));
+  const waiting = await accountOf(connectionOnPort('b', 1, { ...restart(10, 2, 'b', 'b2', 'a'), takes: 0.1 }));
   for (const { rebalances } of [later, waiting]) t.like(rebalances, [{ generation: 2, members: [{ outcome: 'joined' }] }]);
 });
 
 test('a static member that restarts during a rebalance rejoins, unless its session has expired', async (t) => {
-  const after = async (at: number) => (await accountOf(...formation, by('b', 2, restart(at, 3, 'b', 'b2', 'a')))).rebalances[1]?.members;
+  const after = async (at: number) =>
+    (await accountOf(...formation, connectionOnPort('b', 2, restart(at, 3, 'b', 'b2', 'a')))).rebalances[1]?.members;
   t.like(await after(47), [{ memberId: 'b2', outcome: 'rejoined' }]);
   t.like(await after(48), [{ memberId: 'b2', outcome: 'joined' }]);
 });
 
 test('restarts of a static member are no loop of leaving and rejoining', async (t) => {
-  const earlier = by('first', 9, join(0, 1, 'first'));
-  const visits = range(3).map((n) => by('b', 2 + n, restart(60 + 60 * n, 2, 'b', `b${n}`, 'a')));
-  const { rebalances, codes } = await accountOf(earlier, ...formation, ...visits, by('a', 8, inGeneration2(heartbeat(300, 'a'))));
+  const earlier = connectionOnPort('first', 9, join(0, 1, 'first'));
+  const visits = range(3).map((n) => connectionOnPort('b', 2 + n, restart(60 + 60 * n, 2, 'b', `b${n}`, 'a')));
+  const { rebalances, codes } = await accountOf(
+    earlier,
+    ...formation,
+    ...visits,
+    connectionOnPort('a', 8, inGeneration2(heartbeat(300, 'a'))),
+  );
   t.is(rebalances.length, 2);
   t.deepEqual(codes, []);
 });
 
 test('requests of the process that a static member replaced do not count for the member', async (t) => {
-  const fenced = by('old', 3, asStatic(heartbeat(12, 'b', 82), 'b'));
-  const next = by('a', 4, { ...changed(rejoin(20, 'a', { a: 'orders' }), {}, { generationId: 3 }), takes: 30 });
-  const { rebalances } = await accountOf(...formation, by('new', 2, restart(10, 2, 'b', 'b2', 'a')), fenced, next);
+  const fenced = connectionOnPort('old', 3, asStatic(heartbeat(12, 'b', 82), 'b'));
+  const next = connectionOnPort('a', 4, { ...changed(rejoin(20, 'a', { a: 'orders' }), {}, { generationId: 3 }), takes: 30 });
+  const { rebalances } = await accountOf(...formation, connectionOnPort('new', 2, restart(10, 2, 'b', 'b2', 'a')), fenced, next);
   t.like(rebalances[1]?.members, [{ memberId: 'a' }, { memberId: 'b2', clientId: 'new', outcome: 'absent' }]);
   t.is(rebalances[1]?.members.length, 2);
 });
 
 test('a static member that misses a rebalance is waited for, and keeps its place', async (t) => {
-  const gone = by('gone', 1, asStatic(heartbeat(1, 'b'), 'b'));
-  const { rebalances } = await accountOf(gone, by('leader', 0, { ...rejoin(5, 'a', BOTH), takes: 60 }, synced(66, 'a', GIVEN)));
+  const gone = connectionOnPort('gone', 1, asStatic(heartbeat(1, 'b'), 'b'));
+  const { rebalances } = await accountOf(
+    gone,
+    connectionOnPort('leader', 0, { ...rejoin(5, 'a', BOTH), takes: 60 }, synced(66, 'a', GIVEN)),
+  );
   const member = { clientId: 'gone', outcome: 'absent', waitedFor: true, assignment: [{ topic: 'orders', partitions: [1] }] };
   t.like(rebalances[0]?.members, [{ clientId: 'leader' }, member]);
   t.is(rebalances[0]?.members.length, 2);
 });
 
 test('KIP-848: a static member that returns to the same epoch causes no rebalance', async (t) => {
-  const as = (memberId: string, said: Said) => changed(said, { memberId, instanceId: 'pod' }, { memberId });
-  const before = by('worker', 0, as('a', epoch(0, 4, 4)), as('a', epoch(1, -2, -2)));
-  t.deepEqual((await accountOf(before, by('worker', 1, as('b', epoch(5, 0, 4, [0]))))).rebalances, []);
-  t.like((await accountOf(before, by('worker', 1, as('b', epoch(50, 0, 6, [0]))))).rebalances, [{ generation: 6 }]);
+  const as = (memberId: string, scripted: ScriptedExchange) => changed(scripted, { memberId, instanceId: 'pod' }, { memberId });
+  const before = connectionOnPort('worker', 0, as('a', epoch(0, 4, 4)), as('a', epoch(1, -2, -2)));
+  t.deepEqual((await accountOf(before, connectionOnPort('worker', 1, as('b', epoch(5, 0, 4, [0]))))).rebalances, []);
+  t.like((await accountOf(before, connectionOnPort('worker', 1, as('b', epoch(50, 0, 6, [0]))))).rebalances, [{ generation: 6 }]);
 });

@@ -2,8 +2,8 @@ import test from 'ava';
 import { summary, type TraceSettings, trace } from '../../../src/index.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { by, changed, heartbeat, join, leaders, leave, range, sync } from '../group-lab.ts';
-import { captureOf, type Said, type Talk } from '../lab.ts';
+import { changed, connectionOnPort, heartbeat, join, leaders, leave, range, sync } from '../group-lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
 import { batch, commit, fetch, legacyMessage, produce } from '../traffic-lab.ts';
 
 const [GZIP, LZ4] = [1, 3];
@@ -12,27 +12,30 @@ const write = (at: number, records = 1, attributes = 0) =>
   produce(at, { 'a-0': { records: [batch(records, { attributes })], baseOffset: Math.round(at * 1000) } });
 const read = (at: number, offset: number, records = 1, attributes = 0) =>
   fetch(at, { 'a-0': { fetchOffset: offset } }, { 'a-0': { records: [batch(records, { offset, attributes })] } });
-const app = (...says: (Said | Said[])[]) => by('app', 0, ...says);
+const app = (...script: (ScriptedExchange | ScriptedExchange[])[]) => connectionOnPort('app', 0, ...script);
 /** A connection of client "app" that it closes after its last exchange. */
-const closing = (port: number, ...says: (Said | Said[])[]): Talk => ({ ...by('app', port, ...says), closedBy: 'client' });
+const closing = (port: number, ...script: (ScriptedExchange | ScriptedExchange[])[]): ScriptedConnection => ({
+  ...connectionOnPort('app', port, ...script),
+  closedBy: 'client',
+});
 /** Keeps the capture going. */
-const bystander = by('other', 99, heartbeat(60, 'other'));
+const bystander = connectionOnPort('other', 99, heartbeat(60, 'other'));
 
-function offsetFetch(at: number, committedOffset: number): Said {
+function offsetFetch(at: number, committedOffset: number): ScriptedExchange {
   const partitions = [{ partitionIndex: 0, committedOffset, metadata: '', errorCode: 0 }];
   const request = { groupId: 'g', topics: [{ name: 'a', partitionIndexes: [0] }] };
   return { api: 9, version: 1, at, request, response: { topics: [{ name: 'a', partitions }] } };
 }
 
-async function textsOf(talks: readonly Talk[], pattern: RegExp, settings?: TraceSettings): Promise<string[]> {
-  return (await trace(captureOf(...talks), settings)).flatMap(({ text }) => pattern.exec(text)?.[0] ?? []);
+async function textsOf(connections: readonly ScriptedConnection[], pattern: RegExp, settings?: TraceSettings): Promise<string[]> {
+  return (await trace(captureOf(...connections), settings)).flatMap(({ text }) => pattern.exec(text)?.[0] ?? []);
 }
 
-type Scene = readonly [title: string, talks: readonly Talk[], ...expected: string[]];
+type Scene = readonly [title: string, connections: readonly ScriptedConnection[], ...expected: string[]];
 
 function scenes(subject: string, pattern: RegExp, table: readonly Scene[]): void {
-  for (const [title, talks, ...expected] of table)
-    test(`${subject}: ${title}`, async (t) => t.deepEqual(await textsOf(talks, pattern), expected));
+  for (const [title, connections, ...expected] of table)
+    test(`${subject}: ${title}`, async (t) => t.deepEqual(await textsOf(connections, pattern), expected));
 }
 
 // biome-ignore format: a table
@@ -66,7 +69,7 @@ scenes('pace', /(every|answered in) .*/, [
 ]);
 
 const AGAIN = (nth: string, away: string) => `connected again (${nth} time), ${away} after closing all its connections`;
-const lookingUp = (port: number, at: number): Talk => ({ ...closing(port, leaders(at, 1)), closedAt: at + 0.1 });
+const lookingUp = (port: number, at: number): ScriptedConnection => ({ ...closing(port, leaders(at, 1)), closedAt: at + 0.1 });
 
 // biome-ignore format: a table
 scenes('runs', /^connected again.*|^Metadata( ×\d+)?/, [
@@ -77,7 +80,7 @@ scenes('runs', /^connected again.*|^Metadata( ×\d+)?/, [
     'connected again 47 times after closing all its connections (50 times in all); recurring'],
   ['a quick reconnect after a lookup is no run', [{ ...closing(0, offsetFetch(1, 5)), closedAt: 1.1 }, closing(1, write(1.2))]],
   ['a bootstrap is no run', [lookingUp(0, 1), closing(1, write(1.2))], 'Metadata'],
-  ['a client with another open connection goes on', [by('app', 2, heartbeat(0)), closing(0, write(1)), closing(1, write(5))]],
+  ['a client with another open connection goes on', [connectionOnPort('app', 2, heartbeat(0)), closing(0, write(1)), closing(1, write(5))]],
   ['a close by the server ends no run', [{ ...closing(0, write(1)), closedBy: 'server' }, closing(1, write(5))]],
 ]);
 
@@ -86,7 +89,7 @@ scenes('offsets', /(?<=^OffsetFetch.*→ ).*/, [
   ['a second run finds none again', [closing(0, offsetFetch(1, -1)), closing(1, offsetFetch(5, -1))], 'no offset', 'no offset again'],
   ['a second run finds one', [closing(0, offsetFetch(1, -1)), closing(1, offsetFetch(5, 7))], 'no offset', '@7'],
   ['asking twice in a row is one step', [app(offsetFetch(1, -1), offsetFetch(1.1, -1))], 'no offset'],
-  ['another client finds none', [app(offsetFetch(1, -1)), by('other', 1, offsetFetch(5, -1))], 'no offset', 'no offset'],
+  ['another client finds none', [app(offsetFetch(1, -1)), connectionOnPort('other', 1, offsetFetch(5, -1))], 'no offset', 'no offset'],
 ]);
 
 const member = closing(0, sync(2, 'member-1', [0]));
@@ -97,11 +100,11 @@ scenes('leaving', /without LeaveGroup/, [
   ['it left on another connection before', [{ ...member, closedAt: 4 }, closing(1, leave(3)), bystander]],
   ['it leaves on another connection afterwards', [member, closing(1, leave(3)), bystander]],
   ['another member of the same client id leaves', [member, closing(1, leave(3, 'member-2')), bystander], 'without LeaveGroup'],
-  ['it goes on through another connection', [member, by('app', 1, heartbeat(3)), bystander]],
-  ['it comes back as a new member', [member, by('app', 1, join(9, 2, 'member-2')), bystander], 'without LeaveGroup'],
+  ['it goes on through another connection', [member, connectionOnPort('app', 1, heartbeat(3)), bystander]],
+  ['it comes back as a new member', [member, connectionOnPort('app', 1, join(9, 2, 'member-2')), bystander], 'without LeaveGroup'],
   ['it is static', [closing(0, changed(heartbeat(2), { groupInstanceId: 'pod-0' })), bystander]],
   ['it was already out of the group', [closing(0, heartbeat(1), heartbeat(2, 'member-1', 25)), bystander]],
-  ['the capture ends while it has another connection', [member, by('app', 1, write(1))]],
+  ['the capture ends while it has another connection', [member, connectionOnPort('app', 1, write(1))]],
 ]);
 
 test('a filter hides no LeaveGroup on another connection', async (t) => {

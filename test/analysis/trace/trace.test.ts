@@ -9,9 +9,9 @@ import { firstMistake } from '../../helpers/record-schema.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { scripted } from '../../helpers/tcp-script.ts';
-import { said } from '../../phrases/any-message.ts';
-import { by, heartbeat, join, leave, range, sync } from '../group-lab.ts';
-import { captureOf, describe, frame, type Raw, type Talk } from '../lab.ts';
+import { anyExchange } from '../../phrases/any-message.ts';
+import { connectionOnPort, heartbeat, join, leave, range, sync } from '../group-lab.ts';
+import { captureOf, describe, frame, type Raw, type ScriptedConnection } from '../lab.ts';
 import { batch, commit, fetch, produce } from '../traffic-lab.ts';
 
 const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
@@ -22,8 +22,11 @@ function write(at: number, baseOffset = at, errorCode = 0, checksum = at) {
   return produce(at, { 'a-0': { records: [records], baseOffset, errorCode } });
 }
 const read = (at: number, offset = at) => fetch(at, { 'a-0': { fetchOffset: offset } }, { 'a-0': { records: [batch(1, { offset })] } });
-const running = (...given: Parameters<typeof by>): Talk => ({ ...by(...given), handshake: false });
-const app = (...says: Parameters<typeof by>[2][]) => running('app', 0, ...says);
+const running = (...given: Parameters<typeof connectionOnPort>): ScriptedConnection => ({
+  ...connectionOnPort(...given),
+  handshake: false,
+});
+const app = (...script: Parameters<typeof connectionOnPort>[2][]) => running('app', 0, ...script);
 const asking = (id: number) => ({ ...write(id / 10), correlationId: id, response: null });
 const answering = (id: number): Raw => ({
   from: 'server',
@@ -38,7 +41,7 @@ async function textsOf(capture: Uint8Array | string, settings?: TraceSettings): 
 }
 
 // biome-ignore format: a table
-const scenes: readonly (readonly [title: string, talks: readonly Talk[], ...expected: string[]])[] = [
+const scenes: readonly (readonly [title: string, connections: readonly ScriptedConnection[], ...expected: string[]])[] = [
   ['half an hour of interleaved routine is one step for each API',
     [app(...range(360).map((n) => [read(5 * n, n), heartbeat(5 * n + 1), commit(5 * n + 2, 'g', { 'a-0': { committedOffset: n + 1 } })]))],
     'Fetch ×360 a-0 → 360 records @0-359; every 5 s, answered in 1 ms', 'Heartbeat ×360 group billing, generation 1 → no error; every 5 s',
@@ -65,30 +68,31 @@ const scenes: readonly (readonly [title: string, talks: readonly Talk[], ...expe
     'Produce ×48 a-0: 48 records → NOT_LEADER_OR_FOLLOWER; every 2 s, answered in 1 ms'],
   ['a lookup with another result is a new step', [app(retention(1, 'x'), retention(2, 'x'), retention(3, 'y'))],
     'DescribeConfigs ×2 topic a → k=x', 'DescribeConfigs topic a → k=y'],
-  ['a close without LeaveGroup says so', [{ ...by('app', 0, sync(1, 'm', [0])), closedBy: 'client' }],
+  ['a close without LeaveGroup says so', [{ ...connectionOnPort('app', 0, sync(1, 'm', [0])), closedBy: 'client' }],
     'opened a connection', 'SyncGroup group billing → assigned orders-0', 'client closed a connection after SyncGroup, without LeaveGroup'],
   ['a close after LeaveGroup does not', [{ ...app(heartbeat(1), leave(2)), closedBy: 'client' }],
     'Heartbeat group billing, generation 1 → no error', 'LeaveGroup group billing → left', 'client closed a connection after LeaveGroup'],
-  ['a server closes at a request', [{ ...by('app', 0, { ...write(1), response: null }), closedBy: 'server', closedAt: 3 }],
+  ['a server closes at a request', [{ ...connectionOnPort('app', 0, { ...write(1), response: null }), closedBy: 'server', closedAt: 3 }],
     'opened a connection', 'Produce a-0: 1 record → no response: connection closed', 'server closed a connection 2 s into Produce v9'],
   ['a client closes in the middle of a Fetch response',
-    [{ closedAt: 1.2, says: [{ ...read(1), response: null }, { from: 'server', at: 1.1, bytes: Buffer.from('0001000000000007', 'hex') }] }],
+    [{ closedAt: 1.2, script: [{ ...read(1), response: null }, { from: 'server', at: 1.1, bytes: Buffer.from('0001000000000007', 'hex') }] }],
     'opened a connection', 'client closed a connection during the response to Fetch'],
   ['a retry that is answered first shows the duplicate', [app({ ...write(1, 5), takes: 4 }), running('app', 1, write(4, 6, 0, 1))],
     'Produce a-0: 1 record → offset 5, same batch as a-0 @6', 'Produce a-0: 1 record → offset 6'],
-  ['responses come out of order', [{ closedBy: null, says: [...[1, 2].map(asking), ...[2, 1].map(answering)] }],
+  ['responses come out of order', [{ closedBy: null, script: [...[1, 2].map(asking), ...[2, 1].map(answering)] }],
     'opened a connection', 'Produce a-0: 1 record → offset 1; out of order: correlation id 1 was answered after 2',
     'Produce a-0: 1 record → offset 2'],
-  ['a request is still unanswered at the end', [by('app', 0, { ...read(1), response: null }), running('other', 1, write(41))],
+  ['a request is still unanswered at the end', [connectionOnPort('app', 0, { ...read(1), response: null }), running('other', 1, write(41))],
     'opened a connection', 'Fetch a-0 @1 → no response: capture ended; sent 40 s before the end', 'Produce a-0: 1 record → offset 41'],
-  ['connections are refused', [1, 2].map((closedAt) => ({ ...by('', closedAt), syn: 'refused', closedAt })),
+  ['connections are refused', [1, 2].map((closedAt) => ({ ...connectionOnPort('', closedAt), syn: 'refused', closedAt })),
     'server refused 2 connections'],
   ['an API is unknown',
-    [{ closedBy: null, says: [heartbeat(1), { from: 'client', at: 2, bytes: Buffer.from('0000000a00c8000000000009ffff', 'hex') }] }],
+    [{ closedBy: null, script: [heartbeat(1), { from: 'client', at: 2, bytes: Buffer.from('0000000a00c8000000000009ffff', 'hex') }] }],
     'opened a connection', 'Heartbeat group billing, generation 1 → no error', '1 request of the unknown API 200 → no response'],
 ];
 
-for (const [title, talks, ...expected] of scenes) test(title, async (t) => t.deepEqual(await textsOf(captureOf(...talks)), expected));
+for (const [title, connections, ...expected] of scenes)
+  test(title, async (t) => t.deepEqual(await textsOf(captureOf(...connections)), expected));
 
 test('a stall shows without a readable request', async (t) => {
   const resent = [1200, 1600, 2400, 5100].map((at) => `${at} > 100 back=100`);
@@ -105,7 +109,7 @@ test('logins and TLS alerts are steps', async (t) => {
 });
 
 test('a filter changes no fact', async (t) => {
-  const capture = captureOf(app(read(0), read(1), read(2, 0)), by('other', 1, write(3)));
+  const capture = captureOf(app(read(0), read(1), read(2, 0)), connectionOnPort('other', 1, write(3)));
   t.deepEqual(await textsOf(capture, { filter: { since: '+1.5s', clientId: 'app' } }), ['Fetch a-0 @0 → 1 record @0, fetched again']);
 });
 
@@ -130,7 +134,7 @@ for (const columns of [80, 120]) {
     const file = scratchFile(
       t,
       'a.pcap',
-      captureOf(by('\u001b[2J'.repeat(40), 0, leave(1, 'm', '\u001b顧客'.repeat(99))), by('b', 1, join(2, 1))),
+      captureOf(connectionOnPort('\u001b[2J'.repeat(40), 0, leave(1, 'm', '\u001b顧客'.repeat(99))), connectionOnPort('b', 1, join(2, 1))),
     );
     const text = String((await runInProcess(['trace', '--no-color', '--no-pager', file], { columns, rows: 24 })).stdout);
     t.regex(text, /^2 clients → 10.0.0.1:9092/);
@@ -145,7 +149,10 @@ test('a summary without findings leads to the trace of an unusual client', async
   const file = scratchFile(
     t,
     'a.pcap',
-    captureOf(by('steady', 0, write(1)), by('CN=a,OU=b', 1, produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 }))),
+    captureOf(
+      connectionOnPort('steady', 0, write(1)),
+      connectionOnPort('CN=a,OU=b', 1, produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 })),
+    ),
   );
   const { stdout } = await runCli(['summary', '-f', 'table', file]);
   t.regex(
@@ -159,7 +166,7 @@ test('a summary without findings leads to the trace of an unusual client', async
 
 const ID_BYTES = 32_000;
 const manyClients = (count: number) =>
-  captureOf({ says: range(count).map((at) => ({ ...said('ListGroups', 0), at, clientId: `${at}`.padEnd(ID_BYTES, 'x') })) });
+  captureOf({ script: range(count).map((at) => ({ ...anyExchange('ListGroups', 0), at, clientId: `${at}`.padEnd(ID_BYTES, 'x') })) });
 
 test('a trace ends at MAX_TRACE_BYTES, and says when', async (t) => {
   const count = Math.ceil(MAX_TRACE_BYTES / (2 * ID_BYTES));

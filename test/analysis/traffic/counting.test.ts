@@ -2,16 +2,16 @@ import test from 'ava';
 import { sumOf } from '../../../src/base/collections.ts';
 import { dissect, type FilterOptions, type TrafficRow, traffic } from '../../../src/index.ts';
 import { recordBatch } from '../../helpers/record-batch.ts';
-import { captureOf, frame, metadata, type Said, type Talk, timeAt } from '../lab.ts';
+import { captureOf, frame, metadata, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
 import { batch, commit, fetch, idOf, legacyMessage, type Places, produce, topicNames, topicsOf } from '../traffic-lab.ts';
 
 const [OUT_OF_RANGE, NOT_LEADER, TIMED_OUT, TOO_LARGE, NOT_ENOUGH_REPLICAS, DUPLICATE_SEQUENCE] = [1, 6, 7, 10, 19, 46];
 const OTHER = { client: '10.0.0.9:40001', server: '10.0.0.2:9092' };
 
-async function read(given: readonly (Said | Talk)[], filter: FilterOptions = {}) {
-  const says = given.filter((each) => 'api' in each).map((said, correlationId) => ({ ...said, correlationId }));
+async function read(given: readonly (ScriptedExchange | ScriptedConnection)[], filter: FilterOptions = {}) {
+  const script = given.filter((each) => 'api' in each).map((scripted, correlationId) => ({ ...scripted, correlationId }));
   const messages: string[] = [];
-  const capture = captureOf({ says }, ...given.filter((each) => 'says' in each));
+  const capture = captureOf({ script }, ...given.filter((each) => 'script' in each));
   const rows = await traffic(capture, { filter, onDiagnostic: ({ code, message }) => messages.push(`${code}: ${message}`) });
   const of = <Type extends TrafficRow['type']>(type: Type) =>
     rows.filter((row): row is Extract<TrafficRow, { type: Type }> => row.type === type);
@@ -22,7 +22,11 @@ const plain = batch(3);
 const idempotent = (sequence: number) => batch(3, { producerId: 7, sequence });
 const write = (at: number, records: Buffer | Buffer[], result = {}, more: Parameters<typeof produce>[2] = {}) =>
   produce(at, { 'orders-0': { records: [records].flat(), ...result } }, more);
-const unanswered = (records: Buffer, closedAt: number): Talk => ({ ...OTHER, says: [write(1, records, {}, { response: null })], closedAt });
+const unanswered = (records: Buffer, closedAt: number): ScriptedConnection => ({
+  ...OTHER,
+  script: [write(1, records, {}, { response: null })],
+  closedAt,
+});
 const wrapper = (magic: 0 | 1) =>
   legacyMessage(
     magic,
@@ -30,52 +34,53 @@ const wrapper = (magic: 0 | 1) =>
     [0, 1, 2, 3].map((offset) => legacyMessage(magic, offset)),
   );
 
-const produced: Record<string, [given: (Said | Talk)[], accepted: number, refused: number, unconfirmed: number]> = {
-  'an idempotent retry counts once': [
-    [write(1, idempotent(0)), write(2, idempotent(3), { baseOffset: 3 }), write(3, idempotent(0))],
-    6,
-    0,
-    0,
-  ],
-  'DUPLICATE_SEQUENCE_NUMBER is no refusal': [
-    [write(1, idempotent(0)), write(2, idempotent(0), { errorCode: DUPLICATE_SEQUENCE, baseOffset: -1 })],
-    3,
-    0,
-    0,
-  ],
-  'without idempotence a retry is in the log twice': [[write(1, plain), write(2, plain, { baseOffset: 3 })], 6, 0, 0],
-  'refused batches are not produced': [[1, 2].map((at) => write(at, plain, { errorCode: TOO_LARGE })), 0, 6, 0],
-  'a batch refused at every retry counts once': [
-    [1, 2, 3].map((at) => write(at, idempotent(0), { errorCode: NOT_ENOUGH_REPLICAS })),
-    0,
-    3,
-    0,
-  ],
-  'a batch that the new leader accepts is not refused': [
-    [write(1, plain, { errorCode: NOT_LEADER }), { ...OTHER, says: [write(2, plain)] }],
-    3,
-    0,
-    0,
-  ],
-  'acks=0 is unconfirmed': [[1, 2].map((at) => write(at, plain, {}, { acks: 0 })), 0, 0, 6],
-  'a timeout is unconfirmed, also if the retry is refused': [
-    [write(1, idempotent(0), { errorCode: TIMED_OUT }), write(2, idempotent(0), { errorCode: NOT_LEADER })],
-    0,
-    0,
-    3,
-  ],
-  'an idempotent retry settles a request without a response': [[unanswered(idempotent(0), 2), write(3, idempotent(0))], 3, 0, 0],
-  'it does so too while the old connection stays open': [[unanswered(idempotent(0), 9), write(3, idempotent(0))], 3, 0, 0],
-  'without idempotence that request stays unconfirmed': [[unanswered(plain, 2), write(3, plain)], 3, 0, 3],
-  'each old message is a record': [[write(1, [legacyMessage(0, 0), legacyMessage(1, 1)], {}, { version: 2 })], 2, 0, 0],
-  'compressed old messages count what they hold': [
-    [write(1, wrapper(0), {}, { version: 0 }), write(2, Array(20).fill(wrapper(1)), {}, { version: 2 })],
-    84,
-    0,
-    0,
-  ],
-  'a topic by name and by id is one': [[write(1, plain), write(2, plain, {}, { version: 13 }), topicNames(3, 'orders')], 6, 0, 0],
-};
+const produced: Record<string, [given: (ScriptedExchange | ScriptedConnection)[], accepted: number, refused: number, unconfirmed: number]> =
+  {
+    'an idempotent retry counts once': [
+      [write(1, idempotent(0)), write(2, idempotent(3), { baseOffset: 3 }), write(3, idempotent(0))],
+      6,
+      0,
+      0,
+    ],
+    'DUPLICATE_SEQUENCE_NUMBER is no refusal': [
+      [write(1, idempotent(0)), write(2, idempotent(0), { errorCode: DUPLICATE_SEQUENCE, baseOffset: -1 })],
+      3,
+      0,
+      0,
+    ],
+    'without idempotence a retry is in the log twice': [[write(1, plain), write(2, plain, { baseOffset: 3 })], 6, 0, 0],
+    'refused batches are not produced': [[1, 2].map((at) => write(at, plain, { errorCode: TOO_LARGE })), 0, 6, 0],
+    'a batch refused at every retry counts once': [
+      [1, 2, 3].map((at) => write(at, idempotent(0), { errorCode: NOT_ENOUGH_REPLICAS })),
+      0,
+      3,
+      0,
+    ],
+    'a batch that the new leader accepts is not refused': [
+      [write(1, plain, { errorCode: NOT_LEADER }), { ...OTHER, script: [write(2, plain)] }],
+      3,
+      0,
+      0,
+    ],
+    'acks=0 is unconfirmed': [[1, 2].map((at) => write(at, plain, {}, { acks: 0 })), 0, 0, 6],
+    'a timeout is unconfirmed, also if the retry is refused': [
+      [write(1, idempotent(0), { errorCode: TIMED_OUT }), write(2, idempotent(0), { errorCode: NOT_LEADER })],
+      0,
+      0,
+      3,
+    ],
+    'an idempotent retry settles a request without a response': [[unanswered(idempotent(0), 2), write(3, idempotent(0))], 3, 0, 0],
+    'it does so too while the old connection stays open': [[unanswered(idempotent(0), 9), write(3, idempotent(0))], 3, 0, 0],
+    'without idempotence that request stays unconfirmed': [[unanswered(plain, 2), write(3, plain)], 3, 0, 3],
+    'each old message is a record': [[write(1, [legacyMessage(0, 0), legacyMessage(1, 1)], {}, { version: 2 })], 2, 0, 0],
+    'compressed old messages count what they hold': [
+      [write(1, wrapper(0), {}, { version: 0 }), write(2, Array(20).fill(wrapper(1)), {}, { version: 2 })],
+      84,
+      0,
+      0,
+    ],
+    'a topic by name and by id is one': [[write(1, plain), write(2, plain, {}, { version: 13 }), topicNames(3, 'orders')], 6, 0, 0],
+  };
 
 for (const [title, [given, ...counts]] of Object.entries(produced)) {
   test(`Produce: ${title}`, async (t) => {
@@ -132,7 +137,7 @@ for (const valueBytes of [10, 2000]) {
 
 test('a Produce that the capture cuts counts by its batch header', async (t) => {
   const bytes = frame(0, 9, 'request', { correlationId: 1, clientId: 'writer' }, write(1, batch(50)).request).subarray(0, 200);
-  t.like((await read([{ ...OTHER, says: [{ from: 'client', at: 1, bytes }], closedBy: null }])).partitions, [{ recordsUnconfirmed: 50 }]);
+  t.like((await read([{ ...OTHER, script: [{ from: 'client', at: 1, bytes }], closedBy: null }])).partitions, [{ recordsUnconfirmed: 50 }]);
 });
 
 test('a flow says so where a cut takes whole partitions', async (t) => {
@@ -144,14 +149,14 @@ test('a flow says so where a cut takes whole partitions', async (t) => {
     [200, 50, 1],
     [-200, 100, 0],
   ] as const) {
-    const { flows } = await read([{ ...OTHER, says: [{ from: 'client', at: 1, bytes: whole.subarray(0, end) }], closedBy: null }]);
+    const { flows } = await read([{ ...OTHER, script: [{ from: 'client', at: 1, bytes: whole.subarray(0, end) }], closedBy: null }]);
     t.like(flows, [{ records, uncounted }]);
   }
 });
 
 const ASKED = { 'orders-0': {} };
 const answered = (highWatermark: number, ...records: Buffer[]): Places => ({ 'orders-0': { highWatermark, records } });
-const watermark = (at: number, offset: number, more: Partial<Said> = {}) => fetch(at, ASKED, answered(offset), more);
+const watermark = (at: number, offset: number, more: Partial<ScriptedExchange> = {}) => fetch(at, ASKED, answered(offset), more);
 
 test('Fetch: a transaction marker is no record, and a partial last batch is normal', async (t) => {
   const marker = batch(1, { attributes: 0x30 });
@@ -163,8 +168,8 @@ test('Fetch: a transaction marker is no record, and a partial last batch is norm
 
 test('Fetch: a session that began before the capture counts by its responses', async (t) => {
   const fields = { sessionId: 5, sessionEpoch: 80 };
-  const says = [fetch(1, {}, answered(3, plain), { fields }), fetch(2, {}, {}, { fields, correlationId: 8 })];
-  const { flows, partitions } = await read([{ ...OTHER, handshake: false, says }]);
+  const script = [fetch(1, {}, answered(3, plain), { fields }), fetch(2, {}, {}, { fields, correlationId: 8 })];
+  const { flows, partitions } = await read([{ ...OTHER, handshake: false, script }]);
   t.like(flows, [{ records: 3, requests: 1, principal: null, group: null }]);
   t.like(partitions, [{ highWatermark: 3 }]);
 });
@@ -202,10 +207,10 @@ test('ShareFetch: a member gets the records that it acquired', async (t) => {
   t.like(flows, [{ role: 'consumer', group: 'workers', records: 4, bytes: batch(200).length }]);
 });
 
-const committed = (at: number, committedOffset: number, more: Partial<Said> = {}, errorCode = 0) =>
+const committed = (at: number, committedOffset: number, more: Partial<ScriptedExchange> = {}, errorCode = 0) =>
   commit(at, 'billing', { 'orders-0': { committedOffset, errorCode } }, more);
 const inTransaction = (at: number, offset: number) => committed(at, offset, { api: 28, version: 3 });
-const said = (at: number, api: number, version: number, body: Said['request']): Said => ({
+const scripted = (at: number, api: number, version: number, body: ScriptedExchange['request']): ScriptedExchange => ({
   at,
   api,
   version,
@@ -213,20 +218,20 @@ const said = (at: number, api: number, version: number, body: Said['request']): 
   response: { throttleTimeMs: 0, errorCode: 0, ...body },
 });
 const transaction = { transactionalId: 'txn', producerId: 7, producerEpoch: 0 };
-const endTxn = (at: number, committed: boolean) => said(at, 26, 3, { ...transaction, committed });
+const endTxn = (at: number, committed: boolean) => scripted(at, 26, 3, { ...transaction, committed });
 const listOffsets = (at: number, timestamp: number, isolationLevel = 0) =>
-  said(at, 2, 2, { replicaId: -1, isolationLevel, topics: topicsOf({ 'orders-0': { timestamp, offset: 50 } }) });
-function offsetFetch(at: number, version: number): Said {
+  scripted(at, 2, 2, { replicaId: -1, isolationLevel, topics: topicsOf({ 'orders-0': { timestamp, offset: 50 } }) });
+function offsetFetch(at: number, version: number): ScriptedExchange {
   const topics = topicsOf(
     { 'orders-0': { committedOffset: 20 }, 'orders-1': { committedOffset: -1 } },
     { committedLeaderEpoch: 0, metadata: '' },
   );
   const group = { groupId: 'billing', errorCode: 0, topics: topics.map((topic) => ({ ...topic, partitionIndexes: [] })) };
-  return said(at, 9, version, { ...group, groups: [group], requireStable: false });
+  return scripted(at, 9, version, { ...group, groups: [group], requireStable: false });
 }
 
 /** Two transactions of two records and a marker each; `aborted` are their first offsets. */
-function transactions(at: number, ...aborted: number[]): Said {
+function transactions(at: number, ...aborted: number[]): ScriptedExchange {
   const records = [0, 3].flatMap((offset) => [
     batch(2, { offset, attributes: 0x10, producerId: 7 }),
     batch(1, { offset: offset + 2, attributes: 0x30, producerId: 7 }),
@@ -235,7 +240,7 @@ function transactions(at: number, ...aborted: number[]): Said {
   return fetch(at, ASKED, { 'orders-0': { highWatermark: 6, records, abortedTransactions } });
 }
 
-const lags: Record<string, [given: (Said | Talk)[], expected: object]> = {
+const lags: Record<string, [given: (ScriptedExchange | ScriptedConnection)[], expected: object]> = {
   'is the last high watermark minus the last commit, and as old as the oldest record': [
     [watermark(1, 10), committed(2, 8), watermark(3, 20), watermark(5, 30), committed(9, 15)],
     {
@@ -262,11 +267,11 @@ const lags: Record<string, [given: (Said | Talk)[], expected: object]> = {
     { lag: 6, lagSeconds: 2 },
   ],
   'ignores a response that a newer one overtook': [
-    [watermark(1, 10, { takes: 2 }), { client: OTHER.client, says: [watermark(2, 20)] }, committed(4, 5)],
+    [watermark(1, 10, { takes: 2 }), { client: OTHER.client, script: [watermark(2, 20)] }, committed(4, 5)],
     { lag: 15 },
   ],
   'follows the partition to its new leader': [
-    [watermark(1, 10), { ...OTHER, says: [watermark(2, 20), committed(5, 7)] }, committed(4, 5)],
+    [watermark(1, 10), { ...OTHER, script: [watermark(2, 20), committed(5, 7)] }, committed(4, 5)],
     { lag: 13 },
   ],
   'joins an id with a name that comes last': [
@@ -290,7 +295,7 @@ const lags: Record<string, [given: (Said | Talk)[], expected: object]> = {
   'ends an aborted transaction at its marker': [[transactions(1, 0), committed(9, 3)], { lag: 3, lagSecondsAtLeast: 8 }],
   'is as old as the record after a marker': [[transactions(1), watermark(7, 9), committed(9, 5)], { lag: 4, lagSeconds: 2 }],
   'sees a transaction end by its marker': [
-    [inTransaction(1, 4), said(2, 27, 1, { markers: [{ ...transaction, transactionResult: true, coordinatorEpoch: 0, topics: [] }] })],
+    [inTransaction(1, 4), scripted(2, 27, 1, { markers: [{ ...transaction, transactionResult: true, coordinatorEpoch: 0, topics: [] }] })],
     { committed: 4 },
   ],
   'is known from the requests of a monitor': [[offsetFetch(1, 8), listOffsets(2, -1)], { lag: 30 }],
@@ -303,7 +308,7 @@ const lags: Record<string, [given: (Said | Talk)[], expected: object]> = {
       metadata(0, [[1, '10.0.0.1', 9092]]),
       watermark(1, 10),
       committed(2, 4),
-      { ...OTHER, says: [metadata(0, [[1, '10.0.0.2', 9092]], 'mirror'), watermark(3, 9000)] },
+      { ...OTHER, script: [metadata(0, [[1, '10.0.0.2', 9092]], 'mirror'), watermark(3, 9000)] },
     ],
     { lag: 6, clusterId: 'cluster-a' },
   ],
@@ -328,7 +333,7 @@ test("a group's row says of how many partitions the lag is known", async (t) => 
 
 const byId = [produce(1, { 'orders-0': { records: [plain] }, 'audit-0': { records: [plain] } }, { version: 13 }), topicNames(2, 'orders')];
 
-for (const [resource, topics, said] of [
+for (const [resource, topics, scripted] of [
   ['topic:*', ['orders', idOf('audit')], /1 topic is shown by its id .*kafka-topics --describe/],
   ['topic:orders', ['orders'], /could not judge 1 exchange,/],
   [`topic:${idOf('orders')}`, ['orders'], /^$/],
@@ -342,7 +347,7 @@ for (const [resource, topics, said] of [
       flows.map(({ topic }) => topic),
       [...topics],
     );
-    t.regex(messages.join(), said);
+    t.regex(messages.join(), scripted);
   });
 }
 
@@ -355,7 +360,7 @@ test('a topic id gets its name from the metadata log', async (t) => {
   // Frame version 1, TopicRecord version 0.
   const value = Buffer.from([1, 2, 0, 7, ...Buffer.from('orders'), ...Buffer.from(idOf('orders'), 'base64url'), 0]);
   const log = { '__cluster_metadata-0': { records: [Buffer.from(recordBatch(0, 0, Array(50).fill({ key: null, value })), 'base64')] } };
-  const { flows } = await read([write(1, plain, {}, { version: 13 }), { ...OTHER, says: [fetch(2, log, log)] }]);
+  const { flows } = await read([write(1, plain, {}, { version: 13 }), { ...OTHER, script: [fetch(2, log, log)] }]);
   t.deepEqual(
     flows.map(({ topic }) => topic),
     ['orders'],

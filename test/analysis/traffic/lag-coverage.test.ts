@@ -2,56 +2,62 @@ import test from 'ava';
 import { summary, traffic } from '../../../src/index.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { commitsAll, each, keepsUp, reader, writes } from '../consumer-lab.ts';
-import { by, changed, heartbeat, join, leave, offsetFetch, sync } from '../group-lab.ts';
-import { captureOf, type Said, type Talk, timeAt } from '../lab.ts';
+import { commitsAll, consumerConnection, everySecond, keepsUp, writes } from '../consumer-lab.ts';
+import { changed, connectionOnPort, heartbeat, join, leave, offsetFetch, sync } from '../group-lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
 
 // Records arrive for 100 s. The last commit in the capture is at 9.5 s, so the oldest uncommitted record arrives at 10 s.
 
 const [NOT_COORDINATOR, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID] = [16, 25, 82];
 
-const writer = by(
+const writer = connectionOnPort(
   'writer',
   9,
-  each(101, (n) => writes(n, 10 * n)),
+  everySecond(101, (n) => writes(n, 10 * n)),
 );
 /** Its requests show that the capture was taken at the broker. */
 const remoteWriter = { ...writer, client: '10.0.0.8:40009' };
-const works = each(10, (n) => [keepsUp(n), commitsAll(n)]);
-const beats = (until: number) => each(until / 10, (n) => heartbeat(10 * n + 10.5));
+const works = everySecond(10, (n) => [keepsUp(n), commitsAll(n)]);
+const beats = (until: number) => everySecond(until / 10, (n) => heartbeat(10 * n + 10.5));
 const fails = (errorCode: number, at = 20.5) => heartbeat(at, 'member-1', errorCode);
-const asStatic = (said: Said) => changed(said, { groupInstanceId: 'pod-0' });
-const worksAlone = works.map((said) => changed(said, { memberId: '', generationIdOrMemberEpoch: -1 }));
-const fetches = (until: number) => each(until - 9, (n) => keepsUp(n + 10));
+const asStatic = (scripted: ScriptedExchange) => changed(scripted, { groupInstanceId: 'pod-0' });
+const worksAlone = works.map((scripted) => changed(scripted, { memberId: '', generationIdOrMemberEpoch: -1 }));
+const fetches = (until: number) => everySecond(until - 9, (n) => keepsUp(n + 10));
 const rejoins = (...partitions: number[]) => [
   changed(join(20, 2), { memberId: 'member-1' }),
   changed(sync(20.5, 'member-1', partitions), { generationId: 2 }),
 ];
 
 /** `until` is the second of the last exchange that shows the offset to be unchanged; null for the end of the capture. */
-const cases: Record<string, [talks: Talk[], until: number | null]> = {
-  'a member that stays and commits nothing': [[writer, reader(works, beats(90))], null],
-  'a member that was fenced': [[writer, reader(works, fails(FENCED_INSTANCE_ID), fails(FENCED_INSTANCE_ID, 99))], 20.5],
-  'a member that was fenced, at the coordinator': [[remoteWriter, reader(works, fails(FENCED_INSTANCE_ID))], null],
-  'a member that was removed': [[writer, reader(works, fails(UNKNOWN_MEMBER_ID))], 20.5],
-  'a member that left': [[writer, reader(works, leave(20.5))], 20.5],
-  'a member that left just before the end': [[writer, reader(works, beats(90), leave(96))], null],
-  'a member that left, at the coordinator': [[remoteWriter, reader(works, leave(20.5))], null],
-  'a member that left, on loopback': [[writer, reader(works, leave(20.5))].map((talk) => ({ ...talk, server: '127.0.0.1:9092' })), null],
-  'a member that is sent to another coordinator': [[remoteWriter, reader(works, fails(NOT_COORDINATOR))], 20.5],
-  'a member that is silent for less than its session timeout': [[writer, reader(works, beats(60))], null],
-  'a member that is silent for longer': [[writer, reader(works, beats(50))], 50.5],
-  'a static member that is silent': [[writer, reader(works, beats(60).map(asStatic))], 60.5],
-  'a member that keeps the partition in a rebalance': [[writer, reader(works, rejoins(0), beats(90))], null],
-  'a member that loses the partition in a rebalance': [[writer, reader(works, rejoins(1), beats(90))], 9.5],
-  'a consumer without membership that goes on fetching': [[writer, reader(worksAlone, fetches(99))], null],
-  'a consumer without membership that stops fetching': [[writer, reader(worksAlone, fetches(20))], 20.2],
-  'a member that left, whose offset is listed later': [[writer, reader(works, leave(20.5)), by('ui', 5, offsetFetch(70.5, 100))], 70.5],
+const cases: Record<string, [connections: ScriptedConnection[], until: number | null]> = {
+  'a member that stays and commits nothing': [[writer, consumerConnection(works, beats(90))], null],
+  'a member that was fenced': [[writer, consumerConnection(works, fails(FENCED_INSTANCE_ID), fails(FENCED_INSTANCE_ID, 99))], 20.5],
+  'a member that was fenced, at the coordinator': [[remoteWriter, consumerConnection(works, fails(FENCED_INSTANCE_ID))], null],
+  'a member that was removed': [[writer, consumerConnection(works, fails(UNKNOWN_MEMBER_ID))], 20.5],
+  'a member that left': [[writer, consumerConnection(works, leave(20.5))], 20.5],
+  'a member that left just before the end': [[writer, consumerConnection(works, beats(90), leave(96))], null],
+  'a member that left, at the coordinator': [[remoteWriter, consumerConnection(works, leave(20.5))], null],
+  'a member that left, on loopback': [
+    [writer, consumerConnection(works, leave(20.5))].map((connection) => ({ ...connection, server: '127.0.0.1:9092' })),
+    null,
+  ],
+  'a member that is sent to another coordinator': [[remoteWriter, consumerConnection(works, fails(NOT_COORDINATOR))], 20.5],
+  'a member that is silent for less than its session timeout': [[writer, consumerConnection(works, beats(60))], null],
+  'a member that is silent for longer': [[writer, consumerConnection(works, beats(50))], 50.5],
+  'a static member that is silent': [[writer, consumerConnection(works, beats(60).map(asStatic))], 60.5],
+  'a member that keeps the partition in a rebalance': [[writer, consumerConnection(works, rejoins(0), beats(90))], null],
+  'a member that loses the partition in a rebalance': [[writer, consumerConnection(works, rejoins(1), beats(90))], 9.5],
+  'a consumer without membership that goes on fetching': [[writer, consumerConnection(worksAlone, fetches(99))], null],
+  'a consumer without membership that stops fetching': [[writer, consumerConnection(worksAlone, fetches(20))], 20.2],
+  'a member that left, whose offset is listed later': [
+    [writer, consumerConnection(works, leave(20.5)), connectionOnPort('ui', 5, offsetFetch(70.5, 100))],
+    70.5,
+  ],
 };
 
-for (const [name, [talks, until]] of Object.entries(cases))
+for (const [name, [connections, until]] of Object.entries(cases))
   test(`the lag of ${name} is known until ${until === null ? 'the end' : `second ${until}`}`, async (t) => {
-    const capture = captureOf(...talks);
+    const capture = captureOf(...connections);
     const rows = await traffic(capture);
     const [group, lag] = [rows.find((row) => row.type === 'group'), rows.find((row) => row.type === 'lag')];
     for (const row of [group, lag]) {
@@ -68,16 +74,16 @@ for (const [name, [talks, until]] of Object.entries(cases))
   });
 
 test('a lag is not called last known where no record is left, or where the chosen time ends before', async (t) => {
-  const lastKnown = async (talks: Talk[], filter = {}) =>
-    (await traffic(captureOf(...talks), { filter })).find((row) => row.type === 'lag')?.lastKnown;
-  const finished = { ...writer, says: writer.says.slice(0, 10), closedBy: 'client', closedAt: 100 } as const;
-  t.is(await lastKnown([finished, reader(works, leave(20.5))]), null);
-  t.is(await lastKnown([writer, reader(works, leave(20.5))], { until: timeAt(19) }), null);
-  t.is((await lastKnown([writer, reader(works, leave(20.5))], { until: timeAt(50) }))?.lag, 110);
+  const lastKnown = async (connections: ScriptedConnection[], filter = {}) =>
+    (await traffic(captureOf(...connections), { filter })).find((row) => row.type === 'lag')?.lastKnown;
+  const finished = { ...writer, script: writer.script.slice(0, 10), closedBy: 'client', closedAt: 100 } as const;
+  t.is(await lastKnown([finished, consumerConnection(works, leave(20.5))]), null);
+  t.is(await lastKnown([writer, consumerConnection(works, leave(20.5))], { until: timeAt(19) }), null);
+  t.is((await lastKnown([writer, consumerConnection(works, leave(20.5))], { until: timeAt(50) }))?.lag, 110);
 });
 
 test('the tables say as of when a lag is known, and what was written since', async (t) => {
-  const path = scratchFile(t, 'fenced.pcap', captureOf(writer, reader(works, fails(FENCED_INSTANCE_ID))));
+  const path = scratchFile(t, 'fenced.pcap', captureOf(writer, consumerConnection(works, fails(FENCED_INSTANCE_ID))));
   const { stdout } = await runCli(['traffic', '-f', 'table', path]);
   t.regex(stdout, /Consumer lag +commits after "as of" are not visible in this capture\n.* lag +behind +as of +written since/);
   t.regex(stdout, /billing +orders +\d+ +110 +>10\.5 s +22:13:40\S* +800 /);

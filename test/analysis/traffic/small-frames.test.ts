@@ -28,11 +28,11 @@ for (const valueBytes of [300, 3000]) {
 
 test('overlapping requests of one size keep their own bytes', async (t) => {
   const topics = [...'abcdef'];
-  const talks = topics.map((topic, at) => ({
+  const connections = topics.map((topic, at) => ({
     client: `10.0.0.9:${40_000 + at}`,
-    says: [produce(at, { [`${topic}-0`]: { records: [batch(2)] } }, { takes: 2.5 })],
+    script: [produce(at, { [`${topic}-0`]: { records: [batch(2)] } }, { takes: 2.5 })],
   }));
-  t.deepEqual(await flowsIn(captureOf(...talks)), Object.fromEntries(topics.map((topic) => [topic, 2])));
+  t.deepEqual(await flowsIn(captureOf(...connections)), Object.fromEntries(topics.map((topic) => [topic, 2])));
 });
 
 test('the array of a frame is reused only after its release, and only once', (t) => {

@@ -3,30 +3,30 @@ import { captureInputs } from '../../../src/base/platform/given-capture.ts';
 import { type FilterOptions, trace, traffic } from '../../../src/index.ts';
 import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
-import { by, range } from '../group-lab.ts';
-import { captureOf, type Talk } from '../lab.ts';
+import { connectionOnPort, range } from '../group-lab.ts';
+import { captureOf, type ScriptedConnection } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { abort, add, CONCURRENT, commit, FENCED, INVALID_STATE, init, job, markers, OLD_EPOCH, read, write } from '../transaction-lab.ts';
 
-async function countsOf(talks: readonly Talk[]) {
+async function countsOf(connections: readonly ScriptedConnection[]) {
   const answer = summaryAnswer(['-'], {});
-  await answerRows(captureInputs([captureOf(...talks)]), {}, answer);
+  await answerRows(captureInputs([captureOf(...connections)]), {}, answer);
   const { transactions, clients } = answer.scope.cluster;
   return Object.values(transactions.countsOf(clients.of('job', '10.0.0.9')) ?? {});
 }
 
-async function abortedIn(talks: readonly Talk[], filter: FilterOptions = {}) {
-  const rows = await traffic(captureOf(...talks), { filter });
+async function abortedIn(connections: readonly ScriptedConnection[], filter: FilterOptions = {}) {
+  const rows = await traffic(captureOf(...connections), { filter });
   return Object.fromEntries(
     rows.flatMap((row) => ('recordsAborted' in row ? [['role' in row ? row.role : row.type, row.recordsAborted]] : [])),
   );
 }
 
-const reader = (...says: ReturnType<typeof read>[]) => by('reader', 1, ...says);
-const broker = (...says: ReturnType<typeof markers>[]) => by('broker', 2, ...says);
+const reader = (...script: ReturnType<typeof read>[]) => connectionOnPort('reader', 1, ...script);
+const broker = (...script: ReturnType<typeof markers>[]) => connectionOnPort('broker', 2, ...script);
 
 type Counts = [committed: number, aborted: number, timedOut: number, open: number];
-const cases: Record<string, [talks: Talk[], counts: Counts, abortedRecords: number | null]> = {
+const cases: Record<string, [connections: ScriptedConnection[], counts: Counts, abortedRecords: number | null]> = {
   'v1, where all share an epoch': [
     [job(init(0), add(1), write(2, 0), commit(3), add(4), write(5, 4), write(6, 7), abort(7), add(8), write(9, 11))],
     [1, 1, 0, 1],
@@ -71,18 +71,21 @@ const cases: Record<string, [talks: Talk[], counts: Counts, abortedRecords: numb
     3,
   ],
   'an abort without a known timeout': [[job(write(1, 0), commit(90, 0, INVALID_STATE))], [0, 1, 0, 0], 3],
-  'a new instance': [[job(init(0), write(1, 0)), by('other', 3, init(2, CONCURRENT), init(3))], [0, 1, 0, 0], 3],
+  'a new instance': [[job(init(0), write(1, 0)), connectionOnPort('other', 3, init(2, CONCURRENT), init(3))], [0, 1, 0, 0], 3],
   'a commit without a response': [
-    [{ ...job(init(0), write(1, 0), { ...commit(2), response: null }), closedBy: 'client' }, by('job', 3, commit(30, 0, FENCED))],
+    [
+      { ...job(init(0), write(1, 0), { ...commit(2), response: null }), closedBy: 'client' },
+      connectionOnPort('job', 3, commit(30, 0, FENCED)),
+    ],
     [0, 0, 0, 0],
     null,
   ],
 };
 
-for (const [name, [talks, counts, records]] of Object.entries(cases)) {
+for (const [name, [connections, counts, records]] of Object.entries(cases)) {
   test(`transactions are followed: ${name}`, async (t) => {
-    t.deepEqual(await countsOf(talks), counts);
-    t.like(await abortedIn(talks), { producer: records, topic: records, partition: records });
+    t.deepEqual(await countsOf(connections), counts);
+    t.like(await abortedIn(connections), { producer: records, topic: records, partition: records });
   });
 }
 
@@ -93,15 +96,18 @@ test('only a consumer with read_committed is told which records are aborted', as
 });
 
 test('a filter chooses the aborted records that are counted, but does not hide the abort', async (t) => {
-  const talks = [job(write(0, 0), write(5, 3), abort(9))];
-  t.like(await abortedIn(talks, { until: '+2s' }), { producer: 3, partition: 3 });
-  t.like(await abortedIn(talks, { since: '+2s' }), { producer: 3, partition: 3 });
+  const connections = [job(write(0, 0), write(5, 3), abort(9))];
+  t.like(await abortedIn(connections, { until: '+2s' }), { producer: 3, partition: 3 });
+  t.like(await abortedIn(connections, { since: '+2s' }), { producer: 3, partition: 3 });
 });
 
 test('the errors of a timeout and of a second instance each get their own cause', async (t) => {
   const timeout = [init(0), write(1, 0), commit(25, 0, FENCED)];
-  const talks = [job(timeout, init(26), write(27, 4, 2), commit(45, 2, FENCED)), by('other', 1, init(28, CONCURRENT), init(29))];
-  const findings = await findingsIn(talks);
+  const connections = [
+    job(timeout, init(26), write(27, 4, 2), commit(45, 2, FENCED)),
+    connectionOnPort('other', 1, init(28, CONCURRENT), init(29)),
+  ];
+  const findings = await findingsIn(connections);
   const causes = findings
     .filter(({ code }) => code === 'request-refused')
     .map(({ causedBy }) => findings.find(({ id }) => id === causedBy)?.code);
@@ -117,14 +123,14 @@ function without(capture: Uint8Array, ...numbers: number[]): Uint8Array {
 }
 
 test('no timeout is claimed where the capture may lack an EndTxn', async (t) => {
-  const says = [init(0), write(1, 0), commit(2), write(20, 4), commit(21, 0, FENCED)];
-  const capture = captureOf(job(says.map((said, correlationId) => ({ ...said, correlationId }))));
+  const script = [init(0), write(1, 0), commit(2), write(20, 4), commit(21, 0, FENCED)];
+  const capture = captureOf(job(script.map((scripted, correlationId) => ({ ...scripted, correlationId }))));
   const codes = (await findingsIn(without(capture, 8, 9))).map(({ code }) => code);
   t.true(codes.includes('request-refused'));
   t.false(codes.includes('transaction-timed-out'));
 });
 
-const traced: Record<string, [Talk[], ...RegExp[]]> = {
+const traced: Record<string, [ScriptedConnection[], ...RegExp[]]> = {
   'aborts by the producer': [
     [job(range(8).flatMap((n) => [write(2 * n, 4 * n, n), abort(2 * n + 1, n)]))],
     /^EndTxn ×\d .*; (\d) transactions with \d+ records aborted/m,
@@ -135,16 +141,16 @@ const traced: Record<string, [Talk[], ...RegExp[]]> = {
     /abort → done$/m,
   ],
   'a new instance': [
-    [job(init(0), write(1, 0), commit(30, 0, FENCED)), by('other', 3, init(2, CONCURRENT), init(3))],
+    [job(init(0), write(1, 0), commit(30, 0, FENCED)), connectionOnPort('other', 3, init(2, CONCURRENT), init(3))],
     /CONCURRENT_TRANSACTIONS; 1 transaction with 3 records aborted$/m,
     /PRODUCER_FENCED; 1 transaction with 3 records aborted$/m,
   ],
   'a consumer': [[reader(read(1, 0), read(2, 4, { isAborted: false }))], /→ 6 records \(3 aborted\) @0-7/],
 };
 
-for (const [name, [talks, ...patterns]] of Object.entries(traced)) {
+for (const [name, [connections, ...patterns]] of Object.entries(traced)) {
   test(`a trace shows aborted records: ${name}`, async (t) => {
-    const text = (await trace(captureOf(...talks))).map((step) => step.text).join('\n');
+    const text = (await trace(captureOf(...connections))).map((step) => step.text).join('\n');
     for (const pattern of patterns) t.regex(text, pattern);
   });
 }

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { SchemaOracle } from '../../../src/dissection/frame-oracle.ts';
+import { SchemaValidator } from '../../../src/dissection/frame-oracle.ts';
 import { BufferPool } from '../../../src/pipeline/kafka/buffer-pool.ts';
 import { clientByContent } from '../../../src/pipeline/kafka/roles.ts';
 import { SeekBuffer } from '../../../src/pipeline/kafka/seek-buffer.ts';
@@ -85,10 +85,10 @@ const scenes: readonly Scene[] = [
   },
 ];
 
-const oracle = new SchemaOracle(new Schemas());
+const validator = new SchemaValidator(new Schemas());
 for (const { title, one, other, isFinal = false, isClient } of scenes) {
   test(`${title}: ${isClient === null ? 'nothing tells who the client is' : 'that side is the client'}`, (t) => {
-    t.is(clientByContent(bufferOf(one), bufferOf(other), oracle, isFinal), isClient === null ? null : 0);
-    t.is(clientByContent(bufferOf(other), bufferOf(one), oracle, isFinal), isClient === null ? null : 1);
+    t.is(clientByContent(bufferOf(one), bufferOf(other), validator, isFinal), isClient === null ? null : 0);
+    t.is(clientByContent(bufferOf(other), bufferOf(one), validator, isFinal), isClient === null ? null : 1);
   });
 }

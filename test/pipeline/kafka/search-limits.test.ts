@@ -1,11 +1,11 @@
 import test from 'ava';
 import type { Diagnostic } from '../../../src/diagnostics.ts';
-import { SchemaOracle } from '../../../src/dissection/frame-oracle.ts';
+import { SchemaValidator } from '../../../src/dissection/frame-oracle.ts';
 import { SEEK_BYTES, UNDECIDED_BYTES, UNDECIDED_BYTES_IN_ALL } from '../../../src/limits.ts';
 import type { PacketPosition } from '../../../src/pipeline/capture/packet.ts';
 import { KafkaStage } from '../../../src/pipeline/kafka/kafka-stage.ts';
 import { MemoryBudget } from '../../../src/pipeline/kafka/memory-budget.ts';
-import { Undecided } from '../../../src/pipeline/kafka/undecided.ts';
+import { UnclassifiedStream } from '../../../src/pipeline/kafka/undecided.ts';
 import type { Direction, StreamSink } from '../../../src/pipeline/tcp/stream-sink.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { sampleFrame } from '../../helpers/sample-capture.ts';
@@ -26,7 +26,7 @@ function play(opener: Direction | null): Play {
   const stage = new KafkaStage({
     wantsApi: (apiKey) => apiKey === 32,
     maxFrameBytes: 1e8,
-    oracle: new SchemaOracle(new Schemas()),
+    validator: new SchemaValidator(new Schemas()),
     exchanges: { exchange: ({ correlationId }) => ids.push(correlationId) },
     traffic: null,
     diagnostics: { report: (diagnostic) => diagnostics.push(diagnostic) },
@@ -104,7 +104,7 @@ test('beyond SEEK_BYTES a search no longer keeps its oldest packets', (t) => {
 
 test('beyond UNDECIDED_BYTES the older half is skipped', (t) => {
   const skipped = (length: number) => {
-    const undecided = new Undecided(new MemoryBudget(Number.POSITIVE_INFINITY), new SchemaOracle(new Schemas()));
+    const undecided = new UnclassifiedStream(new MemoryBudget(Number.POSITIVE_INFINITY), new SchemaValidator(new Schemas()));
     undecided.data(0, new Uint8Array(length), 0, length, position);
     return undecided.take(0).skippedBytes;
   };

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { ExchangeDecoder } from '../../../src/dissection/exchange-decoder.ts';
-import { SchemaOracle } from '../../../src/dissection/frame-oracle.ts';
+import { SchemaValidator } from '../../../src/dissection/frame-oracle.ts';
 import { MAX_FRAME_BYTES, MAX_PROXY_HEADER_BYTES } from '../../../src/limits.ts';
 import { noPosition } from '../../../src/pipeline/capture/packet.ts';
 import type { KafkaOptions } from '../../../src/pipeline/kafka/conversation.ts';
@@ -190,7 +190,7 @@ test('behind a header TLS is decrypted', async (t) => {
   const options: KafkaOptions = {
     wantsApi: () => true,
     maxFrameBytes: MAX_FRAME_BYTES,
-    oracle: new SchemaOracle(new Schemas()),
+    validator: new SchemaValidator(new Schemas()),
     exchanges: { exchange: (exchange) => exchanges.push(exchange) },
     traffic: null,
     diagnostics,

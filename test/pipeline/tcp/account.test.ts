@@ -4,7 +4,7 @@ import { type PathRow, summary } from '../../../src/index.ts';
 import { pcapFile } from '../../helpers/packets.ts';
 import { firstMistake } from '../../helpers/record-schema.ts';
 import { repeated, type ScriptOptions, scripted, scriptedPackets } from '../../helpers/tcp-script.ts';
-import { closedWindow, exchanges, handshake, lostSegment, needlessProbe, on, silence, timeouts } from '../../helpers/tcp-situations.ts';
+import { closedWindow, exchanges, handshake, lostSegment, on, silence, spuriousProbe, timeouts } from '../../helpers/tcp-situations.ts';
 
 async function pathsOf(...captures: Uint8Array[]): Promise<PathRow[]> {
   return (await summary(captures)).filter((row) => row.type === 'path');
@@ -14,8 +14,8 @@ async function problemsOf(capture: Uint8Array): Promise<string[]> {
   return (await summary(capture)).flatMap((row) => (row.type === 'finding' && row.code !== 'capture-incomplete' ? row.code : []));
 }
 
-const eventful = [...exchanges(5), ...lostSegment(1000), ...needlessProbe(2000), ...closedWindow(3000, 500), '4000 > 1 back=1', '4002 < 0'];
-const account = {
+const eventful = [...exchanges(5), ...lostSegment(1000), ...spuriousProbe(2000), ...closedWindow(3000, 500), '4000 > 1 back=1', '4002 < 0'];
+const totals = {
   connections: 1,
   rttMs: 2.1,
   toServer: { bytes: 4600, segments: 12, lost: 1 },
@@ -32,7 +32,7 @@ const variants: ScriptOptions[] = [
 ];
 for (const options of variants) {
   test(`counts one loss beside a needless probe and a keep-alive: ${JSON.stringify(options)}`, async (t) => {
-    t.like(await pathsOf(scripted(eventful, options)), [account]);
+    t.like(await pathsOf(scripted(eventful, options)), [totals]);
   });
 }
 
@@ -43,17 +43,17 @@ const losses: readonly (readonly [title: string, rows: readonly string[], lost: 
   ['one timeout without timestamps', [...timeouts(1000, 1), '1202 < 0'], 0, { timestamps: false }],
   [
     'one timeout without timestamps, from a receiver with SACK',
-    [...needlessProbe(500), ...timeouts(1000, 1), '1202 < 0'],
+    [...spuriousProbe(500), ...timeouts(1000, 1), '1202 < 0'],
     1,
     { timestamps: false },
   ],
   [
     'the same with a D-SACK behind the ACK',
-    [...needlessProbe(500), ...timeouts(1000, 1), '1202 < 0', '1203 < 0 sack=100'],
+    [...spuriousProbe(500), ...timeouts(1000, 1), '1202 < 0', '1203 < 0 sack=100'],
     0,
     { timestamps: false },
   ],
-  ['the same with an ACK too early for the copy', [...needlessProbe(500), ...timeouts(1000, 1), '1200.2 < 0'], 0, { timestamps: false }],
+  ['the same with an ACK too early for the copy', [...spuriousProbe(500), ...timeouts(1000, 1), '1200.2 < 0'], 0, { timestamps: false }],
   [
     'one timeout without timestamps, after a handshake that permits SACK',
     on('port=40001', [...handshake(900), ...timeouts(1000, 1), '1202 < 0']),
@@ -111,13 +111,13 @@ test('bytes that were dropped during a cut are not missing from the capture', as
 
 for (const clockMillis of [0, 1, 2000, -2000]) {
   test(`two taps ${clockMillis} ms apart count nothing twice`, async (t) => {
-    t.like(await pathsOf(scripted(eventful), scripted(eventful, { clockMillis })), [account]);
+    t.like(await pathsOf(scripted(eventful), scripted(eventful, { clockMillis })), [totals]);
   });
 }
 
 test('rotated files are one tap', async (t) => {
   const packets = scriptedPackets(eventful);
-  t.like(await pathsOf(pcapFile(packets.slice(25)), pcapFile(packets.slice(0, 25))), [account]);
+  t.like(await pathsOf(pcapFile(packets.slice(25)), pcapFile(packets.slice(0, 25))), [totals]);
 });
 
 test('one direction alone tells neither loss nor round trip', async (t) => {
@@ -145,7 +145,7 @@ test('a hole in the capture is no silence of the server', async (t) => {
 });
 
 test('packets that the capture lacks or doubles make no fault', async (t) => {
-  const rounds = repeated(8, 9000, (at) => [...exchanges(3, at), ...needlessProbe(at + 500), ...closedWindow(at + 600, 400)]);
+  const rounds = repeated(8, 9000, (at) => [...exchanges(3, at), ...spuriousProbe(at + 500), ...closedWindow(at + 600, 400)]);
   const packets = scriptedPackets([...rounds, ...on('port=40001', rounds)]);
   const copies = fc.array(fc.constantFrom(0, 1, 1, 1, 2), { minLength: packets.length, maxLength: packets.length });
   const property = fc.asyncProperty(copies, async (counts) => {

@@ -11,7 +11,7 @@ import { Causes, countUntil, isAccepted, isCreation } from './causes.ts';
 import { Defaults } from './defaults.ts';
 import type { ConfigChange, ConfigResource } from './facts.ts';
 import { replay } from './replay.ts';
-import { Secrecy } from './secrecy.ts';
+import { SecretClassifier } from './secrecy.ts';
 import { ConfigServers } from './servers.ts';
 import { agree, type ConfigValue, completed, isClusterDefault, isSameValue, UNSET } from './values.ts';
 
@@ -29,7 +29,7 @@ type Place = Pick<ConfigChange, 'resource' | 'key' | 'server' | 'by'> & { readon
 export class ConfigHistory {
   readonly servers: ConfigServers;
   readonly causes: Causes;
-  readonly secrecy: Secrecy;
+  readonly secrecy: SecretClassifier;
   /** The name of the broker resource that each server described. */
   readonly describedBrokers = new Map<Server, string>();
   readonly #resources: readonly ConfigResource[];
@@ -46,7 +46,7 @@ export class ConfigHistory {
       if (type === BROKER && name !== '') for (const { server } of descriptions) this.describedBrokers.set(server, name);
     this.servers = new ConfigServers(resources, brokers);
     this.causes = new Causes(resources, brokers);
-    this.secrecy = new Secrecy(resources);
+    this.secrecy = new SecretClassifier(resources);
   }
 
   /** In order of time. */

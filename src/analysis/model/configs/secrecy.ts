@@ -6,7 +6,7 @@ import type { ConfigResource } from './facts.ts';
 /**
  * Decides which configs are secrets. What brokers report about a key takes precedence over our catalogue, which lacks the keys of vendors.
  */
-export class Secrecy {
+export class SecretClassifier {
   readonly #resources: readonly ConfigResource[];
   /** By resource type. */
   readonly #plainKeys = new Map<number, ReadonlySet<string>>();

@@ -6,7 +6,7 @@ import type { Server } from '../../model/server.ts';
 import { type Outage, outages } from '../../rules/brokers/shared/outages.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
-import { type Canvas, OTHERS_LABEL } from './canvas.ts';
+import { OTHERS_LABEL, type OverviewContext } from './canvas.ts';
 
 const BROKER_LANES = 6;
 /** A broker counts as up for this long before and after a response: idle clients send a heartbeat every 3 to 5 seconds. */
@@ -14,21 +14,21 @@ const UP_MILLIS = 5000;
 const outageTexts: Readonly<Record<Outage['kind'], string>> = { shutdown: 'shut down', stopped: 'down', unresponsive: 'not responding' };
 
 /** Each broker with all its listeners. A controller's listener is included only if a problem names it, or if there are no brokers. */
-function brokersOf(canvas: Canvas, { servers }: Activity) {
+function brokersOf(context: OverviewContext, { servers }: Activity) {
   // Listeners that failed together count as one broker, even if no message shows that they have the same node id.
-  const failed = new Map(outages(canvas.cluster).flatMap((outage) => outage.servers.map((server) => [server, outage])));
-  const labelOf = (server: Server) => canvas.broker(failed.get(server)?.seenAt ?? server, failed.get(server)?.nodeId);
+  const failed = new Map(outages(context.cluster).flatMap((outage) => outage.servers.map((server) => [server, outage])));
+  const labelOf = (server: Server) => context.broker(failed.get(server)?.seenAt ?? server, failed.get(server)?.nodeId);
   const all = Array.from(servers, ([server, series]) => ({
     ...series,
     label: server === OTHERS ? OTHERS_LABEL : labelOf(server),
   }));
-  const drawn = all.filter(({ isController, label }) => !isController || canvas.isFeatured(label.subject));
+  const drawn = all.filter(({ isController, label }) => !isController || context.isFeatured(label.subject));
   return grouped(drawn.length > 0 ? drawn : all, ({ label }) => label.subject).map((listeners) => ({ ...listeners[0].label, listeners }));
 }
 
-export function latencyChart(canvas: Canvas, activity: Activity): Chart[] {
-  const { axis } = canvas;
-  const candidates = brokersOf(canvas, activity).flatMap(({ listeners, ...label }) => {
+export function latencyChart(context: OverviewContext, activity: Activity): Chart[] {
+  const { axis } = context;
+  const candidates = brokersOf(context, activity).flatMap(({ listeners, ...label }) => {
     const latencies = axis.map((): CoarseLatency | null => null);
     for (const [time, latency] of listeners.flatMap((listener) => [...listener.latency.buckets])) {
       latencies[axis.indexOf(time)] = latencies[axis.indexOf(time)]?.joined(latency) ?? latency;
@@ -36,24 +36,24 @@ export function latencyChart(canvas: Canvas, activity: Activity): Chart[] {
     const values = latencies.map((latency) => latency?.percentiles()?.p95 ?? null);
     return values.some((value) => value !== null) ? { ...label, weight: maxOf(values, (value) => value ?? 0), values: () => values } : [];
   });
-  return canvas.chart('latency', candidates);
+  return context.chart('latency', candidates);
 }
 
 /**
  * A broker is shown as down during an outage, as up around its responses, and otherwise as unknown. Brokers with identical bands share a
  * lane, unless a problem names them.
  */
-export function brokerLanes(canvas: Canvas, activity: Activity): Lane[] {
-  const edges = canvas.axis.millis;
+export function brokerLanes(context: OverviewContext, activity: Activity): Lane[] {
+  const edges = context.axis.millis;
   if (edges.length === 0) return [];
   const [first, last] = [edges[0] as number, edges.at(-1) as number];
-  const downs = outages(canvas.cluster).map((outage) => ({
-    ...canvas.broker(outage.seenAt, outage.nodeId),
+  const downs = outages(context.cluster).map((outage) => ({
+    ...context.broker(outage.seenAt, outage.nodeId),
     bands: [band('down', outageTexts[outage.kind], millisOf(outage.first) ?? first, millisOf(outage.back) ?? last)],
   }));
-  const ups = brokersOf(canvas, activity).map(({ listeners, ...label }) => ({
+  const ups = brokersOf(context, activity).map(({ listeners, ...label }) => ({
     ...label,
-    bands: canvas.axis
+    bands: context.axis
       .sums(listeners.map(({ responses }) => responses))
       .flatMap((responses, index) =>
         responses === 0 ? [] : band('up', 'up', (edges[index] as number) - UP_MILLIS, (edges[index + 1] as number) + UP_MILLIS),
@@ -64,8 +64,8 @@ export function brokerLanes(canvas: Canvas, activity: Activity): Lane[] {
     const layers = own.flatMap(({ bands }) => bands);
     return { ...own[0], detail: '', bands: flattened(layers, band('unknown', 'not seen', first, last)) };
   });
-  const alike = grouped(lanes, ({ subject, bands }) => (canvas.isFeatured(subject) ? subject : bands));
-  return canvas.take(alike, BROKER_LANES, 'broker lane').map(sharedLane);
+  const alike = grouped(lanes, ({ subject, bands }) => (context.isFeatured(subject) ? subject : bands));
+  return context.take(alike, BROKER_LANES, 'broker lane').map(sharedLane);
 }
 
 function sharedLane(lanes: readonly [Lane, ...Lane[]]): Lane {

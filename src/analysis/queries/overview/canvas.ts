@@ -32,7 +32,7 @@ const CHART_LINES = 5;
 const LONGEST_VALUE = 256;
 
 /** State shared by all parts of an overview: the time axis, the formatting of names, and the ranking of items when not all of them fit. */
-export class Canvas {
+export class OverviewContext {
   readonly cluster: Cluster;
   readonly scope: Scope;
   readonly traffic: TrafficQuery['chosen'];

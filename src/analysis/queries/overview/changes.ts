@@ -26,7 +26,7 @@ import { operationMessage } from '../../rules/requests/shared/operation-findings
 import { adminOperations } from '../../rules/requests/shared/operations.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
-import type { Canvas } from './canvas.ts';
+import type { OverviewContext } from './canvas.ts';
 
 const CONFIG_LANES = 8;
 /** With more bands in a lane, they would be narrower than a pixel. */
@@ -51,9 +51,9 @@ function isShownSeparately({ op, by, inherited }: ConfigChange): boolean {
 /**
  * Config changes and other admin operations, in order of time. If there are too many, harmful ones and those cited by findings are kept.
  */
-export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): Mark[] {
-  const { scope, cluster } = canvas;
-  const operations = adminOperations(canvas.cluster).filter(({ origin }) => scope.hasRequest(origin));
+export function marksOf(context: OverviewContext, findings: readonly OverviewFinding[]): Mark[] {
+  const { scope, cluster } = context;
+  const operations = adminOperations(context.cluster).filter(({ origin }) => scope.hasRequest(origin));
   const own = chosenChanges(scope).filter(isShownSeparately);
   const effective = own.filter(({ effect }) => effect !== 'none');
   const harmful = new Set(effective.filter((change) => change.effect === 'not-applied' || isHarmful(change, cluster)));
@@ -87,7 +87,7 @@ export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): M
   const cited = findings.map(({ at }) => at?.number);
   const places = new Map(cited.map((packet) => [packet, cited.indexOf(packet)]));
   const place = ({ at }: Event) => places.get(at.number) ?? cited.length;
-  return canvas
+  return context
     .take(
       events.sort((one, other) => Number(other.isHarmful) - Number(one.isHarmful) || place(one) - place(other)),
       MAX_PAGE_ROWS,
@@ -98,18 +98,18 @@ export function marksOf(canvas: Canvas, findings: readonly OverviewFinding[]): M
       at,
       isHarmful,
       time: millisOf(at),
-      by: by && senderName(canvas, by),
-      label: canvas.text(label()),
-      text: canvas.text(message()),
+      by: by && senderName(context, by),
+      label: context.text(label()),
+      text: context.text(message()),
     }));
 }
 
 /** Between brokers and controllers, the client id is the node id. Any client may use such an id, so the host must also be that node's. */
-function senderName(canvas: Canvas, by: Origin): string {
+function senderName(context: OverviewContext, by: Origin): string {
   const { id, host, nodeId } = by.client;
-  if (nodeId !== null) return canvas.broker(by.server, nodeId).name;
-  const broker = /^\d+$/.test(id ?? '') ? brokerWithId(canvas.cluster, Number(id), by.server) : undefined;
-  return broker?.servers.some((server) => server.host === host) ? canvas.brokerLabel(broker).name : canvas.text(say.actor(by));
+  if (nodeId !== null) return context.broker(by.server, nodeId).name;
+  const broker = /^\d+$/.test(id ?? '') ? brokerWithId(context.cluster, Number(id), by.server) : undefined;
+  return broker?.servers.some((server) => server.host === host) ? context.brokerLabel(broker).name : context.text(say.actor(by));
 }
 
 /** `retention.ms from 7 days to 1 hour, topic "orders"` */
@@ -133,8 +133,8 @@ function changeMessage(alike: Changes): Message {
 }
 
 /** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
-export function configLanes(canvas: Canvas): Lane[] {
-  const { cluster, axis } = canvas;
+export function configLanes(context: OverviewContext): Lane[] {
+  const { cluster, axis } = context;
   if (axis.edges.length === 0) return [];
   const hasEffect = ({ effect, op }: ConfigChange) => op !== 'CREATE' && (effect === 'changed' || effect === 'unknown');
   const histories = grouped(cluster.configs.changes().filter(hasEffect), ({ resource, key, broker }) => [
@@ -144,7 +144,7 @@ export function configLanes(canvas: Canvas): Lane[] {
     broker,
   ]);
   const stepKey = (step: ConfigChange) => [step.from.value, step.to.value, step.to.isSet, axis.indexOf((startOf(step) ?? 0) / 1000)];
-  const chosen = new Set(chosenChanges(canvas.scope));
+  const chosen = new Set(chosenChanges(context.scope));
   const lanes = grouped(
     histories.filter((steps) =>
       steps.some((step) => isShownSeparately(step) && chosen.has(step) && (!isBlindDelete(step) || isHarmful(step, cluster))),
@@ -152,15 +152,15 @@ export function configLanes(canvas: Canvas): Lane[] {
     (steps) => [steps[0].resource.type, steps[0].key, steps[0].broker, steps.map(stepKey)],
   ).map((alike) => {
     const [{ key, resource, by }] = alike[0];
-    const hasProblem = resource.type === TOPIC && canvas.isFeatured(canvas.label('topic', resource.name).subject);
-    return { alike, subject: `config ${canvas.text(plain(key))}` as const, weight: hasProblem ? 2 : by === null ? 0 : 1 };
+    const hasProblem = resource.type === TOPIC && context.isFeatured(context.label('topic', resource.name).subject);
+    return { alike, subject: `config ${context.text(plain(key))}` as const, weight: hasProblem ? 2 : by === null ? 0 : 1 };
   });
-  return canvas.take(canvas.ranked(lanes), CONFIG_LANES, 'config lane').map(({ alike, subject }) => {
+  return context.take(context.ranked(lanes), CONFIG_LANES, 'config lane').map(({ alike, subject }) => {
     const [steps] = alike;
     const [{ key, broker, server }] = steps;
-    const where = broker === null ? '' : `, on ${canvas.broker(server).name}`;
-    const detail = `${canvas.text(resourcesMessage([steps[0]]))}${alike.length > 1 ? ` and ${alike.length - 1} more` : ''}${where}`;
-    return { name: canvas.text(plain(key)), detail, subject, bands: bandsOf(canvas, steps) };
+    const where = broker === null ? '' : `, on ${context.broker(server).name}`;
+    const detail = `${context.text(resourcesMessage([steps[0]]))}${alike.length > 1 ? ` and ${alike.length - 1} more` : ''}${where}`;
+    return { name: context.text(plain(key)), detail, subject, bands: bandsOf(context, steps) };
   });
 }
 
@@ -169,14 +169,14 @@ function startOf({ at, by, inherited }: ConfigChange): number | null {
   return millisOf(by === null ? (inherited.at(-1)?.write.first ?? at) : at);
 }
 
-function bandsOf(canvas: Canvas, steps: Changes): Band[] {
-  const edges = canvas.axis.millis;
+function bandsOf(context: OverviewContext, steps: Changes): Band[] {
+  const edges = context.axis.millis;
   const [{ key, from: original, resource, at }] = steps;
-  const { writes = [] } = canvas.cluster.configs.get(resource.type, resource.name) ?? {};
+  const { writes = [] } = context.cluster.configs.get(resource.type, resource.name) ?? {};
   const creation = writes.findLast((write) => isCreation(write) && isAccepted(write) && isAfter(at, write.first));
   const isSecret = steps.some((step) => step.isSecret);
   const state = ({ value, isSet }: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {
-    const shown = value === null || isSecret ? null : canvas.text(valueMessage(key, value));
+    const shown = value === null || isSecret ? null : context.text(valueMessage(key, value));
     if (shown === null && isSet === null && !isChanged) return { text: 'not seen', tone: 'unknown' };
     const text =
       isSet === false ? (shown === null ? 'default' : `${shown} (default)`) : (shown ?? (isSecret ? 'secret' : 'value not seen'));

@@ -7,17 +7,17 @@ import type { About } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Found } from '../findings.ts';
 import { millisOf } from './axis.ts';
-import type { Canvas } from './canvas.ts';
+import type { OverviewContext } from './canvas.ts';
 
 /** The findings of `summary`, in the same order. If there are too many, symptoms are dropped before causes. */
-export function findingsOf(canvas: Canvas, all: readonly Found[]): OverviewFinding[] {
+export function findingsOf(context: OverviewContext, all: readonly Found[]): OverviewFinding[] {
   const rank = ({ rule, cause }: Linked) => (rule.code === 'capture-incomplete' ? 0 : cause ? 2 : 1);
   const ranked = all.toSorted((one, other) => rank(one.linked) - rank(other.linked));
-  const kept = new Set(canvas.take(ranked, MAX_PAGE_ROWS, 'finding'));
-  return all.filter((each) => kept.has(each)).map((each) => findingOf(canvas, each));
+  const kept = new Set(context.take(ranked, MAX_PAGE_ROWS, 'finding'));
+  return all.filter((each) => kept.has(each)).map((each) => findingOf(context, each));
 }
 
-function findingOf(canvas: Canvas, { linked: { rule, finding }, wording, row }: Found): OverviewFinding {
+function findingOf(context: OverviewContext, { linked: { rule, finding }, wording, row }: Found): OverviewFinding {
   const { id = '', causedBy = null, code, severity, see } = row;
   const { first, last, proof } = finding;
   const [start = null, end] = [first, last].map((time) => (time === null || isoTime(time) === null ? null : millisOf(time)));
@@ -28,28 +28,28 @@ function findingOf(canvas: Canvas, { linked: { rule, finding }, wording, row }: 
     code,
     severity,
     see,
-    title: canvas.text(wording.title),
-    text: canvas.text(wording.text),
+    title: context.text(wording.title),
+    text: context.text(wording.text),
     at: at && { capture: at.capture, number: at.number },
     span: start === null ? null : { start, end: Math.max(start, end ?? start) },
-    subjects: [...new Set(subjectsOf(canvas, finding.about))],
+    subjects: [...new Set(subjectsOf(context, finding.about))],
     action: rule.docs.action,
   };
 }
 
-function subjectsOf(canvas: Canvas, about: About): SubjectKey[] {
+function subjectsOf(context: OverviewContext, about: About): SubjectKey[] {
   const { brokers = [], servers = [], topics = [], groups = [], clients = [], hosts = [], errors = [], configKeys = [] } = about;
   const labels = [
-    ...brokers.map((broker) => canvas.brokerLabel(broker)),
-    ...servers.map((server) => canvas.broker(server)),
-    ...topics.map(({ name }) => canvas.label('topic', name)),
-    ...groups.map(({ id }) => canvas.label('group', id)),
-    ...clients.map(({ id }) => canvas.label('client', id)),
-    ...hosts.map((host) => canvas.label('host', hostOf(host))),
+    ...brokers.map((broker) => context.brokerLabel(broker)),
+    ...servers.map((server) => context.broker(server)),
+    ...topics.map(({ name }) => context.label('topic', name)),
+    ...groups.map(({ id }) => context.label('group', id)),
+    ...clients.map(({ id }) => context.label('client', id)),
+    ...hosts.map((host) => context.label('host', hostOf(host))),
   ];
   return [
     ...labels.map(({ subject }) => subject),
-    ...errors.map((code): SubjectKey => `error ${canvas.text(say.error(code))}`),
-    ...configKeys.map((key): SubjectKey => `config ${canvas.text(say.configKey(key))}`),
+    ...errors.map((code): SubjectKey => `error ${context.text(say.error(code))}`),
+    ...configKeys.map((key): SubjectKey => `config ${context.text(say.configKey(key))}`),
   ];
 }

@@ -9,7 +9,7 @@ import { bothWays, pathKey, paths } from '../../rules/network/shared/paths.ts';
 import { chosenPaths } from '../paths.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
-import type { Canvas } from './canvas.ts';
+import type { OverviewContext } from './canvas.ts';
 
 const NETWORK_LANES = 5;
 /** The minimum width of a band, as a share of the axis. A reset has no duration, but must still be visible. */
@@ -19,17 +19,17 @@ const MIN_BAND_SHARE = 0.005;
  * A lane for each client host with a network fault, the most severe first; without faults, one lane for all hosts. Only the faults in
  * `harmful`, and silent servers, are drawn red.
  */
-export function networkLanes(canvas: Canvas, harmful: ReadonlySet<Subject>): Lane[] {
-  const [start, end] = [canvas.axis.millis[0], canvas.axis.millis.at(-1)];
+export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subject>): Lane[] {
+  const [start, end] = [context.axis.millis[0], context.axis.millis.at(-1)];
   if (start === undefined || end === undefined) return [];
-  const chosen = new Set(chosenPaths(canvas.scope));
+  const chosen = new Set(chosenPaths(context.scope));
   const ground = band('up', 'no fault seen', start, end);
-  const faults = pathFaults(canvas.cluster)
+  const faults = pathFaults(context.cluster)
     .toSorted((one, other) => faultKinds.indexOf(one.kind) - faultKinds.indexOf(other.kind))
     .flatMap((fault) => occurrencesOf(fault).map((each) => ({ ...each, text: faultText(fault), isHarmful: harmful.has(fault) })));
-  const silences = serverSilences(canvas.cluster)
+  const silences = serverSilences(context.cluster)
     .flat()
-    .map((stall) => ({ ...stall, path: paths(canvas.cluster).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
+    .map((stall) => ({ ...stall, path: paths(context.cluster).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
   const layers = [...faults, ...silences].flatMap(({ path, first, millis, text, isHarmful }) => {
     const from = millisOf(first) ?? start;
     const to = from + Math.max(millis || 0, MIN_BAND_SHARE * (end - start));
@@ -41,10 +41,10 @@ export function networkLanes(canvas: Canvas, harmful: ReadonlySet<Subject>): Lan
     return seesBothDirections ? [{ name: 'network', subject: 'others', detail: '', bands: [ground] }] : [];
   }
   const hosts = grouped(layers, ({ path }) => path.host);
-  return canvas.take(hosts, NETWORK_LANES, 'network lane').map((own) => {
-    const servers = new Set(own.map(({ path }) => canvas.broker(path.server).name));
+  return context.take(hosts, NETWORK_LANES, 'network lane').map((own) => {
+    const servers = new Set(own.map(({ path }) => context.broker(path.server).name));
     const mostSevereLast = own.map(({ layer }) => layer).reverse();
-    return { ...canvas.label('host', own[0].path.host), detail: `↔ ${[...servers].join(', ')}`, bands: flattened(mostSevereLast, ground) };
+    return { ...context.label('host', own[0].path.host), detail: `↔ ${[...servers].join(', ')}`, bands: flattened(mostSevereLast, ground) };
   });
 }
 
@@ -65,13 +65,13 @@ function occurrencesOf({ paths, stalls, first, millis }: PathFault) {
 }
 
 /** TCP payload bytes by client host. This chart needs no TLS keys. */
-export function bytesChart(canvas: Canvas): Chart[] {
-  const candidates = grouped(chosenPaths(canvas.scope), ({ host }) => host).map((paths) => {
+export function bytesChart(context: OverviewContext): Chart[] {
+  const candidates = grouped(chosenPaths(context.scope), ({ host }) => host).map((paths) => {
     const counters = paths.flatMap(({ toServer, toClient }) => [...toServer.counters, ...toClient.counters]);
     const weight = sumOf(paths, (path) => bothWays(path, 'bytes'));
-    return { ...canvas.label('host', paths[0].host), weight, values: () => canvas.axis.sums(counters, 'bytes') };
+    return { ...context.label('host', paths[0].host), weight, values: () => context.axis.sums(counters, 'bytes') };
   });
-  return canvas.chart(
+  return context.chart(
     'network',
     candidates.filter(({ weight }) => weight > 0),
   );

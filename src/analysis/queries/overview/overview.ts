@@ -17,7 +17,7 @@ import { findingsIn } from '../findings.ts';
 import { profileRows } from '../profiles/profiles.ts';
 import { Axis } from './axis.ts';
 import { brokerLanes, latencyChart } from './brokers.ts';
-import { Canvas, type Label, OTHERS_LABEL, type OverviewOptions } from './canvas.ts';
+import { type Label, OTHERS_LABEL, OverviewContext, type OverviewOptions } from './canvas.ts';
 import { configLanes, marksOf } from './changes.ts';
 import { findingsOf } from './findings.ts';
 import { bytesChart, networkLanes } from './network.ts';
@@ -26,40 +26,40 @@ import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.t
 /** What the page of `report` shows. */
 export function overviewOf(cluster: Cluster, activity: Activity, options: OverviewOptions): Overview {
   // The axis covers only the selected time window. Outside it, the charts would wrongly suggest that there was no traffic.
-  const canvas = new Canvas(cluster, new Axis(options.scope.span), options);
+  const context = new OverviewContext(cluster, new Axis(options.scope.span), options);
   const found = findingsIn(options.scope, new PacketNames(options.captures));
-  const findings = findingsOf(canvas, found);
+  const findings = findingsOf(context, found);
   const harmful = new Set(found.flatMap(({ linked: { finding } }) => (finding.harm && finding.subjects) ?? []));
-  for (const { severity, causedBy, subjects } of findings) if (severity === 'problem' || causedBy !== null) canvas.feature(subjects);
-  const throughput = throughputChart(canvas);
-  const describes = countChart(canvas, 'describes', activity.describesByClientId, (id) => canvas.label('client', id));
+  for (const { severity, causedBy, subjects } of findings) if (severity === 'problem' || causedBy !== null) context.feature(subjects);
+  const throughput = throughputChart(context);
+  const describes = countChart(context, 'describes', activity.describesByClientId, (id) => context.label('client', id));
   const showsBytes = pathFaults(cluster).length > 0 || Boolean(cluster.capture.record?.connections.tls);
   return {
-    edges: canvas.axis.millis,
+    edges: context.axis.millis,
     findings,
-    marks: marksOf(canvas, findings),
-    configs: configLanes(canvas),
-    brokers: brokerLanes(canvas, activity),
-    network: networkLanes(canvas, harmful),
+    marks: marksOf(context, findings),
+    configs: configLanes(context),
+    brokers: brokerLanes(context, activity),
+    network: networkLanes(context, harmful),
     charts: [
-      ...(showsBytes ? bytesChart(canvas) : []),
+      ...(showsBytes ? bytesChart(context) : []),
       ...throughput,
-      ...countChart(canvas, 'errors', activity.errorsByCode, errorLabel),
-      ...latencyChart(canvas, activity),
-      ...lagChart(canvas),
+      ...countChart(context, 'errors', activity.errorsByCode, errorLabel),
+      ...latencyChart(context, activity),
+      ...lagChart(context),
       // If there is Produce or Fetch traffic, a chart of occasional DescribeConfigs requests would only distract.
       ...describes.filter((chart) => throughput.length === 0 || isBusy(chart)),
     ],
-    topics: topicTraffic(canvas),
-    clients: clientProfiles(canvas, options),
-    topicNames: topicNames(canvas),
-    omitted: canvas.omitted,
+    topics: topicTraffic(context),
+    clients: clientProfiles(context, options),
+    topicNames: topicNames(context),
+    omitted: context.omitted,
   };
 }
 
-function clientProfiles(canvas: Canvas, { scope, captures, showRow }: OverviewOptions): ClientProfile[] {
-  const text = (words: string) => canvas.text(plain(words));
-  return canvas
+function clientProfiles(context: OverviewContext, { scope, captures, showRow }: OverviewOptions): ClientProfile[] {
+  const text = (words: string) => context.text(plain(words));
+  return context
     .take(unusualFirst(profileRows(scope, new PacketNames(captures))), MAX_PAGE_ROWS, 'client')
     .map(showRow)
     .map((row) => ({
@@ -80,7 +80,7 @@ function errorLabel(code: number): Label {
 }
 
 function countChart<Key>(
-  canvas: Canvas,
+  context: OverviewContext,
   kind: Chart['kind'],
   counters: Map<Key | typeof OTHERS, Counter>,
   labelOf: (key: Key) => Label,
@@ -88,7 +88,7 @@ function countChart<Key>(
   const candidates = Array.from(counters, ([key, counter]) => ({
     ...(key === OTHERS ? OTHERS_LABEL : labelOf(key)),
     weight: sumOf(counter.buckets(), ({ records }) => records),
-    values: () => canvas.axis.sums([counter]),
+    values: () => context.axis.sums([counter]),
   }));
-  return canvas.chart(kind, candidates);
+  return context.chart(kind, candidates);
 }

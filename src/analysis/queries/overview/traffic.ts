@@ -4,7 +4,7 @@ import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/traffic.ts';
 import type { Flow } from '../../model/traffic.ts';
 import { knownLagSums } from '../lag-coverage.ts';
-import type { Canvas, Label } from './canvas.ts';
+import type { Label, OverviewContext } from './canvas.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
 const CLIENT_LINES = 4 * MAX_PAGE_ROWS;
@@ -12,7 +12,7 @@ const MAX_LINES_PER_CELL = 20;
 
 type Item = Flow | CommittedOffset;
 const flowsIn = (items: readonly Item[], role: Flow['role']) => items.filter((item): item is Flow => 'role' in item && item.role === role);
-const lagsIn = ({ traffic }: Canvas, items: readonly Item[]) =>
+const lagsIn = ({ traffic }: OverviewContext, items: readonly Item[]) =>
   items.filter((item): item is CommittedOffset => 'committed' in item && knownSince(traffic.offsets, item) !== null);
 const recordsOf = (items: readonly Item[]) => sumOf(items, (item) => ('records' in item ? item.records : 0));
 const volumesOf = (flows: readonly Flow[]) => flows.map(({ volume }) => volume);
@@ -24,40 +24,40 @@ function candidate<Own extends readonly Item[]>({ name, subject }: Label, own: O
 }
 
 /** The records produced to each topic, or the records consumed if the capture has no producers. */
-export function throughputChart(canvas: Canvas): Chart[] {
+export function throughputChart(context: OverviewContext): Chart[] {
   const chartOf = (kind: Chart['kind'], role: Flow['role']) => {
-    const active = flowsIn(canvas.traffic.flows, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
+    const active = flowsIn(context.traffic.flows, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
     const topics = byTopic(active).map((flows) => {
-      const { name, subject } = canvas.label('topic', flows[0].topic);
-      return { name, subject, weight: recordsOf(flows), values: () => canvas.axis.sums(volumesOf(flows)) };
+      const { name, subject } = context.label('topic', flows[0].topic);
+      return { name, subject, weight: recordsOf(flows), values: () => context.axis.sums(volumesOf(flows)) };
     });
-    return canvas.chart(kind, topics);
+    return context.chart(kind, topics);
   };
   const produced = chartOf('produced', 'producer');
   return produced.length > 0 ? produced : chartOf('consumed', 'consumer');
 }
 
-export function lagChart(canvas: Canvas): Chart[] {
-  const groups = grouped(lagsIn(canvas, canvas.traffic.lags), ({ group }) => group).map((lags) => ({
-    ...canvas.label('group', lags[0].group),
-    weight: maxOf(lagOverTime(canvas.traffic.offsets, lags), ({ value }) => value),
-    values: () => lagValues(canvas, lags),
+export function lagChart(context: OverviewContext): Chart[] {
+  const groups = grouped(lagsIn(context, context.traffic.lags), ({ group }) => group).map((lags) => ({
+    ...context.label('group', lags[0].group),
+    weight: maxOf(lagOverTime(context.traffic.offsets, lags), ({ value }) => value),
+    values: () => lagValues(context, lags),
   }));
-  return canvas.chart('lag', groups);
+  return context.chart('lag', groups);
 }
 
-export function topicTraffic(canvas: Canvas): TopicTraffic[] {
-  const { traffic, axis } = canvas;
+export function topicTraffic(context: OverviewContext): TopicTraffic[] {
+  const { traffic, axis } = context;
   const ranked = (items: readonly Item[], labelOf: (item: Item) => Label) =>
-    canvas.ranked(grouped(items, (item) => labelOf(item).subject).map((own) => candidate(labelOf(own[0]), own)));
+    context.ranked(grouped(items, (item) => labelOf(item).subject).map((own) => candidate(labelOf(own[0]), own)));
   const all = [...traffic.flows.filter(({ role }) => role !== 'follower'), ...traffic.lags];
-  const candidates = byTopic(all).map((own) => candidate(canvas.label('topic', own[0].topic), own));
-  const topics = canvas.take(canvas.ranked(candidates), MAX_PAGE_ROWS, 'topic');
+  const candidates = byTopic(all).map((own) => candidate(context.label('topic', own[0].topic), own));
+  const topics = context.take(context.ranked(candidates), MAX_PAGE_ROWS, 'topic');
   const lines = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
   const clientLabel = (item: Item) => {
-    if ('committed' in item) return canvas.label('group', item.group);
+    if ('committed' in item) return context.label('group', item.group);
     const group = traffic.groupOf(item);
-    return group === null ? canvas.label('client', item.origin.client.id) : canvas.label('group', group);
+    return group === null ? context.label('client', item.origin.client.id) : context.label('group', group);
   };
   const seriesOf = ({ name, subject, own }: Label & { own: readonly Item[] }, role: Flow['role']) => ({
     name,
@@ -69,25 +69,25 @@ export function topicTraffic(canvas: Canvas): TopicTraffic[] {
     const consumers = topic.own.filter((item) => !('role' in item) || item.role === 'consumer');
     return {
       ...seriesOf(topic, 'producer'),
-      isUnnamed: topic.own.some((item) => canvas.isUnnamed(item.topic)),
+      isUnnamed: topic.own.some((item) => context.isUnnamed(item.topic)),
       bytes: axis.sums(volumesOf(producers), 'bytes'),
-      producers: canvas.take(ranked(producers, clientLabel), lines, 'producer').map((each) => seriesOf(each, 'producer')),
-      consumers: canvas
+      producers: context.take(ranked(producers, clientLabel), lines, 'producer').map((each) => seriesOf(each, 'producer')),
+      consumers: context
         .take(ranked(consumers, clientLabel), lines, 'consumer')
-        .map((each) => ({ ...seriesOf(each, 'consumer'), lag: lagValues(canvas, lagsIn(canvas, each.own)) })),
+        .map((each) => ({ ...seriesOf(each, 'consumer'), lag: lagValues(context, lagsIn(context, each.own)) })),
     };
   });
 }
 
 /** Topic names by topic id, for exchanges that contain only the id. */
-export function topicNames(canvas: Canvas): Record<string, string> {
-  const { topics } = canvas.cluster;
-  const named = byTopic(canvas.traffic.flows).filter(([{ topic }]) => topics.id(topic) !== null);
-  const kept = canvas.ranked(named.map((own) => candidate(canvas.label('topic', own[0].topic), own))).slice(0, CLIENT_LINES);
+export function topicNames(context: OverviewContext): Record<string, string> {
+  const { topics } = context.cluster;
+  const named = byTopic(context.traffic.flows).filter(([{ topic }]) => topics.id(topic) !== null);
+  const kept = context.ranked(named.map((own) => candidate(context.label('topic', own[0].topic), own))).slice(0, CLIENT_LINES);
   return Object.fromEntries(kept.map(({ own, name }) => [topics.id(own[0].topic), name]));
 }
 
 /** The lag at the end of each interval. */
-function lagValues({ axis, cluster, traffic }: Canvas, lags: readonly CommittedOffset[]): Values {
+function lagValues({ axis, cluster, traffic }: OverviewContext, lags: readonly CommittedOffset[]): Values {
   return lags.length === 0 ? [] : knownLagSums(cluster, traffic.offsets, lags, axis.edges.slice(1));
 }

@@ -29,8 +29,10 @@ export const addressShared: Rule = {
     const { sharedAddresses, brokersAt, clustersAt } = cluster.bootstraps;
     for (const [address, { nodeIds, origin }] of sharedAddresses) yield advertisedBySeveral(cluster, address, nodeIds, origin);
     // An address whose broker was replaced also shows two ids, but they don't alternate.
-    for (const [server, sightings] of brokersAt) if (sightings.alternates) yield leadsToSeveral(cluster, server, 'broker', sightings);
-    for (const [server, sightings] of clustersAt) if (sightings.alternates) yield leadsToSeveral(cluster, server, 'cluster', sightings);
+    for (const [server, observations] of brokersAt)
+      if (observations.alternates) yield leadsToSeveral(cluster, server, 'broker', observations);
+    for (const [server, observations] of clustersAt)
+      if (observations.alternates) yield leadsToSeveral(cluster, server, 'cluster', observations);
   },
 };
 

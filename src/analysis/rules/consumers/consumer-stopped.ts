@@ -64,12 +64,12 @@ export const consumerStopped: Rule = {
 
 /** A sentence on why the capture can't show that the stall is a problem; null if it can. */
 function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
-  const { state, usualSeconds, owner, isFetching, lag } = stall;
+  const { state, usualSeconds, owner, isFetching, committedOffset } = stall;
   if (state === 'resumed')
     return isBetweenRuns(cluster, stall) ? message`the capture is too short to tell whether this is a scheduled job` : null;
   if (stall.isUnconfirmed) return message`a consumer outside the capture may have taken over`;
   const isGone = state === 'left' || state === 'silent';
-  if (isGone && mayBeJob(cluster, stall, owner, lag.committer))
+  if (isGone && mayBeJob(cluster, stall, owner, committedOffset.committer))
     return message`the capture is too short to tell whether this is a job that will run again`;
   if (usualSeconds === null && isFetching) return message`the capture is too short to tell whether the consumer just commits rarely`;
   const allowedSeconds = usualSeconds === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000 : 0;
@@ -82,8 +82,8 @@ function doubtOf(cluster: Cluster, stall: CommitStall): Message | null {
  * connection.
  */
 function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
-  if (stall.lag.pause === null) return false;
-  const { before, endedBy } = stall.lag.pause;
+  if (stall.committedOffset.pause === null) return false;
+  const { before, endedBy } = stall.committedOffset.pause;
   const hasGone = before.member === null ? before.committer?.endpoint !== endedBy.endpoint : before.member.end?.how === 'left';
   return hasGone && mayBeJob(cluster, stall, before.member, before.committer);
 }
@@ -92,10 +92,13 @@ function isBetweenRuns(cluster: Cluster, stall: CommitStall): boolean {
  * Whether the consumer may be a batch job, which exits once it has read all records. A service keeps running after that, and a hung
  * consumer exits long after its last commit.
  */
-function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
+function mayBeJob(cluster: Cluster, { committedOffset, from }: CommitStall, owner: Member | null, committer: Origin | null): boolean {
   const goneAt = secondsAt((owner?.latest ?? committer)?.last);
-  const since = Math.max(knownSince(cluster, lag) ?? 0, secondsAt(owner?.origin.first));
-  const drainedAt = Math.max(since, lag.committed.roseAboveAt((logOf(cluster, lag)?.highWatermark.at(since) ?? 0) - 1) ?? 0);
+  const since = Math.max(knownSince(cluster, committedOffset) ?? 0, secondsAt(owner?.origin.first));
+  const drainedAt = Math.max(
+    since,
+    committedOffset.committed.roseAboveAt((logOf(cluster, committedOffset)?.highWatermark.at(since) ?? 0) - 1) ?? 0,
+  );
   const hasJustStarted = owner !== null && membersOf(cluster, groupOfMember(cluster, owner))[0]?.isNew === true;
   const isService = !hasJustStarted && goneAt - drainedAt >= Math.max(RESTART_SECONDS, drainedAt - since);
   return !isService && goneAt - from < RESTART_SECONDS;
@@ -107,7 +110,7 @@ function mayBeJob(cluster: Cluster, { lag, from }: CommitStall, owner: Member | 
 function isHeldBack(cluster: Cluster, stall: CommitStall): boolean {
   const overlapWith = ({ first, until }: StableOffsetWait) =>
     Math.min(stall.to, secondsAt(until.last)) - Math.max(stall.from, secondsAt(first));
-  return positionsOfGroup(cluster, stall.lag)
+  return positionsOfGroup(cluster, stall.committedOffset)
     .flatMap(({ wait, longestWait }) => [wait, longestWait])
     .some((wait) => wait !== null && overlapWith(wait) > lengthOf(stall) / 2);
 }
@@ -121,14 +124,15 @@ function harmOf(cluster: Cluster, stalls: NonEmpty<CommitStall>, effect: Message
 /** `stalls` belong to one group and have the same verdict. The longest is first. */
 function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
   const [stall] = stalls;
-  const { group, from, to, offset, usualSeconds, lag } = stall;
-  const partitions = stalls.flatMap(({ lags }) => lags.map((each) => committedPartition(cluster, each)));
+  const { group, from, to, offset, usualSeconds, committedOffset } = stall;
+  const partitions = stalls.flatMap(({ committedOffsets }) => committedOffsets.map((each) => committedPartition(cluster, each)));
   const byTopic = indexed(partitions, ({ topic }) => topic);
   const topics = [...byTopic.keys()];
-  const origins = stalls.flatMap((each) => each.lag.committer ?? each.owner?.latest ?? []);
+  const origins = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.latest ?? []);
   const members = membersConcerned(cluster, stalls);
   const records = sumOf(stalls, (each) => each.records);
-  const proof = stall.state === 'resumed' ? (lag.pause?.endedBy.first ?? null) : (latestRequest(origins) ?? lag.committed.seen);
+  const proof =
+    stall.state === 'resumed' ? (committedOffset.pause?.endedBy.first ?? null) : (latestRequest(origins) ?? committedOffset.committed.seen);
 
   const duration = say.duration(lengthOf(stall) * 1000);
   const where = say.listed([...byTopic.values()].map(say.partitions));
@@ -160,8 +164,8 @@ function describe(cluster: Cluster, stalls: NonEmpty<CommitStall>): Finding {
  * Where the evidence begins: at the last commit that moved the offset, unless the partition was idle for long after it. Never later than
  * `proof`.
  */
-function evidenceStart({ state, lag, from }: CommitStall, proof: Instant | null): Instant {
-  const lastMove = state === 'resumed' ? (lag.pause?.from ?? from) : movedAt(lag);
+function evidenceStart({ state, committedOffset, from }: CommitStall, proof: Instant | null): Instant {
+  const lastMove = state === 'resumed' ? (committedOffset.pause?.from ?? from) : movedAt(committedOffset);
   return instantAt(Math.min(Math.max(lastMove, from - MIN_STALL_SECONDS), proof === null ? from : secondsAt(proof)));
 }
 
@@ -170,18 +174,22 @@ function evidenceStart({ state, lag, from }: CommitStall, proof: Instant | null)
  * partitions before the capture began.
  */
 function membersConcerned(cluster: Cluster, stalls: NonEmpty<CommitStall>): Member[] {
-  const [{ owner, lag, group, state }] = stalls;
+  const [{ owner, committedOffset, group, state }] = stalls;
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
-  if (lag.committer !== null || state === 'overtaken') return [];
+  if (committedOffset.committer !== null || state === 'overtaken') return [];
   const committers = new Set((lagsByGroup(cluster).get(group) ?? []).map(({ member }) => member));
   const neverCommits = (member: Member) => !committers.has(member) && wouldShow(cluster, member.latest, member.origin.last, null);
   return membersOf(cluster, group).filter((member) => member.assignment === null && neverCommits(member));
 }
 
-function whatConsumerDid(cluster: Cluster, { state, owner, lag, isFetching }: CommitStall, members: readonly Member[]): Message | null {
+function whatConsumerDid(
+  cluster: Cluster,
+  { state, owner, committedOffset, isFetching }: CommitStall,
+  members: readonly Member[],
+): Message | null {
   if (state === 'resumed') return message`then the group resumed`;
   const names = say.listed(members.map((member) => memberName(cluster, member)));
-  const who = owner ? names : lag.committer && say.client(lag.committer.client);
+  const who = owner ? names : committedOffset.committer && say.client(committedOffset.committer.client);
   if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;
   if (who === null) return members.length === 0 ? null : message`${names} sent heartbeats but no commit`;
   if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;

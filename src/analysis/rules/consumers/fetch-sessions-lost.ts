@@ -58,7 +58,9 @@ export const fetchSessionsLost: Rule = {
 };
 
 function lossesOf(fetchers: readonly Fetcher[], kind: 'sessionsEvicted' | 'wrongEpochs'): Losses[] {
-  return fetchers.flatMap(({ [kind]: tally, latest: { origin } }) => (tally && tally.count >= MIN_LOSSES ? { ...tally, origin } : []));
+  return fetchers.flatMap(({ [kind]: occurrences, latest: { origin } }) =>
+    occurrences && occurrences.count >= MIN_LOSSES ? { ...occurrences, origin } : [],
+  );
 }
 
 /**

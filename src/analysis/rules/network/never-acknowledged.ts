@@ -105,12 +105,12 @@ function describe(cluster: Cluster, fault: PathFault, parties: Parties): Pick<Fi
 /** A sentence about the sign that says most about the cause. */
 function evidenceSentence(cluster: Cluster, { signs, causes, stalls }: PathFault): Message | false {
   const has = (sign: SignName) => signs.includes(sign);
-  const largest = (name: 'icmpMtu' | 'repairBytes') => maxOf(stalls, ({ evidence }) => evidence?.[name] ?? 0);
+  const largest = (name: 'icmpMtu' | 'recoveryBytes') => maxOf(stalls, ({ evidence }) => evidence?.[name] ?? 0);
   if (has('icmpTooBig'))
     return message`a router reported a path MTU of ${largest('icmpMtu')} by ICMP, but the sender kept sending larger segments`;
   if (has('repeatedSynAck')) return message`the server repeated its SYN-ACK, so it was reachable but had not completed the handshake`;
   if (causes.includes('mtu')) {
-    const fallback = has('fallback') && message`until the sender fell back to segments of ${largest('repairBytes')} bytes`;
+    const fallback = has('fallback') && message`until the sender fell back to segments of ${largest('recoveryBytes')} bytes`;
     const smaller = (has('onlySmallerDelivered') || has('onlySmallerSacked')) && message`while smaller ones arrived`;
     return say.joined(', ', message`the network dropped full-size segments`, smaller, fallback);
   }
@@ -118,7 +118,7 @@ function evidenceSentence(cluster: Cluster, { signs, causes, stalls }: PathFault
     return message`${idleBefore(cluster, stalls)}${has('onlyIdleFailed') ? ', and another connection worked' : ''}`;
   if (has('firstDataIgnored')) return message`it was the first data of a new connection, and other connections worked`;
   if (has('pathDelivered')) return message`the network dropped it, while other data on that path arrived`;
-  return has('slowRepair') && message`the sender's retransmission timer took most of that time`;
+  return has('lateRetransmission') && message`the sender's retransmission timer took most of that time`;
 }
 
 function causeSentence({ causes, stalls }: PathFault, { hosts, servers }: Parties): Message {

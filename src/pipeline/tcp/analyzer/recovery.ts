@@ -167,7 +167,7 @@ export class Recovery implements Watcher {
     return {
       lostBytes,
       sackedBytes: this.#sackedBytes,
-      repairBytes: isRecovered ? this.#latest.bytes : 0,
+      recoveryBytes: isRecovered ? this.#latest.bytes : 0,
       failedRetransmissions: failures === 0 && this.#start.segmentBytes === 0 ? null : failures,
       delivered: this.#anyDeliveredAt > faultUntil ? 'nothing' : isSmaller ? 'smaller-segments' : 'equal-segments',
       isReceiverHeard: this.#receiverHeardAt <= faultUntil,

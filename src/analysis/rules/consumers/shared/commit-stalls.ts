@@ -49,7 +49,7 @@ export const MIN_RECORDS = 5;
 
 /** A period in which the committed offset of one partition did not advance. */
 interface PartitionStall extends Span {
-  readonly lag: CommittedOffset;
+  readonly committedOffset: CommittedOffset;
   readonly offset: number;
   /** The verdict of the table above. */
   readonly state: 'present' | 'overtaken' | 'left' | 'silent' | 'resumed';
@@ -60,7 +60,7 @@ interface PartitionStall extends Span {
 /** The stalled partitions of one topic at one consumer. The times are those of the longest stall. */
 export interface CommitStall extends PartitionStall {
   readonly group: Group;
-  readonly lags: readonly CommittedOffset[];
+  readonly committedOffsets: readonly CommittedOffset[];
   readonly owner: Member | null;
   readonly records: number;
   /** The longest time that records waited outside this stall; null if the capture has too few commits to tell. */
@@ -88,18 +88,23 @@ interface ConsumerState {
 }
 
 export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
-  for (const lags of lagsByGroup(cluster).values()) {
-    const candidates = new Set(lags.filter((lag) => mayStillBeStalled(cluster, lag) || pastStall(cluster, lag)));
+  for (const committedOffsets of lagsByGroup(cluster).values()) {
+    const candidates = new Set(
+      committedOffsets.filter((committedOffset) => mayStillBeStalled(cluster, committedOffset) || pastStall(cluster, committedOffset)),
+    );
     if (candidates.size === 0) continue;
-    const group = stateOfGroup(cluster, lags);
-    for (const [memberOrEndpoint, own] of indexed(lags, (lag) => ownerOf(cluster, lag) ?? lag.committer?.endpoint)) {
-      if (!own.some((lag) => candidates.has(lag))) continue;
+    const group = stateOfGroup(cluster, committedOffsets);
+    for (const [memberOrEndpoint, own] of indexed(
+      committedOffsets,
+      (committedOffset) => ownerOf(cluster, committedOffset) ?? committedOffset.committer?.endpoint,
+    )) {
+      if (!own.some((committedOffset) => candidates.has(committedOffset))) continue;
       const owner = typeof memberOrEndpoint === 'object' ? memberOrEndpoint : null;
-      const consumer = { group, owner, ...progressOf(cluster, memberOrEndpoint === undefined ? lags : own) };
+      const consumer = { group, owner, ...progressOf(cluster, memberOrEndpoint === undefined ? committedOffsets : own) };
       for (const ofTopic of indexed(own, ({ topic }) => topic).values()) {
-        const stalled = ofTopic.filter((lag) => candidates.has(lag));
-        const current = stalled.flatMap((lag) => currentStall(cluster, lag, consumer) ?? []);
-        const past = stalled.flatMap((lag) => pastStall(cluster, lag) ?? []);
+        const stalled = ofTopic.filter((committedOffset) => candidates.has(committedOffset));
+        const current = stalled.flatMap((committedOffset) => currentStall(cluster, committedOffset, consumer) ?? []);
+        const past = stalled.flatMap((committedOffset) => pastStall(cluster, committedOffset) ?? []);
         for (const same of indexed([...current, ...past], ({ state }) => state).values())
           yield* unusuallyLong(cluster, same, owner, ofTopic);
       }
@@ -108,25 +113,32 @@ export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
 }
 
 /** A cheap first check: at the end of the capture, the offset has not moved for an unusually long time. */
-function mayStillBeStalled(cluster: Cluster, lag: CommittedOffset): boolean {
-  if (lag.unsettledCommits > 0) return false;
-  const span = whileWaiting(cluster, lag, firstUncommittedOffset(cluster, lag), movedAt(lag), secondsAt(cluster.capture.end));
-  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(cluster, lag, null);
+function mayStillBeStalled(cluster: Cluster, committedOffset: CommittedOffset): boolean {
+  if (committedOffset.unsettledCommits > 0) return false;
+  const span = whileWaiting(
+    cluster,
+    committedOffset,
+    firstUncommittedOffset(cluster, committedOffset),
+    movedAt(committedOffset),
+    secondsAt(cluster.capture.end),
+  );
+  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(cluster, committedOffset, null);
 }
 
 /**
  * The part of the period from `since` to `to` in which records beyond `offset` were waiting; null if it is shorter than MIN_STALL_SECONDS.
  */
-function whileWaiting(cluster: Cluster, lag: CommittedOffset, offset: number, since: number, to: number): Span | null {
-  const end = logOf(cluster, lag)?.highWatermark;
+function whileWaiting(cluster: Cluster, committedOffset: CommittedOffset, offset: number, since: number, to: number): Span | null {
+  const end = logOf(cluster, committedOffset)?.highWatermark;
   if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MARKERS) return null;
-  const from = Math.max(since, end.roseAboveAt(offset + MARKERS) ?? knownSince(cluster, lag) ?? to);
+  const from = Math.max(since, end.roseAboveAt(offset + MARKERS) ?? knownSince(cluster, committedOffset) ?? to);
   return to - from >= MIN_STALL_SECONDS ? { from, to } : null;
 }
 
-function stateOfGroup(cluster: Cluster, lags: NonEmpty<CommittedOffset>): GroupState {
-  const { members = [], rebalances } = memberships(cluster).get(groupAt(cluster, lags[0].group, lags[0].server)) ?? {};
-  const topics = new Set(lags.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
+function stateOfGroup(cluster: Cluster, committedOffsets: NonEmpty<CommittedOffset>): GroupState {
+  const { members = [], rebalances } =
+    memberships(cluster).get(groupAt(cluster, committedOffsets[0].group, committedOffsets[0].server)) ?? {};
+  const topics = new Set(committedOffsets.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
   const isEmpty = members.every((member) => isGone(cluster, member));
   const hasUnknownAssignment = members.some(
     ({ isNew, assignment, origin, latest }) =>
@@ -134,73 +146,78 @@ function stateOfGroup(cluster: Cluster, lags: NonEmpty<CommittedOffset>): GroupS
   );
   return {
     isEmpty,
-    isCertainlyEmpty: isEmpty && wouldShowAllMembers(cluster, lags),
+    isCertainlyEmpty: isEmpty && wouldShowAllMembers(cluster, committedOffsets),
     rebalancedAt: secondsAt(rebalances?.last),
     mayRead: (topic) => hasUnknownAssignment && (topics.size === 0 || topics.has(topic)),
   };
 }
 
-function progressOf(cluster: Cluster, lags: readonly CommittedOffset[]): Pick<ConsumerState, 'advancedAt' | 'newestWrittenAt'> {
-  const moved = lags.filter(({ committed }) => committed.first?.value !== committed.value);
-  const writtenAt = (lag: CommittedOffset) => logOf(cluster, lag)?.highWatermark.roseAboveAt((lag.committed.value ?? 0) - 1) ?? 0;
+function progressOf(cluster: Cluster, committedOffsets: readonly CommittedOffset[]): Pick<ConsumerState, 'advancedAt' | 'newestWrittenAt'> {
+  const moved = committedOffsets.filter(({ committed }) => committed.first?.value !== committed.value);
+  const writtenAt = (committedOffset: CommittedOffset) =>
+    logOf(cluster, committedOffset)?.highWatermark.roseAboveAt((committedOffset.committed.value ?? 0) - 1) ?? 0;
   return { advancedAt: maxOf(moved, movedAt), newestWrittenAt: maxOf(moved, writtenAt) };
 }
 
 /** The stall of an offset that did not move again before the capture ended. */
-function currentStall(cluster: Cluster, lag: CommittedOffset, consumer: ConsumerState): PartitionStall | null {
+function currentStall(cluster: Cluster, committedOffset: CommittedOffset, consumer: ConsumerState): PartitionStall | null {
   const { group, owner } = consumer;
-  if (!mayStillBeStalled(cluster, lag)) return null;
-  if (owner === null && lag.commits <= MIN_INTERVALS && !group.mayRead(lag.topic)) return null;
+  if (!mayStillBeStalled(cluster, committedOffset)) return null;
+  if (owner === null && committedOffset.commits <= MIN_INTERVALS && !group.mayRead(committedOffset.topic)) return null;
 
-  const offset = firstUncommittedOffset(cluster, lag);
-  const confirmed = confirmedUntil(cluster, lag, owner);
-  const idleSince = Math.max(movedAt(lag), consumer.advancedAt);
-  const lastRequestAt = secondsAt((owner?.latest ?? lag.committer)?.last);
-  const logSeen = secondsAt(logOf(cluster, lag)?.highWatermark.seen);
+  const offset = firstUncommittedOffset(cluster, committedOffset);
+  const confirmed = confirmedUntil(cluster, committedOffset, owner);
+  const idleSince = Math.max(movedAt(committedOffset), consumer.advancedAt);
+  const lastRequestAt = secondsAt((owner?.latest ?? committedOffset.committer)?.last);
+  const logSeen = secondsAt(logOf(cluster, committedOffset)?.highWatermark.seen);
   const hasLeft = owner?.end?.how === 'left';
-  const isAbsent = (hasLeft || logSeen - lastRequestAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, lag, owner);
+  const isAbsent = (hasLeft || logSeen - lastRequestAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, committedOffset, owner);
   const hasRebalanced = !group.isEmpty && group.rebalancedAt > lastRequestAt;
 
-  const absence = isAbsent && !hasRebalanced ? whileWaiting(cluster, lag, offset, idleSince, logSeen) : null;
-  if (absence !== null && ceasedFetching(cluster, lag, absence, hasLeft)) {
+  const absence = isAbsent && !hasRebalanced ? whileWaiting(cluster, committedOffset, offset, idleSince, logSeen) : null;
+  if (absence !== null && ceasedFetching(cluster, committedOffset, absence, hasLeft)) {
     const isUnconfirmed = confirmed < middleOf(absence) && !group.isCertainlyEmpty;
-    return { ...absence, lag, offset, state: hasLeft ? 'left' : 'silent', isUnconfirmed };
+    return { ...absence, committedOffset, offset, state: hasLeft ? 'left' : 'silent', isUnconfirmed };
   }
 
-  const ofPartition = whileWaiting(cluster, lag, offset, movedAt(lag), confirmed);
+  const ofPartition = whileWaiting(cluster, committedOffset, offset, movedAt(committedOffset), confirmed);
   if (ofPartition !== null && !hasLeft && consumer.newestWrittenAt > middleOf(ofPartition))
-    return { ...ofPartition, lag, offset, state: 'overtaken' };
+    return { ...ofPartition, committedOffset, offset, state: 'overtaken' };
 
   // With a backlog a consumer works through one partition at a time, so only the time without any progress counts.
-  const ofConsumer = whileWaiting(cluster, lag, offset, idleSince, confirmed);
-  return ofConsumer && { ...ofConsumer, lag, offset, state: hasLeft ? 'left' : isAbsent && owner !== null ? 'silent' : 'present' };
+  const ofConsumer = whileWaiting(cluster, committedOffset, offset, idleSince, confirmed);
+  return (
+    ofConsumer && { ...ofConsumer, committedOffset, offset, state: hasLeft ? 'left' : isAbsent && owner !== null ? 'silent' : 'present' }
+  );
 }
 
 /**
  * Whether the group stopped fetching the partition. Unless its member left, the log must have grown at a broker that the group used to
  * fetch from; otherwise the group may just be fetching elsewhere.
  */
-function ceasedFetching(cluster: Cluster, lag: CommittedOffset, span: Span, hasLeft: boolean): boolean {
+function ceasedFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Span, hasLeft: boolean): boolean {
   // A Fetch names no group, so a consumer of an unknown group that started after the last commit may have replaced the member.
-  const isReplaced = startsIn(cluster, lag).latestWithoutGroup > movedAt(lag);
-  const hasGrown = positionsOfGroup(cluster, lag).some((position) => grewAt(cluster, position, span.from, span.to));
-  return (hasLeft || hasGrown) && !isReplaced && !isFetching(cluster, lag, span);
+  const isReplaced = startsIn(cluster, committedOffset).latestWithoutGroup > movedAt(committedOffset);
+  const hasGrown = positionsOfGroup(cluster, committedOffset).some((position) => grewAt(cluster, position, span.from, span.to));
+  return (hasLeft || hasGrown) && !isReplaced && !isFetching(cluster, committedOffset, span);
 }
 
-function isFetching(cluster: Cluster, lag: CommittedOffset, span: Span): boolean {
-  const logEnd = logOf(cluster, lag)?.highWatermark.value;
-  return positionsOfGroup(cluster, lag).some(({ behind, offset }) => secondsAt(behind?.seen) > middleOf(span) || offset === logEnd);
+function isFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Span): boolean {
+  const logEnd = logOf(cluster, committedOffset)?.highWatermark.value;
+  return positionsOfGroup(cluster, committedOffset).some(
+    ({ behind, offset }) => secondsAt(behind?.seen) > middleOf(span) || offset === logEnd,
+  );
 }
 
 /** The longest stall after which the offset moved again. */
-function pastStall(cluster: Cluster, lag: CommittedOffset): PartitionStall | null {
-  if (lag.pause === null) return null;
-  const { offset, from, confirmed, endedBy, isOneMember } = lag.pause;
-  const whole = whileWaiting(cluster, lag, offset, from, secondsOf(endedBy.last));
-  if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(cluster, lag, whole)) return null;
+function pastStall(cluster: Cluster, committedOffset: CommittedOffset): PartitionStall | null {
+  if (committedOffset.pause === null) return null;
+  const { offset, from, confirmed, endedBy, isOneMember } = committedOffset.pause;
+  const whole = whileWaiting(cluster, committedOffset, offset, from, secondsOf(endedBy.last));
+  if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(cluster, committedOffset, whole)) return null;
   const isCovered = isOneMember && wouldShow(cluster, endedBy, instantAt(from), endedBy.last);
-  const span = isCovered ? whole : whileWaiting(cluster, lag, offset, from, secondsOf(confirmed));
-  return span && { ...span, lag, offset, state: 'resumed' };
+  const span = isCovered ? whole : whileWaiting(cluster, committedOffset, offset, from, secondsOf(confirmed));
+  return span && { ...span, committedOffset, offset, state: 'resumed' };
 }
 
 /** Keeps the stalls that are much longer than their consumer's usual commit interval. `siblings` are all its offsets in the topic. */
@@ -212,15 +229,18 @@ function unusuallyLong(
 ): CommitStall[] {
   const longest = all.reduce((one, other) => (lengthOf(other) > lengthOf(one) ? other : one));
   const isOver = longest.state === 'resumed';
-  const fetching = !isOver && isFetching(cluster, longest.lag, longest);
+  const fetching = !isOver && isFetching(cluster, longest.committedOffset, longest);
   // A sink that commits a partition whenever a file is full has a different interval for each partition.
-  const peers = fetching ? all.map(({ lag }) => lag) : siblings;
-  const usual = maxOf(peers, (lag) => longestWait(cluster, lag, isOver ? longest : null));
-  const isKnown = peers.some((lag) => showsUsualInterval(cluster, lag));
+  const peers = fetching ? all.map(({ committedOffset }) => committedOffset) : siblings;
+  const usual = maxOf(peers, (committedOffset) => longestWait(cluster, committedOffset, isOver ? longest : null));
+  const isKnown = peers.some((committedOffset) => showsUsualInterval(cluster, committedOffset));
   const stalled = all.filter((each) => lengthOf(each) > STALL_FACTOR * usual);
-  const records = sumOf(stalled, ({ lag, offset, to }) => (logOf(cluster, lag)?.highWatermark.at(to) ?? offset) - offset);
+  const records = sumOf(
+    stalled,
+    ({ committedOffset, offset, to }) => (logOf(cluster, committedOffset)?.highWatermark.at(to) ?? offset) - offset,
+  );
   if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(cluster, siblings, longest)))) return [];
-  const group = groupAt(cluster, longest.lag.group, longest.lag.server);
-  const lags = stalled.map(({ lag }) => lag);
-  return [{ ...longest, group, lags, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
+  const group = groupAt(cluster, longest.committedOffset.group, longest.committedOffset.server);
+  const committedOffsets = stalled.map(({ committedOffset }) => committedOffset);
+  return [{ ...longest, group, committedOffsets, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
 }

@@ -76,10 +76,11 @@ export const SIGNS = {
     supports: ['cut', 'host-down'],
     inStalls: ({ failedRetransmissions }) => (failedRetransmissions ?? 0) >= MIN_FAILED_RETRANSMISSIONS,
   },
-  slowRepair: {
+  lateRetransmission: {
     shows: 'The first or second retransmission arrived, but was sent late.',
     supports: ['loss'],
-    inStalls: ({ failedRetransmissions: failed, repairBytes }) => failed !== null && failed < MIN_FAILED_RETRANSMISSIONS && repairBytes > 0,
+    inStalls: ({ failedRetransmissions: failed, recoveryBytes }) =>
+      failed !== null && failed < MIN_FAILED_RETRANSMISSIONS && recoveryBytes > 0,
   },
   lastingHole: {
     shows: 'The data was dropped before the capture point, and its receiver waited for it.',
@@ -111,14 +112,14 @@ export const SIGNS = {
     shows: 'A smaller segment arrived behind the lost full-size one, and no full-size retransmission ever did.',
     supports: ['mtu'],
     rulesOut: ['cut', 'host-down', 'loss'],
-    inStalls: ({ lostBytes, sackedBytes, repairBytes }) =>
-      lostBytes >= FULL_SIZE_BYTES && sackedBytes > 1 && sackedBytes < lostBytes && repairBytes < lostBytes,
+    inStalls: ({ lostBytes, sackedBytes, recoveryBytes }) =>
+      lostBytes >= FULL_SIZE_BYTES && sackedBytes > 1 && sackedBytes < lostBytes && recoveryBytes < lostBytes,
   },
   fallback: {
     shows: 'The sender fell back to smaller segments, and the first of them arrived.',
     supports: ['mtu'],
     rulesOut: ['loss'],
-    inStalls: ({ lostBytes, repairBytes }) => lostBytes >= FULL_SIZE_BYTES && repairBytes > 0 && repairBytes < lostBytes,
+    inStalls: ({ lostBytes, recoveryBytes }) => lostBytes >= FULL_SIZE_BYTES && recoveryBytes > 0 && recoveryBytes < lostBytes,
   },
   icmpTooBig: {
     shows: 'A router answered with ICMP "fragmentation needed" or ICMPv6 "packet too big", for an MTU that the lost segment exceeds.',
