@@ -9,8 +9,8 @@ import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';
 import { isHandshakeUnfinished } from '../rules/connections/shared/short-connections.ts';
 import { SLOW_MILLIS } from './classify.ts';
+import type { ConnectedPeriod } from './connected-period.ts';
 import { type Membership, memberApis } from './memberships.ts';
-import type { ConnectedPeriod } from './presence.ts';
 import { type ConnectionEvent, connectionEventEntry, type Entry, mergeRules } from './step.ts';
 
 /** Long enough for a TLS handshake and a failed login, but too short for real work. */

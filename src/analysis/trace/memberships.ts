@@ -4,7 +4,7 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { viewOf } from '../../protocol/decode/views.ts';
 import { apiKeysOf, JOIN_GROUP, LEAVE_GROUP } from '../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../instants.ts';
-import type { ConnectedPeriod } from './presence.ts';
+import type { ConnectedPeriod } from './connected-period.ts';
 
 /** The time that a closing client may take from its first close to its LeaveGroup. */
 const SHUTDOWN_MILLIS = 2000;

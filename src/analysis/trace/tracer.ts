@@ -1,6 +1,6 @@
 // This folder folds each client's exchanges and connection events into the steps of `trace`. A step is one line of output, such as a run of
 // fetches. `classify.ts` decides what an exchange folds with and which steps it ends, `step-merger.ts` does the folding, and `phrases/`
-// supplies the words. `presence.ts` separates the runs of a client's process, and `memberships.ts` tracks group members across connections.
+// supplies the words. `connected-period.ts` separates the runs of a client's process, and `memberships.ts` tracks group members across connections.
 //
 // For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
 // (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
@@ -23,10 +23,10 @@ import type { Transaction } from '../model/transaction.ts';
 import type { Scope } from '../scope/scope.ts';
 import { abortsOf } from './aborts.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
+import { ConnectedPeriod } from './connected-period.ts';
 import { ConnectionHistory, closeEntry, connectEntry, returnEntry } from './connection-steps.ts';
 import { Memberships } from './memberships.ts';
 import { PauseDetector } from './pause-detector.ts';
-import { ConnectedPeriod } from './presence.ts';
 import { connectionEventEntry, type Entry, mergeRules } from './step.ts';
 import { type BreakReason, StepMerger } from './step-merger.ts';
 

@@ -7,7 +7,7 @@ import { type FrameConsumer, FrameSplitter } from './frame-splitter.ts';
 import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { BUDGET_STEP_BYTES } from './memory-budget.ts';
 import { SeekBuffer } from './seek-buffer.ts';
-import type { UnframedBytes } from './undecided.ts';
+import type { UnframedBytes } from './unclassified-stream.ts';
 
 /** Receives the frames of a {@link FramedDirection}, and notice of the bytes that belong to none. */
 export interface FramedDirectionConsumer extends FrameConsumer {

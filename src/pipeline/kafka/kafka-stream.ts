@@ -24,7 +24,7 @@ import type { MemoryBudget } from './memory-budget.ts';
 import { type FirstRequestListener, RequestSide } from './request-side.ts';
 import { ResponseSide } from './response-side.ts';
 import { SeekBuffer } from './seek-buffer.ts';
-import { UnclassifiedStream, type UnframedBytes } from './undecided.ts';
+import { UnclassifiedStream, type UnframedBytes } from './unclassified-stream.ts';
 
 /** The numbers of Kafka connections, TLS connections and frames so far. */
 export interface KafkaCounts extends FrameCounts {

@@ -1,6 +1,6 @@
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import { addressText } from './address.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 
 /** Fragments begin at multiples of 8 bytes, and all but the last are a multiple of 8 long. So received data is tracked in 8-byte units. */
 const unitBytes = 8;

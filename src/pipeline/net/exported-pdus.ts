@@ -1,7 +1,7 @@
 import { int32, uint16, uint32 } from '../../base/wire/bytes.ts';
 import { MAX_CONNECTIONS, MAX_RECORD_BYTES } from '../../limits.ts';
 import { Layer } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 import { TcpFlag } from './segment.ts';
 
 /** Tags of Wireshark's exported PDUs (epan/exported_pdu.h). */

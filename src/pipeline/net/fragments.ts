@@ -4,7 +4,7 @@ import { MAX_FRAGMENT_BYTES, MAX_FRAGMENT_SECONDS, MAX_FRAGMENTED_DATAGRAMS } fr
 import { packetDiagnosticFields } from '../capture/packet.ts';
 import { Datagram } from './datagram.ts';
 import { Layer, layerOfIpProtocol, layerOfNextHeader } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 import { layerOfUdpPort } from './tunnels.ts';
 
 /** The largest datagram that fragments can make: offset and length are 16 bits (RFC 791, RFC 8200). */

@@ -2,7 +2,7 @@ import { uint16, uint32 } from '../../base/wire/bytes.ts';
 import { hostPort } from './address.ts';
 import { ipv4, ipv6 } from './ip.ts';
 import { Layer, PayloadIdKind } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 import type { PacketTooBig } from './segment.ts';
 
 const ICMP = 1;

@@ -2,7 +2,7 @@ import { int32, uint16, uint32 } from '../../base/wire/bytes.ts';
 import { internetSum } from '../../base/wire/checksum.ts';
 import { MAX_RECORD_BYTES } from '../../limits.ts';
 import { Layer } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 
 /** IPv4 or IPv6, as the first nibble says. */
 export function ip(segment: ParsedSegment): Layer {

@@ -1,6 +1,6 @@
 import { int32, uint16 } from '../../base/wire/bytes.ts';
 import { Layer, layerOfEtherType } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 
 /** The layer that packets of a link type begin with; {@link Layer.ignored} for those not supported. Numbers: https://www.tcpdump.org/linktypes.html */
 export function layerOfLinkType(linkType: number): Layer {

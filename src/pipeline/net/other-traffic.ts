@@ -1,7 +1,7 @@
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { Packet } from '../capture/packet.ts';
 import { PayloadIdKind } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 
 /** The diagnostic names this many kinds of traffic, the most frequent ones. */
 const NAMED_KINDS = 3;

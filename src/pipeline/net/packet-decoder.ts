@@ -1,6 +1,6 @@
 // The net stage turns packets into TCP segments, whatever link layer, tags, tunnels and IP fragments surround them.
 //
-// - `packet-decoder.ts` runs one parser per header (`layer.ts`) on a reused `peeled-segment.ts`. `segment.ts` defines the result.
+// - `packet-decoder.ts` runs one parser per header (`layer.ts`) on a reused `parsed-segment.ts`. `segment.ts` defines the result.
 // - The parsers are in `link.ts`, `pseudo-headers.ts`, `tags.ts`, `tunnels.ts`, `ip.ts`, `tcp-header.ts` and `exported-pdus.ts`.
 // - `fragments.ts` and `datagram.ts` reassemble IP fragments.
 // - `header-details.ts` (TTL, TCP options) and `icmp.ts` read what network analysis needs.
@@ -18,7 +18,7 @@ import { authentication, destinationOptions, hopByHop, ip, ipv4, ipv6, ipv6Fragm
 import { Layer, PayloadIdKind } from './layer.ts';
 import * as link from './link.ts';
 import { OtherTraffic } from './other-traffic.ts';
-import { ParsedSegment } from './peeled-segment.ts';
+import { ParsedSegment } from './parsed-segment.ts';
 import * as pseudo from './pseudo-headers.ts';
 import type { IcmpSink, SegmentSink } from './segment.ts';
 import * as tag from './tags.ts';

@@ -1,6 +1,6 @@
 import { Layer } from './layer.ts';
 import { layerOfLinkType } from './link.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 
 /**
  * Pseudo-headers: the capturing system adds them before a packet, and they were never on the wire. Formats:

@@ -1,6 +1,6 @@
 import { uint16 } from '../../base/wire/bytes.ts';
 import { Layer } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 
 /** Tags that switches insert after the Ethernet header. All but the 802.1ah tag end with the EtherType of their payload. */
 

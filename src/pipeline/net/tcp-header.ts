@@ -1,5 +1,5 @@
 import { Layer } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 
 /**
  * The TCP header (RFC 9293, section 3.1). Options are skipped; if the snapshot length cut them, the segment has no captured payload. A data

@@ -1,6 +1,6 @@
 import { uint16, uint32 } from '../../base/wire/bytes.ts';
 import { Layer, layerOfEtherType, PayloadIdKind } from './layer.ts';
-import type { ParsedSegment } from './peeled-segment.ts';
+import type { ParsedSegment } from './parsed-segment.ts';
 
 /**
  * The tunnel protocol of a UDP destination port (IANA; Linux used 8472 for VXLAN before it was assigned a port). Other ports are ignored.

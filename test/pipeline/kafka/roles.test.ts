@@ -1,5 +1,5 @@
 import test from 'ava';
-import { SchemaValidator } from '../../../src/dissection/frame-oracle.ts';
+import { SchemaValidator } from '../../../src/dissection/frame-validator.ts';
 import { BufferPool } from '../../../src/pipeline/kafka/buffer-pool.ts';
 import { clientByContent } from '../../../src/pipeline/kafka/roles.ts';
 import { SeekBuffer } from '../../../src/pipeline/kafka/seek-buffer.ts';

@@ -1,11 +1,11 @@
 import test from 'ava';
 import type { Diagnostic } from '../../../src/diagnostics.ts';
-import { SchemaValidator } from '../../../src/dissection/frame-oracle.ts';
+import { SchemaValidator } from '../../../src/dissection/frame-validator.ts';
 import { SEEK_BYTES, UNDECIDED_BYTES, UNDECIDED_BYTES_IN_ALL } from '../../../src/limits.ts';
 import type { PacketPosition } from '../../../src/pipeline/capture/packet.ts';
 import { KafkaStage } from '../../../src/pipeline/kafka/kafka-stage.ts';
 import { MemoryBudget } from '../../../src/pipeline/kafka/memory-budget.ts';
-import { UnclassifiedStream } from '../../../src/pipeline/kafka/undecided.ts';
+import { UnclassifiedStream } from '../../../src/pipeline/kafka/unclassified-stream.ts';
 import type { Direction, StreamSink } from '../../../src/pipeline/tcp/stream-sink.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { sampleFrame } from '../../helpers/sample-capture.ts';

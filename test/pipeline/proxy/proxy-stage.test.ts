@@ -1,6 +1,6 @@
 import test from 'ava';
 import { ExchangeDecoder } from '../../../src/dissection/exchange-decoder.ts';
-import { SchemaValidator } from '../../../src/dissection/frame-oracle.ts';
+import { SchemaValidator } from '../../../src/dissection/frame-validator.ts';
 import { MAX_FRAME_BYTES, MAX_PROXY_HEADER_BYTES } from '../../../src/limits.ts';
 import { noPosition } from '../../../src/pipeline/capture/packet.ts';
 import type { KafkaOptions } from '../../../src/pipeline/kafka/conversation.ts';

@@ -11,7 +11,7 @@ import { Causes, countUntil, isAccepted, isCreation } from './causes.ts';
 import { Defaults } from './defaults.ts';
 import type { ConfigChange, ConfigResource } from './facts.ts';
 import { replay } from './replay.ts';
-import { SecretClassifier } from './secrecy.ts';
+import { SecretClassifier } from './secret-classifier.ts';
 import { ConfigServers } from './servers.ts';
 import { agree, type ConfigValue, completed, isClusterDefault, isSameValue, UNSET } from './values.ts';
 

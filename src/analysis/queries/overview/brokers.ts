@@ -6,7 +6,7 @@ import type { Server } from '../../model/server.ts';
 import { type Outage, outages } from '../../rules/brokers/shared/outages.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
-import { OTHERS_LABEL, type OverviewContext } from './canvas.ts';
+import { OTHERS_LABEL, type OverviewContext } from './context.ts';
 
 const BROKER_LANES = 6;
 /** A broker counts as up for this long before and after a response: idle clients send a heartbeat every 3 to 5 seconds. */

@@ -26,7 +26,7 @@ import { operationMessage } from '../../rules/requests/shared/operation-findings
 import { adminOperations } from '../../rules/requests/shared/operations.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
-import type { OverviewContext } from './canvas.ts';
+import type { OverviewContext } from './context.ts';
 
 const CONFIG_LANES = 8;
 /** With more bands in a lane, they would be narrower than a pixel. */

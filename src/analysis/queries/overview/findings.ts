@@ -7,7 +7,7 @@ import type { About } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Found } from '../findings.ts';
 import { millisOf } from './axis.ts';
-import type { OverviewContext } from './canvas.ts';
+import type { OverviewContext } from './context.ts';
 
 /** The findings of `summary`, in the same order. If there are too many, symptoms are dropped before causes. */
 export function findingsOf(context: OverviewContext, all: readonly Found[]): OverviewFinding[] {

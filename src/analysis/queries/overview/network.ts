@@ -9,7 +9,7 @@ import { bothWays, pathKey, paths } from '../../rules/network/shared/paths.ts';
 import { chosenPaths } from '../paths.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
-import type { OverviewContext } from './canvas.ts';
+import type { OverviewContext } from './context.ts';
 
 const NETWORK_LANES = 5;
 /** The minimum width of a band, as a share of the axis. A reset has no duration, but must still be visible. */

@@ -4,7 +4,7 @@ import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/traffic.ts';
 import type { Flow } from '../../model/traffic.ts';
 import { knownLagSums } from '../lag-coverage.ts';
-import type { Label, OverviewContext } from './canvas.ts';
+import type { Label, OverviewContext } from './context.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
 const CLIENT_LINES = 4 * MAX_PAGE_ROWS;
