@@ -3,7 +3,7 @@ import { apiKeyNamed } from '../../src/protocol/schema/api-keys.ts';
 import { metadata, type ScriptedConnection, type ScriptedExchange } from './lab.ts';
 import { idOf } from './traffic-lab.ts';
 
-// Admin requests, and a cluster whose broker N is at 10.0.0.N:9092.
+// Builders of admin requests for the synthetic captures of lab.ts. Broker N of the cluster is at 10.0.0.N:9092.
 
 export const OK = { errorCode: 0, errorMessage: null };
 
@@ -19,7 +19,7 @@ export function exchange(at: number, api: string, version: number, request: Enco
 
 let port = 41_000;
 
-/** A connection of its own, from a client with this id to broker 1. */
+/** A connection from a new client port, on which every request has this client id. It goes to broker 1 unless `more.server` is given. */
 export function connectionFrom(
   clientId: string,
   script: readonly ScriptedExchange[],
@@ -30,7 +30,7 @@ export function connectionFrom(
 
 export const unanswered = (scripted: ScriptedExchange): ScriptedExchange => ({ ...scripted, response: null });
 
-/** Metadata of three brokers, and of topic `orders` with one partition. */
+/** A Metadata exchange whose response lists three brokers and topic `orders`, which has one partition unless `errorCode` is set. */
 export function ordersMetadata(
   at: number,
   {
@@ -62,7 +62,7 @@ export function createTopic(at: number, configs: Readonly<Record<string, string>
   return exchange(at, 'CreateTopics', 4, { topics }, { topics });
 }
 
-/** Allows the anonymous user to WRITE to `orders`, unless `fields` say otherwise. */
+/** Creates, deletes or describes one ACL. By default the ACL allows User:ANONYMOUS to WRITE to topic `orders`; `fields` overrides that. */
 export function aclChange(at: number, api: 'CreateAcls' | 'DeleteAcls' | 'DescribeAcls', fields: EncodableStruct = {}): ScriptedExchange {
   const acl = {
     resourceType: 2,
@@ -92,7 +92,7 @@ export function aclChange(at: number, api: 'CreateAcls' | 'DeleteAcls' | 'Descri
   });
 }
 
-/** A quota of client id `shop`; null removes it. */
+/** An AlterClientQuotas exchange that sets a quota for client id `shop`. A null value removes the quota. */
 export function quota(at: number, key: string, value: number | null): ScriptedExchange {
   const entries = [
     { entity: [{ entityType: 'client-id', entityName: 'shop' }], ops: [{ key, value: value ?? 0, remove: value === null }], ...OK },

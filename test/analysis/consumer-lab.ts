@@ -2,7 +2,7 @@ import { connectionOnPort, range } from './group-lab.ts';
 import type { ScriptedExchange } from './lab.ts';
 import { batch, commit, fetch, produce } from './traffic-lab.ts';
 
-// A producer and a consumer of partition 0 of "orders".
+// Builders of producer and consumer traffic on partition 0 of topic "orders", for the synthetic captures of lab.ts.
 
 export function reads(at: number, offset: number, records: number, highWatermark: number, more = {}): ScriptedExchange {
   return fetch(
@@ -24,7 +24,7 @@ export const consumerConnection = (...script: (ScriptedExchange | ScriptedExchan
 export const everySecond = (count: number, scripted: (second: number) => ScriptedExchange | ScriptedExchange[]) =>
   range(count).flatMap(scripted);
 
-/** Ten records a second for 40 s: after second `n` the log ends at `endAt(n)`. */
+/** A producer that writes ten records per second for 40 s. After its write in second `n`, the log end offset is `endAt(n)`. */
 export const writer = connectionOnPort(
   'writer',
   9,

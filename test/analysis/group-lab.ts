@@ -2,18 +2,18 @@ import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
 import { metadata, type ScriptedConnection, type ScriptedExchange } from './lab.ts';
 import { idOf } from './traffic-lab.ts';
 
-// Requests of group "billing", which reads topic "orders", for the captures of lab.ts.
+// Builders of requests from consumer group "billing", which reads topic "orders", for the synthetic captures of lab.ts.
 
 const topicId = idOf('orders');
 export const int32 = (value: number) => value.toString(16).padStart(8, '0');
 export const topicList = (name: string) => int32(1) + int32(name.length).slice(4) + Buffer.from(name).toString('hex');
 const ORDERS = topicList('orders');
-/** Version 0 of the consumer protocol, without user data. */
+/** Wraps the hex body of a subscription or assignment in version 0 of the consumer protocol, with null user data. Returns base64. */
 export const embedded = (hex: string) => Buffer.from(`0000${hex}ffffffff`, 'hex').toString('base64');
 
 export const range = (length: number) => Array.from({ length }, (_, index) => index);
 
-/** A connection that stays open; `port` tells it from the others. */
+/** A connection that is never closed. Its client port is 40000 + `port`, so each connection of a capture needs a different `port`. */
 export function connectionOnPort(
   clientId: string,
   port: number,
@@ -22,7 +22,7 @@ export function connectionOnPort(
   return { client: `10.0.0.9:${40_000 + port}`, script: script.flat().map((scripted) => ({ ...scripted, clientId })), closedBy: null };
 }
 
-/** The same exchange with other fields. */
+/** Returns a copy of the exchange with these request and response fields overridden. */
 export function changed(scripted: ScriptedExchange, request: EncodableStruct, response: EncodableStruct = {}): ScriptedExchange {
   return { ...scripted, request: { ...scripted.request, ...request }, response: { ...scripted.response, ...response } };
 }
@@ -68,7 +68,7 @@ export function epoch(at: number, from: number, to: number, partitions?: number[
   return exchange(68, 0, at, request, { ...member, errorMessage: null, memberEpoch: to, heartbeatIntervalMs: 5000, assignment });
 }
 
-/** Metadata of "orders", with the leader of each partition. Broker 1 is the lab's server. */
+/** A Metadata exchange for topic "orders". `nodes` has the leader of each partition. Broker 1 is the default server of lab.ts. */
 export function leaders(at: number, ...nodes: readonly number[]): ScriptedExchange {
   const replicas = { leaderEpoch: 0, replicaNodes: [1, 2], isrNodes: [1, 2], offlineReplicas: [] };
   const partitions = nodes.map((leaderId, partitionIndex) => ({ errorCode: 0, partitionIndex, leaderId, ...replicas }));
@@ -102,7 +102,7 @@ export function offsetFetch(at: number, committedOffset: number): ScriptedExchan
   return exchange(9, 7, at, { topics: null, requireStable: false }, { topics: [{ name: 'orders', partitions }] });
 }
 
-/** `timestamp` is -2 for the log start, -1 for its end. */
+/** A ListOffsets exchange that returns `offset`. `timestamp` is -2 to ask for the earliest offset, or -1 for the latest. */
 export function listOffsets(at: number, timestamp: number, offset: number): ScriptedExchange {
   const topics = [
     { name: 'orders', partitions: [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp, errorCode: 0, offset, leaderEpoch: 0 }] },

@@ -1,9 +1,10 @@
 import { changed, embedded, int32, join, sync, topicList } from './group-lab.ts';
 import type { ScriptedExchange } from './lab.ts';
 
-// Generation 2 of group "billing", with all that its leader learns and assigns.
+// Builders for a rebalance of group "billing" to generation 2, including the subscriptions that the group leader receives and the
+// assignments that it sends.
 
-/** `topics` has the subscription of each member, the leader first. */
+/** The JoinGroup exchange of an existing member. `topics` maps each member id to its subscribed topic. The first entry is the leader. */
 export function rejoin(at: number, memberId: string, topics: Readonly<Record<string, string>>): ScriptedExchange {
   const members = Object.entries(topics).map(([id, topic]) => ({
     memberId: id,
@@ -15,7 +16,7 @@ export function rejoin(at: number, memberId: string, topics: Readonly<Record<str
   return changed(join(at, 2, memberId), { memberId, protocols }, { leader, members: leader === memberId ? members : [] });
 }
 
-/** `given` has a topic and partitions for each member, the leader first. */
+/** The SyncGroup exchange of a member. `given` maps each member id to its assigned topic and partitions. The first entry is the leader. */
 export function synced(at: number, memberId: string, given: Readonly<Record<string, readonly [string, ...number[]]>>): ScriptedExchange {
   const all = Object.entries(given).map(([id, [topic, ...partitions]]) => ({
     memberId: id,
@@ -29,7 +30,7 @@ export function asStatic(scripted: ScriptedExchange, groupInstanceId: string): S
   return changed(scripted, { groupInstanceId });
 }
 
-/** The JoinGroup of a static member's new process, which the coordinator gives a new member id. */
+/** The JoinGroup exchange of a static member after a restart. The coordinator gives it the new member id `memberId`. */
 export function restart(at: number, generation: number, instanceId: string, memberId: string, leader: string): ScriptedExchange {
   return changed(asStatic(join(at, generation, memberId), instanceId), {}, { leader });
 }

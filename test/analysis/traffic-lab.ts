@@ -3,12 +3,13 @@ import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
 import { recordBatch } from '../helpers/record-batch.ts';
 import { metadata, type ScriptedExchange } from './lab.ts';
 
-// Produce, Fetch and commits for the captures of lab.ts. A place is `orders-0`.
+// Builders of Produce, Fetch and OffsetCommit exchanges for the synthetic captures of lab.ts. A "place" is a topic partition, written as
+// `orders-0`.
 
 export interface BatchOptions {
   readonly offset?: number;
   readonly valueBytes?: number;
-  /** 0x10 transactional, 0x30 a transaction marker, 1 to 4 a codec. */
+  /** The batch attributes: 0x10 for a transactional batch, 0x30 for a transaction marker, 1 to 4 for a compression codec. */
   readonly attributes?: number;
   readonly producerId?: number;
   readonly producerEpoch?: number;
@@ -17,7 +18,7 @@ export interface BatchOptions {
   readonly timestamp?: number;
 }
 
-/** A batch of magic 2. Its checksum isn't valid. */
+/** A record batch in message format v2 (magic 2). Its CRC is not valid. */
 export function batch(records: number, options: BatchOptions = {}): Buffer {
   const { offset = 0, valueBytes = 10, attributes = 0, producerId = -1, sequence = -1, timestamp = -1 } = options;
   const bytes = Buffer.from(
@@ -31,7 +32,7 @@ export function batch(records: number, options: BatchOptions = {}): Buffer {
   return bytes;
 }
 
-/** A message of magic 0 or 1; with `inner` ones, compressed by gzip. */
+/** A message in the legacy format (magic 0 or 1). If `inner` messages are given, it is a gzip-compressed wrapper around them. */
 export function legacyMessage(magic: 0 | 1, offset: number, inner: readonly Buffer[] = []): Buffer {
   const value = inner.length === 0 ? Buffer.alloc(40, 'v') : gzipSync(Buffer.concat(inner));
   const header = Buffer.alloc(magic === 0 ? 26 : 34, 0xff);
@@ -42,7 +43,7 @@ export function legacyMessage(magic: 0 | 1, offset: number, inner: readonly Buff
   return Buffer.concat([header, value]);
 }
 
-/** The id that a topic has in the lab. */
+/** The topic id that the synthetic captures use for a topic, derived from its name. */
 export const idOf = (topic: string): string => Buffer.from(topic.padEnd(16, '#').slice(0, 16)).toString('base64url');
 
 function placeOf(place: string) {
@@ -51,10 +52,13 @@ function placeOf(place: string) {
   return { topic: { name, topic: name, topicId: idOf(name) }, partition: { index, partition: index, partitionIndex: index } };
 }
 
-/** Fields of each partition by its place; `records` are batches. */
+/** Maps a topic partition, such as `orders-0`, to the fields of its entry in a message. `records` is a list of record batches. */
 export type Places = Readonly<Record<string, Readonly<Record<string, unknown>> & { readonly records?: readonly Buffer[] }>>;
 
-/** The topics of any message, under each name that Kafka has for their fields. */
+/**
+ * Builds the topics array of a request or response. APIs use different names for the same field (`index`, `partition`, `partitionIndex`),
+ * so each value is set under all of its names.
+ */
 export function topicsOf(places: Places, defaults: EncodableStruct = {}): EncodableStruct[] {
   return Object.entries(places).map(([place, { records = [], ...fields }]) => {
     const { topic, partition } = placeOf(place);
@@ -65,7 +69,7 @@ export function topicsOf(places: Places, defaults: EncodableStruct = {}): Encoda
   });
 }
 
-/** Produce: each place has `records`, and may have the response's `errorCode` and `baseOffset`. */
+/** A Produce exchange. Each partition has `records`, and may have the `errorCode` and `baseOffset` of the response. */
 export function produce(
   at: number,
   places: Places,
@@ -84,7 +88,10 @@ export function produce(
   };
 }
 
-/** Fetch: `asked` places have `fetchOffset`; `answered` ones `highWatermark` and `records`. `fields` go into both bodies. */
+/**
+ * A Fetch exchange. `asked` has the partitions of the request, with `fetchOffset`. `answered` has the partitions of the response, with
+ * `highWatermark` and `records`. `fields` overrides top-level fields of both the request and the response.
+ */
 export function fetch(
   at: number,
   asked: Places,
@@ -128,7 +135,10 @@ export function fetch(
   };
 }
 
-/** OffsetCommit, or with `api` 28 and `version` 3 TxnOffsetCommit of producer 7: each place has `committedOffset`. */
+/**
+ * An OffsetCommit exchange. Each partition has `committedOffset`. With `api: 28` and `version: 3` in `more`, it is a TxnOffsetCommit from
+ * producer id 7.
+ */
 export function commit(at: number, groupId: string, places: Places, more: Partial<ScriptedExchange> = {}): ScriptedExchange {
   const topics = topicsOf(places, { committedLeaderEpoch: -1, committedMetadata: '' });
   const transaction = { transactionalId: 'txn', producerId: 7, producerEpoch: 0 };
@@ -136,7 +146,7 @@ export function commit(at: number, groupId: string, places: Places, more: Partia
   return { api: 8, version: 8, at, clientId: 'reader', request, response: { throttleTimeMs: 0, topics }, ...more };
 }
 
-/** Metadata with the names and ids of topics. */
+/** A Metadata exchange whose response lists the names and ids of these topics, without partitions. */
 export function topicNames(at: number, ...names: readonly string[]): ScriptedExchange {
   const scripted = metadata(at, [[1, '10.0.0.1', 9092]]);
   const topics = names.map((name) => ({

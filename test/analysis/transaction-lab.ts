@@ -2,18 +2,18 @@ import { changed, connectionOnPort, endTxn, initProducerId } from './group-lab.t
 import type { ScriptedExchange } from './lab.ts';
 import { batch, fetch, produce, topicsOf } from './traffic-lab.ts';
 
-// Transactions of transactional.id "pay", producer id 7, in partition 0 of "orders".
+// Builders of transactional traffic for transactional.id "pay" (producer id 7) on partition 0 of topic "orders".
 
 export const [OLD_EPOCH, INVALID_STATE, CONCURRENT, FENCED] = [47, 48, 51, 90];
 const [TRANSACTIONAL, MARKER] = [0x10, 0x30];
 
 export const job = (...script: (ScriptedExchange | ScriptedExchange[])[]) => connectionOnPort('job', 0, ...script);
 
-/** With a timeout of 10 s. */
+/** An InitProducerId exchange with a transaction timeout of 10 s. */
 export const init = (at: number, errorCode = 0) =>
   changed(initProducerId(at, 'pay'), { transactionTimeoutMs: 10_000 }, { errorCode, producerEpoch: 0 });
 
-/** AddPartitionsToTxn of transactions v1. */
+/** An AddPartitionsToTxn exchange, which producers send in version 1 of the transaction protocol (before KIP-890). */
 export function add(at: number, errorCode = 0): ScriptedExchange {
   const producer = { v3AndBelowTransactionalId: 'pay', v3AndBelowProducerId: 7, v3AndBelowProducerEpoch: 0 };
   const results = [{ name: 'orders', resultsByPartition: [{ partitionIndex: 0, partitionErrorCode: errorCode }] }];
@@ -24,7 +24,7 @@ export function add(at: number, errorCode = 0): ScriptedExchange {
 const records = (offset: number, producerEpoch: number) =>
   batch(3, { offset, attributes: TRANSACTIONAL, producerId: 7, producerEpoch, sequence: offset });
 
-/** Three records. */
+/** A Produce exchange with one transactional batch of three records. */
 export function write(at: number, baseOffset: number, producerEpoch = 0, errorCode = 0): ScriptedExchange {
   const scripted = produce(at, { 'orders-0': { records: [records(baseOffset, producerEpoch)], baseOffset, errorCode } });
   return changed(scripted, { transactionalId: 'pay' });
@@ -33,7 +33,7 @@ export function write(at: number, baseOffset: number, producerEpoch = 0, errorCo
 export const commit = (at: number, producerEpoch = 0, errorCode = 0) => changed(endTxn(at, 'pay', errorCode), { producerEpoch });
 export const abort = (at: number, producerEpoch = 0) => changed(commit(at, producerEpoch), { committed: false });
 
-/** A Fetch of the three records at `offset`, and their marker. */
+/** A Fetch exchange that returns the three transactional records at `offset`, followed by their transaction marker. */
 export function read(at: number, offset: number, { isAborted = true, markerEpoch = 1, isolationLevel = 1 } = {}): ScriptedExchange {
   const marker = batch(1, { offset: offset + 3, attributes: MARKER, producerId: 7, producerEpoch: markerEpoch });
   const abortedTransactions = isAborted && isolationLevel === 1 ? [{ producerId: 7, firstOffset: offset }] : null;
@@ -41,7 +41,7 @@ export function read(at: number, offset: number, { isAborted = true, markerEpoch
   return fetch(at, { 'orders-0': { fetchOffset: offset } }, { 'orders-0': answered }, { fields: { isolationLevel } });
 }
 
-/** WriteTxnMarkers. */
+/** A WriteTxnMarkers exchange. `transactionResult` is true for a commit and false for an abort. */
 export function markers(at: number, producerEpoch: number, transactionResult: boolean): ScriptedExchange {
   const topics = [{ name: 'orders', partitionIndexes: [0] }];
   const request = { markers: [{ producerId: 7, producerEpoch, transactionResult, topics, coordinatorEpoch: 0 }] };

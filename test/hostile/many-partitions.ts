@@ -4,7 +4,7 @@ import { batch, commit, fetch, idOf, produce, topicNames } from '../analysis/tra
 const TOPICS_PER_REQUEST = 125;
 const PARTITIONS = [0, 1];
 
-/** A capture of topics with two partitions, each of which is described, written, read and committed. */
+/** A capture of many topics with two partitions each. Every partition appears in a Metadata, Produce, Fetch and OffsetCommit exchange. */
 export function manyPartitions(topicCount: number): Uint8Array {
   const state = { errorCode: 0, leaderId: 1, leaderEpoch: 0, replicaNodes: [1, 2, 3], isrNodes: [1, 2, 3], offlineReplicas: [] };
   const partitions = PARTITIONS.map((partitionIndex) => ({ ...state, partitionIndex }));

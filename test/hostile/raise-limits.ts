@@ -4,19 +4,19 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import * as limits from '../../src/limits.ts';
 
-// Proves that every limit has a test. In a copy of the build, one limit at a time is raised for src while the tests keep its true value: a test
-// file that names the limit must then fail.
+// Checks that every limit in src/limits.ts has a test. In a copy of the build, it raises one limit at a time for the code in src, while the
+// tests still import the real value. A test file that names the limit must then fail.
 //
 //   node dist/test/hostile/raise-limits.js [LIMIT..]
 
 const FACTOR = 16;
-/** Sizes of reads: any value gives the same output, which the tests of chunking check. */
+/** Read buffer sizes. They are skipped because any value gives the same output, which the chunking tests check. */
 const UNOBSERVABLE = ['READ_BYTES', 'INFLATE_BYTES', 'MERGED_READ_BYTES'];
 
 const copy = mkdtempSync(join(tmpdir(), 'kafka-dissect-limits-'));
 process.on('exit', () => rmSync(copy, { recursive: true }));
 for (const path of ['node_modules', 'bin', 'captures', 'docs', 'src', 'test', 'package.json']) symlinkSync(resolve(path), join(copy, path));
-// AVA would load the source map of every module, in every run.
+// Source maps are not copied, because AVA would load the map of every module in every run.
 for (const path of ['dist/src', 'dist/test', 'dist/tools', 'dist/bundle', 'dist/page.html'])
   cpSync(path, join(copy, path), { recursive: true, filter: (file) => !file.endsWith('.map') });
 process.chdir(copy);
@@ -30,7 +30,7 @@ for (const { path, text } of modules) writeFileSync(path, text.replaceAll('/src/
 /** Short files first, as they tend to be quick. */
 const tests = modules.filter(({ path }) => path.endsWith('.test.js')).sort((a, b) => a.text.length - b.text.length);
 
-/** A file that can't be loaded proves nothing: an assertion has to fail. */
+/** Runs AVA and returns whether an assertion failed. Other failures, such as a load error, do not show that a limit is tested. */
 function failsAnAssertion(args: readonly string[]): boolean {
   const ava = ['node_modules/ava/entrypoints/cli.mjs', '--tap', '--serial', '--fail-fast', ...args];
   return /^ +assertion: /m.test(spawnSync(process.execPath, ava, { encoding: 'utf8', maxBuffer: 1 << 28 }).stdout);

@@ -1,8 +1,9 @@
 import { readFileSync, writeSync } from 'node:fs';
 
 /**
- * Loaded into a child by `--import`: says on descriptor 3, at its end, how many KiB it had resident at most. VmHWM of /proc/self/status counts from the
- * start of the program; `resourceUsage` also has what the parent had resident when it forked.
+ * Loaded into a child process with `--import`. On exit, it writes the peak resident memory in KiB to file descriptor 3. It reads VmHWM from
+ * /proc/self/status, which counts from the start of the program. `process.resourceUsage()` would also count the memory that the parent had
+ * resident when it forked.
  */
 process.on('exit', () => writeSync(3, peakKib()));
 

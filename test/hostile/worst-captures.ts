@@ -6,10 +6,10 @@ import { ethernet, ipv4 } from '../helpers/packets.ts';
 import { PcapngWriter } from '../helpers/pcapng.ts';
 import { sampleFrame } from '../helpers/sample-capture.ts';
 
-/** A capture made to cost as much as it can, and how it is made. */
+/** A capture that is designed to use as much time or memory as possible, and the function that writes it. */
 export interface WorstCapture {
   readonly name: string;
-  /** What it is about. */
+  /** A short description, used in the test title. */
   readonly title: string;
   write(path: string): void;
 }
@@ -18,7 +18,7 @@ const NOTHING = new Uint8Array();
 const SERVER: Endpoint = { address: 0xc0000202, port: 9092 };
 const MIB = 1 << 20;
 
-/** One direction of a connection, without a handshake unless {@link open} is called. */
+/** Writes the packets of one direction of a TCP connection. There is no SYN unless {@link open} is called. */
 class Talker {
   readonly #file: PacketFile;
   readonly #from: Endpoint;
@@ -59,7 +59,7 @@ class Talker {
   }
 }
 
-/** Client number `n`, each with an address of its own. */
+/** The endpoint of client number `n`. Each client has a different combination of address and port. */
 function client(n: number): Endpoint {
   return { address: 0x0a000000 + (n >> 8), port: 1024 + (n & 0xff) };
 }
@@ -72,7 +72,7 @@ function captured(make: (file: PacketFile) => void): (path: string) => void {
   };
 }
 
-/** Connections whose beginning is there, each said to by `speak`. */
+/** A capture of `count` connections, on each of which `speak` sends the client's data. Each starts with a SYN if `fromStart` is true. */
 function connections(
   count: number,
   speak: (talker: Talker, n: number, file: PacketFile) => void,
@@ -87,7 +87,7 @@ function connections(
   });
 }
 
-/** A request of DescribeConfigs 1 with a client id and a topic of these lengths. */
+/** A DescribeConfigs v1 request whose client id and topic name have these lengths in bytes. */
 export function request(correlationId: number, clientIdBytes: number, topicBytes: number): Uint8Array {
   const bytes = Buffer.alloc(4 + 10 + clientIdBytes + 4 + 3 + topicBytes + 4 + 1, 0x61);
   bytes.writeInt32BE(bytes.length - 4, 0);
@@ -104,7 +104,10 @@ export function request(correlationId: number, clientIdBytes: number, topicBytes
   return bytes;
 }
 
-/** A response of DescribeConfigs 4 with so many of the smallest configs: ten tape entries in nine bytes each. */
+/**
+ * A DescribeConfigs v4 response with `count` configs of the smallest possible size. Each takes nine bytes on the wire, and ten entries on
+ * the decoder's tape (its flat list of decoded fields).
+ */
 function smallestConfigs(correlationId: number, count: number): Uint8Array {
   const head = Buffer.from('00000000000000000000000000020000000201740000000000', 'hex').subarray(0, 20);
   const varint = [
@@ -127,7 +130,7 @@ function smallestConfigs(correlationId: number, count: number): Uint8Array {
   return bytes;
 }
 
-/** A response of DescribeConfigs 1 about one topic: an error, or the configs from one number up to another. */
+/** A DescribeConfigs v1 response for one topic, with this error code and the configs numbered `from` to `until` - 1. */
 function described(id: number, topic: string, error: number, from = 0, until = 0, value: (config: number) => string = String): Uint8Array {
   const parts: Uint8Array[] = [
     numbers([4, 0], [4, id], [4, 0], [4, 1], [2, error], [2, -1], [1, 2]),
@@ -142,7 +145,7 @@ function described(id: number, topic: string, error: number, from = 0, until = 0
   return bytes;
 }
 
-/** Big-endian integers: their lengths in bytes, and values. */
+/** Encodes big-endian integers, each given as its length in bytes and its value. */
 function numbers(...all: readonly (readonly [bytes: number, value: number])[]): Uint8Array {
   const bytes = Buffer.alloc(all.reduce((sum, [length]) => sum + length, 0));
   let at = 0;
@@ -155,7 +158,7 @@ function text(content: string): Uint8Array {
   return Buffer.concat([numbers([2, bytes.length]), bytes]);
 }
 
-/** One connection with many exchanges, whose answers are made one by one. */
+/** A capture of one connection with `count` exchanges. Each request and response is generated just before it is written. */
 function answers(count: number, ask: (id: number) => Uint8Array, answer: (id: number) => Uint8Array): (path: string) => void {
   return captured((file) => {
     const [from, to] = [new Talker(file, client(0), SERVER), new Talker(file, SERVER, client(0))];
@@ -168,7 +171,7 @@ function answers(count: number, ask: (id: number) => Uint8Array, answer: (id: nu
   });
 }
 
-/** A complete exchange of one connection. */
+/** Writes a new connection with one request and its response. */
 function exchange(file: PacketFile, asked: Uint8Array, answer: Uint8Array, segmentBytes?: number): void {
   const [from, to] = [new Talker(file, client(0), SERVER), new Talker(file, SERVER, client(0))];
   from.open(TcpFlag.syn);
@@ -177,14 +180,17 @@ function exchange(file: PacketFile, asked: Uint8Array, answer: Uint8Array, segme
   to.say(answer, segmentBytes);
 }
 
-/** A request header and the claim of a body that never comes. */
+/** A short request whose size prefix claims `size` bytes, so that the frame is incomplete. */
 function endlessRequest(size: number): Uint8Array {
   const bytes = Uint8Array.from(sampleFrame('request', 1));
   new DataView(bytes.buffer).setInt32(0, size);
   return bytes;
 }
 
-/** A frame of zstd that says a megabyte of zeros in each 32 bytes of its own, made by hand of run-length blocks (RFC 8878, section 3.1.1.2). */
+/**
+ * Writes a zstd frame that decompresses to `plain` followed by zeros. It is built from RLE blocks (RFC 8878, section 3.1.1.2), which encode
+ * each MiB of zeros in 32 bytes.
+ */
 function zstdBomb(path: string, plain: Uint8Array, zeroMebibytes: number): void {
   const raw = (length: number, type: number) => [(type << 1) | ((length & 0x1f) << 3), (length >> 5) & 0xff, (length >> 13) & 0xff];
   const block = [...raw(128 << 10, 1), 0];
@@ -204,7 +210,7 @@ function gzipBomb(path: string, plain: Uint8Array, zeroMebibytes: number): void 
 
 const pcapHeader = Uint8Array.from(Buffer.from('d4c3b2a10200040000000000000000000000040001000000', 'hex'));
 
-/** Tiny fragments of datagrams that never become whole. */
+/** Writes a capture of tiny IPv4 fragments whose datagrams can never be reassembled. */
 function fragments(path: string): void {
   const packets: Uint8Array[] = [pcapHeader];
   for (let id = 0; id < 200; id++) {
@@ -222,7 +228,7 @@ function sections(path: string, count: number, interfaces: number): void {
   writeFileSync(path, Buffer.concat(new Array(count).fill(Buffer.concat([writer.section(), described]))));
 }
 
-/** The worst captures known, one for each thing that an attacker might make grow. */
+/** The most expensive captures known: one for each data structure or computation that hostile input could make grow. */
 export const worstCaptures: readonly WorstCapture[] = [
   { name: 'syns', title: 'a hundred thousand connections that only open', write: connections(100_000, () => {}) },
   {
@@ -360,7 +366,7 @@ export const worstCaptures: readonly WorstCapture[] = [
   { name: 'fragments', title: 'tiny fragments that never become whole', write: fragments },
 ];
 
-/** The worst captures for answers, which keep what they have seen until the end. */
+/** The most expensive captures for the analysis commands, which keep state until the end of the capture. */
 export const worstForAnswers: readonly WorstCapture[] = [
   {
     name: 'configs',
@@ -396,13 +402,13 @@ export const worstForAnswers: readonly WorstCapture[] = [
   },
 ];
 
-/** A request with a number in it, in place of a text of letters. */
+/** Overwrites eight bytes at `offset` with `number` as zero-padded digits, which makes a string in the request unique. */
 function named(bytes: Uint8Array, offset: number, number: number): Uint8Array {
   bytes.set(Buffer.from(String(number).padStart(8, '0')), offset);
   return bytes;
 }
 
-/** AlterConfigs 0 of a topic, to a long value. */
+/** An AlterConfigs v0 request that sets one topic config to a long value. */
 function alteration(id: number): Uint8Array {
   const bytes = Buffer.concat([
     numbers([4, 0], [2, 33], [2, 0], [4, id]),

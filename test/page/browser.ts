@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 
-/** Nothing that Chromium does by itself goes over a network. */
+/** Flags that turn off Chromium's own background network traffic, its first-run setup and GPU use. */
 const QUIET = [
   '--disable-background-networking',
   '--disable-component-update',
@@ -11,7 +11,7 @@ const QUIET = [
   '--disable-gpu',
 ];
 
-/** Path of an installed Chromium; null where there is none. */
+/** The path of an installed Chromium, or null if there is none. */
 export const chromiumPath: string | null =
   ['chromium', 'chromium-browser', 'google-chrome']
     .map((name) => spawnSync('which', [name], { encoding: 'utf8' }).stdout.trim())
@@ -21,7 +21,7 @@ export function launchBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath: chromiumPath as string, args: QUIET });
 }
 
-/** A page of a browser, with what went wrong in it and which addresses it asked for. */
+/** An open browser page, with the errors that it has reported and the URLs that it has requested. */
 export interface OpenPage {
   readonly page: Page;
   readonly errors: string[];
@@ -32,7 +32,7 @@ export async function openPage(browser: Browser, path: string, options: BrowserC
   const page = await (await browser.newContext(options)).newPage();
   const [errors, requests]: [string[], string[]] = [[], []];
   page.on('pageerror', ({ message }) => errors.push(message));
-  // Violations of the content security policy are among these.
+  // Console errors include Content Security Policy violations.
   page.on('console', (line) => line.type() === 'error' && errors.push(line.text()));
   page.on('request', (request) => requests.push(request.url()));
   await page.goto(`file://${path}`);

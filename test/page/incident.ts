@@ -17,8 +17,9 @@ const [SET, DELETE] = [0, 1];
 const DEFAULT_CONFIG = 5;
 
 /**
- * A minute on broker 1. "uploader" writes 2 records a second to `topic`; from second 20 to 40 they are refused, because "terraform" has lowered
- * max.message.bytes. "tracker" writes 10 a second to "clicks", which `group` reads and commits 30 records behind.
+ * A one-minute capture of broker 1. Client "uploader" writes 2 records per second to `topic`. From second 20 to second 40 the broker
+ * rejects them, because client "terraform" has lowered max.message.bytes. Client "tracker" writes 10 records per second to "clicks".
+ * `group` consumes that topic, with a lag of 30 records.
  */
 export function incident({ topic = 'documents', uploader = 'uploader', group = 'billing' } = {}): Uint8Array {
   const seconds = range(60);
@@ -54,14 +55,14 @@ export function incident({ topic = 'documents', uploader = 'uploader', group = '
 
 export interface WrittenPage extends PageData {
   readonly html: string;
-  /** All that a reader could get out of it. */
+  /** All the text that can be extracted from the page, including its decompressed report data and frames. */
   readonly everything: string;
 }
 
 export function unpackPage(html: string): WrittenPage {
   const unpacked = (id: string) => gunzipSync(Buffer.from(new RegExp(` id="${id}">([^<]+)<`).exec(html)?.[1] ?? '', 'base64'));
   const [json, bytes] = [unpacked('report-data').toString(), unpacked('frames')];
-  // Compressed bytes as text hold any few letters by chance.
+  // Leave out the base64 of the compressed blocks, which could contain any short string by chance.
   const text = html.replace(/ id="(worker|report-data|frames)">[^<]+</g, '><');
   return { html, report: JSON.parse(json) as Report, bytes, everything: text + json + bytes.toString('latin1') };
 }
@@ -79,7 +80,7 @@ export function proofOf({ exchanges, proofs }: Report, claim: Claim | undefined)
 const schemas = new Schemas();
 schemas.add(messages);
 
-/** One side of an exchange, as the page's worker takes it apart. */
+/** Decodes the request or the response of an exchange in the same way as the page's web worker. */
 export function viewOf({ report, bytes }: PageData, exchange: ListedExchange | undefined, side: MessageSide): MessageView {
   const { request, response, correlationId } = exchange as ListedExchange;
   const frameAt = (index: number | null) => {
@@ -96,7 +97,7 @@ export function viewOf({ report, bytes }: PageData, exchange: ListedExchange | u
 
 const folders: string[] = [];
 
-/** A capture that the tests of a file may share, until {@link removeCaptures}. */
+/** Writes a capture to a temporary file and returns its path. Tests can share the file until {@link removeCaptures} is called. */
 export function captureFile(bytes: Uint8Array): string {
   const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-page-'));
   folders.push(folder);

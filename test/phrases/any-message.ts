@@ -8,14 +8,14 @@ import type { ScriptedExchange } from '../analysis/lab.ts';
 const schemas = new Schemas();
 schemas.add(messages);
 
-/** For the fields that a body doesn't give. */
+/** Values for the fields that the caller leaves out of a request or response body. */
 export interface Filling {
   readonly text: (field: string) => string;
   readonly elements: number;
   readonly errorCode: number;
 }
 
-/** An exchange of any API. Fields that aren't given are null, empty or 0, unless there is a filling. */
+/** An exchange of any API. Omitted fields are generated from `filling` if there is one, and are otherwise null, empty, false or 0. */
 export function anyExchange(
   name: string,
   version: number,

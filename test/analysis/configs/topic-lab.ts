@@ -3,7 +3,10 @@ import type { ScriptedExchange } from '../lab.ts';
 
 const TOPIC = { name: 'orders', numPartitions: -1, replicationFactor: -1 };
 
-/** CreateTopics for `orders`, with further members of its result and of its request. */
+/**
+ * A CreateTopics exchange for topic `orders` with the configs in `wanted`. `result` and `request` override fields of the topic's entry in
+ * the response and in the request.
+ */
 export function create(
   at: number,
   wanted: Readonly<Record<string, string>>,

@@ -4,7 +4,7 @@ import { batch, fetch, produce } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
 
 const BROKER_3 = '10.0.0.3:9092';
-/** Shows the brokers, and keeps the capture going. */
+/** A client whose Metadata responses identify the brokers. Its second request makes the capture last 60 s. */
 const monitor = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(60)]);
 const write = (at: number, takes = 0.001, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } }, { takes });
 const poll = (at: number, maxWaitMs = 500, replicaId = -1) => fetch(at, {}, {}, { fields: { maxWaitMs, replicaId } });

@@ -73,7 +73,7 @@ const handshakeRecord = (type: number, ...rest: (Uint8Array | number[])[]) =>
   concat([22, 3, 3], sized(2, [type], sized(3, [3, 3], new Uint8Array(32), [0], ...rest)));
 const CIPHER = [0xc0, 0x2f];
 
-/** A TLS 1.2 connection that asks for a server name. Without a ServerHello, the server closes it. */
+/** A TLS 1.2 connection with `name` as its SNI. If `isAnswered` is false, the server closes it without sending a ServerHello. */
 function tlsTo(name: string, at: number, isAnswered: boolean): ScriptedConnection {
   const serverName = concat([0, 0], sized(2, sized(2, [0], sized(2, Buffer.from(name)))));
   const script: Raw[] = [{ at, from: 'client', bytes: handshakeRecord(1, sized(2, CIPHER), [1, 0], sized(2, serverName)) }];

@@ -8,7 +8,7 @@ const shop = (...script: ScriptedExchange[]) => connectionFrom('shop', script);
 const app = (index: number, scripted: ScriptedExchange) =>
   connectionFrom(`app-${index}`, [scripted], { client: `10.0.1.${index + 1}:40000` });
 const [TOO_LARGE, NOT_LEADER, TOO_FEW_REPLICAS, DENIED] = [10, 6, 19, 29];
-/** Two records, 3 kB in all. */
+/** A Produce exchange with two records, about 3 kB in total. */
 const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(2, { valueBytes: 1500 })], errorCode } });
 const throttledAt = (at: number): ScriptedExchange => ({ ...write(at), response: { ...write(at).response, throttleTimeMs: 4000 } });
 const set = (at: number, key: string, value: string | null, resource = 'topic:orders') =>
@@ -31,7 +31,7 @@ const coordinator = (at: number, keyType: number, errorCode: number) =>
 const followerFetch = (errorCode: number) => fetch(1, {}, { 'orders-0': { errorCode } }, { fields: { replicaId: 2 } });
 const fireAndForget = produce(2, { 'orders-0': { records: [batch(1)] } }, { acks: 0 });
 
-/** An admin request about partition 0 of `orders`, with the fields of all such APIs. */
+/** A connection with one admin request for partition 0 of `orders`. The bodies have the fields of every API that this is used for. */
 function about(api: string, version: number, errorCode = 0, fields = {}): ScriptedConnection {
   const partitions = [{ partitionIndex: 0, partitionId: 0, offset: 5, lowWatermark: 5, replicas: null, ...OK, errorCode }];
   const topics = [
@@ -51,7 +51,7 @@ function about(api: string, version: number, errorCode = 0, fields = {}): Script
   return ops(exchange(2, api, version, request, { topics, results: topics, responses: topics, replicaElectionResults: topics }));
 }
 
-/** The response has the entries in reverse order. */
+/** An AlterClientQuotas request for two users. The response lists the entries in the reverse order of the request. */
 function twoQuotas(errorCode: number): ScriptedConnection {
   const entry = (entityName: string, code: number) => ({
     entity: [{ entityType: 'user', entityName }],

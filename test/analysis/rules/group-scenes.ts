@@ -11,7 +11,10 @@ const twoMembers = (...nodes: number[]) => [
   connectionOnPort('second', 1, join(1, 1, 'b'), sync(2, 'b', []), heartbeat(5, 'b')),
 ];
 
-/** Three stays of 4 s, before each of which the log grows by ten records. */
+/**
+ * Three consumers, `period` seconds apart, that each join the group for 4 s and commit once. The log grows by ten records before each one
+ * joins.
+ */
 const visits = (period: number, committed: (visit: number) => number) =>
   range(3).map((n) => {
     const at = period * n;

@@ -5,7 +5,7 @@ import { apiVersions, type Raw, type ScriptedConnection } from '../lab.ts';
 import { batch, produce } from '../traffic-lab.ts';
 import type { Captures, Scene } from './scene.ts';
 
-/** After a healthy first second. */
+/** A capture with twelve normal exchanges in its first second, followed by the packets in `rows`. */
 const after = (...rows: (readonly string[])[]) => scripted([...exchanges(12), ...rows.flat()]);
 const otherHost = on('host=8', exchanges(20, 0, 500));
 const losses = (count: number, millis?: number) => repeated(count, 1000, (at) => lostSegment(1000 + at, millis));
@@ -23,7 +23,10 @@ const apiKeys = [3, 18, 32].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion
 const hello = (at: number) => ({ ...apiVersions(at, 'kgo', 'v1'), response: { errorCode: 0, throttleTimeMs: 0, apiKeys } });
 const rejected = each(3, (at) => connectionFrom('late', [unanswered(hello(at))], { closedBy: 'server' }));
 const oneRecord = (at: number) => connectionFrom('shop', [produce(at, { 'orders-0': { records: [batch(1)] } })]);
-/** TLS records of these sizes, from client and server by turns; the first two are of the handshake. */
+/**
+ * A connection with TLS records of these sizes, sent alternately by the client and the server. The first two are handshake records, and the
+ * rest are application data.
+ */
 const tlsTalk =
   (closedBy: 'client' | 'server', sizes: readonly number[]) =>
   (at: number): ScriptedConnection => ({

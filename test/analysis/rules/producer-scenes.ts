@@ -3,7 +3,7 @@ import type { ScriptedConnection, ScriptedExchange } from '../lab.ts';
 import { type BatchOptions, batch, produce, topicNames } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
 
-/** When the lab's captures begin. */
+/** The start time of the synthetic captures, in milliseconds since 1970. */
 const NOW = 1_700_000_000_000;
 const DAY = 86_400_000;
 const [REQUEST_TIMED_OUT, NOT_LEADER_OR_FOLLOWER, MESSAGE_TOO_LARGE, INVALID_RECORD] = [7, 6, 10, 87];
@@ -17,7 +17,10 @@ const part = (at: number, sequence: number, records: number, errorCode = 0, time
 const tooLarge = part(0, 0, 8, MESSAGE_TOO_LARGE);
 const accepted = [on(1, part(0, 0, 8))];
 
-/** A batch without sequence numbers, whose records are so many milliseconds younger than the capture. */
+/**
+ * A Produce exchange with one batch that has no sequence numbers. `first` and `last` are the batch's base and maximum timestamps, in
+ * milliseconds after the start of the capture.
+ */
 function dated(at: number, records: number, first: number, last: number, errorCode = 0): ScriptedExchange {
   const bytes = batch(records, { timestamp: NOW + first });
   bytes.writeBigInt64BE(BigInt(NOW + last), 35);
@@ -41,7 +44,7 @@ const stopped = {
   also: ['records-refused'],
 } as const;
 
-/** Partition 0 takes all records of three partitions, at broker 1, which is advertised by its host name. */
+/** All records are written to partition 0 on broker 1, which is advertised by host name. `leaderIds` has the leader of each partition. */
 function hotAtNamedBroker(...leaderIds: number[]): ScriptedConnection[] {
   const scripted = leaders(0, ...leaderIds);
   const brokers = [1, 2].map((nodeId) => ({ nodeId, host: `kafka-${nodeId}`, port: 9092, rack: null }));

@@ -8,18 +8,18 @@ import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
 import { captureOf, type ScriptedConnection } from '../lab.ts';
 
-/** Connections of the lab, the bytes of a capture, or its path. */
+/** Scripted connections (see lab.ts), the bytes of a capture file, or the path of a capture file. */
 export type Capture = readonly ScriptedConnection[] | Uint8Array | string;
 export type Captures = Capture | { readonly files: readonly Uint8Array[] };
 
-/** A capture that triggers a rule, and one that is nearly the same and doesn't. A rule may have several scenes. */
+/** A test case for a finding rule: a capture that triggers the rule, and a similar one that must not. A rule may have several scenes. */
 export interface Scene<Input = Capture> {
   readonly code: FindingCode;
   readonly about: string;
   readonly trigger: Input;
-  /** `severity: title | text` of the first finding with that code. */
+  /** The expected `severity: title | text` of the first finding with this code. */
   readonly script: string | RegExp;
-  /** The codes of all other findings of the trigger. */
+  /** The codes of all other findings that `trigger` is expected to produce. */
   readonly also?: readonly FindingCode[];
   readonly nearMiss: Input;
 }
@@ -34,7 +34,7 @@ export async function findingsIn(capture: Captures): Promise<FindingRow[]> {
   return rows.filter((row) => row.type === 'finding');
 }
 
-/** The findings as the rules made them, beside their rows. */
+/** Analyses a capture and returns each finding in its internal form, together with its output row. */
 export async function analysed(capture: Captures) {
   const answer = summaryAnswer(['-'], {});
   await answerRows(captureInputs(inputOf(capture)), {}, answer);

@@ -15,7 +15,7 @@ import { type ScriptedExchange, timeAt } from '../lab.ts';
 import { batch, fetch, produce } from '../traffic-lab.ts';
 import type { Scene } from './scene.ts';
 
-// All in partition 0 of "orders", unless a scene says otherwise.
+// All traffic is on partition 0 of topic "orders", unless a scene specifies another partition.
 
 const lagging = (lagAt: (second: number) => number) => [
   writer,
@@ -28,7 +28,7 @@ const restarts = (times: number) =>
   range(times).map((n) =>
     connectionOnPort(`consumer-${n}`, n, join(3 * n, n + 1, `m${n}`), offsetFetch(3 * n + 1, 7), reads(3 * n + 2, 7, 3, 10)),
   );
-/** Ten records every 6 s. */
+/** A consumer that fetches ten records every 6 s. After each poll it commits an offset that is `short(poll)` below the log end offset. */
 const committing = (polls: number, short: (poll: number) => number) => [
   consumerConnection(
     everySecond(polls, (n) => [reads(6 * n, 10 * n, 10, endAt(n)), commits(6 * n + 0.5, endAt(n) - short(n))]),

@@ -16,7 +16,7 @@ export function longSentences(text: string): string[] {
   return text.split(/(?<=\.)\s+/).filter((sentence) => countWords(sentence) > MAX_SENTENCE_WORDS);
 }
 
-/** Where a finding breaks the rules for its title and its sentences. Quoted texts are the capture's, and count as one word. */
+/** Lists the style violations in a finding's title and text. A quoted string comes from the capture, so it counts as one word. */
 export function wordingFaults({ title = '', text }: FindingRow): string[] {
   const [ownTitle = '', ownText = ''] = [title, text].map((words) => words.replace(/"(?:[^"\\]|\\.)*"/g, 'NAME'));
   return [
@@ -26,7 +26,10 @@ export function wordingFaults({ title = '', text }: FindingRow): string[] {
   ];
 }
 
-/** The topics, groups, clients, errors and config keys that a finding's words name, and that a filter would not find it by. */
+/**
+ * The topics, groups, clients, errors and config keys that a finding mentions in its title or text but does not declare as its subjects. A
+ * filter for one of them would miss the finding.
+ */
 export function unstatedNames({ linked, wording }: Found) {
   const names = statedNames(linked.finding);
   return [...wording.title, ...wording.text].filter((part) => {

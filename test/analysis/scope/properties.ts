@@ -11,7 +11,10 @@ type Row = { readonly type: string };
 const ANYWHERE = '0.0.0.0/0,::/0';
 const EVERYTHING: FilterOptions = { since: '+0s', until: '+10000h', client: ANYWHERE, server: ANYWHERE };
 
-/** The members that are facts, of the row types that also have counts. Of other types every member is a fact. */
+/**
+ * For row types that also contain counts, the fields that a filter must not change (the "facts"). For any other row type, all fields except
+ * `see` are facts.
+ */
 const facts: Readonly<Record<string, readonly string[]>> = {
   capture: ['packets', 'bytes', 'firstTime', 'lastTime', 'connections', 'clusters'],
   api: ['apiName'],
@@ -26,7 +29,7 @@ const facts: Readonly<Record<string, readonly string[]>> = {
   lag: ['group', 'topic', 'partition', 'committed', 'highWatermark', 'lag', 'lagSeconds'],
   value: ['broker', 'resourceName', 'key', 'value', 'source'],
 };
-/** With `--until` these have the state of that moment. */
+/** With `--until`, these row types show the state at that time, so they may differ from the unfiltered rows. */
 const STATES = ['partition', 'group', 'lag'];
 
 function factOf(row: Row): string {
@@ -38,14 +41,14 @@ async function answers(capture: Input, filter: FilterOptions): Promise<Row[]> {
   return [...(await summary(capture, { filter })), ...(await traffic(capture, { filter })), ...ofTimeline];
 }
 
-/** A filter for each thing that a finding names, and for its time. */
+/** Filters that must all keep this finding: one for each client, server, resource or config key that it names, and two for its times. */
 function filtersFor(row: FindingRow): FilterOptions[] {
   const { clientId, client, server, resourceTypeName: type, resourceName: name, firstTime, lastTime } = row;
   const named = (messageOf(row, 'text') ?? []).flatMap((part): FilterOptions[] => {
     if (typeof part === 'string') return [];
     if (part.kind === 'broker') return [{ resource: `broker:${part.name}` }];
     if (part.kind === 'config') return [{ key: exactPattern(part.name) }];
-    // A finding is not about the peer that it compares with.
+    // A client that is named only for comparison is not a subject of the finding, so a filter for it need not keep the finding.
     if (part.kind === 'client') return part.isPeer ? [] : [{ clientId: exactPattern(part.value) }];
     return part.kind === 'topic' || part.kind === 'group' ? [{ [part.kind]: exactPattern(part.value) }] : [];
   });
@@ -60,7 +63,13 @@ function filtersFor(row: FindingRow): FilterOptions[] {
   ].filter((filter): filter is FilterOptions => Boolean(filter));
 }
 
-/** Checks the three properties of filters, with at most `most` of the filters that the findings suggest. Returns what doesn't hold. */
+/**
+ * Checks three properties of filters, and returns a message for each violation:
+ * 1. A filter that excludes nothing changes no row.
+ * 2. A filter derived from a finding keeps that finding and the finding that caused it.
+ * 3. Such a filter changes no fact (see `facts`).
+ * At most `most` derived filters are tried.
+ */
 export async function violations(capture: Input, most = Number.POSITIVE_INFINITY): Promise<string[]> {
   const whole = await answers(capture, {});
   const wrong: string[] = [];
