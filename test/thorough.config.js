@@ -1,6 +1,6 @@
 /**
- * Tests that take long: of the worst captures and damaged ones, of limits and caches, of all that the command can do, and comparisons with Kafka's own
- * classes, tshark and other tools. `npm run test:all` runs them with the others, `npm test` leaves them out.
+ * The slow tests: hostile and damaged captures, limits and caches, every feature of the command, and comparisons with Kafka's own classes,
+ * tshark and other tools. `npm run test:all` runs them together with the others, and `npm test` skips them.
  */
 const files = [
   'dist/test/analysis/commands.test.js',

@@ -5,7 +5,7 @@ import { type Figure, rows } from './rows.ts';
 
 const SHORT_FRACTION = 0.1;
 const RUNS = 3;
-/** Noise passes and a regression stays: a figure fails only if it does in this many measurements. */
+/** A figure fails only if it fails in this many consecutive measurements, which separates a real regression from noise. */
 const ATTEMPTS = 3;
 
 const options = await yargs(process.argv.slice(2))
@@ -44,7 +44,7 @@ async function check(row: string, figures: readonly Figure[]): Promise<void> {
   if (failed.length > 0) process.exitCode = 1;
 }
 
-/** Targets hold for the full size, where start-up counts for little. */
+/** Formats a figure. It is compared with its target only at full capture size, where the startup time is negligible. */
 function line({ row, what, value, unit, target }: Figure): string {
   const verdict = target === null || scale.fraction < 1 ? '' : `${value <= target ? 'met   ' : 'MISSED'}  at most ${amount(target, unit)}`;
   return `${row.padEnd(10)} ${what.padEnd(48)} ${amount(value, unit).padStart(10)}  ${verdict}`.trimEnd();

@@ -12,7 +12,7 @@ export const ResourceType = { topic: 2, broker: 4 } as const;
 /** How many configs a topic and a broker of Kafka 4 have. */
 const TOPIC_CONFIGS = 33;
 const BROKER_CONFIGS = 270;
-/** Every so many configs one is a secret. */
+/** One in this many configs is sensitive. */
 const SECRET_EVERY = 40;
 
 const SUBJECTS = [
@@ -36,7 +36,10 @@ const WORDS =
   'the a time that broker will wait before it deletes old data when this is set to true then no more than one replica can be behind ' +
   'leader configuration controls maximum size of segment file which retention applies to all topics without an override of their own if';
 
-/** Configs as a broker answers with all keys, synonyms and documentation. Every version takes what it knows of them. */
+/**
+ * Generates the configs that a broker returns when asked for all keys with synonyms and documentation. The encoder uses only the fields
+ * that exist in the version being encoded.
+ */
 export function configsOf({ resourceType }: Described, random: Random): StructValue[] {
   const count = resourceType === ResourceType.topic ? TOPIC_CONFIGS : BROKER_CONFIGS;
   return Array.from({ length: count }, (_, index) => config(index, random));
@@ -62,7 +65,7 @@ function config(index: number, random: Random): StructValue {
   };
 }
 
-/** Text of the length that documentation has, the same for a config wherever it is, with what JSON must escape now and then. */
+/** Generates text about as long as real config documentation. Some of the texts contain quotes, which JSON must escape. */
 function sentence(random: Random): string {
   const words = WORDS.split(' ');
   const text = Array.from({ length: 10 + random.below(70) }, () => random.pick(words)).join(' ');

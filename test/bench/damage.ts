@@ -5,12 +5,12 @@ import { Random } from './random.ts';
 const SEED = 77;
 const FILE_HEADER_BYTES = 24;
 const RECORD_HEADER_BYTES = 16;
-/** Of a hundred packets one is lost by the capture, one comes late, and one comes twice. */
+/** The probability of each kind of damage: a packet is missing from the capture, is reordered, or is duplicated. */
 const SHARE = 0.01;
-/** Packets by which one comes late. */
+/** The number of packets by which a reordered packet is delayed. */
 const LATE_PACKETS = 3;
 
-/** Copies a little-endian classic capture as a bad one would have been recorded. */
+/** Copies a little-endian classic pcap file, randomly dropping, reordering and duplicating packets. */
 export async function damage(from: string, to: string): Promise<void> {
   await pipeline(createReadStream(from, { highWaterMark: 1 << 20 }), damaged, createWriteStream(to));
 }

@@ -9,7 +9,10 @@ const RECORD_BYTES = 16_384;
 const RECORDS = 4000;
 const TAG_BYTES = 16;
 
-/** CPU that the TLS stage takes for full records of TLS 1.3 with AES-256-GCM, by that of node:crypto alone for as many: the median of `runs`. */
+/**
+ * Returns the CPU time that the TLS stage needs to decrypt full-size TLS 1.3 records with AES-256-GCM, divided by the time that node:crypto
+ * alone needs for the same number of records. The result is the median of `runs` measurements.
+ */
 export async function decryptionRatio(runs: number, segmentBytes: number): Promise<number> {
   const { sent, keyLog } = await recordTls([
     { from: 0, content: Buffer.from('give me much') },
@@ -22,7 +25,7 @@ export async function decryptionRatio(runs: number, segmentBytes: number): Promi
     })),
   );
   const ratios: number[] = [];
-  // One round more warms up.
+  // Round -1 is a warm-up and is not counted.
   for (let round = -1; round < runs; round++) {
     const ours = cpuMicros(() => {
       const content = new Counter();

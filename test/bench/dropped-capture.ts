@@ -5,7 +5,10 @@ import type { Cost } from './measure.ts';
 
 const REPORT_MILLIS = 600_000;
 
-/** Drops a capture on the page without data, and waits for its report. Time and memory are those of the process that holds the page and its worker. */
+/**
+ * Loads a capture into the empty report page in a browser and waits for the report. The CPU time and memory are those of the renderer
+ * process, which runs the page and its worker.
+ */
 export async function droppedCaptureCost(capture: string): Promise<Cost> {
   const browser = await launchBrowser();
   try {
@@ -24,7 +27,7 @@ export async function droppedCaptureCost(capture: string): Promise<Cost> {
   }
 }
 
-/** Linux keeps the most that a process held (proc_pid_status(5)). */
+/** Reads the peak resident memory of a process from Linux's VmHWM (proc_pid_status(5)). */
 function peakMegabytes(id: number): number {
   const [, kilobytes] = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${id}/status`, 'utf8')) ?? [];
   return Number(kilobytes) / 1000;

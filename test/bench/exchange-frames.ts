@@ -18,7 +18,7 @@ export interface ExchangeFrames {
   readonly response: Uint8Array;
 }
 
-/** Makes exchanges as clients and brokers have them, each with the schema's own encoder. */
+/** Builds realistic request and response frames with this project's schema-based encoder. */
 export class FrameMaker {
   readonly #random: Random;
   readonly #schemas = new Schemas();
@@ -28,7 +28,7 @@ export class FrameMaker {
     this.#schemas.add(messages);
   }
 
-  /** Produce 7 with one batch of about so many bytes. */
+  /** A Produce v7 exchange whose request has one record batch of about `bytes` bytes. */
   produce(bytes: number): ExchangeFrames {
     const partitionData = [{ index: this.#random.below(12), records: this.#batch(bytes) }];
     const answered = { index: 0, errorCode: 0, baseOffset: 1_000_000, logAppendTimeMs: -1, logStartOffset: 0 };
@@ -40,7 +40,7 @@ export class FrameMaker {
     );
   }
 
-  /** Fetch 11 that brings one batch of about so many bytes. */
+  /** A Fetch v11 exchange whose response has one record batch of about `bytes` bytes. */
   fetch(bytes: number): ExchangeFrames {
     const asked = { partition: 3, currentLeaderEpoch: 5, fetchOffset: 1_000_000, logStartOffset: -1, partitionMaxBytes: 1 << 20 };
     const came = { errorCode: 0, highWatermark: 2_000_000, lastStableOffset: 2_000_000, logStartOffset: 0, preferredReadReplica: -1 };
@@ -60,7 +60,7 @@ export class FrameMaker {
     );
   }
 
-  /** SyncGroup 3, request and response of so many bytes each. */
+  /** A SyncGroup v3 exchange whose request and response are each about `bytes` bytes long. */
   syncGroup(bytes: number): ExchangeFrames {
     const member = { generationId: 12, memberId: 'consumer-1', groupInstanceId: null, assignments: [] };
     return this.#exchange(
@@ -71,14 +71,14 @@ export class FrameMaker {
     );
   }
 
-  /** ApiVersions 3. */
+  /** An ApiVersions v3 exchange. */
   apiVersions(): ExchangeFrames {
     const apiKeys = Array.from({ length: 60 }, (_, apiKey) => ({ apiKey, minVersion: 0, maxVersion: 9 }));
     const request = { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '4.1.0' };
     return this.#exchange(Api.apiVersions, 3, request, { errorCode: 0, apiKeys, throttleTimeMs: 0 });
   }
 
-  /** DescribeConfigs with all keys, synonyms and documentation, as far as the version has them. */
+  /** A DescribeConfigs exchange for all keys, with synonyms and documentation if the version supports them. */
   describeConfigs(version: number, resources: readonly Described[]): ExchangeFrames {
     const asked = resources.map(({ resourceType, resourceName }) => ({ resourceType, resourceName, configurationKeys: null }));
     const results = resources.map((resource) => ({
@@ -103,7 +103,7 @@ export class FrameMaker {
     return encodeFrame(plan, { correlationId: 0, clientId: CLIENT_ID }, body);
   }
 
-  /** A record batch of format 2 in base64, its CRC left 0. The values are JSON with much that repeats, as values are. */
+  /** Builds a record batch with magic 2, in base64, with a CRC of 0. The values are repetitive JSON, like typical real values. */
   #batch(bytes: number): string {
     const count = Math.max(1, Math.round(bytes / RECORD_BYTES));
     const records = new WireWriter();

@@ -6,7 +6,7 @@ interface Waiting {
   readonly steps: Steps;
 }
 
-/** Runs all at once: always the steps whose time is next, as their packets would be on one wire. */
+/** Runs the generators concurrently in simulated time. The one that is due first always runs next, so packets are written in time order. */
 export function interleave(file: PacketFile, all: Iterable<Steps>): void {
   const queue = new TimeQueue();
   for (const steps of all) queue.add({ at: file.now, steps });
@@ -17,7 +17,7 @@ export function interleave(file: PacketFile, all: Iterable<Steps>): void {
   }
 }
 
-/** A binary heap with the earliest on top. */
+/** A binary min-heap ordered by time. */
 class TimeQueue {
   readonly #heap: Waiting[] = [];
 

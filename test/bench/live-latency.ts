@@ -10,8 +10,8 @@ const RECORD_HEADER_BYTES = 16;
 const LINE_FEED = 0x0a;
 
 /**
- * Milliseconds from the write of the packet that ends an exchange, into the standard input of `command`, to the end of its line: the median over
- * a capture. `endings` are the numbers of such packets.
+ * Pipes a capture into `command` and measures the time from writing the last packet of an exchange until its output line is complete.
+ * Returns the median in milliseconds. `endings` holds the numbers of the packets that complete an exchange.
  */
 export async function liveLatencyMillis(command: Command, capture: string, endings: ReadonlySet<number>): Promise<number> {
   const bytes = readFileSync(capture);
@@ -44,6 +44,6 @@ export async function liveLatencyMillis(command: Command, capture: string, endin
   }
   child.stdin.end();
   await once(child, 'close');
-  // The first line waits for the program to start.
+  // The first measurement is dropped because it includes the program's startup time.
   return median(latencies.slice(1));
 }

@@ -1,22 +1,22 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** A program and its arguments. What it prints is thrown away. */
+/** A program and its arguments. Its output is discarded. */
 export type Command = readonly [program: string, ...words: string[]];
 
-/** What runs of a command took, in the middle: the medians. */
+/** The resources that a command used over several runs. The times are medians. */
 export interface Cost {
   readonly wallSeconds: number;
-  /** In user and system mode. */
+  /** User time plus system time. */
   readonly cpuSeconds: number;
-  /** The largest of all runs. */
+  /** The maximum over all runs. */
   readonly peakMegabytes: number;
 }
 
-/** To read a machine's own certificates takes Node longer than a small capture does, whatever it is to run. */
+/** NODE_EXTRA_CA_CERTS is removed because Node loads those certificates at every start, which takes longer than a small capture. */
 const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, LC_NUMERIC: 'C', TIMEFORMAT: '%3R %3U %3S' };
 
-/** Runs commands in turn, A B A B…, so that a machine whose speed drifts does so for all. */
+/** Runs the commands alternately (A B A B…), so that a drift in the machine's speed affects all of them equally. */
 export async function measure<Name extends string>(commands: Readonly<Record<Name, Command>>, runs: number): Promise<Record<Name, Cost>> {
   const names = Object.keys(commands) as Name[];
   const costs = new Map<Name, Cost[]>(names.map((name) => [name, []]));
@@ -26,7 +26,7 @@ export async function measure<Name extends string>(commands: Readonly<Record<Nam
   return Object.fromEntries(names.map((name) => [name, middle(costs.get(name) ?? [])])) as Record<Name, Cost>;
 }
 
-/** The middle one, or the mean of the two middle ones. */
+/** Returns the middle value, or the mean of the two middle values. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const half = sorted.length >> 1;
@@ -41,7 +41,10 @@ function middle(costs: readonly Cost[]): Cost {
   };
 }
 
-/** GNU time reports the peak memory. The times are bash's, which has milliseconds: tcpdump needs only a few for a short capture. */
+/**
+ * GNU time reports the peak memory. The times come from bash's `time`, which has millisecond resolution. That is needed because tcpdump
+ * reads a short capture in a few milliseconds.
+ */
 async function runOnce(command: Command): Promise<Cost> {
   const timed = ['-f', '%M', 'bash', '-c', 'time "$@" &>/dev/null </dev/null', 'bash', ...command];
   const { stderr } = await promisify(execFile)('/usr/bin/time', timed, { env: environment });

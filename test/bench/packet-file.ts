@@ -19,7 +19,7 @@ export interface WrittenSegment {
   end: number;
 }
 
-/** Ethernet, IPv4, and TCP with its timestamps option: what stands before the payload in every packet here. */
+/** The size of the headers in every generated packet: Ethernet, IPv4, and TCP with the timestamps option. */
 export const PACKET_HEADER_BYTES = 66;
 const RECORD_HEADER_BYTES = 16;
 const BUFFER_BYTES = 1 << 22;
@@ -27,9 +27,9 @@ const BUFFER_BYTES = 1 << 22;
 const FIRST_SECOND = 1_795_910_400;
 const TCP = 6;
 
-/** Writes a classic capture of Ethernet packets, with right checksums. */
+/** Writes a classic pcap file of Ethernet packets with correct checksums. */
 export class PacketFile {
-  /** Microseconds since the capture's begin: the time of the next packet. Never goes back. */
+  /** The time of the next packet, in microseconds since the start of the capture. It never decreases. */
   now = 0;
   bytes = 24;
   packets = 0;
@@ -102,7 +102,7 @@ export class PacketFile {
     buffer.writeUInt16BE(0x8000 | flags, at + 12);
     buffer.writeUInt16BE(501, at + 14);
     buffer.writeUInt32BE(0, at + 16);
-    // No operation twice, then timestamps (RFC 7323) in milliseconds.
+    // TCP options: two NOPs, then timestamps (RFC 7323) in milliseconds.
     buffer.writeUInt32BE(0x0101080a, at + 20);
     buffer.writeUInt32BE(Math.floor(this.now / 1e3), at + 24);
     buffer.writeUInt32BE(0, at + 28);

@@ -6,7 +6,7 @@ export class Random {
     this.#state = seed;
   }
 
-  /** From 0 to below 1. */
+  /** Returns a number in the range [0, 1). */
   next(): number {
     this.#state = (this.#state + 0x6d2b79f5) | 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 15), this.#state | 1);
@@ -14,12 +14,12 @@ export class Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   }
 
-  /** A whole number from 0 to below `limit`. */
+  /** Returns an integer in the range [0, `limit`). */
   below(limit: number): number {
     return Math.floor(this.next() * limit);
   }
 
-  /** A number between two, all orders of magnitude alike. */
+  /** Returns a number between `low` and `high` from a log-uniform distribution: every order of magnitude is equally likely. */
   logarithmic(low: number, high: number): number {
     return low * (high / low) ** this.next();
   }

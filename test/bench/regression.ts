@@ -2,12 +2,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { Figure } from './rows.ts';
 
 const BASELINES = 'test/bench/ratios.json';
-/** The factor by which a figure may exceed its baseline: the noise of a busy machine is below it, a lost fast path above. */
+/** The factor by which a figure may exceed its baseline. It tolerates the noise of a busy machine but detects the loss of a fast path. */
 const MARGIN = 1.8;
-/** A latency includes the wait for a processor. */
+/** An extra allowance for latency figures, which include the time spent waiting for a processor. */
 const SCHEDULING_MILLIS = 50;
 
-/** Figures of the short run, by row and name. */
+/** The figures of a `--short` run, keyed by row and figure name. */
 type Baselines = Readonly<Record<string, number>>;
 
 export function readBaselines(): Baselines {
@@ -21,7 +21,10 @@ export function record(row: string, figures: readonly Figure[]): void {
   writeFileSync(BASELINES, `${JSON.stringify(Object.fromEntries([...others, ...measured].sort()), null, 2)}\n`);
 }
 
-/** What is wrong with a row, by the name of the figure. Whatever cannot be compared fails too. */
+/**
+ * Returns a message for each figure of a row that exceeds its baseline by more than the margin, keyed by the figure's name. A missing
+ * baseline is a failure too, and so is a row without any comparable figure.
+ */
 export function failures(row: string, figures: readonly Figure[], baselines: Baselines): Map<string, string> {
   const failed = new Map<string, string>();
   if (!figures.some(isComparable)) failed.set(row, 'no figure to compare with a baseline');
@@ -36,7 +39,7 @@ export function failures(row: string, figures: readonly Figure[], baselines: Bas
   return failed;
 }
 
-/** Ratios of CPU time, memory and latency: other times depend on the machine, and on what else runs on it. */
+/** Only CPU time ratios, memory and latency are compared with baselines. Other times depend on the machine and its load. */
 function isComparable({ unit, what }: Figure): boolean {
   return unit === 'MB' || unit === 'ms' || (unit === '×' && what.includes('CPU'));
 }

@@ -13,13 +13,13 @@ export interface Figure {
   readonly what: string;
   readonly value: number;
   readonly unit: '×' | 'MB' | 'ns' | 'ms' | 's';
-  /** The most it should be; null where it is only told. */
+  /** The maximum acceptable value, or null if the figure is only reported. */
   readonly target: number | null;
 }
 
 /** How large the captures are and how often each command runs. */
 export interface Scale {
-  /** Of each capture's usual size. */
+  /** The fraction of each capture's default size. */
   readonly fraction: number;
   readonly runs: number;
 }
@@ -30,7 +30,7 @@ const NDJSON = ['--quiet', '--format', 'ndjson'];
 const TINY_CAPTURE = 'captures/kafka4.1-platformatic-v4.pcapng';
 const NANOS = 1e9;
 const LIVE_FRACTION = 1 / 150;
-/** `tshark -T ek` would take many minutes for a whole capture. */
+/** The fraction of a capture used to compare with `tshark -T ek`, which would take many minutes for the whole capture. */
 const TSHARK_FRACTION = 1 / 20;
 
 /** Commands on real traffic, with their targets as multiples of tcpdump's CPU time. */
@@ -44,7 +44,7 @@ const REAL_COMMANDS = [
   { words: ['--api', 'all'], busy: 35, chatty: 50 },
 ];
 
-/** Rows of the table, each of which makes its captures and runs its commands. */
+/** The rows of the benchmark table. Each generates its captures, runs its commands and returns its figures. */
 export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>> = {
   wire: secondsPerGigabyte,
   busy: (scale) => realTraffic('busy', scale),
@@ -165,7 +165,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   },
 };
 
-/** The figures of the README: how long a user waits. Only the ratios have baselines, since seconds depend on the machine. */
+/** Measures the run times quoted in the README. The times in seconds have no baselines, because they depend on the machine. */
 async function secondsPerGigabyte({ fraction, runs }: Scale): Promise<Figure[]> {
   const file = await captureOf('wire', fraction);
   const commands = {

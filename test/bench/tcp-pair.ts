@@ -1,17 +1,17 @@
 import { TcpFlag } from '../../src/pipeline/net/segment.ts';
 import type { Endpoint, PacketFile, WrittenSegment } from './packet-file.ts';
 
-/** Work that goes on later: each value is how many microseconds to wait before the next step. */
+/** A simulated activity. Each yielded value is the number of microseconds to wait before its next step. */
 export type Steps = Generator<number, void, undefined>;
 
 const NOTHING = new Uint8Array();
-/** From one packet of a burst to the next: the time of a full packet on a link of 10 Gbit/s. */
+/** The interval between the packets of a burst: the transmission time of a full-size packet at 10 Gbit/s. */
 const BURST_MICROS = 1.3;
 const HALF_ROUND_TRIP_MICROS = 120;
-/** Full segments that a receiver acknowledges at once (RFC 9293, section 3.8.6.3). */
+/** The number of full-size segments that a receiver acknowledges with one ACK (RFC 9293, section 3.8.6.3). */
 const SEGMENTS_ACKNOWLEDGED = 2;
 
-/** Both ends of one TCP connection without loss, as a capture close to the server sees them. */
+/** Simulates both ends of a TCP connection without packet loss, as captured close to the server. */
 export class TcpPair {
   readonly #file: PacketFile;
   readonly #segmentBytes: number;
@@ -19,7 +19,7 @@ export class TcpPair {
   readonly #next: [number, number];
   readonly #segment: WrittenSegment;
 
-  /** `client` opens it. `segmentBytes` is the most payload of a packet. */
+  /** `client` opens the connection. `segmentBytes` is the maximum payload size of a packet. */
   constructor(file: PacketFile, client: Endpoint, server: Endpoint, firstSeqs: readonly [number, number], segmentBytes: number) {
     this.#file = file;
     this.#segmentBytes = segmentBytes;
@@ -36,7 +36,7 @@ export class TcpPair {
     this.#control(0, TcpFlag.ack);
   }
 
-  /** One side sends; the other acknowledges all but the end, which its answer acknowledges. */
+  /** Sends bytes from one side. The peer acknowledges every second segment, but leaves the last ones for its reply to acknowledge. */
   *send(side: 0 | 1, bytes: Uint8Array): Steps {
     let unacknowledged = 0;
     for (let at = 0; at < bytes.length; at += this.#segmentBytes) {

@@ -11,12 +11,12 @@ const FIRST_CLIENT = 0x0a_01_00_01;
 const FIRST_PORT = 32_768;
 const PORTS = 28_000;
 const ETHERNET_SEGMENT_BYTES = 1448;
-/** A broker that takes 25 MB/s from 200 connections has this long between a connection's exchanges. */
+/** The average pause between a connection's exchanges, for a broker that handles 25 MB/s over 200 connections. */
 const PAUSE_MICROS = 120_000;
-/** Distinct exchanges, of which every connection uses all. */
+/** The number of distinct Produce and Fetch exchanges. All connections pick from the same pool. */
 const POOL = 256;
 
-/** Traffic of a run: which exchange comes next, and how long a client pauses before it. */
+/** A traffic pattern: how the next exchange is chosen, and the average pause between a client's exchanges. */
 interface Mix {
   next(random: Random): ExchangeFrames;
   readonly pauseMicros: number;
@@ -35,7 +35,7 @@ export function writeMix(file: PacketFile, bytes: number, segmentBytes: number):
   writeConnections(file, bytes, { connections: 200, segmentBytes, mix: { next, pauseMicros: PAUSE_MICROS } });
 }
 
-/** Requests and responses of 200-byte packets, each a frame of its own. */
+/** Writes SyncGroup exchanges in which every request and every response is a single packet of about 200 bytes. */
 export function writeSmall(file: PacketFile, bytes: number): void {
   const maker = new FrameMaker(new Random(SEED));
   const exchange = maker.syncGroup(200 - PACKET_HEADER_BYTES);
@@ -46,7 +46,7 @@ export function writeSmall(file: PacketFile, bytes: number): void {
   });
 }
 
-/** Many topics and brokers described, in every version in turn. */
+/** Writes only DescribeConfigs exchanges, for topics and brokers, in a random mix of all versions. */
 export function writeDense(file: PacketFile, bytes: number): void {
   const maker = new FrameMaker(new Random(SEED));
   const pool = describedPool(maker, (version) => [topics(1, version), topics(7, version), topics(60, version), [broker(version)]]);
@@ -54,7 +54,7 @@ export function writeDense(file: PacketFile, bytes: number): void {
   writeConnections(file, bytes, { connections: 20, segmentBytes: ETHERNET_SEGMENT_BYTES, mix: { next, pauseMicros: PAUSE_MICROS } });
 }
 
-/** Connections that ask for the broker's versions and twice for their part in a group, and close; some hundred at a time. */
+/** Writes short connections, up to 300 at a time. Each sends one ApiVersions request and two SyncGroup requests, then closes. */
 export function writeMany(file: PacketFile, bytes: number): void {
   const maker = new FrameMaker(new Random(SEED));
   const versions = maker.apiVersions();
@@ -100,7 +100,8 @@ function writeConnections(file: PacketFile, bytes: number, options: { connection
 }
 
 function* exchangeFrames(pair: TcpPair, frames: ExchangeFrames, correlationId: number): Steps {
-  // The frames are shared, and only their first packets hold the id: each is set right before its own is written.
+  // Connections share the frames, so the correlation id is set again just before each frame is sent. That is sufficient because the id is
+  // in the first packet, which is written before another connection can run.
   setCorrelationId(frames, correlationId);
   yield* pair.send(0, frames.request);
   setCorrelationId(frames, correlationId);

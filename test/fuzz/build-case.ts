@@ -8,21 +8,21 @@ import { borderValue, mutateBytes, putInteger } from './mutate-bytes.ts';
 import { mutatePackets } from './mutate-packets.ts';
 import { relink } from './packet-fields.ts';
 
-/** A capture to be tried. */
+/** A generated capture to test. */
 export interface FuzzCase {
   readonly file: Uint8Array;
-  /** The untouched connection of {@link witnessPackets} is in it, and the file's structure is whole. */
+  /** True if the file contains the unmodified connection of {@link witnessPackets} and the file structure is undamaged. */
   readonly hasWitness: boolean;
-  /** The packets, for the corpus. */
+  /** The mutated packets, which can be added to the corpus as a new seed. */
   readonly seed: Seed;
 }
 
-/** The untouched connection: whatever goes on around it, its exchanges stay what they are. */
+/** The witness is a connection that is never mutated. Its exchanges must decode identically whatever else the capture contains. */
 export const witness = { client: { address: '203.0.113.9', port: 40404 }, server: { address: '203.0.113.10', port: 9092 }, exchanges: 3 };
 
 const witnessFrames = tcpConversation({ ...witness, messages: sampleMessages(witness.exchanges) });
 
-/** The untouched connection's packets for a link type; none for one that isn't known here. */
+/** Returns the packets of the witness connection for a link type, or none if `relink` does not support the link type. */
 export function witnessPackets(linkType: number): Uint8Array[] {
   const packets: Uint8Array[] = [];
   for (const frame of witnessFrames) {
@@ -32,7 +32,7 @@ export function witnessPackets(linkType: number): Uint8Array[] {
   return packets;
 }
 
-/** Makes a capture of what the corpus holds, changed at random. */
+/** Builds a capture by randomly mutating material from the corpus. */
 export function buildCase(random: Random, corpus: Corpus): FuzzCase {
   const { linkType, packets: original, name } = random.below(3) === 0 ? conversationOf(random, corpus) : random.pick(corpus.seeds);
   const packets = [...original];
@@ -49,7 +49,7 @@ export function buildCase(random: Random, corpus: Corpus): FuzzCase {
   return { file: mutateBytes(random, random.below(2) === 0 ? mutateBytes(random, damaged) : damaged), hasWitness: false, seed };
 }
 
-/** A connection that says changed frames of other connections, in segments of any size. */
+/** Builds a connection that carries frames from the corpus, about half of them mutated, with a random segment size. */
 function conversationOf(random: Random, corpus: Corpus): Seed {
   const messages = Array.from({ length: 1 + random.below(8) }, () => {
     const frame = random.pick(corpus.frames);
@@ -66,7 +66,7 @@ function conversationOf(random: Random, corpus: Corpus): Seed {
   return { name: 'conversation', linkType: 1, packets: packets.slice(0, 2000).map((bytes) => ({ bytes })) };
 }
 
-/** Mutates what stands behind the size prefix, which then is right, or lies. */
+/** Mutates the content after the size prefix. The prefix is usually updated to match, and sometimes set to a wrong value. */
 function mutateFrame(random: Random, frame: Uint8Array): Uint8Array {
   let body = frame.subarray(4);
   for (let i = random.below(4); i >= 0; i--) body = mutateBytes(random, body);
@@ -75,7 +75,7 @@ function mutateFrame(random: Random, frame: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** By its looks: a known API and version where a request has them. */
+/** Guesses whether a frame is a request, by checking for a plausible API key and version at their offsets in a request header. */
 function isRequest(frame: Uint8Array): boolean {
   return frame[4] === 0 && (frame[5] as number) < 100 && frame[6] === 0 && (frame[7] as number) < 20;
 }

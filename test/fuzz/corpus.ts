@@ -12,19 +12,19 @@ export interface Seed {
   readonly packets: readonly CapturedPacket[];
 }
 
-/** What mutations start from. */
+/** The inputs that mutations start from. */
 export interface Corpus {
   readonly seeds: Seed[];
-  /** Pieces of Kafka streams that begin with a frame. */
+  /** TCP payloads that appear to start with a Kafka frame. */
   readonly frames: readonly Uint8Array[];
 }
 
-/** More of a seed would make a mutation slow. */
+/** Seeds are truncated to this many packets, to keep each case fast. */
 const MAX_SEED_PACKETS = 300;
 const MAX_FRAMES = 400;
 const CAPTURE_NAME = /\.(pcap|pcapng)(\.gz|\.zst)?$/;
 
-/** Reads the captures of folders. Those that can't be read, and those without packets, are left out. */
+/** Loads the captures in the folders as seeds. Unreadable captures and captures without packets are skipped. */
 export async function loadCorpus(folders: readonly string[]): Promise<Corpus> {
   const seeds: Seed[] = [];
   for (const folder of folders) {
@@ -48,7 +48,7 @@ async function loadSeed(path: string): Promise<Seed[]> {
   return [{ name: path, linkType, packets: copies }];
 }
 
-/** Payloads of segments that begin as a frame does, and the frames of the tests' own sample. */
+/** Collects the sample frames of the test helpers, and the TCP payloads in the seeds that appear to start with a frame. */
 function framesOf(seeds: readonly Seed[]): Uint8Array[] {
   const frames = sampleMessages(2).map(({ bytes }) => bytes);
   for (const { linkType, packets } of seeds) {

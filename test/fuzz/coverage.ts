@@ -1,18 +1,18 @@
 import { type Profiler, Session } from 'node:inspector';
 
-/** Tells what code of this package ran for the first time, by V8's block coverage. */
+/** Uses V8's block coverage to detect when code of this package runs for the first time. */
 export class Coverage {
   readonly #session = new Session();
   readonly #seen = new Set<string>();
 
-  /** Begins to count. */
+  /** Starts collecting coverage. */
   start(): void {
     this.#session.connect();
     this.#session.post('Profiler.enable');
     this.#session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
   }
 
-  /** How many blocks ran since the last call that hadn't run before. */
+  /** Returns the number of blocks covered for the first time since the previous call. */
   takeNew(): number {
     let added = 0;
     this.#session.post('Profiler.takePreciseCoverage', (error, taken?: Profiler.TakePreciseCoverageReturnType) => {
@@ -22,7 +22,7 @@ export class Coverage {
     return added;
   }
 
-  /** Blocks that ran so far. */
+  /** The number of blocks covered so far. */
   get size(): number {
     return this.#seen.size;
   }
@@ -31,7 +31,7 @@ export class Coverage {
     const before = this.#seen.size;
     for (const { ranges } of functions) {
       for (const { startOffset, endOffset, count } of ranges) {
-        // How often matters too: a loop run a thousand times is news.
+        // The order of magnitude of the count is part of the key, so a loop that first runs a thousand times counts as new coverage.
         if (count > 0) this.#seen.add(`${scriptId}:${startOffset}:${endOffset}:${Math.min(4, Math.floor(Math.log10(count)))}`);
       }
     }

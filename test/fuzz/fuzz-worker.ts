@@ -5,18 +5,18 @@ import { loadCorpus } from './corpus.ts';
 import { Coverage } from './coverage.ts';
 import { Judge } from './judge.ts';
 
-/** What the fuzzer's threads are told. */
+/** The settings passed to the fuzzer's worker thread. */
 export interface FuzzSettings {
   readonly seed: number;
   readonly folders: readonly string[];
 }
 
-/** What a thread says: the case that it begins, and what came of it. */
+/** A message from the worker thread: the case that it is starting, or the result of that case. */
 export type FuzzMessage =
   | { readonly kind: 'begin'; readonly seed: number; readonly file: Uint8Array }
   | { readonly kind: 'end'; readonly problem: string | null; readonly blocks: number; readonly corpus: number };
 
-/** More seeds than these would be memory, not news. */
+/** Limits the size of the corpus. More seeds would use memory without adding much coverage. */
 const MAX_SEEDS = 2000;
 
 const { seed: firstSeed, folders } = workerData as FuzzSettings;

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
 import yargs from 'yargs';
 import type { FuzzMessage, FuzzSettings } from './fuzz-worker.ts';
 
-/** A case that takes longer hangs. */
+/** A case that takes longer than this is reported as a hang. */
 const MAX_CASE_MILLIS = 10_000;
 const MAX_HEAP_MEBIBYTES = 256;
 const MAX_RSS_KIBIBYTES = 600 * 1024;
@@ -33,7 +33,7 @@ clearInterval(report);
 console.log(`${cases} cases, ${found} found, seeds ${parsed.seed} to ${seed - 1}; ${progress}`);
 process.exit(found > 0 ? 1 : 0);
 
-/** Runs one thread until the time is over or it ends; returns the seed to go on with. */
+/** Runs one worker thread until the time is up or the thread fails. Returns the seed to continue with. */
 function runThread(from: number): Promise<number> {
   const settings: FuzzSettings = { seed: from, folders: parsed.captures };
   const worker = new Worker(new URL('./fuzz-worker.js', import.meta.url), {

@@ -1,6 +1,6 @@
 import type { Random } from '../bench/random.ts';
 
-/** Values at the borders of what lengths, counts, ids and versions may be. */
+/** Boundary values for lengths, counts, ids and versions. */
 const INTERESTING = [
   0, 1, 2, 3, 4, 5, 32, 0x7f, 0x80, 0xff, 0x100, 0x7fff, 0x8000, 0xffff, 0x10000, 0x640_0000, 0x7fff_ffff, 0x8000_0000, 0xffff_fffe,
   0xffff_ffff,
@@ -12,13 +12,13 @@ const VARINTS = [
   [0x80, 0x80, 0x80, 0x80, 0x00],
   [0xfe, 0xff, 0xff, 0xff, 0x07],
 ];
-/** What a terminal, JSON or a decoder of UTF-8 might stumble over. */
+/** Strings that could cause problems for a terminal, a JSON encoder or a UTF-8 decoder. */
 const TEXTS = ['\u001b[2J\u001b]0;x\u0007', '\u202e\u2066', '\u009b31m', '\r\n', '\u0000', '"\\', '\ud83d\ude00', '\ufeff\u2028'].map(
   (text) => Buffer.from(text),
 );
 const BROKEN_TEXTS = [[0xc0, 0x80], [0xed, 0xa0, 0x80], [0xf8, 0x88, 0x80, 0x80, 0x80], [0xff], [0xe2, 0x80]];
 
-/** Returns changed bytes, of another length perhaps; the ones given are left alone. */
+/** Returns a mutated copy of the bytes, possibly of a different length. The input is not modified. */
 export function mutateBytes(random: Random, given: Uint8Array): Uint8Array {
   const bytes = Uint8Array.from(given);
   const at = random.below(bytes.length + 1);
@@ -47,12 +47,12 @@ export function mutateBytes(random: Random, given: Uint8Array): Uint8Array {
   }
 }
 
-/** Writes a big-endian integer as far as it fits. */
+/** Writes a big-endian integer, omitting any bytes that fall beyond the end of the array. */
 export function putInteger(bytes: Uint8Array, at: number, value: number, size: number): void {
   for (let i = 0; i < size && at + i < bytes.length; i++) bytes[at + i] = (value / 256 ** (size - 1 - i)) & 0xff;
 }
 
-/** One of {@link putInteger}'s border values, or any other. */
+/** Returns a boundary value from `INTERESTING` or, one time in four, a random 32-bit value. */
 export function borderValue(random: Random): number {
   return random.below(4) === 0 ? random.below(2 ** 32) : random.pick(INTERESTING);
 }

@@ -4,7 +4,10 @@ import type { Seed } from './corpus.ts';
 import { borderValue, mutateBytes, putInteger } from './mutate-bytes.ts';
 import { fixChecksum, packetFields } from './packet-fields.ts';
 
-/** Changes the order, the times, the number and the contents of packets, in place; `other` lends some of its own. */
+/**
+ * Applies one random mutation to the list in place: drops, duplicates, moves or truncates packets, changes a packet's time, length or
+ * content, or inserts packets from `other`.
+ */
 export function mutatePackets(random: Random, packets: CapturedPacket[], linkType: number, other: Seed): void {
   if (packets.length === 0) return;
   const at = random.below(packets.length);
@@ -42,7 +45,7 @@ export function mutatePackets(random: Random, packets: CapturedPacket[], linkTyp
   }
 }
 
-/** Changes a header's field or the payload of a packet; most changed packets have a right checksum. */
+/** Mutates a header field or the payload of a packet. In most cases the TCP checksum is corrected afterwards. */
 function mutatePacket(random: Random, given: Uint8Array, linkType: number): Uint8Array {
   const fields = packetFields(given, linkType);
   if (fields === null || random.below(6) === 0) return mutateBytes(random, given);
@@ -78,7 +81,7 @@ function mutatePacket(random: Random, given: Uint8Array, linkType: number): Uint
   return bytes;
 }
 
-/** The IP header's length, after the payload's has changed. */
+/** Updates the length field of the IP header after the payload length has changed. */
 function fixLength(bytes: Uint8Array, ip: number): void {
   const isIpv4 = (bytes[ip] as number) >> 4 === 4;
   putInteger(bytes, ip + (isIpv4 ? 2 : 4), Math.min(0xffff, bytes.length - ip - (isIpv4 ? 0 : 40)), 2);

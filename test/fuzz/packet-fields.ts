@@ -1,6 +1,6 @@
 import { bigEndian, internetChecksum } from '../helpers/packets.ts';
 
-/** Bytes before the IP header, by link type: those whose packets the mutations understand. */
+/** The size of the link-layer header for each link type that the mutations support. */
 const LINK_BYTES: ReadonlyMap<number, number> = new Map([
   [0, 4],
   [1, 14],
@@ -9,7 +9,7 @@ const LINK_BYTES: ReadonlyMap<number, number> = new Map([
   [276, 20],
 ]);
 
-/** Where the headers of a plain IPv4 or IPv6 packet with TCP lie. */
+/** The offsets of the headers and the payload in a plain IPv4 or IPv6 packet that carries TCP. */
 export interface PacketFields {
   readonly ip: number;
   readonly tcp: number;
@@ -17,7 +17,7 @@ export interface PacketFields {
   readonly end: number;
 }
 
-/** The headers' offsets; null for anything but a plain TCP packet. */
+/** Returns the offsets, or null if the packet is not a plain TCP packet. */
 export function packetFields(bytes: Uint8Array, linkType: number): PacketFields | null {
   const ip = LINK_BYTES.get(linkType);
   if (ip === undefined || bytes.length < ip + 40) return null;
@@ -32,13 +32,13 @@ export function packetFields(bytes: Uint8Array, linkType: number): PacketFields 
   return payload < tcp + 20 ? null : { ip, tcp, payload, end };
 }
 
-/** What a TCP packet carries; null where it isn't one or carries nothing. */
+/** Returns the TCP payload, or null if the packet is not TCP or has no payload. */
 export function tcpPayload(bytes: Uint8Array, linkType: number): Uint8Array | null {
   const fields = packetFields(bytes, linkType);
   return fields === null || fields.payload === fields.end ? null : bytes.slice(fields.payload, fields.end);
 }
 
-/** Makes the TCP checksum right, so that what was changed is believed. */
+/** Recomputes the TCP checksum, so that a mutated packet is not treated as corrupt. */
 export function fixChecksum(bytes: Uint8Array, linkType: number): void {
   const fields = packetFields(bytes, linkType);
   if (fields === null) return;
@@ -49,7 +49,7 @@ export function fixChecksum(bytes: Uint8Array, linkType: number): void {
   bytes.set(bigEndian(sum, 2), tcp + 16);
 }
 
-/** An Ethernet frame with IPv4 as a packet of another link type; null for one that isn't known here. */
+/** Converts an Ethernet frame that carries IPv4 to another link type. Returns null if the link type is not supported. */
 export function relink(frame: Uint8Array, linkType: number): Uint8Array | null {
   const datagram = frame.subarray(14);
   switch (linkType) {

@@ -6,17 +6,20 @@ const little = (value: number, size: number): number[] => bigEndian(value, size)
 export interface ZippedFile {
   name: string;
   bytes: Uint8Array;
-  /** As it is, or in a way that isn't read; by deflate if not given. */
+  /** The compression method: 0 (stored), 8 (deflate, the default), or a method that the reader does not support. */
   method?: number;
   encrypted?: boolean;
-  /** Checksum and sizes behind the content, as written by programs that don't know them before; with a signature or without one. */
+  /**
+   * Writes the checksum and sizes in a data descriptor after the content, as streaming writers do. `signed` has the descriptor signature,
+   * `bare` omits it, and `large` has the signature and 64-bit sizes.
+   */
   descriptor?: 'signed' | 'bare' | 'large';
   checksum?: number;
-  /** The sizes stand in an extra field. */
+  /** Writes the sizes in a Zip64 extra field. */
   zip64?: boolean;
 }
 
-/** A zip archive (PKWARE's APPNOTE.TXT), but for the entries of its directory. */
+/** Builds a zip archive (PKWARE's APPNOTE.TXT). The central directory is only a placeholder and does not list the files. */
 export function zipArchive(files: readonly ZippedFile[]): Uint8Array {
   const parts = files.map(({ name, bytes, method = 8, encrypted, descriptor, zip64, checksum = crc32(bytes) }) => {
     const content = method === 8 ? deflateRawSync(bytes) : bytes;
@@ -36,13 +39,13 @@ export interface TarredFile {
   name: string;
   bytes: Uint8Array;
   type?: string;
-  /** None before POSIX. */
+  /** The magic and version fields of the header. They are empty in archives that predate POSIX. */
   magic?: string;
-  /** The size as its field has it; in octal digits if not given. */
+  /** The raw bytes of the size field. The default is the length of `bytes` in octal digits. */
   size?: ArrayLike<number>;
 }
 
-/** A tar archive (POSIX.1, pax, "ustar Interchange Format"). */
+/** Builds a tar archive (POSIX.1, pax, "ustar Interchange Format"). */
 export function tarArchive(files: readonly TarredFile[]): Uint8Array {
   const parts = files.map(({ name, bytes, type = '0', magic = 'ustar\x0000', size }) => {
     const header = Buffer.alloc(512);

@@ -4,17 +4,17 @@ import { readCapture } from '../../src/pipeline/capture/open-capture.ts';
 import { type Packet, Step } from '../../src/pipeline/capture/packet.ts';
 import type { CaptureReader } from '../../src/pipeline/capture/record-reader.ts';
 
-/** A packet as it was read, on its own: its captured bytes in hexadecimal. */
+/** A copy of a packet that is independent of the reader's buffer. `data` holds the captured bytes in hexadecimal. */
 export type ReadPacket = Omit<Packet, 'bytes' | 'buffer' | 'start' | 'end' | 'extract' | 'hasOtherTap'> & { data: string };
 
-/** All that a capture gave. */
+/** The result of reading a whole capture. */
 export interface ReadResult {
   packets: ReadPacket[];
   diagnostics: Diagnostic[];
   bytesRead: number;
 }
 
-/** Bytes from memory, handed over in chunks of the given sizes, over and over; in one where there are none. */
+/** A byte source that reads from memory. It cycles through the given chunk sizes; without any, each read returns as much as fits. */
 export class MemorySource implements ByteSource {
   inputBytesRead = 0;
   readonly inputBytes: number;
@@ -39,7 +39,7 @@ export class MemorySource implements ByteSource {
   async close(): Promise<void> {}
 }
 
-/** Reads a reader to its end. */
+/** Reads all remaining packets, then closes the reader. */
 export async function drain(reader: CaptureReader): Promise<ReadPacket[]> {
   const packets: ReadPacket[] = [];
   for (let step = reader.next(); step !== Step.ended; step = reader.next()) {
@@ -60,13 +60,13 @@ export async function readBytes(bytes: Uint8Array, chunkSizes?: readonly number[
   return { packets, diagnostics, bytesRead: reader.bytesRead };
 }
 
-/** An owned copy. */
+/** Copies a packet, so that it stays valid after the reader reuses its buffer. */
 export function own(packet: Packet): ReadPacket {
   const { bytes, buffer, start, end, extract, hasOtherTap, ...rest } = packet;
   return { ...rest, data: Buffer.from(bytes.subarray(start, end)).toString('hex') };
 }
 
-/** Each diagnostic as `code packet@offset bytes`, for tables. */
+/** Formats each diagnostic as `code packet@offset bytes`, for compact comparisons in tests. */
 export function brief(diagnostics: readonly Diagnostic[]): string[] {
   return diagnostics.map(({ code, packet, fileOffset, bytes }) => `${code} ${packet ?? '-'}@${fileOffset ?? '-'} ${bytes ?? '-'}`);
 }

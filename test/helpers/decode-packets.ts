@@ -5,7 +5,7 @@ import { PacketDecoder } from '../../src/pipeline/net/packet-decoder.ts';
 import { type Checksum, Checksum as ChecksumStates, type Segment } from '../../src/pipeline/net/segment.ts';
 import { packetOf } from './packets.ts';
 
-/** What a test keeps of a segment. */
+/** The fields of a TCP segment that tests compare. */
 export interface KeptSegment {
   packet: number;
   source: string;
@@ -19,13 +19,16 @@ export interface KeptSegment {
   checksum: keyof typeof ChecksumStates;
 }
 
-/** Like {@link runPackets}, but for what is said of the capture as a whole: that it has no TCP. */
+/** Like {@link runPackets}, but omits the `tcp-absent` diagnostic, which reports that the whole capture contains no TCP. */
 export function decodePackets(packets: readonly (Uint8Array | Packet)[]): { segments: KeptSegment[]; diagnostics: Diagnostic[] } {
   const { segments, diagnostics } = runPackets(packets);
   return { segments, diagnostics: diagnostics.filter(({ code }) => code !== 'tcp-absent') };
 }
 
-/** Runs packets through the net stage, numbering those given as bytes from 1, and keeps all that comes out. */
+/**
+ * Runs packets through the packet decoder and collects the TCP segments and diagnostics. A packet given as raw bytes is numbered by its
+ * position in the list, starting at 1.
+ */
 export function runPackets(packets: readonly (Uint8Array | Packet)[]): { segments: KeptSegment[]; diagnostics: Diagnostic[] } {
   const segments: KeptSegment[] = [];
   const diagnostics: Diagnostic[] = [];

@@ -5,21 +5,24 @@ import { SecretStore } from '../../src/pipeline/tls/secret-store.ts';
 import type { TlsFacts, TlsSink } from '../../src/pipeline/tls/tls-facts.ts';
 import { TlsStage } from '../../src/pipeline/tls/tls-stage.ts';
 
-/** A piece of one direction of a connection: bytes, or how many are missing. */
+/** A part of one direction of a TCP stream: either data, or a gap of `missing` bytes. */
 export type Piece =
   | { readonly direction: Direction; readonly bytes: Uint8Array }
   | { readonly direction: Direction; readonly missing: number };
 
-/** What the TLS stage made of a connection. */
+/** The output of the TLS stage for one connection. */
 export interface Decrypted {
-  /** What each side sent. */
+  /** The plaintext of each direction. */
   readonly content: readonly [Buffer, Buffer];
-  /** The same in parts, between which bytes are said to be missing. */
+  /** The same plaintext, split wherever the stage reported a gap. */
   readonly parts: readonly [Buffer[], Buffer[]];
   readonly facts: TlsFacts;
 }
 
-/** Has the TLS stage read a connection, with the secrets of a key log. `hasKnownStart`: its beginning is there. */
+/**
+ * Runs a connection through the TLS stage with the secrets in `keyLog`. `hasKnownStart` says whether the capture includes the start of the
+ * connection.
+ */
 export function decrypt(pieces: Iterable<Piece>, keyLog: string, hasKnownStart = true): Decrypted {
   const parts: [Buffer[], Buffer[]] = [[Buffer.alloc(0)], [Buffer.alloc(0)]];
   const told: TlsFacts[] = [];
@@ -48,7 +51,7 @@ export function decrypt(pieces: Iterable<Piece>, keyLog: string, hasKnownStart =
   return { content: [Buffer.concat(parts[0]), Buffer.concat(parts[1])], parts, facts };
 }
 
-/** A connection's way through the TLS stage, which passes on to `inner`. */
+/** Opens a connection in a new TLS stage and returns the sink for its TCP data. The stage passes the plaintext to `inner`. */
 export function decryptor(keyLog: string, inner: StreamSink, sink: Pick<TlsSink, 'tls'>, hasKnownStart = true): StreamSink {
   const secrets = new SecretStore();
   const log = new KeyLog(secrets);

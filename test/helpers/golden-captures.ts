@@ -1,19 +1,19 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A file of expected output, and what the command line must be for exactly that to come out. */
+/** A golden file (expected output) and the command-line arguments that must produce exactly its content. */
 export interface GoldenRun {
   readonly path: string;
   readonly words: readonly string[];
 }
 
 const FOLDER = join('test', 'golden', 'captures');
-/** Files of one capture that was rotated: read as one. */
+/** Matches the numbered files of a rotated capture, which are read together as one capture. */
 const ROTATED = /^(.+)-[0-9]+\.pcap$/;
-/** Captures whose trees would have tens of megabytes: looked over instead. */
+/** Captures whose tree output would be tens of megabytes. Their golden files use the `line` format instead. */
 const LOOKED_OVER = new Set(['incident-orders-retention.pcap.gz']);
 
-/** All files of `captures/`, each named by the golden files that hold it; a rotated capture's files stand together. */
+/** Maps the base name of each set of golden files to its capture files in `captures/`. The files of a rotated capture share one entry. */
 export function goldenCaptures(): Map<string, string[]> {
   const captures = new Map<string, string[]>();
   for (const file of readdirSync('captures').sort()) {
@@ -24,7 +24,10 @@ export function goldenCaptures(): Map<string, string[]> {
   return captures;
 }
 
-/** The golden files, and how each is made: NDJSON with diagnostics and summary, and whole trees; for a very large capture, its lines. */
+/**
+ * Lists the golden files with the arguments that produce them. Each capture has an NDJSON file, including diagnostics and the summary, and
+ * a file of full trees. A very large capture has only a file in the `line` format.
+ */
 export function goldenRuns(): GoldenRun[] {
   return [...goldenCaptures()].flatMap(([name, captures]): GoldenRun[] => {
     const keyLog = join('captures', name.replace(/\.pcap.*/, '.keys'));

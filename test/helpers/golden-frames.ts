@@ -5,7 +5,7 @@ export interface GoldenFrame {
   readonly bytes: Uint8Array;
 }
 
-// Versions 1, 3 and 4 were decoded by kafka-clients 4.2.0 with no byte left.
+// kafka-clients 4.2.0 decodes the frames of versions 1, 3 and 4 with no bytes left over.
 const table: readonly (readonly [GoldenFrame['side'], number, string])[] = [
   ['request', 0, '00000019 0020 0000 00000001 0003 61646d 00000001 02 0001 74 ffffffff'],
   ['request', 1, '0000001a 0020 0001 00000001 0003 61646d 00000001 02 0001 74 ffffffff 01'],

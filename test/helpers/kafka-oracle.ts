@@ -7,7 +7,7 @@ import { mavenJar, whyMissing, whyNoJar } from './maven.ts';
 import { cachedFolder, execute } from './tool-cache.ts';
 
 const PROGRAM = join('test', 'differential', 'java', 'KafkaOracle.java');
-/** What Kafka's JSON converters need beside kafka-clients. */
+/** The libraries that Kafka's JSON converters need in addition to kafka-clients. */
 const LIBRARIES = [
   'com.fasterxml.jackson.core:jackson-databind:2.21.0',
   'com.fasterxml.jackson.core:jackson-core:2.21.0',
@@ -17,7 +17,7 @@ const LIBRARIES = [
 const TIMEOUT_MS = 2 * 60_000;
 const MAX_OUTPUT_BYTES = 1024 * 1024 * 1024;
 
-/** A frame to decode: header and body, without the size before them. */
+/** A frame to decode: the header and body, without the size prefix. */
 export interface OracleFrame {
   readonly side: 'request' | 'response';
   readonly apiKey: number;
@@ -25,20 +25,20 @@ export interface OracleFrame {
   readonly bytes: Uint8Array;
 }
 
-/** What Kafka makes of a frame: its JSON and the bytes it left over, or why it refuses the frame. */
+/** Kafka's result for a frame: the header and body as JSON and the number of unread bytes, or the error with which it was rejected. */
 export type OracleAnswer = { readonly header: unknown; readonly body: unknown; readonly remaining: number } | { readonly error: string };
 
-/** Kafka's own names of codes, each by the code in decimal. */
+/** Kafka's own names for numeric codes, keyed by the code in decimal. */
 export type OracleFacts = Readonly<
   Record<'errors' | 'resourceTypes' | 'configSources' | 'configTypes' | 'configOperations', Readonly<Record<string, string>>>
 >;
 
-/** Why Kafka's classes can't be asked here, or null. */
+/** Returns the reason why Kafka's classes cannot be run on this machine, or null if they can. */
 export function whyNoOracle(...releases: readonly string[]): string | null {
   return whyMissing('javac') ?? whyNoJar(...releases.map(kafkaClients), ...LIBRARIES);
 }
 
-/** What the message classes of a release make of `frames`, in their order, asked in one run of Java (17 or later). */
+/** Decodes `frames` with the message classes of a Kafka release, in one Java process (17 or later). The results keep their order. */
 export function decodeWithKafka(release: string, frames: readonly OracleFrame[]): OracleAnswer[] {
   const lines = frames.map(({ side, apiKey, version, bytes }) => `${side} ${apiKey} ${version} ${Buffer.from(bytes).toString('hex')}\n`);
   return run(release, 'decode', lines.join('')).map((line): OracleAnswer => JSON.parse(line));
@@ -50,20 +50,23 @@ export interface OracleBody extends Omit<OracleFrame, 'bytes'> {
 }
 
 /**
- * The frames that the message classes of a release make of `bodies`, in their order: header (client id `adm`, correlation id 0) and body,
- * without the size.
+ * Encodes `bodies` with the message classes of a Kafka release and returns the frames in the same order. Each frame has a header (client id
+ * `adm`, correlation id 0) and a body, but no size prefix.
  */
 export function encodeWithKafka(release: string, bodies: readonly OracleBody[]): Uint8Array[] {
   const lines = bodies.map(({ side, apiKey, version, body }) => `${side} ${apiKey} ${version} ${JSON.stringify(body)}\n`);
   return run(release, 'encode', lines.join('')).map((line) => Buffer.from((JSON.parse(line) as { frame: string }).frame, 'hex'));
 }
 
-/** The names of codes that a release has. */
+/** Returns the names of the numeric codes that a Kafka release defines. */
 export function kafkaFacts(release: string): OracleFacts {
   return JSON.parse(run(release, 'facts', '')[0] as string);
 }
 
-/** The jars of a release, and the program compiled against them: compiling takes longer than most runs. */
+/**
+ * Returns the class path: the jars of a release and the oracle program compiled against them. The compiled program is cached, because
+ * compiling takes longer than most runs.
+ */
 function classPath(release: string): string {
   const jars = [kafkaClients(release), ...LIBRARIES].map(mavenJar).join(delimiter);
   const hash = createHash('sha256').update(jars).update(readFileSync(PROGRAM)).digest('hex');

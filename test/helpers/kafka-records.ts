@@ -9,7 +9,7 @@ import { bodyValue, type StructValue, type Value } from '../../src/protocol/deco
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 
-/** A frame that Kafka's own classes wrote, and what they read in it; bytes are in base64. */
+/** A frame encoded by Kafka's own classes, and the body that they decode from it. Byte fields in the body are in base64. */
 export interface KafkaFrame {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -18,7 +18,7 @@ export interface KafkaFrame {
   readonly body: StructValue;
 }
 
-/** Frames with every format of batches, every compression, and every record that Kafka itself writes. */
+/** Frames that cover every record batch format, every compression codec, and every type of record that Kafka itself writes. */
 export const kafkaFrames: readonly KafkaFrame[] = readFileSync(join('test', 'data', 'kafka-records.ndjson'), 'utf8')
   .trimEnd()
   .split('\n')
@@ -27,7 +27,7 @@ export const kafkaFrames: readonly KafkaFrame[] = readFileSync(join('test', 'dat
 const schemas = new Schemas();
 schemas.add(messages);
 
-/** What is printed of a frame's body, as an object and as text. */
+/** Decodes a frame and returns its body both as an object and as printed JSON text. */
 export function printedRecords({ apiKey, apiVersion, side }: KafkaFrame, frame: Uint8Array, shown: RecordsShown) {
   const plan = schemas.plan(apiKey, apiVersion, side);
   if (plan === null) throw new Error(`no schema of API ${apiKey} version ${apiVersion}`);
@@ -39,9 +39,9 @@ export function printedRecords({ apiKey, apiVersion, side }: KafkaFrame, frame: 
   return { decoded, value, text: Buffer.from(out.view()).toString() };
 }
 
-/** The printed value in Kafka's form: contents of records in base64, and without names of codes and topics. */
+/** Converts a printed value to Kafka's JSON form: record contents are in base64, and the added names of codes and topics are removed. */
 export function inKafkasForm(value: Value, isHeader = false): Value {
-  // As JSON.parse reads the longest numbers.
+  // Round large integers in the same way as JSON.parse.
   if (typeof value === 'bigint') return Number(value);
   if (Array.isArray(value)) return value.map((element) => inKafkasForm(element, isHeader));
   if (typeof value !== 'object' || value === null) return value;
@@ -49,7 +49,7 @@ export function inKafkasForm(value: Value, isHeader = false): Value {
   const members = Object.entries(value).flatMap(([name, member]): [string, Value][] => {
     const base = name.replace(/Name$/, '');
     if (name.endsWith('Encoding') || (base !== name && (base in value || `${base}Code` in value))) return [];
-    // Keys of headers are text in Kafka's JSON too.
+    // Header keys are not converted, because they are text in Kafka's JSON too.
     const isContent = (isRecord && (name === 'key' || name === 'value')) || (isHeader && name === 'value');
     const isText = isContent && typeof member === 'string' && value[`${name}Encoding`] === undefined;
     return [[name, isText ? Buffer.from(member).toString('base64') : inKafkasForm(member, isRecord && name === 'headers')]];

@@ -3,7 +3,7 @@ import { Flag } from './packets.ts';
 import { PcapngWriter } from './pcapng.ts';
 
 const FIRST_MICROS = 1_700_000_000_000_000;
-/** Ethernet, IPv4 and TCP without options. */
+/** The size of the Ethernet, IPv4 and TCP headers, without options. */
 const HEADER_BYTES = 54;
 const BLOCK_HEAD_BYTES = 28;
 const SEGMENT_BYTES = 65_000;
@@ -19,19 +19,19 @@ interface Segment {
   readonly ack: number;
   readonly flags: number;
   readonly payload: Uint8Array;
-  /** Further bytes of payload, which the snapshot length cut off. */
+  /** The number of further payload bytes that were sent but truncated by the snapshot length. */
   readonly cutBytes: number;
 }
 
-/** Writes a pcapng quickly enough for hundreds of thousands of packets. Checksums are 0, as with offloading. */
+/** Writes a pcapng capture, fast enough for hundreds of thousands of packets. Checksums are 0, as with checksum offloading. */
 export class LongCapture {
-  /** Time of the latest packet since the beginning. Each packet adds one. */
+  /** The time of the latest packet, in microseconds since the start of the capture. Each packet advances it by one. */
   micros = 0;
   readonly #writer = new PcapngWriter();
   #blocks: Uint8Array[] = [this.#writer.section(), this.#writer.interface()];
   #connections = 0;
 
-  /** A connection from client host number `host`, whose handshake isn't sent yet. Each has sequence numbers of its own. */
+  /** Creates a connection from client host number `host`, without sending the handshake. Each has different sequence numbers. */
   link(host = 1, port = 1024 + (this.#connections % 60_000)): Link {
     const serial = ++this.#connections;
     return new Link(this, [0x0a010000 + host, port], [serial * 1_000_003, serial * 7_000_003]);
@@ -52,25 +52,25 @@ export class LongCapture {
     this.#blocks.push(block);
   }
 
-  /** A Decryption Secrets Block. */
+  /** Appends a Decryption Secrets Block that contains a TLS key log. */
   secrets(keyLog: string): void {
     const bytes = Buffer.from(keyLog);
     this.#blocks.push(this.#writer.block(10, [...this.#writer.words(0x544c534b, bytes.length), ...bytes]));
   }
 
-  /** What was written since the last call. */
+  /** Returns the bytes written since the previous call. */
   take(): Buffer {
     return Buffer.concat(this.#blocks.splice(0));
   }
 }
 
-/** One connection to 10.0.0.1:9092. Direction 0 is the client's. */
+/** One connection to 10.0.0.1:9092. Direction 0 is from the client to the server. */
 export class Link {
-  /** The next sequence number of each direction, not wrapped. */
+  /** The next sequence number of each direction, not yet reduced modulo 2^32. */
   readonly next: [number, number];
-  /** The endpoints that each direction's packets name. */
+  /** The source and destination written into the packets of each direction. */
   readonly routes: [[from: Endpoint, to: Endpoint], [from: Endpoint, to: Endpoint]];
-  /** A direction whose packets the capture lacks. */
+  /** A direction whose packets are omitted from the capture. */
   unseen: Direction | null = null;
   readonly #capture: LongCapture;
 
@@ -97,13 +97,13 @@ export class Link {
     return this;
   }
 
-  /** Sends bytes of which the capture has only the packet headers: a gigabyte takes 1.5 MB. */
+  /** Sends `length` bytes but captures only the packet headers, so a gigabyte of traffic takes 1.5 MB of capture. */
   sendCut(direction: Direction, length: number): this {
     for (let left = length; left > 0; left -= SEGMENT_BYTES) this.packet(direction, Flag.ack, NOTHING, Math.min(left, SEGMENT_BYTES));
     return this;
   }
 
-  /** Sends bytes at an earlier sequence number. */
+  /** Sends bytes at the given sequence number, as a retransmission does, without changing the next sequence number. */
   sendAt(direction: Direction, seq: number, bytes: Uint8Array): this {
     const next = this.next[direction];
     this.next[direction] = seq;
@@ -121,7 +121,7 @@ export class Link {
   }
 }
 
-/** The capture that `write` makes. */
+/** Returns the bytes of the capture that `write` builds. */
 export function longCapture(write: (capture: LongCapture) => void): Buffer {
   const capture = new LongCapture();
   write(capture);

@@ -6,12 +6,12 @@ import { TOOL_CACHE } from './tool-cache.ts';
 const CACHE = join(TOOL_CACHE, 'jars');
 const FETCH_TIMEOUT_MS = 5 * 60_000;
 
-/** Why `command` (`mvn`, `java`) can't be used here, or null. */
+/** Returns the reason why `command` (such as `mvn` or `java`) cannot be run on this machine, or null if it can. */
 export function whyMissing(command: string): string | null {
   return spawnSync(command, ['-version'], { stdio: 'ignore' }).error === undefined ? null : `${command} isn't installed`;
 }
 
-/** Why these jars can't be had here, or null where all are cached or Maven is there to fetch them. */
+/** Returns the reason why these jars are unavailable, or null if all are cached or Maven is installed to download them. */
 export function whyNoJar(...coordinates: readonly string[]): string | null {
   return coordinates.every((jar) => existsSync(pathOf(jar))) ? null : whyMissing('mvn');
 }
@@ -22,15 +22,15 @@ function pathOf(coordinates: string): string {
 }
 
 /**
- * Path of the jar of `coordinates` (`group:artifact:version`): the cached one, or fetched by Maven. Throws with Maven's words if it can't
- * be had.
+ * Returns the path of the jar for `coordinates` (`group:artifact:version`), and downloads it with Maven unless it is cached. Throws an
+ * error with Maven's output if the download fails.
  */
 export function mavenJar(coordinates: string): string {
   const path = pathOf(coordinates);
   const name = basename(path);
   if (existsSync(path)) return path;
   mkdirSync(CACHE, { recursive: true });
-  // Test files run side by side: each fetches into a folder of its own and the whole jar is put in place at once.
+  // Test files run in parallel, so each downloads into its own folder and then moves the complete jar into place atomically.
   const partial = mkdtempSync(join(CACHE, 'partial-'));
   try {
     const result = spawnSync('mvn', ['-q', '-B', 'dependency:copy', `-Dartifact=${coordinates}`, `-DoutputDirectory=${partial}`], {

@@ -4,7 +4,7 @@ import { hasVersion } from '../../src/protocol/schema/versions.ts';
 
 const MAX_ELEMENTS = 3;
 
-/** Any body of a message in one version, in the JSON that Kafka's converters read and print. Records are any bytes. */
+/** Generates random bodies of a message version, in the JSON form of Kafka's converters. `records` fields contain random bytes. */
 export function arbitraryBody(definition: MessageDefinition, version: number): fc.Arbitrary<unknown> {
   const struct = (fields: readonly FieldDefinition[]): fc.Arbitrary<unknown> => {
     const present = fields.filter((field) => hasVersion(field.versions, version));
@@ -42,7 +42,7 @@ function primitive(type: string): fc.Arbitrary<unknown> {
     case 'int64':
       return fc.maxSafeInteger();
     case 'float64':
-      // Kafka's reader refuses a number without a fraction.
+      // Kafka's JSON reader rejects a float64 value that has no fractional part.
       return fc.integer().map((whole) => whole + 0.5);
     case 'uuid':
       return bytes(16, 16).map((content) => content.toString('base64url'));

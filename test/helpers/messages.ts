@@ -6,33 +6,33 @@ import { type EncodableStruct, type RawTag, rawTags } from '../../src/protocol/e
 import { Kind, type MessagePlan, type PlanNode } from '../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 
-/** The plan of a message that has one; throws otherwise. */
+/** Returns the decoding plan for a message version. Throws if there is none. */
 export function planOf(apiKey: number, version: number, side: MessagePlan['side'], schemas = new Schemas()): MessagePlan {
   const plan = schemas.plan(apiKey, version, side);
   if (plan === null) throw new Error(`no plan for ${side} ${apiKey} version ${version}`);
   return plan;
 }
 
-/** Decodes the bytes that a hexadecimal text says; spaces are left out. */
+/** Decodes a frame given in hexadecimal. Whitespace is ignored. */
 export function decodeHex(plan: MessagePlan, hex: string): Decoded {
   const bytes = Uint8Array.from(Buffer.from(hex.replaceAll(/\s/g, ''), 'hex'));
   return decodeFrame(plan, bytes, 0, bytes.length);
 }
 
-/** A frame: the size prefix of what the text says, and that. */
+/** Adds the size prefix to frame content given in hexadecimal, and returns the frame in hexadecimal. */
 export function frameHex(hex: string): string {
   const plain = hex.replaceAll(/\s/g, '');
   return (plain.length / 2).toString(16).padStart(8, '0') + plain;
 }
 
-/** Texts with what is hard about them: quotes, controls, bidi, marks, other planes. */
+/** Generates strings, including difficult ones: quotes, control and bidi characters, byte order marks, and characters beyond the BMP. */
 const text = fc.oneof(
   fc.string({ maxLength: 12 }),
   fc.string({ unit: 'binary', maxLength: 6 }),
   fc.constantFrom('', '"\\', '\u001b[2J', '\u0000', '\u007f\u0085', '\u202e\u2066', '\ufeff\u2028', 'é日💩', 'x'.repeat(200)),
 );
 
-/** Any value of a node as `bodyValue` would give it, without the names of codes. */
+/** Generates random values for a node, in the form that `bodyValue` returns but without the members that name numeric codes. */
 export function arbitraryValue(node: PlanNode): fc.Arbitrary<Value> {
   const value = arbitraryNonNull(node);
   return node.nullable ? fc.option(value, { nil: null, freq: 4 }) : value;
@@ -72,7 +72,7 @@ function arbitraryNonNull(node: PlanNode): fc.Arbitrary<Value> {
   }
 }
 
-/** Any value of a struct; `tags` gives the tagged fields that its schema doesn't know. */
+/** Generates random values for a struct. Each tagged field that the schema defines may be present or absent. */
 export function arbitraryStruct(node: PlanNode): fc.Arbitrary<EncodableStruct> {
   const members: Record<string, fc.Arbitrary<Value>> = {};
   const tagged: string[] = [];
@@ -87,13 +87,13 @@ export function arbitraryStruct(node: PlanNode): fc.Arbitrary<EncodableStruct> {
   return fc.record(members, { requiredKeys: required, noNullPrototype: true });
 }
 
-/** Tagged fields with tags that no message of Kafka knows. */
+/** Generates tagged fields with tag numbers that no Kafka message defines. */
 export const arbitraryRawTags: fc.Arbitrary<RawTag[]> = fc.uniqueArray(
   fc.record({ tag: fc.integer({ min: 100, max: 2 ** 31 - 1 }), content: fc.uint8Array({ maxLength: 200 }) }),
   { selector: ({ tag }) => tag, maxLength: 3 },
 );
 
-/** The struct and all below it with these tagged fields added, where the version is flexible. */
+/** Copies a struct and adds the tagged fields to it and to every nested struct. Only flexible versions encode them. */
 export function withRawTags(value: EncodableStruct, tags: readonly RawTag[]): EncodableStruct {
   const copy: EncodableStruct = {};
   for (const [name, member] of Object.entries(value)) copy[name] = withTagsInside(member, tags);
@@ -106,7 +106,7 @@ function withTagsInside(value: Value, tags: readonly RawTag[]): Value {
   return typeof value === 'object' && value !== null ? withRawTags(value, tags) : value;
 }
 
-/** The body without the names of codes and without the marks of redaction. */
+/** Returns the body without the members that name numeric codes, such as `errorName`. */
 export function withoutNames(value: Value, plan: MessagePlan): Value {
   const names = new Set(plan.nodes.map((node) => node.nameMember));
   const strip = (inner: Value): Value => {
@@ -122,8 +122,8 @@ export function withoutNames(value: Value, plan: MessagePlan): Value {
 }
 
 /**
- * What is wrong with a tape's spans: children lie within their parent, in order, and between them lie only the lengths, markers and tags of
- * the parent. Null if nothing is.
+ * Checks the byte ranges on the tape (the flat list of decoded fields). Children must lie inside their parent and in order, the fields of a
+ * struct must be contiguous, and leaf fields must not overlap. Returns the first violation, or null.
  */
 export function spanProblem(decoded: Decoded): string | null {
   const { tape, tapeLength, plan } = decoded;

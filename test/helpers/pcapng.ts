@@ -6,7 +6,7 @@ export class PcapngWriter {
     this.#littleEndian = littleEndian;
   }
 
-  /** The value as an integer of `size` bytes in the section's order. */
+  /** Encodes the value as an integer of `size` bytes in the byte order of the section. */
   integer(value: number | bigint, size: number): number[] {
     const bytes = Array.from({ length: size }, (_, index) => Number((BigInt.asUintN(64, BigInt(value)) >> BigInt(8 * index)) & 0xffn));
     return this.#littleEndian ? bytes : bytes.reverse();
@@ -16,7 +16,7 @@ export class PcapngWriter {
     return values.flatMap((value) => this.integer(value, 4));
   }
 
-  /** A block of any type, its body padded. */
+  /** Builds a block of any type and pads its body to a multiple of 4 bytes. */
   block(type: number, body: readonly number[]): Uint8Array {
     const padded = [...body, ...new Array((4 - (body.length % 4)) % 4).fill(0)];
     return Uint8Array.from([...this.words(type, padded.length + 12), ...padded, ...this.words(padded.length + 12)]);

@@ -1,6 +1,6 @@
 import { type DiagnosticRecord, type DissectSettings, dissect, type ExchangeRecord, type GivenCapture } from '../../src/index.ts';
 
-/** All that `dissect()` gives and reports. */
+/** Collects all exchanges and diagnostics from `dissect()`, and the distinct diagnostic codes. */
 export async function readAll(captures: GivenCapture | readonly GivenCapture[], settings: DissectSettings = {}) {
   const exchanges: ExchangeRecord[] = [];
   const diagnostics: DiagnosticRecord[] = [];

@@ -1,12 +1,12 @@
 import { crc32c } from '../../src/base/wire/crc32c.ts';
 
-/** A record of a batch; both may be null. */
+/** A record in a batch. Its key and its value may each be null. */
 export interface PlainRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
 }
 
-/** A batch of magic 2 without compression (Kafka's documentation, "Record Batch"), in base64 as `encodeFrame` takes it. */
+/** Builds an uncompressed record batch with magic 2 (Kafka's documentation, "Record Batch"), in base64 as `encodeFrame` expects. */
 export function recordBatch(baseOffset: number, timestamp: number, records: readonly PlainRecord[]): string {
   const bodies = records.map(({ key, value }, index) => {
     const body = Buffer.from([0, 0, ...varint(index), ...field(key), ...field(value), 0]);
@@ -25,7 +25,7 @@ export function recordBatch(baseOffset: number, timestamp: number, records: read
   return batch.toString('base64');
 }
 
-/** A ConfigRecord of the metadata log; a null value takes the config back. */
+/** Builds a ConfigRecord of the KRaft metadata log. A null value deletes the config. */
 export function configRecord(resourceType: number, resourceName: string, name: string, value: string | null): PlainRecord {
   const text = (content: string) => [content.length + 1, ...Buffer.from(content)];
   // Frame version 1, type 4, version 0; no tagged fields.
@@ -39,7 +39,7 @@ function field(bytes: Uint8Array | null): number[] {
   return bytes === null ? varint(-1) : [...varint(bytes.length), ...bytes];
 }
 
-/** A signed varint in zigzag. */
+/** Encodes a signed integer as a zigzag varint. */
 function varint(value: number): number[] {
   const bytes: number[] = [];
   let rest = value < 0 ? -2 * value - 1 : 2 * value;

@@ -1,7 +1,7 @@
 import { goldenFrames } from './golden-frames.ts';
 import { type Conversation, type PcapOptions, pcapFile, tcpConversation } from './packets.ts';
 
-/** Offset of the correlation id in a request's frame and in a response's. */
+/** The offset of the correlation id in a request frame and in a response frame. */
 const CORRELATION_OFFSETS = { request: 8, response: 4 } as const;
 
 type Message = Conversation['messages'][number];
@@ -15,7 +15,7 @@ export function sampleFrame(side: 'request' | 'response', correlationId: number)
   return bytes;
 }
 
-/** Requests and their responses, in turn, with ids from 1. */
+/** Returns alternating requests and responses, with correlation ids starting at 1. */
 export function sampleMessages(exchanges: number): Message[] {
   return Array.from({ length: exchanges }, (_, index): Message[] => [
     { from: 'client', bytes: sampleFrame('request', index + 1) },
@@ -23,14 +23,14 @@ export function sampleMessages(exchanges: number): Message[] {
   ]).flat();
 }
 
-/** A capture of one whole connection with so many exchanges of DescribeConfigs, from 192.0.2.1:51234 to 192.0.2.2:9092. */
+/** Builds a capture of one complete connection from 192.0.2.1:51234 to 192.0.2.2:9092 with that many DescribeConfigs exchanges. */
 export function sampleCapture(exchanges: number, options: PcapOptions = {}): Uint8Array {
   return pcapFile(tcpConversation({ messages: sampleMessages(exchanges) }), options);
 }
 
 /**
- * The same where a host redirects the connection, as for the sidecar of a service mesh: requests go to 127.0.0.1:15001, and answers come from
- * 192.0.2.2:9092.
+ * Like {@link sampleCapture}, but the host redirects the connection, as it does for a service mesh sidecar. Requests go to 127.0.0.1:15001,
+ * and responses come from 192.0.2.2:9092.
  */
 export function redirectedCapture(exchanges: number): Uint8Array {
   const messages = sampleMessages(exchanges);
@@ -40,7 +40,7 @@ export function redirectedCapture(exchanges: number): Uint8Array {
   return pcapFile(sent.map((frame, index) => (isFromClient(frame) ? frame : (asked[index] as Uint8Array))));
 }
 
-/** A capture that ends before the last request was answered, with its connection still open. */
+/** Builds a capture that ends before the response to the last request, with the connection still open. */
 export function openCapture(exchanges: number): Uint8Array {
   return pcapFile(tcpConversation({ messages: sampleMessages(exchanges).slice(0, -1), close: false }));
 }

@@ -6,37 +6,47 @@ import { Reassembler, type ReassemblerLimits } from '../../src/pipeline/tcp/reas
 import type { StreamSink, TcpConnection } from '../../src/pipeline/tcp/stream-sink.ts';
 import { packetOf } from './packets.ts';
 
-/** Initial sequence numbers of the two sides; rows count from them. */
+/** Options for running rows of segments. The sequence numbers in the rows are relative to `clientIsn` and `serverIsn`. */
 export interface TableOptions {
   analyzer?: TcpAnalyzer;
   clientIsn?: number;
   serverIsn?: number;
   limits?: Partial<ReassemblerLimits>;
-  /** What checksums say where a row doesn't tell. */
+  /** The checksum state of the segments whose rows are not marked `bad`. The default is a correct checksum. */
   checksum?: Checksum;
-  /** Bytes nobody looks at. */
+  /** If false, the sink reports that it does not need any payload bytes. */
   wants?: boolean;
-  /** The only bytes of each direction that are wanted: offsets, half-open. */
+  /** The only range of each direction that the sink needs, as half-open stream offsets. Overrides `wants`. */
   wanted?: readonly [from: number, to: number];
-  /** The sink ignores the connection once this was passed on. */
+  /** The sink ignores the connection once it has received this text. */
   ignoreAfter?: string;
 }
 
 /**
- * Runs rows of segments through a reassembler and tells what came out, as rows.
+ * Runs TCP segments, written as rows of text, through a reassembler and returns its output as a list of events.
  *
- * A row: `>` from the client or `<` from the server, the sequence number relative to the ISN, then in any order: the payload (lower case
- * letters, or `x*100`), flags in capitals, `ack=N` (without it, the end of what the other side sent so far), `noack`, `cut=N` (payload bytes captured), `bad`
- * (wrong checksum), `t=N` (seconds; without it a millisecond after the row before), `port=N` (another client), `host=N` (another address of the server), `file=N`, `isn=N` (changes the
- * sender's ISN from here on).
+ * A row starts with `>` (from the client) or `<` (from the server) and the sequence number relative to the initial sequence number (ISN).
+ * These words may follow in any order:
+ * - the payload in lower-case letters, where `x*100` repeats `x` 100 times
+ * - TCP flags in capitals
+ * - `ack=N`: the relative acknowledgment number; the default is the end of what the other side has sent so far
+ * - `noack`: the ACK flag is not set
+ * - `cut=N`: only N bytes of the payload are captured
+ * - `bad`: the checksum is wrong
+ * - `t=N`: the time in seconds; the default is a millisecond after the previous row
+ * - `port=N`: the client's port
+ * - `host=N`: the server's address
+ * - `file=N`: the index of the capture file
+ * - `isn=N`: changes the sender's ISN from this row on
  *
- * What comes out: `>abc` bytes in one row a run, `>gap 3`, `>snaplen 3`, `>conflict 3`, `>end`, `closed`, each led by `#stream` where it isn't 0.
+ * Events look like `>abc` (data, with consecutive deliveries merged), `>gap 3`, `>snaplen 3`, `>conflict 3`, `>end` and `closed`. The
+ * events of a stream other than 0 start with `#` and the stream number.
  */
 export function reassemble(rows: readonly string[], options: TableOptions = {}): string[] {
   return run(rows, options).events;
 }
 
-/** The same, with diagnostics, the packets of each event, and the reassembler. */
+/** Like {@link reassemble}, but also returns the diagnostics, the packet number of each event, and the reassembler. */
 export function run(rows: readonly string[], options: TableOptions = {}) {
   const recorder = new Recorder(options);
   const diagnostics: Diagnostic[] = [];
@@ -50,7 +60,7 @@ export function run(rows: readonly string[], options: TableOptions = {}) {
   for (const row of rows) {
     const segment = parser.parse(row);
     reassembler.segment(segment);
-    // The bytes are borrowed: whoever kept them sees this.
+    // The buffer is valid only during the call. Overwriting it exposes code that kept a reference.
     segment.bytes.fill(0x21);
     recorder.afterRow();
   }
@@ -66,7 +76,7 @@ class Recorder {
   readonly packets: number[] = [];
   /** How many events there were after each row. */
   readonly eventsAfter: number[] = [];
-  /** What each sink read of its connection's end when it was closed: `server reset 7`, with the packet number. */
+  /** How each connection had ended when its sink was closed, such as `server reset 7` (7 is the packet number), or null. */
   readonly ends: (string | null)[] = [];
   readonly #options: TableOptions;
   #passed = '';

@@ -2,28 +2,36 @@ import { bigEndian, type CapturedPacket, ethernet, Flag, ipv4, ipv6, pcapFile, t
 
 export interface ScriptOptions {
   readonly timestamps?: boolean;
-  /** If true, SYNs permit SACK too. */
+  /** If true, SYNs carry the SACK-permitted option. If false, the word `sack=N` in rows is ignored. */
   readonly sack?: boolean;
   readonly ipv6?: boolean;
   readonly snaplen?: number;
-  /** How often each packet is recorded, as by `tcpdump -i any`. */
+  /** How many times each packet is recorded. `tcpdump -i any` can record a packet once per interface. */
   readonly copies?: number;
   readonly clockMillis?: number;
   readonly serverPort?: number;
 }
 
-/** Both wrap within the first kilobytes. */
+/** The initial sequence numbers, chosen so that they cross 2^31 (client) and 2^32 (server) within the first kilobytes. */
 const ISN = { '>': 0x7fff_ff00, '<': 0xffff_ff00 };
 const ECE = 0x40;
 const ROUTER = 254;
 const FIRST_SECOND = 1_700_000_000;
 
 /**
- * Packets of TCP connections to one server, from rows in any order: `MILLIS > BYTES` from the client, `MILLIS < BYTES` from the server.
- *
- * Further words: flags in capitals, `unseen` (sent, but not captured), `back=N` (begins N bytes before the sender's next), `lacks=N`
- * (acknowledges all but N bytes), `sack=N` (the last N bytes), `echo=MILLIS` (else the peer's last data), `win=N`, `ttl=N`, and the
- * client's `host=N` and `port=N`, the server's host `to=N`, `mss=N` and `scale=N` of a SYN, and `icmp=MTU` (a router refuses the packet).
+ * Builds the packets of TCP connections from rows of text, which are sorted by time. `MILLIS > BYTES` is a segment from the client, and
+ * `MILLIS < BYTES` is a segment from the server. These words may follow:
+ * - TCP flags in capitals
+ * - `unseen`: the segment is sent but not captured
+ * - `back=N`: the segment starts N bytes before the sender's next sequence number, as a retransmission does
+ * - `lacks=N`: acknowledges all but the last N bytes that the peer has sent
+ * - `sack=N`: selectively acknowledges the last N bytes that the peer has sent
+ * - `echo=MILLIS`: the echoed timestamp; the default is the time of the peer's last data or SYN
+ * - `win=N` and `ttl=N`: the receive window and the IP time to live
+ * - `host=N` and `port=N`: the client's host number and port
+ * - `to=N`: the server's host number
+ * - `mss=N` and `scale=N`: the maximum segment size and window scale options of a SYN
+ * - `icmp=MTU`: a router replies with an ICMP error saying that the packet exceeds this MTU
  */
 export function scriptedPackets(rows: readonly string[], options: ScriptOptions = {}): CapturedPacket[] {
   const ends = new Map<string, { next: number; sentAt: number; id: number }>();
@@ -77,7 +85,7 @@ export function scripted(rows: readonly string[], options: ScriptOptions = {}): 
   return pcapFile(scriptedPackets(rows, options), options);
 }
 
-/** Rows again and again, `periodMillis` apart. */
+/** Calls `rowsAt` for `count` start times, `periodMillis` apart, and concatenates the rows. */
 export function repeated(count: number, periodMillis: number, rowsAt: (millis: number) => readonly string[]): string[] {
   return Array.from({ length: count }, (_, index) => rowsAt(index * periodMillis)).flat();
 }
@@ -101,7 +109,10 @@ function addressOf(host: number, options: ScriptOptions): string {
   return options.ipv6 ? `2001:db8::${host}` : `10.0.${host >> 8}.${host & 255}`;
 }
 
-/** A router's answer, which quotes the IP header and eight bytes more: the least that RFC 792 asks for. */
+/**
+ * Builds a router's ICMP "fragmentation needed" or ICMPv6 "packet too big" message. It quotes the IP header and the next eight bytes, the
+ * minimum that RFC 792 requires.
+ */
 function tooBig(packet: Uint8Array, sender: number, mtu: number, options: ScriptOptions): Uint8Array {
   const ends = { source: addressOf(ROUTER, options), destination: addressOf(sender, options) };
   const message = Uint8Array.of(

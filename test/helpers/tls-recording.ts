@@ -4,21 +4,22 @@ import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, TLSSocket as ServerSocket, type TLSSocket, type TLSSocketOptions } from 'node:tls';
 import type { Direction } from '../../src/pipeline/tcp/stream-sink.ts';
 
-// Made for these tests: `openssl req -x509 -newkey rsa:2048 -nodes -days 36500 -subj /C=CH/O=Example/CN=broker.example`, and for the client `ec`.
+// Test keys, generated with `openssl req -x509 -newkey rsa:2048 -nodes -days 36500 -subj /C=CH/O=Example/CN=broker.example`. The client's
+// key was generated with the key type `ec`.
 const pem = (name: string) => readFileSync(`test/data/tls/${name}.pem`, 'utf8');
 export const rsa = { key: pem('rsa.key'), cert: pem('rsa.cert') };
 export const ecdsa = { key: pem('ecdsa.key'), cert: pem('ecdsa.cert') };
 
-/** What went over the wire of a TLS connection that Node's own OpenSSL made, and what was in it. */
+/** A recording of a TLS connection made with Node's OpenSSL: the bytes on the wire, the key log and the negotiated parameters. */
 export interface TlsRecording {
   readonly sent: readonly { readonly direction: Direction; readonly bytes: Buffer }[];
   readonly keyLog: string;
-  /** As IANA names it. */
+  /** The IANA name of the cipher suite. */
   readonly suite: string;
   readonly version: string;
 }
 
-/** What a test says over a connection: each text by one side, once the other has taken the one before. */
+/** The messages to send over a connection. Each is sent after the previous one has been received completely. */
 export type Conversation = readonly { readonly from: Direction; readonly content: Buffer }[];
 
 interface Sides {
@@ -26,14 +27,14 @@ interface Sides {
   readonly server?: TLSSocketOptions;
 }
 
-/** Has OpenSSL speak TLS within this process, direction 0 being the client's. */
+/** Runs a TLS client and server in this process and records their connection. Direction 0 is from the client to the server. */
 export async function recordTls(conversation: Conversation, { client = {}, server = {} }: Sides = {}): Promise<TlsRecording> {
   const sent: { direction: Direction; bytes: Buffer }[] = [];
   const [clientEnd, serverEnd] = pipe((direction, bytes) => sent.push({ direction, bytes: Buffer.from(bytes) }));
   const keyLog: string[] = [];
   const serverSocket = new ServerSocket(serverEnd, { isServer: true, ...rsa, ...server });
   const clientSocket = connect({ socket: clientEnd, rejectUnauthorized: false, servername: 'broker.example', ...client });
-  // An error in the middle of the conversation rejects `say`; one after it doesn't matter.
+  // An error during the conversation makes `say` reject. Errors after the conversation are ignored.
   for (const socket of [clientSocket, serverSocket]) socket.on('error', () => {});
   clientSocket.on('keylog', (line: Buffer) => keyLog.push(line.toString()));
   try {
@@ -63,7 +64,7 @@ async function say(from: TLSSocket, to: TLSSocket, content: Buffer): Promise<voi
   await taken;
 }
 
-/** Two ends of a wire that tells what passes. */
+/** Creates two connected in-memory streams, and calls `passes` for every chunk written to either of them. */
 function pipe(passes: (direction: Direction, bytes: Buffer) => void): [Duplex, Duplex] {
   const ends = ([0, 1] as const).map(
     (direction) =>

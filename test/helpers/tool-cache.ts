@@ -3,13 +3,13 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 
-/** Where fetched tools stay between runs: outside node_modules, which `npm ci` empties. */
+/** The folder in which downloaded tools are kept between runs. It is outside node_modules, which `npm ci` empties. */
 export const TOOL_CACHE = resolve(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'kafka-dissect-tests');
 const FETCH_TIMEOUT_MS = 5 * 60_000;
 
 /**
- * Path of the folder of this name in the cache, filled by `fill` the first time. Test files run side by side: each fills a folder of its own
- * and the whole folder is put in place at once. What `fill` throws leaves nothing behind.
+ * Returns the path of the cache folder `name`, and calls `fill` to populate it if it does not exist. Test files run in parallel, so each
+ * fills its own temporary folder, which is then renamed atomically. If `fill` throws, the temporary folder is removed.
  */
 export function cachedFolder(name: string, fill: (partial: string) => void): string {
   const folder = join(TOOL_CACHE, name);
@@ -25,7 +25,10 @@ export function cachedFolder(name: string, fill: (partial: string) => void): str
   return folder;
 }
 
-/** Path of a Python that has these packages (`name==version`), kept under `name`. Its `bin` holds their scripts, to be run by that Python. */
+/**
+ * Returns the interpreter of a Python virtual environment with these packages (`name==version`), cached under `name`. The packages' scripts
+ * are in the same `bin` folder and must be run with that interpreter.
+ */
 export function pythonWith(name: string, ...requirements: readonly string[]): string {
   const folder = cachedFolder(name, (partial) => {
     execute('python3', ['-m', 'venv', partial]);
@@ -34,7 +37,7 @@ export function pythonWith(name: string, ...requirements: readonly string[]): st
   return join(folder, 'bin', 'python');
 }
 
-/** Runs a program to its end; throws with its words where that isn't a good one. */
+/** Runs a program to completion. Throws an error with its output unless it exits with status 0. */
 export function execute(command: string, words: readonly string[], cwd?: string): void {
   const result = spawnSync(command, words, { cwd, encoding: 'utf8', timeout: FETCH_TIMEOUT_MS });
   if (result.status !== 0) throw new Error(`${command} ${words.join(' ')} failed: ${result.error ?? ''}${result.stdout}${result.stderr}`);

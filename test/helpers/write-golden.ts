@@ -6,8 +6,8 @@ import { withLimitsTable } from '../docs/limits-table.ts';
 import { goldenRuns } from './golden-captures.ts';
 import { runCli } from './run-cli.ts';
 
-// Writes what is generated, to be reviewed as a diff: what kafka-dissect prints of captures/ into test/golden/captures, the limits into
-// docs/limits.md, the pages of findings, diagnostics and errors, and the manual page.
+// Regenerates the generated files, whose changes are then reviewed as a diff: the output for captures/ in test/golden/captures, the table
+// in docs/limits.md, the reference pages for findings, diagnostics and errors, and the manual page.
 for (const { path, words } of goldenRuns()) {
   const { code, stdout, stderr } = await runCli(words);
   if (code !== 0) throw new Error(`kafka-dissect ${words.join(' ')} ended with ${code}: ${stderr}`);

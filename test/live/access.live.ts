@@ -18,7 +18,7 @@ const PRINCIPAL = `User:${ALICE.username}`;
 const TOPIC_OPERATIONS = ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'];
 const TOPIC_AUTHORIZATION_FAILED = 29;
 const KEY = 'producer_byte_rate';
-/** Bytes per second: a single request exceeds the one, and all of them together stay below the other. */
+/** Quotas in bytes per second. A single request exceeds TIGHT, and all requests together stay below AMPLE. */
 const [TIGHT, AMPLE] = [1, 1e9];
 
 const why = whyMissing('java') ?? whyMissing('mvn');
@@ -28,7 +28,8 @@ let broker: Broker;
 
 test.before(async (t) => {
   t.timeout(10 * 60_000);
-  // Alice is no super user here, and a topic without ACLs can be told from one without a matching ACL.
+  // Alice is not a super user here. With `allow.everyone.if.no.acl.found`, a topic without any ACLs behaves differently from a topic whose
+  // ACLs do not match.
   if (why === null) broker = await startKafka4('4.3.0', false, 'super.users=User:ANONYMOUS\nallow.everyone.if.no.acl.found=true');
 });
 test.after.always(stopAll);
@@ -76,7 +77,7 @@ const allow = (name: string, operation: string, more: Partial<Acl> = {}): Acl =>
 });
 const deny = (name: string, operation: string, more: Partial<Acl> = {}) => allow(name, operation, { permission: 'DENY', ...more });
 
-/** The operations that we expect Alice to be allowed. Without DESCRIBE, the broker tells none. */
+/** The operations that our ACL matching allows Alice. The broker reports no operations for a topic unless DESCRIBE is allowed. */
 function expectedOperations(acls: readonly Acl[], name: string): string[] {
   const allowed = TOPIC_OPERATIONS.filter((operation) => {
     const { outcome } = authorize(acls, { typeName: 'TOPIC', name, operation, principal: PRINCIPAL, host: '127.0.0.1' });
@@ -133,7 +134,7 @@ live(`a broker allows the operations that our matching of ACLs allows${skipped}`
     await asAdmin(exchange(0, 'CreateAcls', 2, { creations }, {}));
     const expected = Object.fromEntries(names.map((name) => [name, expectedOperations(acls, name)]));
     let actual: Record<string, string[]> = {};
-    // The broker applies a change a moment after it has answered.
+    // The broker applies an ACL change shortly after it sends the response.
     await until(
       () => `the ACLs to apply: ${JSON.stringify({ expected, actual })}`,
       async () => {
@@ -150,7 +151,7 @@ live(`a broker applies the quota that comes first in our order${skipped}`, async
   const entities = quotaEntitiesOf({ user: ALICE.username, clientId: 'shop' });
   const quotasOf = (set: readonly QuotaEntity[], first: number, others: number): Quota[] =>
     set.map((entity, index) => ({ entity, key: KEY, value: index === 0 ? first : others }));
-  // Throttled and unthrottled cases alternate, so that none passes on the quotas of the one before.
+  // Throttled and unthrottled cases alternate, so that a case cannot pass because the previous case's quotas are still in effect.
   const cases = [
     ...entities
       .flatMap((_, index) => [quotasOf(entities.slice(index), TIGHT, AMPLE), quotasOf(entities.slice(index), AMPLE, TIGHT)])
@@ -171,7 +172,7 @@ live(`a broker applies the quota that comes first in our order${skipped}`, async
     await asAdmin(exchange(0, 'AlterClientQuotas', 1, { entries }, {}));
     const [applied] = quotasInOrder({ user: ALICE.username, clientId }, KEY, (target) => byId.get(quotaId(target)));
     const expected = applied?.value === TIGHT;
-    // A Produce counts against the quota even if it is refused.
+    // A Produce request counts against the quota even if the broker rejects it.
     const isThrottled = async () =>
       (await asAlice<{ throttleTimeMs: number }>(clientId, produce(0, { 'orders-0': { records: [batch(1)] } }))).throttleTimeMs > 0;
     await until(

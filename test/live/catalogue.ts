@@ -10,7 +10,7 @@ import { TOPICS } from './clients.ts';
 
 export const CATALOGUE_CORRELATION_ID = 2;
 
-/** Asks for all configs of the broker and of a topic, with types and synonyms. */
+/** Builds a DescribeConfigs request for all configs of the broker and of one topic, with types and synonyms. */
 export function describeAllFrame(clientId: string): Uint8Array {
   const resources = [
     { resourceType: BROKER, resourceName: NODE_ID, configurationKeys: null },
@@ -20,7 +20,7 @@ export function describeAllFrame(clientId: string): Uint8Array {
   return frame(DESCRIBE_CONFIGS, 4, 'request', { correlationId: CATALOGUE_CORRELATION_ID, clientId }, body);
 }
 
-/** Compares the catalogue's keys of a minor release with the response, as the broker logged it. */
+/** Compares our catalogue of config keys for a minor release with a DescribeConfigs response from the broker's request log. */
 export function compareCatalogue(t: ExecutionContext, release: string, response: unknown): void {
   const { compare } = new Intl.Collator('en', { numeric: true });
   const revisionOf = (type: number, name: string): KeyRevision | undefined => {
@@ -31,13 +31,14 @@ export function compareCatalogue(t: ExecutionContext, release: string, response:
   t.is(results.length, 2);
   for (const { resourceType: type, configs } of results) {
     for (const { name, value, configSource, configType = 0, readOnly, synonyms = [] } of configs) {
-      // The authorizer defines `super.users`.
+      // `super.users` is defined by the authorizer, not by the broker.
       if (name.startsWith('listener.name.') || name === 'super.users') continue;
       const known = revisionOf(type, name);
       t.is(known?.type, configTypes.get(configType), `type of ${name}`);
       t.is(known?.update === 'read-only', readOnly, `update mode of ${name}`);
       if (configSource === DEFAULT_CONFIG) t.is(known?.default, value, `default of ${name}`);
-      // Brokers list the synonyms that have a value, from the key's own name on, and none if that has no value (`ConfigHelper`).
+      // A broker lists the synonyms that have a value, starting with the key's own name. It lists none if that name has no value (see
+      // Kafka's `ConfigHelper`).
       const keys = fallbackKeys(type, name);
       const chain = keys.slice(Math.max(0, keys.indexOf(name))).map((key) => [key, revisionOf(BROKER, key)?.default ?? null]);
       const defaults = chain[0]?.[1] !== null || synonyms.some((synonym) => synonym.name === chain[0]?.[0]) ? chain : [];

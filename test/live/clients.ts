@@ -6,17 +6,17 @@ import { Running } from './running.ts';
 
 export const TOPICS = ['orders', 'payments'] as const;
 
-/** How a client logs in; where left out it uses the listener that lets everybody in. */
+/** The SASL credentials of a client. A client without them uses the listener that requires no authentication. */
 export type Login = { readonly mechanism: 'plain' | 'scram-sha-256'; readonly username: string; readonly password: string };
 
 export const ALICE_PLAIN: Login = { mechanism: 'plain', ...ALICE };
 export const ALICE_SCRAM: Login = { mechanism: 'scram-sha-256', ...ALICE };
 export const BOB_SCRAM: Login = { mechanism: 'scram-sha-256', ...BOB };
 
-/** Starts a client that asks the broker for the configs of itself and of `TOPICS`, under a client id, and ends. */
+/** Starts a client process that uses `clientId` to describe the configs of the broker and of `TOPICS`, and then exits. */
 export type Client = (broker: Broker, clientId: string) => Running;
 
-/** The Java client of a release; all releases are driven by one program. */
+/** The Java client of a Kafka release. The same program, DescribeWithJava.java, runs with every release. */
 export function javaClient(release: string, login?: Login): Client {
   return (broker, clientId) => {
     const libraries = mavenLibraries(`kafka-clients-${release}`, `org.apache.kafka:kafka-clients:${release}`);
@@ -43,7 +43,7 @@ function javaSettings(broker: Broker, clientId: string, login?: Login): Record<s
   };
 }
 
-/** Kafka's command-line tool `kafka-configs`: one topic in each of its requests. */
+/** Kafka's command-line tool `kafka-configs`, which sends a separate request for each topic. */
 export function kafkaConfigs(release: string): Client {
   return (broker, clientId) => {
     const settings = join(broker.folder, 'kafka-configs.properties');
@@ -53,7 +53,7 @@ export function kafkaConfigs(release: string): Client {
   };
 }
 
-/** A client in JavaScript: the script of this name in clients/. */
+/** A JavaScript client. `script` is the name of a file in clients/. */
 export function nodeClient(script: string, login?: Login, more: object = {}): Client {
   return (broker, clientId) => {
     const words = [join(javaScriptClients(), script), JSON.stringify({ ...asked(broker, clientId, login), ...more })];
@@ -61,7 +61,7 @@ export function nodeClient(script: string, login?: Login, more: object = {}): Cl
   };
 }
 
-/** The client in C, by way of Python. */
+/** The C client librdkafka, used through its Python binding. */
 export function librdkafka(login?: Login): Client {
   return (broker, clientId) => {
     const script = resolve('test', 'live', 'clients', 'describe_with_librdkafka.py');

@@ -5,7 +5,7 @@ import { proveLive } from './proof.ts';
 
 proveLive(test, 'Kafka 2.8.2', () => startKafka2('2.8.2'), [
   { name: 'java-0.11.0.3', client: javaClient('0.11.0.3'), version: 0 },
-  // Sends its tokens without a header of Kafka's.
+  // This client sends raw SASL tokens, without a Kafka request header.
   { name: 'java-0.11.0.3-plain', client: javaClient('0.11.0.3', ALICE_PLAIN), version: 0 },
   { name: 'java-1.1.1', client: javaClient('1.1.1'), version: 1 },
   { name: 'java-2.3.1', client: javaClient('2.3.1'), version: 2 },

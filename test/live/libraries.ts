@@ -4,7 +4,7 @@ import { cachedFolder, execute, pythonWith } from '../helpers/tool-cache.ts';
 
 const CLIENTS = join('test', 'live', 'clients');
 
-/** A class path of Maven artifacts (`group:artifact:version`) with all they need at run time, fetched once, kept under `name`. */
+/** Returns a class path with Maven artifacts (`group:artifact:version`) and their runtime dependencies, cached under `name`. */
 export function mavenLibraries(name: string, ...coordinates: readonly string[]): string {
   const folder = cachedFolder(join('libraries', name), (partial) => {
     const pom = join(partial, 'pom.xml');
@@ -15,7 +15,7 @@ export function mavenLibraries(name: string, ...coordinates: readonly string[]):
   return join(folder, '*');
 }
 
-/** A class path with the broker of a release, its tools, and what logs for it. */
+/** Returns a class path with the broker of a Kafka release, its tools and a logging backend. */
 export function kafkaLibraries(release: string): string {
   const logging = release.startsWith('2.') ? 'org.slf4j:slf4j-reload4j:1.7.36' : 'org.apache.logging.log4j:log4j-slf4j-impl:2.25.4';
   return mavenLibraries(`kafka-${release}`, `org.apache.kafka:kafka_2.13:${release}`, logging);
@@ -30,18 +30,18 @@ function pomOf(coordinates: readonly string[]): string {
 <dependencies>${dependencies.join('\n')}</dependencies></project>\n`;
 }
 
-/** Folder with the JavaScript clients and what they import. */
+/** Returns a folder with the JavaScript client scripts and their installed dependencies. */
 export function javaScriptClients(): string {
   const folder = cachedFolder('live-npm', (partial) => {
     for (const file of ['package.json', 'package-lock.json']) cpSync(join(CLIENTS, file), join(partial, file));
     execute('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], partial);
   });
-  // Imports are looked up from where a script stands.
+  // Node resolves imports relative to the script, so the scripts are copied next to node_modules.
   cpSync(CLIENTS, folder, { recursive: true });
   return folder;
 }
 
-/** The Python that has librdkafka. */
+/** Returns the path of a Python interpreter that has confluent-kafka, the binding for librdkafka. */
 export function pythonWithClients(): string {
   return pythonWith('live-python', 'confluent-kafka==2.16.1');
 }

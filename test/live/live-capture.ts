@@ -10,13 +10,13 @@ const LIVE_OPTIONS = ['--strict', '--events'];
 
 const keyLogOption = (keyLog: string | null) => (keyLog === null ? [] : ['--keylog', keyLog]);
 
-/** An exchange, and when its line was read from kafka-dissect, in ms since 1970. */
+/** An exchange and the time at which its line was read from kafka-dissect, in milliseconds since the epoch. */
 export interface Arrived {
   readonly exchange: PrintedExchange;
   readonly atMs: number;
 }
 
-/** How a live capture ended. */
+/** The exit code, standard error and summary of a live capture. */
 export interface LiveEnd {
   readonly code: number | null;
   readonly stderr: string;
@@ -24,19 +24,19 @@ export interface LiveEnd {
   readonly summary: { readonly packets: number; readonly lost: object } | null;
 }
 
-/** kafka-dissect at work on what crosses loopback. */
+/** A kafka-dissect process that dissects live traffic on the loopback interface. */
 export class LiveCapture {
-  /** What kafka-dissect calls it. */
+  /** The name that kafka-dissect uses for the capture. */
   readonly name: string;
   readonly arrived: Arrived[] = [];
-  /** All that it printed. */
+  /** Everything that kafka-dissect has printed to standard output. */
   stdout = '';
   #summary: LiveEnd['summary'] = null;
   readonly #dissector: Running;
-  /** What is told to end: tcpdump, or kafka-dissect where that runs tcpdump. */
+  /** The process to signal to stop capturing: tcpdump, or kafka-dissect if it runs tcpdump itself. */
   readonly #capturer: Running;
 
-  /** As `tcpdump … | kafka-dissect -`, by a pipe of the system's, made in `folder` (Node's own would be a socket).*/
+  /** Runs `tcpdump … | kafka-dissect -` through a FIFO in `folder`. Node's own pipes are sockets, not real pipes. */
   static pipe(filter: string, { folder, keyLog }: Pick<Broker, 'folder' | 'keyLog'>): LiveCapture {
     const pipe = join(folder, 'capture');
     execFileSync('mkfifo', [pipe]);
@@ -62,7 +62,7 @@ export class LiveCapture {
     );
   }
 
-  /** As `kafka-dissect --interface lo --filter …`. */
+  /** Runs `kafka-dissect --interface lo --filter …`. */
   static interface(filter: string, { keyLog }: Pick<Broker, 'keyLog'>): LiveCapture {
     const words = [...LIVE_OPTIONS, ...keyLogOption(keyLog), '--interface', 'lo', '--filter', filter];
     return new LiveCapture('lo', new Running(process.execPath, [cliPath, ...words]));
@@ -83,7 +83,7 @@ export class LiveCapture {
     if (record.type === 'summary') this.#summary = record;
   }
 
-  /** What it, and tcpdump, said on stderr. */
+  /** The standard error output of kafka-dissect and tcpdump. */
   get stderr(): string {
     return this.#dissector.words + (this.#capturer === this.#dissector ? '' : this.#capturer.words);
   }
@@ -92,7 +92,7 @@ export class LiveCapture {
     return this.#dissector.hasEnded || this.#capturer.hasEnded;
   }
 
-  /** Ends the capturing as ^C does, and waits until all that was captured is printed. */
+  /** Stops capturing with SIGINT, as Ctrl-C does, and waits until everything captured has been printed. */
   async stop(): Promise<LiveEnd> {
     await this.#capturer.stop('SIGINT');
     return { code: await this.#dissector.ended(), stderr: this.stderr, summary: this.#summary };

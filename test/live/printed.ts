@@ -1,16 +1,16 @@
 import type { KnownExchange } from './request-log.ts';
 
-/** Members that kafka-dissect adds to Kafka's JSON: the names of codes. */
+/** The members that kafka-dissect adds to Kafka's JSON to name numeric codes. */
 const NAMES = new Set(['resourceTypeName', 'errorName', 'configSourceName', 'sourceName', 'configTypeName']);
 
-/** A line of kafka-dissect's NDJSON about an exchange. */
+/** An exchange record in kafka-dissect's NDJSON output. */
 export interface PrintedExchange extends KnownExchange {
   readonly status: string;
   readonly time: string;
   readonly latencyMs: number;
 }
 
-/** Reduces a printed exchange to what the broker's log has. */
+/** Reduces a printed exchange to the fields that the broker's request log also has. */
 export function knownOf(printed: PrintedExchange): KnownExchange {
   const { client, server, clientId, correlationId, apiVersion, request, response } = printed;
   return {
@@ -28,7 +28,10 @@ function withoutNames(body: unknown): unknown {
   return JSON.parse(JSON.stringify(body, (member, value: unknown) => (NAMES.has(member) ? undefined : value)));
 }
 
-/** When the last packet of a complete exchange was captured, in ms since 1970; its request fits in one packet. */
+/**
+ * Returns the capture time of the last packet of a complete exchange, in milliseconds since the epoch. Assumes that the request fits in one
+ * packet.
+ */
 export function lastPacketTimeMs({ time, latencyMs }: PrintedExchange): number {
   const [, seconds, fraction] = /^(.*)\.(\d+)Z$/.exec(time) as unknown as [string, string, string];
   return Date.parse(`${seconds}Z`) + Number(`0.${fraction}`) * 1000 + latencyMs;

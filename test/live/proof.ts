@@ -10,38 +10,38 @@ import { knownOf, lastPacketTimeMs } from './printed.ts';
 import type { KnownExchange } from './request-log.ts';
 import { type Running, stopAll, until } from './running.ts';
 
-/** Enough for what needs to be fetched, too. */
+/** Long enough to also download the broker and the clients. */
 const START_TIMEOUT_MS = 10 * 60_000;
 const WAIT_MS = 15_000;
-/** For machines with other things to do: on an idle one the median is a few milliseconds. */
+/** Allows for a busy machine. On an idle machine the median is a few milliseconds. */
 const MAX_MEDIAN_DELAY_MS = 250;
 const PROBE = 'probe';
-/** DescribeConfigs v1 of client `probe`, correlation id 1, all keys of topic `t`. */
+/** A DescribeConfigs v1 request from client `probe`, with correlation id 1, for all keys of topic `t`. */
 const PROBE_FRAME = Buffer.from('0000001c 0020 0001 00000001 0005 70726f6265 00000001 02 0001 74 ffffffff 01'.replaceAll(' ', ''), 'hex');
 
-/** A client to be watched. */
+/** A client whose traffic is captured and checked. */
 export interface Watched {
-  /** Its client id, too. */
+  /** The name in the test title, which is also the client id. */
   readonly name: string;
   readonly client: Client;
-  /** The version of DescribeConfigs that it speaks with this broker. */
+  /** The DescribeConfigs version that the client uses with this broker. */
   readonly version: number;
-  /** What it needs beside Java, Maven, npm and tcpdump. */
+  /** A program that the client needs in addition to Java, Maven, npm and tcpdump. */
   readonly needs?: string;
 }
 
-/** Why nothing live can be had here, or null. */
+/** Returns the reason why live tests cannot run on this machine, or null if they can. */
 export function whyNotLive(): string | null {
   const missing = ['java', 'mvn', 'npm', 'tcpdump'].map(whyMissing).find((reason) => reason !== null);
   if (missing) return missing;
-  // Opens the interface, says what link types it has, and ends.
+  // `tcpdump -L` opens the interface, lists its link types and exits, which tests the permission to capture.
   const { status, stderr } = spawnSync('tcpdump', ['-i', 'lo', '-L'], { encoding: 'utf8' });
   return status === 0 ? null : `no right to capture: ${stderr.trim().split('\n')[0]}`;
 }
 
 /**
- * Registers the tests of one broker: that both ways to capture live print what the broker logs of each client, at once, and nothing else.
- * Where nothing live can be had, they are skipped, and say why.
+ * Registers the live tests for one broker. They check that both capture methods (a pipe from tcpdump, and `--interface`) promptly print
+ * exactly the exchanges that the broker logs for each client. If live tests cannot run, they are skipped with the reason in their titles.
  */
 export function proveLive(test: TestFn<unknown>, kafka: string, start: () => Promise<Broker>, clients: readonly Watched[]): void {
   const unavailable = whyNotLive();
@@ -106,7 +106,7 @@ export function proveLive(test: TestFn<unknown>, kafka: string, start: () => Pro
 
   live('exchanges are printed as soon as their last packet is captured', undefined, async (t) => {
     for (const { arrived, name } of captures) {
-      // The first probes are captured while kafka-dissect still starts.
+      // Probe requests are excluded, because the first ones are captured while kafka-dissect is still starting.
       const proper = arrived.filter(({ exchange }) => exchange.clientId !== PROBE);
       const delays = proper.map(({ exchange, atMs }) => atMs - lastPacketTimeMs(exchange)).sort((a, b) => a - b);
       const median = delays[delays.length >> 1] as number;
@@ -132,7 +132,7 @@ function filterOf({ open, secured }: Broker): string {
   return [open, secured].map((address) => `tcp port ${address.split(':')[1]}`).join(' or ');
 }
 
-/** Asks the broker until the capture sees it: nothing else tells when capturing has begun. */
+/** Sends probe requests until one appears in the output. There is no other way to tell that capturing has started. */
 async function captureBegins(capture: LiveCapture, broker: Broker): Promise<void> {
   const before = capture.arrived.length;
   await until(
@@ -146,7 +146,7 @@ async function captureBegins(capture: LiveCapture, broker: Broker): Promise<void
   );
 }
 
-/** Sends a request and waits for the answer. */
+/** Sends a request and waits for the response. */
 function probe({ open }: Broker, frame: Uint8Array = PROBE_FRAME): Promise<void> {
   const [host, port] = open.split(':');
   return new Promise((resolve, reject) => {
@@ -162,8 +162,9 @@ function exchangesOf(exchanges: readonly KnownExchange[], clientId: string): Kno
 }
 
 /**
- * Compares what the captures print of a client with what the broker logged of it after the first `missed` exchanges, by members and by their
- * order, and returns that. Both come a little later than the client's end: the number of them is waited for.
+ * Compares the exchanges that the captures printed for a client with those in the broker's request log, including the order of their
+ * members, and returns the logged ones. The first `missed` logged exchanges are skipped. The output and the log can both lag behind the
+ * client's exit, so this first waits until they have the same number of exchanges.
  */
 async function compared(
   t: ExecutionContext,
@@ -188,7 +189,7 @@ async function compared(
   return expected;
 }
 
-/** Exchanges of several connections may be logged in another order than that of their last packets. */
+/** Sorts by client address and correlation id. The broker may log exchanges of different connections in a different order than captured. */
 function inOrder(exchanges: readonly KnownExchange[]): KnownExchange[] {
   const key = ({ client, correlationId }: KnownExchange) => `${client} ${String(correlationId).padStart(10, '0')}`;
   return [...exchanges].sort((a, b) => (key(a) < key(b) ? -1 : 1));

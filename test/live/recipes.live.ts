@@ -28,7 +28,10 @@ async function listen(t: ExecutionContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Python loads OpenSSL by dlopen, and `-E` keeps it from writing a key log itself; openssl is linked with it, as kcat is. */
+/**
+ * Two ways to use OpenSSL: Python loads it with dlopen, whereas the openssl command is linked against it, as kcat is. `-E` prevents Python
+ * from writing a key log itself.
+ */
 const tlsClients = {
   python3: `-E -c 'import socket, ssl; ssl.SSLContext().wrap_socket(socket.create_connection(("127.0.0.1", PORT))).recv(1)'`,
   openssl: 's_client -quiet -connect 127.0.0.1:PORT',
@@ -64,7 +67,7 @@ for (const document of ['docs/capturing.md', 'docs/fleet/README.md']) {
       t,
       createServer((socket) => socket.end()),
     );
-    // Its options as printed, but every second. The interface and the filter are this test's own, whatever the document says.
+    // Uses the options from the document, but rotates every second. The interface and the filter always come from this test.
     const options = printed(document, /^```sh live\n.*tcpdump -i any ((?:-[BGZw] \S+ )+)'port 9092'\n```$/m);
     const args = options
       .replace(/-G \d+/, '-G 1')

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 
 const DESCRIBE_CONFIGS = 32;
-/** Before it the line says that the request is completed; its wording changed over the releases. */
+/** Marks the start of the JSON in a log line. The "Completed request" text before it differs between Kafka releases. */
 const JSON_BEGINS = '{"';
 
-/** A DescribeConfigs exchange as the broker logged it, or as kafka-dissect printed it: what both know. */
+/** The fields of a DescribeConfigs exchange that both the broker's request log and kafka-dissect's output contain. */
 export interface KnownExchange {
   readonly client: string;
   readonly server: string;
@@ -19,13 +19,13 @@ interface LogLine {
   readonly requestHeader: { clientId: string; correlationId: number; requestApiKey: number; requestApiVersion: number };
   readonly request: unknown;
   readonly response: unknown;
-  /** `127.0.0.1:9092-127.0.0.1:51234-0` and a number that sets apart connections of the same addresses. */
+  /** Such as `127.0.0.1:9092-127.0.0.1:51234-0`: the server, the client, and a suffix that distinguishes connections between them. */
   readonly connection: string;
 }
 
-/** The DescribeConfigs exchanges in a file that Kafka 2.7 or later wrote as the log `kafka.request.logger` at TRACE. */
+/** Reads the DescribeConfigs exchanges from a request log (`kafka.request.logger` at level TRACE) of Kafka 2.7 or later. */
 export function readRequestLog(path: string): KnownExchange[] {
-  // A line without its end is still being written.
+  // A last line without a line feed is still being written, so it is dropped.
   const lines = readFileSync(path, 'utf8').split('\n').slice(0, -1);
   return lines.filter((line) => line.includes('"requestApiKeyName":"DESCRIBE_CONFIGS"')).map(parseLine);
 }

@@ -1,7 +1,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 
-/** How much of what a process says on stdout or stderr is kept, to explain a failure. */
+/** The number of characters of a process's most recent output that are kept to explain a failure. */
 const MAX_WORDS = 64 * 1024;
 const KILL_AFTER_MS = 10_000;
 
@@ -11,12 +11,12 @@ process.on('exit', () => {
 });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1));
 
-/** Ends all processes that are still running, the last started first. */
+/** Stops all processes that are still running, in the reverse order of their start. */
 export async function stopAll(): Promise<void> {
   for (const one of [...running].reverse()) await one.stop();
 }
 
-/** A process, its standard input open, that ends with the tests, however these end. */
+/** A child process whose standard input stays open. It is stopped when the test process exits, including on SIGINT or SIGTERM. */
 export class Running {
   readonly child: ChildProcess;
   readonly #ended: Promise<number | null>;
@@ -32,7 +32,7 @@ export class Running {
     this.child.stderr?.setEncoding('utf8').on('data', (text: string) => this.#keep(text));
   }
 
-  /** What it said on stderr, and on stdout where {@link keepStdout} was called: the end of it. */
+  /** The most recent output on stderr, and also on stdout if {@link keepStdout} was called. */
   get words(): string {
     return this.#words;
   }
@@ -50,23 +50,23 @@ export class Running {
     return this.child.exitCode !== null || this.child.signalCode !== null;
   }
 
-  /** Its exit code, null after a signal. */
+  /** Waits for the process to exit and returns its exit code, or null if a signal terminated it. */
   ended(): Promise<number | null> {
     return this.#ended;
   }
 
-  /** Waits for its end; throws with its words if that isn't the one it should be. */
+  /** Waits for the process to exit. Throws an error with its output unless the exit code is 0. */
   async succeeded(): Promise<void> {
     const code = await this.#ended;
     if (code !== 0) throw new Error(`${this.#name} ended with ${code}: ${this.#words}`);
   }
 
-  /** Ends it without waiting: kafka-dissect gently, since it has to end its tcpdump, brokers not. */
+  /** Stops the process without waiting. Java gets SIGKILL. Other programs get SIGTERM, so that kafka-dissect can stop its tcpdump. */
   abandon(): void {
     this.child.kill(this.#name === 'java' ? 'SIGKILL' : 'SIGTERM');
   }
 
-  /** Ends it, by force if it doesn't in time. */
+  /** Sends the signal and waits for the process to exit. Sends SIGKILL if it has not exited after `KILL_AFTER_MS`. */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     const force = setTimeout(() => this.child.kill('SIGKILL'), KILL_AFTER_MS);
     this.child.kill(signal);
@@ -76,7 +76,7 @@ export class Running {
   }
 }
 
-/** Waits until `done` says yes; throws, saying what was waited for, when that takes too long. */
+/** Polls until `done` returns true. After `timeoutMs`, throws an error that includes the description from `what`. */
 export async function until(what: () => string, done: () => boolean | Promise<boolean>, timeoutMs: number): Promise<void> {
   const deadline = Date.now() + timeoutMs;
   while (!(await done())) {

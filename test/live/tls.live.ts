@@ -3,7 +3,7 @@ import { startKafka4 } from './broker.ts';
 import { ALICE_PLAIN, ALICE_SCRAM, BOB_SCRAM, javaClient, librdkafka, nodeClient } from './clients.ts';
 import { proveLive } from './proof.ts';
 
-// The broker's agent writes the secrets of all its connections, in whatever language their clients are.
+// The Java agent in the broker logs the TLS secrets of all connections, so decryption works for clients in any language.
 proveLive(test, 'Kafka 4.3.0 over TLS', () => startKafka4('4.3.0', true), [
   { name: 'java-over-tls', client: javaClient('4.3.0', ALICE_PLAIN), version: 4 },
   { name: 'kafkajs-over-tls', client: nodeClient('describe-with-kafkajs.js', ALICE_SCRAM), version: 2 },

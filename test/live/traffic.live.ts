@@ -47,7 +47,7 @@ test.after.always(stopAll);
 
     const totals = terminal.words.split(LEAVE_SCREEN)[1] ?? '';
     t.regex(totals, /from invoicer +1,000 .*\r\n.*to billing-1 \(billing\)/);
-    // Asked only now, so that the capture can't have read the answer.
+    // The broker is asked for the lag only after the capture has ended, so kafka-dissect cannot have taken it from that response.
     const expected = lagsIn(await java('ask'));
     t.is(expected.length, 3);
     t.deepEqual(lagsIn(totals), expected);

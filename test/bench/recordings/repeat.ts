@@ -4,7 +4,7 @@ import { foldInternetSum, internetSum } from '../../../src/base/wire/checksum.ts
 
 const FILE_HEADER_BYTES = 24;
 const RECORD_HEADER_BYTES = 16;
-/** Offsets in a pcap record of Ethernet and IPv4 without options. */
+/** Offsets within a pcap record that holds an Ethernet frame with an IPv4 header without options. */
 const IP_HEADER = 30;
 const IP_CHECKSUM = 40;
 const SOURCE_ADDRESS = 42;
@@ -16,19 +16,22 @@ const TCP = 6;
 /** 10.0.0.1 */
 const FIRST_CLIENT = 0x0a000001;
 
-/** Wire has medium batches at MTU 1500, busy large batches in every codec, and chatty tiny requests. */
+/**
+ * Recordings of real traffic: `wire` has medium-sized batches at MTU 1500, `busy` has large batches in every compression codec, and
+ * `chatty` has tiny requests.
+ */
 export type Recording = 'wire' | 'busy' | 'chatty';
 
 function readRecording(name: Recording): Buffer {
   return Buffer.from(decompress(readFileSync(`test/bench/recordings/${name}.pcap.zst`)));
 }
 
-/** A recording starts with a SYN to the broker. */
+/** Returns the destination port of the first packet. Every recording starts with a SYN to the broker. */
 export function brokerPort(name: Recording): number {
   return readRecording(name).readUInt16BE(FILE_HEADER_BYTES + DESTINATION_PORT);
 }
 
-/** Writes at least `bytes` of copies of a recording, each later than the last and from another client address. */
+/** Repeats a recording until the file has about `bytes` bytes or more. Each copy has later timestamps and a different client address. */
 export function repeatRecording(name: Recording, path: string, bytes: number): void {
   const recording = readRecording(name);
   const port = brokerPort(name);
@@ -48,7 +51,7 @@ export function repeatRecording(name: Recording, path: string, bytes: number): v
   }
 }
 
-/** Loopback leaves the checksums out. With the right ones, as on a real network, the benchmark includes the time to verify them. */
+/** Loopback captures lack valid checksums. Setting them, as on a real network, makes the benchmark include the time to verify them. */
 function setChecksums(packet: Buffer): void {
   const end = RECORD_HEADER_BYTES + packet.readUInt32LE(8);
   packet.writeUInt16BE(0, IP_CHECKSUM);

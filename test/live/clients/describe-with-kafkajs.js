@@ -31,6 +31,6 @@ if (againAtEndOfInput) {
 await admin.disconnect();
 
 async function describe() {
-  // A refusal is an answer, too: the broker's log says what it was.
+  // An error response is also a valid exchange for the tests, which compare it with the broker's request log.
   await admin.describeConfigs({ resources, includeSynonyms: true }).catch((error) => console.error(error.message));
 }

@@ -1,5 +1,5 @@
-// A producer or consumer for the cluster recordings. Prints a line for every event until SIGTERM; SIGUSR2 makes the producer send one record
-// that the consumer can't parse.
+// A producer or consumer for the cluster recordings. It prints a line for every event until it receives SIGTERM. SIGUSR2 makes the producer
+// send one record that the consumer cannot parse.
 import { connect } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import kafkajs from 'kafkajs';

@@ -12,7 +12,7 @@ export const PORTS = { clients: 9092, replication: 9091, controller: 9093 };
 export const hostOf = (node: number): string => `127.0.10.${node}`;
 export const BOOTSTRAP = BROKERS.map((node) => `${hostOf(node)}:${PORTS.clients}`).join(',');
 
-/** Three brokers and a KRaft controller, each on a loopback address of its own. They end with this process. */
+/** Three brokers and a KRaft controller, each on its own loopback address. They are stopped when this process exits. */
 export class Cluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-cluster-'));
   readonly #nodes = new Map<number, Running>();
@@ -35,7 +35,7 @@ export class Cluster {
     );
   }
 
-  /** Waits for the node's end where the signal ends it. */
+  /** Sends a signal to a node. For SIGTERM and SIGKILL, also waits until the node has exited. */
   async signal(node: number, signal: 'SIGTERM' | 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): Promise<void> {
     const server = this.#nodes.get(node);
     server?.child.kill(signal);

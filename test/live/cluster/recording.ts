@@ -15,7 +15,7 @@ const WARM_UP_SECONDS = 8;
 
 export const sleep = (seconds: number): Promise<void> => setTimeout(seconds * 1000);
 
-/** One situation: its clients, its capture, and a log of what was done and what the clients reported meanwhile. */
+/** The recording of one scenario: its clients, its capture, and a log of the actions taken and of what the clients reported. */
 export class Recording {
   readonly cluster: Cluster;
   readonly #goClients: string;
@@ -36,14 +36,14 @@ export class Recording {
     if (this.#tcpdump !== null) this.#events.set(event, [...(this.#events.get(event) ?? []), Date.now()]);
   }
 
-  /** Starts a process that ends with the recording. */
+  /** Starts a process that is stopped when the recording is saved. */
   spawn(command: string, args: readonly string[]): Running {
     const running = new Running(command, args);
     this.#processes.push(running);
     return running;
   }
 
-  /** Starts a client. Each producer and consumer has an address of its own; an admin client keeps one for all its runs. */
+  /** Starts a client. Each producer and consumer gets its own IP address. An admin client uses the same address for all its runs. */
   client(role: Role, id: string, topic: string, options: ClientOptions = {}, args: readonly string[] = []): Running {
     const instance = role === 'admin' ? id : String(this.#processes.length);
     const host = this.#hosts.get(instance) ?? `127.0.20.${this.#hosts.size + 1}`;
@@ -67,7 +67,7 @@ export class Recording {
     await sleep(1);
   }
 
-  /** Starts to capture once the clients have settled, so that the capture begins mid-connection. */
+  /** Starts capturing after the clients have warmed up, so that the capture begins mid-connection. */
   async capture(filter = 'tcp'): Promise<void> {
     await sleep(WARM_UP_SECONDS);
     const options = ['-i', 'lo', '-U', '--immediate-mode', '-B', '262144', '-Z', 'root', '-w', this.#capture];

@@ -6,7 +6,7 @@ import { type Recording, sleep } from './recording.ts';
 
 const CLIENTS_ONLY = `port ${PORTS.clients}`;
 
-/** What happens in each recording; test/data/cluster/README.md says what is true of it. */
+/** The scenario of each recording. test/data/cluster/README.md describes the ground truth for each. */
 export const situations: Readonly<Record<string, (r: Recording) => Promise<void>>> = {
   async 'healthy-steady'(r) {
     await r.createTopics(['rides', 'ratings']);
@@ -181,7 +181,7 @@ export const situations: Readonly<Record<string, (r: Recording) => Promise<void>
     await connect.logStatus('lake');
   },
 
-  // Last, because the broker stays down.
+  // This scenario must be last, because the broker is not restarted.
   async 'broker-killed'(r) {
     await r.createTopics(['readings']);
     r.client('kafkajs-producer', 'meters', 'readings', { every: 400 });
