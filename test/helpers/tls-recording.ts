@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, TLSSocket as ServerSocket, type TLSSocket, type TLSSocketOptions } from 'node:tls';
 import type { Direction } from '../../src/pipeline/tcp/stream-sink.ts';
 
-// Test keys, generated with `openssl req -x509 -newkey rsa:2048 -nodes -days 36500 -subj /C=CH/O=Example/CN=broker.example`. The client's
+// Test keys, generated with `openssl req -x509 -newkey rsa:2048 -nodes -days 36500 -subj /C=CH/O=Example/CN=broker.example`. The ECDSA
 // key was generated with the key type `ec`.
 const pem = (name: string) => readFileSync(`test/data/tls/${name}.pem`, 'utf8');
 export const rsa = { key: pem('rsa.key'), cert: pem('rsa.cert') };
