@@ -47,7 +47,7 @@ export function readHexDump(text: string): Paste | null {
       if (repeatedBytes > MAX_PASTE_BYTES) throw fail('the repeated rows before this one are too many');
       piece.push(Buffer.alloc(gap, before), row.bytes);
     }
-    // The closing offset shows that the last word was padded.
+    // od and hexdump pad an odd last byte to a whole word. The final offset is then one less, so drop the padding.
     else if (gap === -1 && row.bytes.length === 0) piece.splice(-1, 1, before.subarray(0, -1));
     else if (gap === 0 && !isOtherSide && before.length >= (piece[0]?.length ?? 1)) piece.push(row.bytes);
     else if (gap === 0 || index === 0 || offsetOf(row) === 0 || isOtherSide) pieces.push([row.bytes]);

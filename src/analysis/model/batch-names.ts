@@ -12,8 +12,8 @@ const SLOTS = 4096;
 const LONGEST_NAME = 249;
 
 /**
- * Samples the first batches of a flow, and after that one in sixteen. The checksum decides, so that the same batches are sampled for the
- * producer and for the consumer.
+ * Samples the first 256 batches that a client writes to or reads from a topic, and after that one in sixteen. The checksum decides, so that
+ * the same batches are sampled for the producer and for the consumer.
  */
 export function isSampled(batchesOfFlow: number, checksum: number): boolean {
   return batchesOfFlow < 256 || checksum >>> 28 === 0;

@@ -1,7 +1,10 @@
 /** Shared by all empty maps, and never written. */
 const NO_ENTRIES: unknown[] = [];
 
-/** A map for a few dozen keys at most, in the order of their insertion. It takes half the memory of a Map, and each profile has several. */
+/**
+ * A map for a few dozen keys at most, in the order of their insertion. It takes half the memory of a Map, which matters because `summary`
+ * keeps several for each client.
+ */
 export class SmallMap<Key, Value> {
   /** Alternating keys and values. The array is copied to grow, since `push` would reserve 16 more slots. */
   #entries = NO_ENTRIES;

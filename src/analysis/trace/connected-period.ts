@@ -2,7 +2,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import { elapsed } from '../instants.ts';
 
-/** A client that reconnects sooner after a bootstrap, admin requests or an abandoned request has replaced its connection, not restarted. */
+/** A reconnect within this time is no restart if the client had only bootstrapped or sent admin requests, or had abandoned a request. */
 const RECONNECT_MILLIS = 500;
 
 /** A period in which a client has at least one open connection: usually one run of its process. */

@@ -33,7 +33,7 @@ interface OpenStep {
   /** The last events before the step in the two lists that can end it: the client's events, and the events of the step's API. */
   readonly interruptions: Interruption[];
   /**
-   * The number of steps with this key since the client's last new event, plus one if it had any before that event. From
+   * How often this step has occurred since the client's last new event. All earlier occurrences together count as one. From
    * {@link SHOWN_ROUNDS} on, repetitions are merged.
    */
   readonly round: number;
@@ -85,8 +85,8 @@ export class StepMerger {
   #open(entry: Entry, before: OpenStep | undefined, pauseMillis: number): number {
     const { key, mergeRule, first, last, apiKey } = entry;
     const isEvent = mergeRule.ends !== BreakLevel.none;
-    for (let level = BreakLevel.lookups; level <= mergeRule.ends; level++) this.#interrupt(`reach ${level}`, first);
-    // Within one API, an event ends the routine step, and the next routine request ends the event's step.
+    for (let level = BreakLevel.lookups; level <= mergeRule.ends; level++) this.#interrupt(`level ${level}`, first);
+    // Within one API, events and routine requests end each other's steps: a failed Fetch ends the run of normal Fetches, and the reverse.
     if (mergeRule.kind !== 'setup') this.#interrupt(`${apiKey} ${isEvent}`, first);
     const step: Step = {
       entry,
@@ -110,7 +110,7 @@ export class StepMerger {
     if (!this.#openSteps.has(apiKey)) this.#openSteps.set(apiKey, new Map());
     this.#openSteps.get(apiKey)?.set(key, {
       step,
-      interruptions: [this.#lastInterruption(`reach ${mergeRule.endedBy}`), this.#lastInterruption(`${apiKey} ${!isEvent}`)],
+      interruptions: [this.#lastInterruption(`level ${mergeRule.endedBy}`), this.#lastInterruption(`${apiKey} ${!isEvent}`)],
       round: before === undefined ? 1 : before.newEventCount === this.#newEventCount ? before.round + 1 : 2,
       newEventCount: this.#newEventCount,
       longestGapMillis: before?.longestGapMillis ?? 0,

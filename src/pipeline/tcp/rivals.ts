@@ -14,7 +14,10 @@ import { type Direction, opposite } from './stream-sink.ts';
  * data.
  */
 
-/** The rival to which a segment belongs. The displaced or less recently used one wins only if its numbers are close, and closer. */
+/**
+ * The rival to which a segment belongs. The displaced or less recently used one gets it only if the segment's `seq` and `ack` are within
+ * {@link MAX_HELD_BYTES} of its own, and nearer to them than to the other rival's.
+ */
 export function ownerOf(segment: Segment, one: FlowEntry, other: FlowEntry): FlowEntry {
   const isOneBehind = one.displaced !== null || (other.displaced === null && one.lastUsed < other.lastUsed);
   const [behind, ahead] = isOneBehind ? [one, other] : [other, one];

@@ -17,7 +17,7 @@ export interface WaitStart {
   readonly first: PacketPosition;
   readonly since: number;
   readonly idleMillis: number;
-  /** The size of the segment with that byte; 0 if the segment didn't reach the tap. */
+  /** The size of the segment with that byte; 0 if the segment was lost before the capture point. */
   readonly segmentBytes: number;
   /** The server has acknowledged nothing but the SYN. */
   readonly isFirstData: boolean;
@@ -81,7 +81,7 @@ export class Recovery implements Watcher {
   holeReported({ packet }: Segment, holeBytes: number, arrivedBytes: number): void {
     this.holeAt ??= this.#tap.now;
     this.#holeBytes ||= holeBytes;
-    // At least a FIN arrived.
+    // A reported hole means that something later arrived, if only a FIN, so count at least one byte.
     this.#sackedBytes = Math.max(this.#sackedBytes, arrivedBytes, 1);
     this.#noteLossSignal(packet);
   }

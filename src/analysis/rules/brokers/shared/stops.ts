@@ -75,7 +75,7 @@ export const stops = derived((cluster): Stop[] => {
  * the connection was open.
  */
 export function mayBeEndedByStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
-  // Without a silence, `elapsed` is NaN and the comparison is false.
+  // If the server never stopped responding, `elapsed` is NaN and the comparison is false.
   return lacksPackets(cluster) && elapsed(first, silenceAt(cluster, server, ended ?? last)?.from ?? null) > -STOP_MILLIS;
 }
 

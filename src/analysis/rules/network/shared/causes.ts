@@ -169,7 +169,7 @@ export const SIGNS = {
       kind === 'loss' && lostSegments >= Math.max(MIN_LOST_SEGMENTS, MIN_LOSS * sentSegments),
   },
   singleBurst: {
-    shows: 'The losses lie in one or two flights, or within a second.',
+    shows: 'The losses lie in one or two bursts of packets, or within a second.',
     rulesOut: ['loss'],
     inEpisode: ({ kind, bursts, first, last }) => kind === 'loss' && (bursts < MIN_BURSTS || elapsed(first, last) < MIN_LOSS_MILLIS),
   },
@@ -204,12 +204,12 @@ export const SIGNS = {
     inEpisode: ({ kind, events: flights, millis }) => kind === 'window' && flights >= MIN_DELAYED_ROUND_TRIPS && millis >= STALL_MILLIS,
   },
   windowFull: {
-    shows: 'Most of those flights filled the receive window, whose scale the handshake shows.',
+    shows: 'In most of those round trips, the sender filled the receive window, whose scale the handshake shows.',
     rulesOut: ['send-buffer', 'congestion-window'],
     inEpisode: ({ kind, events: flights, confirmed: fullWindows }) => kind === 'window' && fullWindows > flights / 2,
   },
   windowUnused: {
-    shows: 'Most of those flights left a quarter or more of that window unused.',
+    shows: 'In most of those round trips, the sender left a quarter or more of that window unused.',
     rulesOut: ['receive-buffer'],
     inEpisode: ({ kind, events: flights, contradicted: underusedWindows }) => kind === 'window' && underusedWindows > flights / 2,
   },
