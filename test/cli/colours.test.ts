@@ -1,5 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
+import test from 'ava';
 import { linuxTest } from '../helpers/linux.ts';
+import { runInProcess } from '../helpers/run-cli.ts';
 import { onTerminal } from '../helpers/terminal.ts';
 
 const CAPTURE = 'captures/kafka4.1-refused-bob-v1.pcap';
@@ -20,13 +22,17 @@ const tables = [
 ];
 
 async function shown(command: string, columns: number, colour: 'always' | 'never'): Promise<string[]> {
-  const sent = await onTerminal(`kafka_dissect --color ${colour} ${command}`, {}, columns);
-  return sent.split('\n').map((line) => line.trimEnd());
+  const { code, stdout, stderr } = await runInProcess(['--color', colour, ...command.split(' ')], { columns, rows: 24 });
+  if (code !== 0) throw new Error(stderr.toString());
+  return stdout
+    .toString()
+    .split('\n')
+    .map((line) => line.trimEnd());
 }
 
 for (const columns of [80, 120, 200]) {
   for (const command of [...commands, ...tables]) {
-    linuxTest(`${columns} columns: colours change nothing but colours in kafka-dissect ${command}`, async (t) => {
+    test.serial(`${columns} columns: colours change nothing but colours in kafka-dissect ${command}`, async (t) => {
       const [coloured, plain] = [await shown(command, columns, 'always'), await shown(command, columns, 'never')];
       t.true(coloured.join('').includes('\u001b['));
       t.deepEqual(
@@ -52,7 +58,7 @@ for (const command of ['explain DescribeConfigs', 'explain Fetch', '--help', 'sh
 }
 
 for (const command of tables) {
-  linuxTest(`80 columns tear no word of kafka-dissect ${command}`, async (t) => {
+  test.serial(`80 columns tear no word of kafka-dissect ${command}`, async (t) => {
     const words = async (columns: number) => new Set((await shown(command, columns, 'never')).join(' ').split(/\s+/));
     const whole = await words(WIDEST);
     t.deepEqual(
