@@ -18,7 +18,8 @@ interface Leg {
   requests: number;
   /** Whether it is a proxy's leg to the broker, as far as its requests have shown. */
   isForwarded: boolean;
-  readonly inFlight: InFlight[];
+  /** How many of its remembered requests still await a response. */
+  awaited: number;
 }
 
 /**
@@ -28,7 +29,7 @@ interface Leg {
 export class ProxyLegs {
   readonly #legs = new WeakMap<KafkaConnection, Leg>();
   /** The requests of all connections, oldest first. */
-  readonly #inFlight = new Set<InFlight>();
+  readonly #inFlight: InFlight[] = [];
 
   isForwarded(connection: KafkaConnection): boolean {
     return this.#legs.get(connection)?.isForwarded ?? false;
@@ -47,38 +48,35 @@ export class ProxyLegs {
     if (isUndecided) this.#compare(connection, leg, head);
     if (leg.isForwarded) return;
     const { apiKey, correlationId, bytes, clientId } = head;
-    const request = { connection, apiKey, correlationId, bytes, clientId };
-    leg.inFlight.push(request);
-    if (this.#inFlight.add(request).size > MAX_IN_FLIGHT) this.#inFlight.delete(this.#inFlight.values().next().value as InFlight);
+    leg.awaited++;
+    if (this.#inFlight.push({ connection, apiKey, correlationId, bytes, clientId }) > MAX_IN_FLIGHT) this.#inFlight.shift();
   }
 
   ended(call: Call): void {
     // Keep requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
-    const inFlight = call.response === null ? undefined : this.#legs.get(call.connection)?.inFlight;
-    if (inFlight !== undefined && inFlight.length > 0) this.#forget(inFlight, call);
+    const leg = call.response === null ? undefined : this.#legs.get(call.connection);
+    if (leg !== undefined && leg.awaited > 0) this.#forget(leg, call);
   }
 
-  #forget(inFlight: InFlight[], { apiKey, requestBytes }: Call): void {
-    const index = inFlight.findIndex((each) => each.apiKey === apiKey && each.bytes === requestBytes);
-    if (index >= 0) this.#inFlight.delete(inFlight.splice(index, 1)[0] as InFlight);
+  #forget(leg: Leg, { connection, correlationId }: Call): void {
+    leg.awaited--;
+    const index = this.#inFlight.findLastIndex((each) => each.connection === connection && each.correlationId === correlationId);
+    if (index >= 0) this.#inFlight.splice(index, 1);
   }
 
   #add(connection: KafkaConnection): Leg {
-    const leg = { requests: 0, isForwarded: false, inFlight: [] };
+    const leg = { requests: 0, isForwarded: false, awaited: 0 };
     this.#legs.set(connection, leg);
     return leg;
   }
 
   #compare(connection: KafkaConnection, leg: Leg, head: RequestHead): void {
-    for (const other of this.#inFlight) {
-      if (!isSameRequest(other, head) || !forwards(connection, other.connection)) continue;
-      const { stream, client, server } = other.connection;
+    const original = this.#inFlight.find((other) => isSameRequest(other, head) && forwards(connection, other.connection));
+    if (original !== undefined) {
+      const { stream, client, server } = original.connection;
       connection.duplicateOf = { stream, client, server };
-      leg.isForwarded = true;
-      return;
-    }
-    if (leg.isForwarded) delete connection.duplicateOf;
-    leg.isForwarded = false;
+    } else if (leg.isForwarded) delete connection.duplicateOf;
+    leg.isForwarded = original !== undefined;
   }
 }
 
