@@ -6,8 +6,11 @@ const readDescriptor = promisify(read);
 const closeDescriptor = promisify(close);
 
 const STANDARD_INPUT = 0;
-/** After this many bytes from a file, yield to the event loop so that signals, timers and garbage collection can run. */
-const YIELD_AFTER_BYTES = 2 << 20;
+/**
+ * After this many bytes from a file, yield to the event loop so that signals, timers and garbage collection can run. With longer intervals,
+ * dead buffers pile up on a busy machine (see `client-ids-many` in test/hostile/worst-captures.ts).
+ */
+const YIELD_AFTER_BYTES = 1 << 20;
 
 /**
  * Reads a regular file or a device from the current position of its descriptor. Not for pipes: a pending read would keep the process from
