@@ -15,10 +15,11 @@ import { POLL_INTERVAL_MILLIS } from '../../model/groups.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
+import { memberName } from '../groups/shared/member-name.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 import { lengthOf, movedAt } from './shared/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from './shared/commit-stalls.ts';
-import { committedPartition, lagsByGroup, memberName, RESTART_SECONDS } from './shared/consumers.ts';
+import { committedPartition, lagsByGroup, RESTART_SECONDS } from './shared/consumers.ts';
 import { positionsOfGroup } from './shared/readers.ts';
 import { countedPartitions } from './shared/wording.ts';
 

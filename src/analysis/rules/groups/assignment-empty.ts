@@ -9,8 +9,8 @@ import * as say from '../../findings/say.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
-import { memberName } from '../consumers/shared/consumers.ts';
 import { groupFields } from './shared/group-findings.ts';
+import { memberName } from './shared/member-name.ts';
 
 /**
  * In an incremental rebalance, a new member waits until the others have revoked its partitions. That takes two heartbeat intervals of 5 s

@@ -8,8 +8,9 @@ import * as say from '../../findings/say.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Participant } from '../../model/participants.ts';
-import { lagsByGroup, memberName } from '../consumers/shared/consumers.ts';
+import { lagsByGroup } from '../consumers/shared/consumers.ts';
 import { groupFields } from './shared/group-findings.ts';
+import { memberName } from './shared/member-name.ts';
 import { type Rebalance, rebalancesOf } from './shared/rebalances.ts';
 
 /** A mismatch must last this long. A member that rejects its assignment rejoins at once, and the others follow at their next heartbeat. */

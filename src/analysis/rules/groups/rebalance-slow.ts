@@ -8,9 +8,10 @@ import * as say from '../../findings/say.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
-import { memberName, RESTART_SECONDS } from '../consumers/shared/consumers.ts';
+import { RESTART_SECONDS } from '../consumers/shared/consumers.ts';
 import { networkCauses } from '../network/shared/path-faults.ts';
 import { groupFields } from './shared/group-findings.ts';
+import { memberName } from './shared/member-name.ts';
 import { FIRST_GENERATION, type Rebalance, rebalancesOf } from './shared/rebalances.ts';
 
 /** Members learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */

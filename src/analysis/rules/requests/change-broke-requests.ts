@@ -10,7 +10,7 @@ import type { Failure } from '../../model/errors.ts';
 import type { Operation } from '../../model/operations.ts';
 import { changeMessage } from '../configs/shared/config-changes.ts';
 import { aclEffect, refusedAccess, showsAllAclsOn } from './shared/acl-decisions.ts';
-import { aclResourceMessage } from './shared/acls.ts';
+import { aclResourceMessage } from './shared/acl-names.ts';
 import { type CausingChange, causingChanges, doubtAbout, fixOf } from './shared/blame.ts';
 import { type ErrorSummary, effectSentence, errorFinding, recoverySentence, summarize } from './shared/error-findings.ts';
 import { resourcesAt } from './shared/names.ts';

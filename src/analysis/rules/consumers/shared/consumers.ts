@@ -1,11 +1,9 @@
 import { indexed } from '../../../../base/collections.ts';
-import { type Message, message } from '../../../../contract/message.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
 import { interned } from '../../../entities/interned.ts';
 import { memberships, membersOf } from '../../../entities/memberships.ts';
 import { likelyTopicAt, logsByServer, type Partition, topicAt } from '../../../entities/topics.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../../../entities/traffic.ts';
-import * as say from '../../../findings/say.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { FetchPosition } from '../../../model/fetch-position.ts';
 import type { Member } from '../../../model/members.ts';
@@ -77,17 +75,9 @@ export function grewAt(cluster: Cluster, { origin, topic, partition }: FetchPosi
   );
 }
 
-const withSharedId = derived((cluster) => {
+export const withSharedId = derived((cluster) => {
   const namesakes = [...memberships(cluster).values()].flatMap(({ members }) => [
     ...indexed(members, ({ origin }) => origin.client.id).values(),
   ]);
   return new Set(namesakes.filter(({ length }) => length > 1).flat());
 });
-
-/** `client "worker-1"`; with its connection where other members have the same client id: `client "rdkafka" (10.0.0.9:40000)`. */
-export function memberName(cluster: Cluster, member: Member): Message {
-  const { client, endpoint } = member.latest;
-  return withSharedId(cluster).has(member)
-    ? message`${client.id === null ? '' : 'client '}${say.clientId(client.id)} (${say.endpoint(endpoint)})`
-    : say.client(client);
-}

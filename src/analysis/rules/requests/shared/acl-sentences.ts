@@ -19,7 +19,7 @@ import type { Cluster } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
 import { refusedAccess, showsAllAclsOn } from './acl-decisions.ts';
-import { aclResourceMessage } from './acls.ts';
+import { aclResourceMessage } from './acl-names.ts';
 import { nearestBy } from './nearest-entry.ts';
 
 /** A refused request, and what the ACLs that the capture shows say about it. */

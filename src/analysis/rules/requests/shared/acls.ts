@@ -1,8 +1,6 @@
-import { type Message, message, plain } from '../../../../contract/message.ts';
 import { UNKNOWN_TOPIC } from '../../../../protocol/schema/error-codes.ts';
 import { requiredAcl } from '../../../../protocol/schema/required-acls.ts';
 import { topicOfFailure } from '../../../entities/topics.ts';
-import * as say from '../../../findings/say.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
 
@@ -41,15 +39,4 @@ export function missingAcl(cluster: Cluster, failure: Failure): MissingAcl | nul
   const ofRequest = { CLUSTER: 'kafka-cluster', GROUP: details.group, TRANSACTIONAL_ID: details.transactionalId, TOPIC: null, USER: null };
   if (resource?.typeName !== typeName) return { operation, typeName, name: ofRequest[typeName] };
   return { operation, typeName, name: topicOfFailure(cluster, failure)?.name ?? resource.name };
-}
-
-/** `topic "orders"`, `the cluster` */
-export function aclResourceMessage({ typeName, name }: MissingAcl): Message {
-  if (typeName === 'CLUSTER') return plain('the cluster');
-  return name === null ? plain(`its ${typeName.toLowerCase().replace('_', ' ')}`) : say.resource(typeName, name);
-}
-
-/** `WRITE on topic "orders"` */
-export function aclMessage(acl: MissingAcl): Message {
-  return message`${plain(acl.operation)} on ${aclResourceMessage(acl)}`;
 }

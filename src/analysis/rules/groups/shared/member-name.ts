@@ -1,0 +1,13 @@
+import { type Message, message } from '../../../../contract/message.ts';
+import * as say from '../../../findings/say.ts';
+import type { Cluster } from '../../../model/cluster.ts';
+import type { Member } from '../../../model/members.ts';
+import { withSharedId } from '../../consumers/shared/consumers.ts';
+
+/** `client "worker-1"`; with its connection where other members have the same client id: `client "rdkafka" (10.0.0.9:40000)`. */
+export function memberName(cluster: Cluster, member: Member): Message {
+  const { client, endpoint } = member.latest;
+  return withSharedId(cluster).has(member)
+    ? message`${client.id === null ? '' : 'client '}${say.clientId(client.id)} (${say.endpoint(endpoint)})`
+    : say.client(client);
+}
