@@ -18,7 +18,8 @@ const FACTS = ['pipeline/tcp/connection-facts.ts', 'pipeline/tls/tls-facts.ts'];
 
 const RECORDS = [...DECODING, ...EXCHANGE, PLATFORM, 'contract/'];
 const MODEL = [...RECORDS, ...FACTS, 'analysis/instants.ts', 'analysis/timings.ts', 'analysis/model/'];
-const FINDINGS = [...MODEL, 'analysis/entities/', 'analysis/findings/'];
+const INFERENCE = [...MODEL, 'analysis/entities/', 'analysis/inference/'];
+const FINDINGS = [...INFERENCE, 'analysis/findings/'];
 /** Only readers know the fields of messages. */
 const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
 /** Rules get brokers and hosts from entities/. They share code through the `shared/` folders, and never import each other. */
@@ -57,12 +58,13 @@ const LAYERS = {
   'output/': [...RECORDS, 'phrases/', 'protocol/encode/', 'paste/pasted-frame.ts'],
   'analysis/model/': [...MODEL, ...NO_FIELDS],
   'analysis/entities/': [...MODEL, ...NO_FIELDS],
+  'analysis/inference/': [...INFERENCE, ...NO_FIELDS],
   'analysis/findings/': [...FINDINGS, ...NO_FIELDS],
   'analysis/rules/index.ts': [...FINDINGS, 'analysis/rules/'],
   'analysis/rules/*/shared/': RULE,
   'analysis/rules/*/*.ts': RULE,
   'analysis/scope/': [...FINDINGS, 'filters/'],
-  'analysis/trace/': [...FINDINGS, 'analysis/rules/*/shared/', 'analysis/scope/', 'phrases/'],
+  'analysis/trace/': [...FINDINGS, 'analysis/scope/', 'phrases/'],
   'analysis/queries/': [...FINDINGS, ...NO_FIELDS, 'analysis/rules/', 'analysis/scope/', 'filters/'],
   'analysis/read/': [...MODEL, 'analysis/scope/', 'analysis/trace/', 'filters/', 'dissection/interfaces.ts'],
   'analysis/*.ts': [...MODEL, '!analysis/model/'],

@@ -1,6 +1,6 @@
+import { type Interval, Intervals, interval } from '../inference/intervals.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../timings.ts';
 import { compareHarm, type Harm } from './harm.ts';
-import { type Interval, Intervals, interval } from './intervals.ts';
 import type { Finding, Rule, Subject } from './rule.ts';
 
 export interface Linked {

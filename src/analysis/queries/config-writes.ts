@@ -4,10 +4,10 @@ import { isoTime } from '../../contract/time.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
+import { redundantWrites } from '../inference/configs/redundant-writes.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import { countUntil, isAccepted, isCreation } from '../model/configs/causes.ts';
 import { type ConfigWrite, LOOK_BACK } from '../model/configs/facts.ts';
-import { redundantWrites } from '../rules/configs/shared/redundant-writes.ts';
 import { type ConfigOptions, redactable, resourceMembers } from './config-members.ts';
 
 /** One row for each resource of each AlterConfigs and IncrementalAlterConfigs request. */

@@ -2,11 +2,11 @@ import { indexed, maxOf } from '../../base/collections.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import { groupAt } from '../entities/groups.ts';
 import { type CommittedOffset, committedOffsetsOf, flowsOf, lagSums } from '../entities/traffic.ts';
+import { partlySeenGroups } from '../inference/consumers/commit-coverage.ts';
+import { ownerOf } from '../inference/consumers/consumers.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
 import { secondsAt, secondsOf } from '../model/series.ts';
-import { partlySeenGroups } from '../rules/consumers/shared/commit-coverage.ts';
-import { ownerOf } from '../rules/consumers/shared/consumers.ts';
 
 // Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
 // requests, since `traffic` doesn't analyse TCP and must agree with `summary`. The first matching row of the table decides;

@@ -1,8 +1,8 @@
 import { indexed, unique } from '../../base/collections.ts';
 import type { PathDirectionMembers, PathRow } from '../../contract/path-row.ts';
 import { tcpConnections } from '../entities/connections.ts';
-import { faultKinds, pathFaults } from '../rules/network/shared/path-faults.ts';
-import { bothWays, type Path, type PathDirection, pathKey, paths } from '../rules/network/shared/paths.ts';
+import { faultKinds, pathFaults } from '../inference/network/path-faults.ts';
+import { bothWays, type Path, type PathDirection, pathKey, paths } from '../inference/network/paths.ts';
 import type { Scope } from '../scope/scope.ts';
 import { bytesOverTime } from './over-time.ts';
 

@@ -1,11 +1,11 @@
 import type { RebalanceMember, RebalanceRow } from '../../contract/rebalance-row.ts';
 import { isoTime } from '../../contract/time.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import { type Rebalance, rebalancesOf } from '../inference/groups/rebalances.ts';
 import { elapsed, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
 import type { Participant } from '../model/participants.ts';
-import { type Rebalance, rebalancesOf } from '../rules/groups/shared/rebalances.ts';
 import type { Scope } from '../scope/scope.ts';
 
 /** The most topics listed for one member. A subscription by pattern may match thousands. */

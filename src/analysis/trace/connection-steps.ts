@@ -5,9 +5,9 @@ import type { Closing, Exchange, KafkaConnection } from '../../pipeline/kafka/ex
 import { API_VERSIONS, apiNames, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import type { Connection } from '../entities/connections.ts';
+import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
 import { elapsed, isAfter } from '../instants.ts';
 import { isClosed } from '../model/connections.ts';
-import { isHandshakeUnfinished } from '../rules/connections/shared/short-connections.ts';
 import { SLOW_MILLIS } from './classify.ts';
 import type { ConnectedPeriod } from './connected-period.ts';
 import { type Membership, memberApis } from './memberships.ts';

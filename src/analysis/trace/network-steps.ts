@@ -7,10 +7,10 @@ import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } 
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
 import { carriesKafka, isForKafka, isSynUnanswered, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
+import { isUnconfirmed, type PathEpisode, pathFaults } from '../inference/network/path-faults.ts';
+import { stalls } from '../inference/network/paths.ts';
 import { elapsed, inOrder, type PacketNames } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { isUnconfirmed, type PathEpisode, pathFaults } from '../rules/network/shared/path-faults.ts';
-import { stalls } from '../rules/network/shared/paths.ts';
 import { connectionsText, unreadCloseMoment } from './connection-steps.ts';
 import { connectionEventEntry, type Entry, type MergeRule, mergeRules } from './step.ts';
 

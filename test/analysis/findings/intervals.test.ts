@@ -1,6 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { type Interval, Intervals } from '../../../src/analysis/findings/intervals.ts';
+import { type Interval, Intervals } from '../../../src/analysis/inference/intervals.ts';
 
 const end = fc.oneof(fc.nat(30), fc.constantFrom(Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY));
 const interval = fc.tuple(end, end).map((ends): Interval => [Math.min(...ends), Math.max(...ends)]);

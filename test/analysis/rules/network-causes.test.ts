@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { type Cause, SIGNS, type Sign, type SignName } from '../../../src/analysis/rules/network/shared/causes.ts';
+import { type Cause, SIGNS, type Sign, type SignName } from '../../../src/analysis/inference/network/causes.ts';
 import { type FindingRow, summary, trace } from '../../../src/index.ts';
 import { repeated, type ScriptOptions, scripted } from '../../helpers/tcp-script.ts';
 import { exchange, exchanges, handshake, lostSegment, on, spuriousProbe, timeouts } from '../../helpers/tcp-situations.ts';

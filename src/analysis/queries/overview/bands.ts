@@ -1,5 +1,5 @@
 import type { Band } from '../../../contract/overview.ts';
-import { Intervals } from '../../findings/intervals.ts';
+import { Intervals } from '../../inference/intervals.ts';
 
 export function band(tone: Band['tone'], text: string, start: number, end: number): Band {
   return { tone, text, start, end };

@@ -6,12 +6,15 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { brokerWithId } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
+import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
+import { isHarmful } from '../../inference/configs/config-harm.ts';
+import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
+import { adminOperations } from '../../inference/requests/operations.ts';
 import { compareTimes, isAfter } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import { isAccepted, isCreation } from '../../model/configs/causes.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
 import { type ConfigValue, isSameValue } from '../../model/configs/values.ts';
-import { type Changes, isBlindDelete } from '../../rules/configs/shared/batches.ts';
 import {
   keysMessage,
   repeatsAction,
@@ -20,10 +23,7 @@ import {
   valuesMessage,
   verbOf,
 } from '../../rules/configs/shared/config-changes.ts';
-import { isHarmful } from '../../rules/configs/shared/config-harm.ts';
-import { repeatsAmong } from '../../rules/configs/shared/redundant-writes.ts';
 import { operationMessage } from '../../rules/requests/shared/operation-findings.ts';
-import { adminOperations } from '../../rules/requests/shared/operations.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
 import type { OverviewContext } from './context.ts';

@@ -8,11 +8,11 @@ import { identityTexts, profileTitle, settingsText, unusualFirst } from '../../.
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../protocol/schema/error-codes.ts';
+import { pathFaults } from '../../inference/network/path-faults.ts';
 import { PacketNames } from '../../instants.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Counter } from '../../model/series.ts';
-import { pathFaults } from '../../rules/network/shared/path-faults.ts';
 import { findingsIn } from '../findings.ts';
 import { profileRows } from '../profiles/profiles.ts';
 import { Axis } from './axis.ts';

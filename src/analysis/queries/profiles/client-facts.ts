@@ -4,14 +4,14 @@ import { METADATA, SYNC_GROUP } from '../../../protocol/schema/api-keys.ts';
 import { isRoutineError } from '../../../protocol/schema/error-table.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { committedOffsetsOf, flowsOf, groupOfFlow } from '../../entities/traffic.ts';
-import { wouldShow } from '../../findings/coverage.ts';
+import { positionsOf } from '../../inference/consumers/consumers.ts';
+import { wouldShow } from '../../inference/coverage.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { type Failure, THROTTLED } from '../../model/errors.ts';
 import type { FetchPosition } from '../../model/fetch-position.ts';
 import type { Member } from '../../model/members.ts';
 import type { Commits, Profile } from '../../model/profiles.ts';
 import type { Flow } from '../../model/traffic.ts';
-import { positionsOf } from '../../rules/consumers/shared/consumers.ts';
 
 /** How many of a client's largest topics are examined individually, for writes and for reads. Further topics count only in the sums. */
 export const LISTED_TOPICS = 1000;

@@ -11,13 +11,13 @@ import {
   SHARE_FETCH,
 } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt, brokerCount } from '../../entities/brokers.ts';
-import { capturedUntil, wouldShow, wouldShowClosing } from '../../findings/coverage.ts';
 import * as say from '../../findings/say.ts';
+import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
+import { reportableErrors } from '../../inference/requests/triage.ts';
 import { elapsed } from '../../instants.ts';
 import { preparingApis } from '../../model/client-runs.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
-import { reportableErrors } from '../../rules/requests/shared/triage.ts';
 import type { ClientFacts } from './client-facts.ts';
 import { type Line, line } from './line.ts';
 import { repeats } from './work-lines.ts';

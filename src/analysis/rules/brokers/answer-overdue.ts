@@ -1,11 +1,11 @@
 import { message } from '../../../contract/message.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
-import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
+import type { Wait } from '../../inference/brokers/waits.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
 import { unansweredWaits } from './shared/wait-finding.ts';
-import type { Wait } from './shared/waits.ts';
 
 export const answerOverdue: Rule = {
   code: 'answer-overdue',

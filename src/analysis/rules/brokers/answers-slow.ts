@@ -2,21 +2,21 @@ import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
 import type { Evidence } from '../../findings/evidence.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { brokerOf, type Outage, waitsByCause } from '../../inference/brokers/outages.ts';
+import { type Wait, waitsByFault } from '../../inference/brokers/waits.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
+import { networkCauses, type PathFault } from '../../inference/network/path-faults.ts';
+import { minIsrErrors } from '../../inference/requests/blame.ts';
+import { reportableErrors } from '../../inference/requests/triage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { Server } from '../../model/server.ts';
 import type { PartitionChange, PartitionState } from '../../model/topics.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
-import { networkCauses, type PathFault } from '../network/shared/path-faults.ts';
-import { minIsrErrors } from '../requests/shared/blame.ts';
-import { reportableErrors } from '../requests/shared/triage.ts';
-import { brokerOf, type Outage, waitsByCause } from './shared/outages.ts';
 import { describeWaits } from './shared/wait-finding.ts';
-import { type Wait, waitsByFault } from './shared/waits.ts';
 
 /** Fewer late responses may come from a broker that was busy for a moment. */
 const MIN_RESPONSES = 5;

@@ -1,14 +1,14 @@
 import { type Message, message } from '../../../contract/message.ts';
 import { apiKeysOf, FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { brokerCount } from '../../entities/brokers.ts';
-import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { type Outage, outages } from '../../inference/brokers/outages.ts';
+import { HANDOVER_MILLIS, type Stop } from '../../inference/brokers/stops.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { elapsed } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { describeOutage } from './shared/outage-finding.ts';
-import { type Outage, outages } from './shared/outages.ts';
-import { HANDOVER_MILLIS, type Stop } from './shared/stops.ts';
 
 const quorumApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerHeartbeat');
 

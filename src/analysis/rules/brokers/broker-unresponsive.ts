@@ -2,18 +2,18 @@ import { grouped, maxOf, type NonEmpty, unique } from '../../../base/collections
 import { type Message, message } from '../../../contract/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Stall } from '../../entities/connections.ts';
-import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../findings/coverage.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { type Outage, outages } from '../../inference/brokers/outages.ts';
+import { serverSilences } from '../../inference/brokers/silent-servers.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
+import { runsOf } from '../../inference/network/path-faults.ts';
+import { pathKey } from '../../inference/network/paths.ts';
 import { inOrder, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { EARLY_MILLIS } from '../../timings.ts';
 import { clientsOf } from '../network/shared/fault-finding.ts';
-import { runsOf } from '../network/shared/path-faults.ts';
-import { pathKey } from '../network/shared/paths.ts';
 import { describeOutage } from './shared/outage-finding.ts';
-import { type Outage, outages } from './shared/outages.ts';
-import { serverSilences } from './shared/silent-servers.ts';
 
 export const brokerUnresponsive: Rule = {
   code: 'broker-unresponsive',

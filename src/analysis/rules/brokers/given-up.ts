@@ -1,6 +1,6 @@
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
 import { unansweredWaits } from './shared/wait-finding.ts';
 
 export const givenUp: Rule = {

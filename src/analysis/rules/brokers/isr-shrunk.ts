@@ -6,11 +6,11 @@ import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { type OutOfSyncPeriod, outOfSyncPeriods } from '../../inference/brokers/isr.ts';
+import { outageBehind } from '../../inference/brokers/outages.ts';
+import { adminOperations } from '../../inference/requests/operations.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { adminOperations } from '../requests/shared/operations.ts';
-import { type OutOfSyncPeriod, outOfSyncPeriods } from './shared/isr.ts';
-import { outageBehind } from './shared/outages.ts';
 
 export const isrShrunk: Rule = {
   code: 'isr-shrunk',

@@ -6,12 +6,12 @@ import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { partitionHistories } from '../../inference/brokers/isr.ts';
+import { outageBehind } from '../../inference/brokers/outages.ts';
+import { adminOperations } from '../../inference/requests/operations.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { PartitionState } from '../../model/topics.ts';
-import { adminOperations } from '../requests/shared/operations.ts';
-import { partitionHistories } from './shared/isr.ts';
-import { outageBehind } from './shared/outages.ts';
 
 export const leaderChanged: Rule = {
   code: 'leader-changed',

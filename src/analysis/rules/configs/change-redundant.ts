@@ -1,10 +1,10 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import type { Changes } from './shared/batches.ts';
+import type { Changes } from '../../inference/configs/batches.ts';
+import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import { authorMessage, keysInShort, repeatsAction, resourcesInShort } from './shared/config-changes.ts';
 import { isRespelled, spellingSentence } from './shared/read-back.ts';
-import { repeatsAmong } from './shared/redundant-writes.ts';
 
 export const changeRedundant: Rule = {
   code: 'change-redundant',

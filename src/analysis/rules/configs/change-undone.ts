@@ -2,6 +2,7 @@ import { grouped, maxOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { conflictingWrites } from '../../inference/configs/config-harm.ts';
 import { elapsed } from '../../instants.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import {
@@ -14,7 +15,6 @@ import {
   valuesMessage,
   verbOf,
 } from './shared/config-changes.ts';
-import { conflictingWrites } from './shared/config-harm.ts';
 
 export const changeUndone: Rule = {
   code: 'change-undone',

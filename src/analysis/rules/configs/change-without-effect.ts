@@ -5,11 +5,11 @@ import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { isOneCluster } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import type { Changes } from '../../inference/configs/batches.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ConfigChange, LOOK_BACK } from '../../model/configs/facts.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import type { Changes } from './shared/batches.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import {
   authorMessage,

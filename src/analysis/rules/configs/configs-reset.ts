@@ -1,9 +1,10 @@
 import { message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { batches } from '../../inference/configs/batches.ts';
+import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
 import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
 import { isSameValue } from '../../model/configs/values.ts';
-import { batches } from './shared/batches.ts';
 import { changeFinding, undoingClients } from './shared/change-finding.ts';
 import {
   authorMessage,
@@ -15,7 +16,6 @@ import {
   undoneSentence,
   valueMessage,
 } from './shared/config-changes.ts';
-import { alterations, cutsRetention, riskOf } from './shared/config-harm.ts';
 
 export const configsReset: Rule = {
   code: 'configs-reset',

@@ -1,11 +1,11 @@
 import { indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { blamedChanges } from '../requests/shared/blame.ts';
-import { batches } from './shared/batches.ts';
+import { batches } from '../../inference/configs/batches.ts';
+import { alterations, riskOf } from '../../inference/configs/config-harm.ts';
+import { blamedChanges } from '../../inference/requests/blame.ts';
 import { changeFinding, undoingClients } from './shared/change-finding.ts';
 import { batchSentences, resourcesInShort, undoneSentence } from './shared/config-changes.ts';
-import { alterations, riskOf } from './shared/config-harm.ts';
 
 export const safetyLowered: Rule = {
   code: 'safety-lowered',

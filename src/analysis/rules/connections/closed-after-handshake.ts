@@ -2,9 +2,9 @@ import { maxOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
-import { unexplainedTls } from './shared/short-connections.ts';
 
 /** The responses of a handshake that fails: the server's handshake flight, and its alert. */
 const HANDSHAKE_RESPONSES = 2;

@@ -3,9 +3,9 @@ import { message } from '../../../contract/message.ts';
 import { type Connection, hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { shortConnections } from '../../inference/connections/short-connections.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { perServer } from './shared/per-server.ts';
-import { shortConnections } from './shared/short-connections.ts';
 
 /** This many connections within a minute are more than a cron job, a probe or a deployment opens. */
 const MIN_CONNECTIONS = 30;

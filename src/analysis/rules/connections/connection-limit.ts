@@ -1,8 +1,8 @@
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { shortConnections } from '../../inference/connections/short-connections.ts';
 import { perServer } from './shared/per-server.ts';
-import { shortConnections } from './shared/short-connections.ts';
 
 export const connectionLimit: Rule = {
   code: 'connection-limit',

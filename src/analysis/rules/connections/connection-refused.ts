@@ -6,15 +6,15 @@ import { serverAt } from '../../entities/servers.ts';
 import { flowsOf } from '../../entities/traffic.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { isrExits } from '../../inference/brokers/isr.ts';
+import { isDuring, type Outage, outageAt, outageConnections } from '../../inference/brokers/outages.ts';
+import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Server } from '../../model/server.ts';
 import { TIMEOUT_MILLIS } from '../../timings.ts';
-import { isrExits } from '../brokers/shared/isr.ts';
-import { isDuring, type Outage, outageAt, outageConnections } from '../brokers/shared/outages.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { type ConnectionWords, type Description, perServer } from './shared/per-server.ts';
-import { unansweredHellos } from './shared/unanswered-hellos.ts';
 
 export const connectionRefused: Rule = {
   code: 'connection-refused',

@@ -3,9 +3,9 @@ import { message } from '../../../contract/message.ts';
 import { isSecretKey } from '../../../protocol/decode/secret-keys.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { exposuresOf } from '../../inference/connections/exposures.ts';
 import { spanOf } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
-import { exposuresOf } from './shared/exposures.ts';
 import { clientsInBrief, type Description } from './shared/per-server.ts';
 
 const isSuspect = (key: string) => isSecretKey(key) || /pwd|pass|secret|credential/i.test(key);

@@ -4,8 +4,8 @@ import { brokerAt, isAdvertised } from '../../entities/brokers.ts';
 import { isForKafka, isSynUnanswered, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { outageConnections } from '../brokers/shared/outages.ts';
-import { pathKey, paths } from '../network/shared/paths.ts';
+import { outageConnections } from '../../inference/brokers/outages.ts';
+import { pathKey, paths } from '../../inference/network/paths.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 

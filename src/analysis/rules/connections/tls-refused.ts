@@ -3,10 +3,10 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { carriesKafka, hasForeignPort, isTls, resolved, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { hostsInBrief, perServer } from './shared/per-server.ts';
-import { unexplainedTls } from './shared/short-connections.ts';
 
 export const tlsRefused: Rule = {
   code: 'tls-refused',

@@ -1,8 +1,8 @@
 import { message } from '../../../contract/message.ts';
 import { speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import { perServer } from './shared/per-server.ts';
-import { unansweredHellos } from './shared/unanswered-hellos.ts';
 
 export const tlsToPlain: Rule = {
   code: 'tls-to-plain',

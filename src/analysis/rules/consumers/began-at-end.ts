@@ -4,11 +4,11 @@ import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { partitionOf } from '../../entities/traffic.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { partitionAt } from '../../inference/consumers/consumers.ts';
+import { positionsOfReader } from '../../inference/consumers/readers.ts';
 import { isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { GroupStart } from '../../model/group-starts.ts';
-import { partitionAt } from './shared/consumers.ts';
-import { positionsOfReader } from './shared/readers.ts';
 import { aboutConsumers, consumerOf, fullNames, shortName } from './shared/wording.ts';
 
 export const beganAtEnd: Rule = {

@@ -2,14 +2,14 @@ import { indexed, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, logOf } from '../../entities/traffic.ts';
-import { wouldShow } from '../../findings/coverage.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { committedPartition, lagsByGroup } from '../../inference/consumers/consumers.ts';
+import { positionsOfGroup } from '../../inference/consumers/readers.ts';
+import { wouldShow } from '../../inference/coverage.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import { committedPartition, lagsByGroup } from './shared/consumers.ts';
-import { positionsOfGroup } from './shared/readers.ts';
 import { fullNames } from './shared/wording.ts';
 
 /** With only one or two signs, the last record may just have taken long to process. */

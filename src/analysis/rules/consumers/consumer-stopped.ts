@@ -4,10 +4,15 @@ import type { Instant } from '../../../contract/time.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { groupOfMember, membersOf } from '../../entities/memberships.ts';
 import { knownSince, logOf } from '../../entities/traffic.ts';
-import { wouldShow } from '../../findings/coverage.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
+import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
+import { committedPartition, lagsByGroup, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
+import { positionsOfGroup } from '../../inference/consumers/readers.ts';
+import { wouldShow } from '../../inference/coverage.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { StableOffsetWait } from '../../model/fetch-position.ts';
@@ -16,11 +21,6 @@ import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import { memberName } from '../groups/shared/member-name.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
-import { lengthOf, movedAt } from './shared/commit-rhythm.ts';
-import { type CommitStall, stallsOf } from './shared/commit-stalls.ts';
-import { committedPartition, lagsByGroup, RESTART_SECONDS } from './shared/consumers.ts';
-import { positionsOfGroup } from './shared/readers.ts';
 import { countedPartitions } from './shared/wording.ts';
 
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */

@@ -8,13 +8,13 @@ import { type CommittedOffset, logOf, partitionOf } from '../../entities/traffic
 import type { Harm } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { partitionAt, positionsOf, readerKey } from '../../inference/consumers/consumers.ts';
+import { lagsOfReader, positionsOfReader } from '../../inference/consumers/readers.ts';
 import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition, Reread } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { nextRecord } from '../../model/skipped-offsets.ts';
-import { partitionAt, positionsOf, readerKey } from './shared/consumers.ts';
-import { lagsOfReader, positionsOfReader } from './shared/readers.ts';
 import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
 
 /** Rebalances and ordinary retries read the same offset fewer times than this, or for a shorter time. */

@@ -4,18 +4,18 @@ import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { partitionOf } from '../../entities/traffic.ts';
-import { wouldShow } from '../../findings/coverage.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { MIN_INTERVALS, type Span, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
+import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
+import { grewAt, partitionAt, positionsOf } from '../../inference/consumers/consumers.ts';
+import { lagsOfReader, startsIn } from '../../inference/consumers/readers.ts';
+import { wouldShow } from '../../inference/coverage.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition } from '../../model/fetch-position.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
-import { MIN_INTERVALS, type Span, STALL_FACTOR } from './shared/commit-rhythm.ts';
-import { MIN_RECORDS } from './shared/commit-stalls.ts';
-import { grewAt, partitionAt, positionsOf } from './shared/consumers.ts';
-import { lagsOfReader, startsIn } from './shared/readers.ts';
 import { aboutConsumers, consumerOf, countedPartitions, fullNames } from './shared/wording.ts';
 
 /** The time in which records arrived in a partition and a connection did not fetch them. */

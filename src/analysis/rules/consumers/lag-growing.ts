@@ -8,16 +8,16 @@ import { committedOffsetsOf, knownSince, lagAt, logOf, partitionOf } from '../..
 import { countClients } from '../../findings/harm.ts';
 import { type Finding, latestRequest, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../findings/trend.ts';
+import { positionsOf } from '../../inference/consumers/consumers.ts';
+import { lagsOfReader } from '../../inference/consumers/readers.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
+import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition } from '../../model/fetch-position.ts';
 import { instantAt, type Point, secondsOf } from '../../model/series.ts';
 import type { PartitionLog } from '../../model/traffic.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
-import { positionsOf } from './shared/consumers.ts';
-import { lagsOfReader } from './shared/readers.ts';
 import { shortName } from './shared/wording.ts';
 
 /**

@@ -6,13 +6,13 @@ import { likelyTopicAt } from '../../entities/topics.ts';
 import { partitionOf } from '../../entities/traffic.ts';
 import { type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { partitionAt, positionsOf, readerKey } from '../../inference/consumers/consumers.ts';
+import { positionsOfReader } from '../../inference/consumers/readers.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { FetchPosition, OffsetReset } from '../../model/fetch-position.ts';
 import { secondsOf } from '../../model/series.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { partitionAt, positionsOf, readerKey } from './shared/consumers.ts';
-import { positionsOfReader } from './shared/readers.ts';
 import { aboutConsumers, consumerOf, fullNames, shortName } from './shared/wording.ts';
 
 /** An offset reset, completed with information from other connections. Offsets that the capture doesn't show are -1. */

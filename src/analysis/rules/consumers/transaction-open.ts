@@ -3,16 +3,16 @@ import { message } from '../../../contract/message.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { guessByTopic } from '../../entities/topics.ts';
 import { partitionOf } from '../../entities/traffic.ts';
-import { wouldShow } from '../../findings/coverage.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
+import { partitionAt, positionsOf, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
+import { wouldShow } from '../../inference/coverage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { type FetchPosition, type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
 import type { TransactionalWriter } from '../../model/transactions.ts';
-import { STALL_FACTOR } from './shared/commit-rhythm.ts';
-import { partitionAt, positionsOf, RESTART_SECONDS } from './shared/consumers.ts';
 import { aboutConsumers, consumerOf, fullNames } from './shared/wording.ts';
 
 /** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */

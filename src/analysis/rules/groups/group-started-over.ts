@@ -2,8 +2,8 @@ import { message } from '../../../contract/message.ts';
 import { isGone } from '../../entities/memberships.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { rejoinLoops } from '../../inference/groups/rejoins.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
-import { rejoinLoops } from './shared/rejoins.ts';
 
 /** A few members that start one by one cause fewer rebalances than this. */
 const MANY_REBALANCES = 6;

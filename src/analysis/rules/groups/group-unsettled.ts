@@ -1,11 +1,11 @@
 import { type Message, message } from '../../../contract/message.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { endOf, type Loop, mostly, type Rejoin, rejoinLoops } from '../../inference/groups/rejoins.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Client } from '../../model/clients.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
-import { endOf, type Loop, mostly, type Rejoin, rejoinLoops } from './shared/rejoins.ts';
 
 export const groupUnsettled: Rule = {
   code: 'group-unsettled',

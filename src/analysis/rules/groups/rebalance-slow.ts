@@ -2,17 +2,17 @@ import { indexed, sumOf } from '../../../base/collections.ts';
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
-import { wouldShow } from '../../findings/coverage.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
+import { wouldShow } from '../../inference/coverage.ts';
+import { FIRST_GENERATION, type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
-import { RESTART_SECONDS } from '../consumers/shared/consumers.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
 import { groupFields } from './shared/group-findings.ts';
 import { memberName } from './shared/member-name.ts';
-import { FIRST_GENERATION, type Rebalance, rebalancesOf } from './shared/rebalances.ts';
 
 /** Members learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
 const SLOW_MILLIS = 10_000;

@@ -2,8 +2,8 @@ import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { faultsOf } from '../../inference/network/path-faults.ts';
 import { faultFields, fromAndTo, partiesOf } from './shared/fault-finding.ts';
-import { faultsOf } from './shared/path-faults.ts';
 
 export const nagleDelay: Rule = {
   code: 'nagle-delay',

@@ -5,9 +5,10 @@ import { brokerAt } from '../../entities/brokers.ts';
 import type { Harm } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { isDuring, type Outage, outages } from '../../inference/brokers/outages.ts';
+import type { Cause, SignName } from '../../inference/network/causes.ts';
+import { faultsOf, isUnconfirmed, longestOf, type PathFault } from '../../inference/network/path-faults.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { isDuring, type Outage, outages } from '../brokers/shared/outages.ts';
-import type { Cause, SignName } from './shared/causes.ts';
 import {
   alternatives,
   clientsOf,
@@ -18,7 +19,6 @@ import {
   type Parties,
   partiesOf,
 } from './shared/fault-finding.ts';
-import { faultsOf, isUnconfirmed, longestOf, type PathFault } from './shared/path-faults.ts';
 
 export const neverAcknowledged: Rule = {
   code: 'never-acknowledged',

@@ -2,11 +2,11 @@ import { maxOf, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { faultsOf, type PathFault } from '../../inference/network/path-faults.ts';
+import { bothWays } from '../../inference/network/paths.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { MIN_RTO_MILLIS } from '../../timings.ts';
 import { faultFields, otherHosts, type Parties, partiesOf, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
-import { faultsOf, type PathFault } from './shared/path-faults.ts';
-import { bothWays } from './shared/paths.ts';
 
 /** From this loss rate on, loss affects the 99th percentile of request latency. */
 const HARMFUL_LOSS = 0.01;

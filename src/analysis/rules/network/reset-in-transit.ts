@@ -2,8 +2,8 @@ import { message } from '../../../contract/message.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { faultsOf } from '../../inference/network/path-faults.ts';
 import { faultFields, idleBefore, partiesOf } from './shared/fault-finding.ts';
-import { faultsOf } from './shared/path-faults.ts';
 
 export const resetInTransit: Rule = {
   code: 'reset-in-transit',

@@ -5,10 +5,10 @@ import type { Side } from '../../../pipeline/tcp/connection-facts.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import type { Cause } from '../../inference/network/causes.ts';
+import { faultsOf, type PathFault } from '../../inference/network/path-faults.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Cause } from './shared/causes.ts';
 import { alternatives, faultFields, fromAndTo, type Parties, partiesOf, slowestProduce } from './shared/fault-finding.ts';
-import { faultsOf, type PathFault } from './shared/path-faults.ts';
 
 export const windowLimited: Rule = {
   code: 'window-limited',

@@ -1,9 +1,9 @@
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { faultsOf, longestOf, runsOf } from '../../inference/network/path-faults.ts';
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../timings.ts';
 import { faultFields, fromAndTo, othersServed, partiesOf } from './shared/fault-finding.ts';
-import { faultsOf, longestOf, runsOf } from './shared/path-faults.ts';
 
 /** From this many pauses on, they are probably by design: a consumer that reads only while it polls, or a throttled producer. */
 const REGULAR_PAUSES = 3;

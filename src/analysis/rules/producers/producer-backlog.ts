@@ -3,10 +3,10 @@ import { message } from '../../../contract/message.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { riseOf } from '../../findings/trend.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
+import { riseOf } from '../../inference/trend.ts';
 import type { Sender } from '../../model/producers.ts';
 import { instantAt } from '../../model/series.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
 
 const MIN_GROWTH_MILLIS = 3000;
 /** Older records would have expired in the producer (`message.timeout.ms` of librdkafka), so their timestamps must be event times. */

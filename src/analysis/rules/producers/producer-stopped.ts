@@ -4,15 +4,15 @@ import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { topicAt } from '../../entities/topics.ts';
 import { flowsOf } from '../../entities/traffic.ts';
-import { wouldShow } from '../../findings/coverage.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { wouldShow } from '../../inference/coverage.ts';
+import { reportableErrors } from '../../inference/requests/triage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Flow } from '../../model/traffic.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../timings.ts';
-import { reportableErrors } from '../requests/shared/triage.ts';
 
 /** A producer that wrote for a shorter time may be a job that has finished. */
 const MIN_STEADY_MILLIS = 10_000;

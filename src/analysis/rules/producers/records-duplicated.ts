@@ -4,8 +4,8 @@ import { topicAt } from '../../entities/topics.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { aboutResource, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { networkCauses } from '../../inference/network/path-faults.ts';
 import { elapsed, spanOf } from '../../instants.ts';
-import { networkCauses } from '../network/shared/path-faults.ts';
 
 export const recordsDuplicated: Rule = {
   code: 'records-duplicated',

@@ -3,9 +3,9 @@ import { message } from '../../../contract/message.ts';
 import { topicAt } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { type Timeouts, timeoutsOf } from './shared/timeouts.ts';
 
 export const transactionTimedOut: Rule = {
   code: 'transaction-timed-out',

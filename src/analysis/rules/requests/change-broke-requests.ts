@@ -4,20 +4,20 @@ import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { type About, aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { aclEffect, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
+import { type CausingChange, causingChanges, doubtAbout, fixOf } from '../../inference/requests/blame.ts';
+import { loweredQuota } from '../../inference/requests/quota-decisions.ts';
+import { reportableErrors } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
 import type { Failure } from '../../model/errors.ts';
 import type { Operation } from '../../model/operations.ts';
 import { changeMessage } from '../configs/shared/config-changes.ts';
-import { aclEffect, refusedAccess, showsAllAclsOn } from './shared/acl-decisions.ts';
 import { aclResourceMessage } from './shared/acl-names.ts';
-import { type CausingChange, causingChanges, doubtAbout, fixOf } from './shared/blame.ts';
 import { type ErrorSummary, effectSentence, errorFinding, recoverySentence, summarize } from './shared/error-findings.ts';
 import { resourcesAt } from './shared/names.ts';
 import { aboutOperations, operationMessage, operationTitle, resourceOfOperation } from './shared/operation-findings.ts';
-import { loweredQuota } from './shared/quota-decisions.ts';
 import { namesInQuotas, quotaMessage, quotaValueMessage } from './shared/quota-sentences.ts';
-import { reportableErrors } from './shared/triage.ts';
 
 export const changeBrokeRequests: Rule = {
   code: 'change-broke-requests',

@@ -7,10 +7,11 @@ import { type Topic, topicAt } from '../../entities/topics.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { outageConnections } from '../../inference/brokers/outages.ts';
+import { errorGroups } from '../../inference/requests/triage.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { outageConnections } from '../brokers/shared/outages.ts';
 import {
   configKeysOf,
   type ErrorSummary,
@@ -23,7 +24,6 @@ import {
 import { peerSentences } from './shared/error-peers.ts';
 import { hintOf } from './shared/hints.ts';
 import { briefClients } from './shared/names.ts';
-import { errorGroups } from './shared/triage.ts';
 
 const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
 /** A broker closes the connection as soon as the append has failed (`KafkaApis.handleProduceRequest`). */

@@ -3,9 +3,10 @@ import { apiKeysOf, DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.t
 import { topicOfFailure } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { unknownTopicErrors } from '../../inference/requests/blame.ts';
+import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Failure } from '../../model/errors.ts';
-import { unknownTopicErrors } from './shared/blame.ts';
 import {
   configKeysOf,
   type ErrorSummary,
@@ -18,7 +19,6 @@ import {
 import { peerSentences } from './shared/error-peers.ts';
 import { hintOf } from './shared/hints.ts';
 import { briefClients } from './shared/names.ts';
-import { errorGroups } from './shared/triage.ts';
 
 /**
  * APIs whose errors are reported per client id. A refusal of these is a mistake of the tool that sent the request, not a state of the

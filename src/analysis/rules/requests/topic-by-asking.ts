@@ -6,10 +6,10 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Topic, topicOfFailure } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { creations } from '../../inference/requests/operations.ts';
 import { elapsed, spanOf } from '../../instants.ts';
 import type { Origin } from '../../model/clients.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { creations } from './shared/operations.ts';
 
 /** A topic that appears more than this long after the request was not auto-created by it. */
 const CREATION_MILLIS = 10_000;

@@ -3,14 +3,14 @@ import { message } from '../../../../contract/message.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import { committedOffsetsOf } from '../../../entities/traffic.ts';
-import { capturedUntil } from '../../../findings/coverage.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { latestRequest } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { capturedUntil } from '../../../inference/coverage.ts';
 import { elapsed } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
-import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from './outages.ts';
 import { describeWaits } from './wait-finding.ts';
 
 const consumedTopics = derived((cluster) => unique(committedOffsetsOf(cluster), ({ topic }) => topic));

@@ -4,11 +4,11 @@ import { brokerAt } from '../../../entities/brokers.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { waitsByCause } from '../../../inference/brokers/outages.ts';
+import { type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
 import { spanOf } from '../../../instants.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import { TIMEOUT_MILLIS } from '../../../timings.ts';
-import { waitsByCause } from './outages.ts';
-import { type Wait, waitsByFault } from './waits.ts';
 
 /** A title names at most this many brokers. If there are more, it gives their number. */
 const TITLE_BROKERS = 2;

@@ -5,11 +5,11 @@ import type { Resource } from '../../../../protocol/decode/resources.ts';
 import { codeName, resourceTypes, TOPIC } from '../../../../protocol/schema/enums.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { type Batch, type Changes, isBlindDelete } from '../../../inference/configs/batches.ts';
 import { elapsed } from '../../../instants.ts';
 import { isAccepted } from '../../../model/configs/causes.ts';
 import type { ConfigChange, ConfigWrite } from '../../../model/configs/facts.ts';
 import { canonical, isSameValue } from '../../../model/configs/values.ts';
-import { type Batch, type Changes, isBlindDelete } from './batches.ts';
 
 // The phrases and sentences for configs and their changes.
 

@@ -5,10 +5,10 @@ import { type Connection, carriesKafka, isTls, tcpConnections } from '../../../e
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { MAX_LOGIN_RESPONSES } from '../../../inference/connections/short-connections.ts';
 import { isAfter, spanOf } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Unanswered } from '../../../model/connections.ts';
-import { MAX_LOGIN_RESPONSES } from './short-connections.ts';
 
 /** The members of a failed connection that the comparison needs. */
 type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;

@@ -6,13 +6,13 @@ import type { Stall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import type { PathFault } from '../../../inference/network/path-faults.ts';
+import { hasDataWithin, type Path, paths } from '../../../inference/network/paths.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 import type { Server } from '../../../model/server.ts';
-import type { PathFault } from './path-faults.ts';
-import { hasDataWithin, type Path, paths } from './paths.ts';
 
 // Fields and phrases that all findings about network faults share.
 

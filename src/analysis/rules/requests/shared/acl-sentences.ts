@@ -14,13 +14,13 @@ import { accessControlAt } from '../../../entities/access.ts';
 import { isForUnnamedTopic } from '../../../entities/topics.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { refusedAccess, showsAllAclsOn } from '../../../inference/requests/acl-decisions.ts';
+import { nearestBy } from '../../../inference/requests/nearest-entry.ts';
 import { elapsed } from '../../../instants.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
-import { refusedAccess, showsAllAclsOn } from './acl-decisions.ts';
 import { aclResourceMessage } from './acl-names.ts';
-import { nearestBy } from './nearest-entry.ts';
 
 /** A refused request, and what the ACLs that the capture shows say about it. */
 export type Refusal = AclDecision & { readonly failure: Failure; readonly access: Access };

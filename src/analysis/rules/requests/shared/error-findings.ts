@@ -6,13 +6,13 @@ import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type About, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { configWriteApis, dataPathApis, type ReportableError } from '../../../inference/requests/triage.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import { type Failure, type NamedResource, THROTTLED } from '../../../model/errors.ts';
 import type { Hint } from './hints.ts';
 import { type Resources, resourcesAt } from './names.ts';
-import { configWriteApis, dataPathApis, type ReportableError } from './triage.ts';
 
 /** Errors that the rules about groups and about fencing may explain. */
 export const membershipErrors = errorCodesOf(

@@ -11,13 +11,13 @@ import { flowsOf } from '../../../entities/traffic.ts';
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed, servedApi } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { dataPathApis } from '../../../inference/requests/triage.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
 import type { Member } from '../../../model/members.ts';
 import type { Flow } from '../../../model/traffic.ts';
 import { type ErrorSummary, membershipErrors } from './error-findings.ts';
-import { dataPathApis } from './triage.ts';
 
 // Decides which successful clients (peers) can be compared with the clients that got errors:
 //

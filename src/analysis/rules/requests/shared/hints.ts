@@ -10,13 +10,13 @@ import { brokerAt } from '../../../entities/brokers.ts';
 import { type Group, groupAt } from '../../../entities/groups.ts';
 import { type Topic, topicAt } from '../../../entities/topics.ts';
 import * as say from '../../../findings/say.ts';
+import { assignorOf } from '../../../inference/groups/assignors.ts';
+import { adjacentOperations, creations } from '../../../inference/requests/operations.ts';
 import { elapsed, isAfter } from '../../../instants.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
 import type { Server } from '../../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../../timings.ts';
-import { assignorOf } from '../../groups/shared/assignors.ts';
-import { adjacentOperations, creations } from './operations.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
 const [INCONSISTENT_GROUP_PROTOCOL] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL');

@@ -5,6 +5,7 @@ import { topicAt } from '../../../entities/topics.ts';
 import { requestsLike } from '../../../findings/evidence.ts';
 import { type About, aboutResource, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { topicOfOperation } from '../../../inference/requests/operations.ts';
 import { spanOf } from '../../../instants.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { NamedResource } from '../../../model/errors.ts';
@@ -12,7 +13,6 @@ import type { OffsetMove } from '../../../model/offsets.ts';
 import type { Operation } from '../../../model/operations.ts';
 import { grantMessage, patternMessage } from './acl-sentences.ts';
 import { resourcesAt } from './names.ts';
-import { topicOfOperation } from './operations.ts';
 import { namesInQuotas, quotaEntityMessage, quotaMessage, quotaValueMessage } from './quota-sentences.ts';
 
 /** At most this many different actions of one client and API get a sentence of their own. */

@@ -3,10 +3,10 @@ import { type Quota, type QuotaClient, type QuotaEntity, quotaKeys, quotaKeysOf 
 import { accessControlAt } from '../../../entities/access.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { nearestBy } from '../../../inference/requests/nearest-entry.ts';
+import { quotaClientOf, quotasFor, sentFarLessThan, showsAllQuotasBefore } from '../../../inference/requests/quota-decisions.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import type { Failure } from '../../../model/errors.ts';
-import { nearestBy } from './nearest-entry.ts';
-import { quotaClientOf, quotasFor, sentFarLessThan, showsAllQuotasBefore } from './quota-decisions.ts';
 
 export interface QuotaExplanation {
   readonly sentences: Sentences;

@@ -1,0 +1,55 @@
+import { indexed, lastWhere, unique } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { SILENCE_MILLIS, type Silence } from '../../model/servers.ts';
+import { wouldShow, wouldShowClosing, wouldShowResponse } from '../coverage.ts';
+import { isrExits } from './isr.ts';
+import { type Wait, waits } from './waits.ts';
+
+/** A period in which a listener sent no response at all, although requests were waiting. */
+export interface Freeze extends Silence {
+  /** The listener's last response or, if it was idle then, the first request after that. */
+  readonly first: PacketPosition;
+  /** False if the listener may have been waiting for another broker. Such a freeze counts only if another listener froze too. */
+  readonly isProven: boolean;
+}
+
+/** The waits, except those whose end (a response or a close) the capture may have missed. */
+export const coveredWaits = derived((cluster) =>
+  waits(cluster).filter(
+    ({ outcome, origin, until }) => outcome === 'late' || (wouldShowClosing(cluster) && wouldShowResponse(cluster, origin, until)),
+  ),
+);
+
+/**
+ * Finds the freezes of all listeners. A freeze is proven only if several connections wait, and at least one request needs no other broker:
+ * a healthy leader with a frozen follower also delays acks=all, but responds to everything else.
+ */
+export function* freezes(cluster: Cluster): Generator<Freeze> {
+  const long = indexed(
+    coveredWaits(cluster).filter(({ millis }) => millis >= SILENCE_MILLIS),
+    ({ origin }) => origin.server,
+  );
+  for (const [server, silences] of indexed(cluster.servers.silences(), (each) => each.server)) {
+    // Group the waits by the silence in which they spent their last seconds.
+    const silenceOf = ({ until }: Wait) => lastWhere(silences, ({ from }) => from === null || elapsed(from, until) >= SILENCE_MILLIS);
+    for (const [silence, all] of indexed(long.get(server) ?? [], silenceOf)) {
+      const waiting = all.filter(({ origin }) => elapsed(origin.first, silence?.to ?? cluster.capture.end) >= SILENCE_MILLIS);
+      const firstRequest = waiting[0]?.origin.first;
+      if (!silence || !firstRequest) continue;
+      const first = spanOf([firstRequest, silence.from ?? firstRequest]).last;
+      // A Fetch that is still pending at the end proves nothing: the capture of this server may simply have ended.
+      const isSure = waiting.some(({ outcome, origin }) => outcome !== 'overdue' || origin.apiKey !== FETCH);
+      const hasDecodedTraffic = cluster.servers.of(server).apis.size > 0;
+      // If the broker froze before the capture began, the pending fetches were not captured. Its leaving the ISR is the evidence then.
+      const isAtFault =
+        (hasDecodedTraffic && waiting.some(({ needsIsr }) => !needsIsr)) ||
+        (silence.from === null && isrExits(cluster, server, first, silence.to).length > 0);
+      const areSeveral = unique(waiting, ({ origin }) => origin.endpoint).length > 1;
+      const isCovered = silence.from === null || silence.to === null || wouldShow(cluster, { server }, first, silence.to);
+      yield { ...silence, first, isProven: isSure && isAtFault && areSeveral && isCovered };
+    }
+  }
+}

@@ -1,0 +1,324 @@
+import { indexed, lastWhere } from '../../../base/collections.ts';
+import type { Instant } from '../../../contract/time.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { instantAt, secondsOf } from '../../model/series.ts';
+import type { Server } from '../../model/server.ts';
+import { SILENCE_MILLIS } from '../../model/servers.ts';
+import type { PartitionState } from '../../model/topics.ts';
+import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../timings.ts';
+import { lacksPackets, wouldShow, wouldShowResponse } from '../coverage.ts';
+import { Intervals, interval } from '../intervals.ts';
+import { stalls } from '../network/paths.ts';
+import { coveredWaits, freezes } from './freezes.ts';
+import { outOfSyncPeriodsWithin } from './isr.ts';
+import { isNotAccepted, SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
+import { type Wait, waits } from './waits.ts';
+
+// Determines when a broker was down. Each row has a test in test/analysis/findings/outages.test.ts.
+//
+// | sign                                                                      | verdict              | where            |
+// | ------------------------------------------------------------------------- | -------------------- | ---------------- |
+// | A listener closes all its connections, and                                |                      | stops.ts         |
+// |   - new ones are refused or get no reply                                  | stopped              |                  |
+// |   - a proxy closes new ones for its TLS server name without a reply       | stopped              |                  |
+// |   - this cuts off Produce or Fetch, and it is not back within 3 s         | stopped              |                  |
+// |   - it has just sent its clients to other leaders                         | shutdown             |                  |
+// |   - none of these: the connections may have been idle                     | unproven             |                  |
+// | A listener sends no response for 4 s, while                               |                      | freezes.ts       |
+// |   - several connections wait, one for something that needs no follower    | unresponsive         |                  |
+// |   - only one connection waits, or only requests that need the whole ISR   | unproven             |                  |
+// |   - it can't be decoded, as under TLS (silent-servers.ts judges by TCP)   | unproven             | signs()          |
+// | A broker asks the controller for a controlled shutdown                    | shutdown             | addShutdowns     |
+// | A follower stops fetching, its leader holds back acks=all for 4 s, and    |                      | silentFollowers  |
+// |   - the follower closed its connection                                    | stopped              |                  |
+// |   - the connection stays open                                             | unresponsive         |                  |
+// |   - the follower is itself waiting for the leader                         | none                 |                  |
+//
+// Simultaneous signs of the same broker are merged into one outage. An unproven sign is not an outage by itself, but can be merged into
+// the proven outage of another listener.
+
+/** A follower that stops fetching is removed from the ISR within 1.5 times `replica.lag.time.max.ms`. */
+export const ISR_MILLIS = 45_000;
+/** Signs on different listeners belong to the same outage if they are at most this far apart. */
+const SAME_OUTAGE_MILLIS = 10_000;
+
+/** A period in which a broker did not work, across all its listeners. */
+export interface Outage {
+  /**
+   * `shutdown`: a controlled shutdown. `stopped`: the process ended in another or an unknown way. `unresponsive`: it was silent, but kept
+   * its connections open.
+   */
+  kind: 'shutdown' | 'stopped' | 'unresponsive';
+  nodeId: number | null;
+  /** The affected listeners. Empty if the capture shows the broker only as a client of other brokers. */
+  readonly servers: Server[];
+  /** Any server of the broker's cluster, which identifies that cluster. */
+  readonly seenAt: Server;
+  first: PacketPosition;
+  back: PacketPosition | null;
+  readonly stops: Stop[];
+  /** The controller responded that it had moved the broker's partitions to other leaders. */
+  hasHandedOver?: boolean;
+}
+
+/** Evidence of an outage at one listener. */
+interface Sign extends Outage {
+  readonly isProven: boolean;
+  readonly lastResponse: PacketPosition | null;
+}
+
+/** All outages, sorted by time. */
+export const outages = derived((cluster): Outage[] => {
+  const all = merged(cluster, signs(cluster));
+  const ofListeners = byTime(all);
+  for (const outage of all) outage.nodeId ??= inferNodeId(cluster, outage, ofListeners);
+  addShutdowns(all, cluster);
+  // A restarted broker fetches as a follower long before it leads a partition and clients connect to it, so a Fetch also shows that it is
+  // back.
+  for (const outage of all.filter(({ stops }) => stops.length > 0))
+    outage.back ??= silencesWith(cluster, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
+  return inOrder([...all, ...silentFollowers(cluster, byTime(all))]);
+});
+
+const outagesByTime = derived((cluster) => byTime(outages(cluster)));
+
+function byTime(all: readonly Outage[]): Intervals<Outage> {
+  return new Intervals(all, ({ first, back }) => interval(first, back, EARLY_MILLIS));
+}
+
+function signs(cluster: Cluster): Sign[] {
+  const at = (server: Server) => ({ nodeId: brokerAt(cluster, server).nodeId, servers: [server], seenAt: server });
+  const stopped = stops(cluster).map((stop): Sign => {
+    const { server, handover, back, isProven } = stop;
+    const kind = handover ? 'shutdown' : 'stopped';
+    return { ...at(server), kind, first: handover ?? stop.at, back, stops: [stop], isProven, lastResponse: null };
+  });
+  const frozen = Array.from(freezes(cluster), ({ server, first, from, to, isProven }): Sign => {
+    return { ...at(server), kind: 'unresponsive', first, back: to, stops: [], isProven, lastResponse: from };
+  });
+  // The freeze of a listener that can't be decoded, as under TLS, is never proven. It can only be merged into that of another listener.
+  const undecoded = stalls(cluster)
+    .filter(({ kind, server, millis }) => kind === 'unanswered' && millis >= SILENCE_MILLIS && cluster.servers.of(server).apis.size === 0)
+    .map(({ server, first, last }): Sign => {
+      return { ...at(server), kind: 'unresponsive', first, back: last, stops: [], isProven: false, lastResponse: null };
+    });
+  return [...stopped, ...frozen, ...undecoded];
+}
+
+/** Merges the signs of those listeners of one broker that failed together. */
+function merged(cluster: Cluster, all: readonly Sign[]): Outage[] {
+  const startOf = ({ stops, first }: Outage) => stops[0]?.at ?? first;
+  // The most precisely identified listener is sorted first, so that the outage is named after it.
+  const vagueness = ({ nodeId, seenAt }: Sign) => Number(nodeId === null) + Number(seenAt.isShared && seenAt.name === null);
+  const proven = all.filter(({ isProven }) => isProven).sort((one, other) => vagueness(one) - vagueness(other));
+  const index = new Intervals(proven, (sign) => interval(startOf(sign), sign.kind === 'unresponsive' ? sign.back : startOf(sign)));
+  const kept = new Set<Outage>();
+  for (const sign of [...proven, ...all.filter(({ isProven }) => !isProven)]) {
+    const { seenAt, kind, isProven } = sign;
+    const isSame = (other: Outage) => {
+      if (!kept.has(other) || !isOneBroker(sign, other) || !mayBeOneCluster(cluster, other.seenAt, seenAt)) return false;
+      // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too.
+      if (kind === 'unresponsive' && other.kind !== kind) return elapsed(sign.first, startOf(other)) < SILENCE_MILLIS;
+      return (kind === 'unresponsive') === (other.kind === 'unresponsive') && !other.servers.includes(seenAt);
+    };
+    const margin = isProven ? SAME_OUTAGE_MILLIS : EARLY_MILLIS;
+    const same = index.findLast(interval(startOf(sign), startOf(sign), margin, margin), isSame);
+    if (same !== undefined) join(same, sign);
+    else if (isProven) kept.add(sign);
+  }
+  return [...kept];
+}
+
+/**
+ * Whether a sign and an outage concern the same broker. Without a node id, the listeners of one host are assumed to be one broker, unless
+ * the host routes to several brokers by TLS server name.
+ */
+function isOneBroker({ nodeId, seenAt, stops }: Sign, outage: Outage): boolean {
+  if (nodeId !== null) return nodeId === outage.nodeId;
+  if (seenAt.host !== outage.seenAt.host) return false;
+  const isOtherName = seenAt.isShared && seenAt.name !== null && seenAt.name !== outage.seenAt.name;
+  // If the brokers' server names are known, any other name is a bootstrap name. If connections aren't even accepted, the single process
+  // behind all the names has ended.
+  return !isOtherName || outage.nodeId !== null || stops.some(({ failed }) => failed.some(isNotAccepted));
+}
+
+function join(outage: Outage, { kind, seenAt, stops, first, lastResponse }: Sign): void {
+  if (!outage.servers.includes(seenAt)) outage.servers.push(seenAt);
+  outage.stops.push(...stops);
+  if (kind === 'shutdown') [outage.kind, outage.first] = [kind, spanOf([outage.first, first]).first];
+  const hasRespondedSince = lastResponse !== null && isAfter(lastResponse, outage.first);
+  if (outage.kind === 'unresponsive' && hasRespondedSince && elapsed(outage.first, lastResponse) < SILENCE_MILLIS)
+    outage.first = lastResponse;
+}
+
+const followerSilences = derived(
+  ({ servers }) => new Intervals(servers.followerSilences(), ({ lastFetch: { last } }) => interval(last, last)),
+);
+
+/** The followers that stopped fetching when an outage began. */
+function silencesWith(cluster: Cluster, { first, stops, seenAt }: Outage) {
+  return followerSilences(cluster)
+    .overlapping(interval(first, stops[0]?.at ?? first, EARLY_MILLIS, EARLY_MILLIS))
+    .filter(({ lastFetch }) => mayBeOneCluster(cluster, seenAt, lastFetch.server));
+}
+
+/**
+ * Infers the node id of an outage when brokers are advertised by host name, so that the address doesn't give it. It is the only node that
+ * stopped fetching from working brokers at that time or, if none stopped, the only node that left an ISR.
+ */
+function inferNodeId(cluster: Cluster, outage: Outage, all: Intervals<Outage>): number | null {
+  const { servers } = cluster;
+  const { first, back, seenAt } = outage;
+  const works = (server: Server) =>
+    elapsed(first, servers.of(server).lastResponse) > SILENCE_MILLIS &&
+    all.findLast(interval(first, first), (each) => each.servers.includes(server)) === undefined;
+  const silent = silencesWith(cluster, outage).filter(({ lastFetch }) => works(lastFetch.server));
+  const suspects = silent.length > 0 ? silent : outOfSyncPeriodsWithin(cluster, seenAt, interval(first, back, EARLY_MILLIS));
+  const [nodeId, ...others] = new Set(suspects.map((each) => each.nodeId));
+  if (nodeId === undefined || others.length > 0) return null;
+  return (brokerWithId(cluster, nodeId, seenAt).servers[0] ?? seenAt).host === seenAt.host ? nodeId : null;
+}
+
+/**
+ * Adds the controlled shutdowns that brokers requested, or marks the matching stops as such. A broker repeats its request until the
+ * controller has moved its leaderships (KIP-631).
+ */
+function addShutdowns(all: Outage[], cluster: Cluster): void {
+  const closings = all.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
+  const byClosing = new Intervals(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
+  const open = new Map<number, Outage>();
+  // A request without a response is recorded late, so the list is not in time order.
+  const announcements = cluster.servers.announcements.all().sort((one, other) => compareTimes(one.at, other.at));
+  for (const { kind, nodeId, server, at } of announcements) {
+    const isOwn = (outage: Outage) => (outage.nodeId ?? nodeId) === nodeId && mayBeOneCluster(cluster, outage.seenAt, server);
+    let shutdown = [open.get(nodeId)].find((outage) => outage && isOwn(outage));
+    if (kind === 'start') {
+      if (shutdown?.servers.length === 0) shutdown.back = at;
+      if (shutdown !== undefined) open.delete(nodeId);
+      continue;
+    }
+    if (shutdown === undefined || elapsed(shutdown.back, at) > 0) {
+      const stopped = byClosing.overlapping(interval(at, at)).find(({ outage }) => isOwn(outage))?.outage;
+      shutdown = Object.assign(stopped ?? { servers: [], seenAt: server, back: null, stops: [] }, {
+        kind: 'shutdown' as const,
+        nodeId,
+        first: at,
+      });
+      if (stopped === undefined) all.push(shutdown);
+      open.set(nodeId, shutdown);
+    }
+    shutdown.hasHandedOver ||= kind === 'handed-over';
+  }
+}
+
+/** Infers outages from followers that stopped fetching just before their leaders began to delay requests that need the whole ISR. */
+function* silentFollowers(cluster: Cluster, known: Intervals<Outage>): Generator<Outage> {
+  const held = coveredWaits(cluster).filter(
+    (wait) => wait.needsIsr && wait.millis >= SILENCE_MILLIS && isCertain(cluster, wait) && !outageDelaying(cluster, known, wait),
+  );
+  const byEndpoint = indexed(waits(cluster), ({ origin }) => origin.endpoint);
+  for (const { nodeId, lastFetch, to } of cluster.servers.followerSilences()) {
+    const isOwn = (each: Outage) => each.nodeId === nodeId && mayBeOneCluster(cluster, each.seenAt, lastFetch.server);
+    if (known.findLast(interval(lastFetch.last, lastFetch.last), isOwn)) continue;
+    if (!wouldShow(cluster, { server: lastFetch.server }, lastFetch.last, to)) continue;
+    const connection = connectionOf(cluster, lastFetch);
+    const hasClosed = connection?.endedBy === 'client' && elapsed(lastFetch.last, connection.ended) < EARLY_MILLIS;
+    const outage: Outage = {
+      kind: hasClosed ? 'stopped' : 'unresponsive',
+      nodeId,
+      servers: [],
+      seenAt: lastFetch.server,
+      first: lastFetch.last,
+      back: to,
+      stops: [],
+    };
+    // If the follower's last Fetch is itself waiting for a response, the leader is the silent one.
+    const isWaiting = byEndpoint
+      .get(lastFetch.endpoint)
+      ?.some(({ origin, millis }) => origin.first.number === lastFetch.first.number && millis >= SILENCE_MILLIS);
+    const millis = elapsed(outage.first, to ?? cluster.capture.end);
+    const wait = lastWhere(held, ({ origin }) => elapsed(outage.first, origin.first) < Math.min(millis, ISR_MILLIS));
+    if (millis >= SILENCE_MILLIS && !isWaiting && wait !== undefined && isDelayedBy(cluster, outage, wait)) yield outage;
+  }
+}
+
+export function brokerOf(cluster: Cluster, { nodeId, seenAt }: Outage): Broker {
+  return nodeId === null ? brokerAt(cluster, seenAt) : brokerWithId(cluster, nodeId, seenAt);
+}
+
+/** Whether an event at a server of the outage's cluster happened during the outage, or at most `graceMillis` after it. */
+export function isDuring(cluster: Cluster, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
+  return (
+    elapsed(outage.first, at) > -EARLY_MILLIS &&
+    // If the broker never came back, `elapsed` is NaN, and the outage lasts.
+    !(elapsed(outage.back, at) > graceMillis) &&
+    mayBeOneCluster(cluster, outage.seenAt, server)
+  );
+}
+
+/** The latest outage in the server's cluster that passes `test` and was in progress at the given time. */
+export function outageAt(
+  cluster: Cluster,
+  server: Server,
+  at: Instant,
+  test: (outage: Outage) => boolean,
+  graceMillis = 0,
+): Outage | undefined {
+  const fits = (outage: Outage) => isDuring(cluster, outage, server, at, graceMillis) && test(outage);
+  return outagesByTime(cluster).findLast(interval(at, at, graceMillis), fits);
+}
+
+/** The outage that explains a wait. An outage of the server itself is preferred to that of a follower. */
+function outageDelaying(cluster: Cluster, all: Intervals<Outage>, wait: Wait): Outage | undefined {
+  const span = interval(wait.origin.first, wait.until);
+  const fits = (outage: Outage) => isDelayedBy(cluster, outage, wait);
+  return all.findLast(span, (outage) => outage.servers.includes(wait.origin.server) && fits(outage)) ?? all.findLast(span, fits);
+}
+
+/**
+ * Whether the capture alone proves a wait. Other waits count only if an outage confirms them: the request may have been queued behind a
+ * long poll that was not captured, and a response that is missing at the start or end of a stream leaves no TCP gap.
+ */
+function isCertain(cluster: Cluster, { outcome, origin, until }: Wait): boolean {
+  const connection = connectionOf(cluster, origin);
+  const isAtEdge = outcome === 'overdue' || (connection?.attempts === 0 && connection.serverBytes === 0);
+  return isAtEdge ? !lacksPackets(cluster) : wouldShowResponse(cluster, origin, until);
+}
+
+function isDelayedBy(cluster: Cluster, outage: Outage, { origin: { server, first }, needsIsr, until, millis }: Wait): boolean {
+  // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
+  const processingStart = until === null ? first : instantAt(secondsOf(until) - millis / 1000);
+  if (![first, processingStart].some((at) => isDuring(cluster, outage, server, at))) return false;
+  // A controlled shutdown first removes the broker from every ISR, so it delays no leader.
+  return outage.servers.includes(server) || (needsIsr && outage.kind !== 'shutdown' && elapsed(outage.first, first) < ISR_MILLIS);
+}
+
+/** False only if the broker is known to hold no replica of the topic. */
+export function mayHost(cluster: Cluster, { nodeId, seenAt }: Outage, topic: string): boolean {
+  const { replicas } = topicAt(cluster, topic, seenAt);
+  return nodeId === null || replicas.length === 0 || replicas.includes(nodeId);
+}
+
+/** The proven waits, grouped by the outage that explains them or, if there is none, by their server. */
+export const waitsByCause = derived((cluster) => {
+  const outageOf = (wait: Wait) => outageDelaying(cluster, outagesByTime(cluster), wait);
+  const isConfirmed = (wait: Wait) => (wait.outcome === 'late' ? outageOf(wait) !== undefined : outageOf(wait)?.kind === 'unresponsive');
+  const proven = coveredWaits(cluster).filter((wait) => isCertain(cluster, wait) || isConfirmed(wait));
+  return indexed(proven, (wait) => outageOf(wait) ?? wait.origin.server);
+});
+
+/** The connections that outages closed or refused. */
+export const outageConnections = derived(
+  (cluster) =>
+    new Set(outages(cluster).flatMap(({ stops }) => stops.flatMap(({ closed, backlog, failed }) => [...closed, ...backlog, ...failed]))),
+);
+
+/** The outage of a node that was in progress when a partition changed to this state. */
+export function outageBehind(cluster: Cluster, nodeId: number, { server, since }: PartitionState): Outage | undefined {
+  return outageAt(cluster, server, since, (outage) => outage.nodeId === nodeId, PROPAGATION_MILLIS);
+}

@@ -1,0 +1,41 @@
+import { indexed, type NonEmpty } from '../../../base/collections.ts';
+import { isTls, type Stall, tcpConnections } from '../../entities/connections.ts';
+import { derived } from '../../model/cluster.ts';
+import { SILENCE_MILLIS } from '../../model/servers.ts';
+import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../timings.ts';
+import { faultBehind, runsOf } from '../network/path-faults.ts';
+import { stalls } from '../network/paths.ts';
+import { outageAt } from './outages.ts';
+
+/**
+ * With this many responses, a connection is not that of an acks=0 producer, which gets responses only to its handshake, login and first
+ * Metadata.
+ */
+const MIN_RESPONSES = 10;
+
+/**
+ * Groups of stalls at addresses whose Kafka traffic can't be decoded, and that sent nothing to any client while several connections waited.
+ */
+export const serverSilences = derived((cluster): NonEmpty<Stall>[] => {
+  // If the snapshot length truncated a request, we don't know how long it allows the broker to wait.
+  const isTruncated = cluster.capture.record?.lost['tcp-snaplen'] !== undefined;
+  const isKnownOutage = ({ server, last }: Stall) =>
+    outageAt(cluster, server, last, ({ kind, servers }) => kind === 'unresponsive' && servers.includes(server), RECOVERY_MILLIS);
+  const isUndecoded = ({ server }: Stall) => isTruncated || cluster.servers.of(server).apis.size === 0;
+  const undecoded = stalls(cluster).filter((stall) => stall.kind === 'unanswered' && isUndecoded(stall) && !isKnownOutage(stall));
+  if (undecoded.length === 0) return [];
+  const connections = new Map(tcpConnections(cluster).map((connection) => [connection.stream, connection]));
+  const expectsResponse = ({ stream }: Stall) => {
+    const connection = connections.get(stream);
+    return (
+      connection !== undefined &&
+      (connection.responses >= MIN_RESPONSES || (connection.serverBytes === 0 && isTls(connection.clientFirstBytes)))
+    );
+  };
+  // A response that the network dropped looks like one that was never sent, so exclude the stalls that a network fault explains.
+  const isServerAtFault = ({ client, server, first, millis }: Stall) =>
+    faultBehind(cluster, { endpoint: client, server }, { seconds: first.seconds + millis / 1000, nanos: first.nanos }, millis) === null;
+  return [...indexed(undecoded.filter(isServerAtFault), ({ server }) => server.address).values()]
+    .flatMap((all) => runsOf(all, -EARLY_MILLIS))
+    .filter((run) => run.length > 1 && run.some(({ millis }) => millis >= SILENCE_MILLIS) && run.some(expectsResponse));
+});

@@ -1,0 +1,189 @@
+import { indexed, lastWhere } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { recordApis } from '../../../protocol/schema/api-keys.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import type { Connection } from '../../entities/connections.ts';
+import { connectionOf, isForKafka, isSynUnanswered, tcpConnections } from '../../entities/connections.ts';
+import { compareTimes, elapsed, inOrder, isAfter } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { isClosed } from '../../model/connections.ts';
+import type { Server } from '../../model/server.ts';
+import { SILENCE_MILLIS, type Silence } from '../../model/servers.ts';
+import { EARLY_MILLIS } from '../../timings.ts';
+import { lacksPackets, wouldShow } from '../coverage.ts';
+import { interval } from '../intervals.ts';
+import { outOfSyncPeriodsWithin } from './isr.ts';
+
+/** A broker that stops closes all its connections within this time (`SocketServer.shutdown`). */
+const STOP_MILLIS = 2000;
+/** Fewer connections may have been closed at the same time by coincidence. */
+const MIN_CONNECTIONS = 3;
+/** A proxy that drops fewer new connections may be enforcing a connection limit. */
+const MIN_DROPPED_ATTEMPTS = 2;
+/** No broker starts faster. */
+const RESTART_MILLIS = 3000;
+/** The longest time from the handover of a broker's leaderships to the closing of its listeners. */
+export const SHUTDOWN_MILLIS = 30_000;
+/** A broker closes its listeners a heartbeat or two after its partitions have moved (`broker.heartbeat.interval.ms`). */
+export const HANDOVER_MILLIS = 5000;
+
+/** A listener closed all its connections. */
+interface Closure {
+  readonly at: PacketPosition;
+  readonly closed: readonly Connection[];
+  /** Connections that the listener never served as it went down. The kernel keeps accepting them until the listening socket is closed. */
+  readonly backlog: readonly Connection[];
+  /** The connection attempts that failed before the listener was back. */
+  readonly failed: readonly Connection[];
+  readonly back: PacketPosition | null;
+}
+
+export interface Stop extends Closure {
+  readonly server: Server;
+  /** False if the listener may only have closed idle connections. Such a stop counts only if another listener stopped too. */
+  readonly isProven: boolean;
+  /**
+   * When the broker redirected clients to other leaders shortly before the stop. Null if it didn't, or if it still led partitions at the
+   * end.
+   */
+  readonly handover: PacketPosition | null;
+  /** The requests that were in flight when the connections closed. */
+  readonly cutOff: readonly Origin[];
+  /** The broker served Produce or Fetch until the stop, and had not left any ISR. */
+  readonly wasBusy: boolean;
+  /** The broker was busy and redirected no client to another leader, although the capture would have shown that. */
+  readonly isAbrupt: boolean;
+}
+
+/** All stops of all listeners. A server that rejects one client or closes idle connections keeps serving others, so that is not a stop. */
+export const stops = derived((cluster): Stop[] => {
+  // A connection that is not accepted has no TLS server name, so it counts for every name of its address.
+  const notAccepted = indexed(
+    tcpConnections(cluster).filter((each) => each.server.isShared && isNotAccepted(each)),
+    ({ server }) => server.address,
+  );
+  return [...indexed(tcpConnections(cluster), ({ server }) => server)].flatMap(([server, own]) => {
+    if (!isForKafka(cluster, server)) return [];
+    const all = server.isShared && server.name !== null ? inOrder([...own, ...(notAccepted.get(server.address) ?? [])]) : own;
+    return Array.from(closuresOf(cluster, server, all), (closure) => stopOf(cluster, server, closure));
+  });
+});
+
+/**
+ * Whether a connection may have been ended by a stop that the capture can't prove because it lacks packets: the server fell silent while
+ * the connection was open.
+ */
+export function mayBeEndedByStop(cluster: Cluster, { server, first, ended, last }: Connection): boolean {
+  // If the server never stopped responding, `elapsed` is NaN and the comparison is false.
+  return lacksPackets(cluster) && elapsed(first, silenceAt(cluster, server, ended ?? last)?.from ?? null) > -STOP_MILLIS;
+}
+
+/** The server's latest silence that began no later than STOP_MILLIS after `at`. */
+function silenceAt(cluster: Cluster, server: Server, at: PacketPosition): Silence | undefined {
+  return lastWhere(history(cluster).silences.get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
+}
+
+/**
+ * If the capture lacks a connection's FIN, the connection seems to survive the stop. In that case a long silence of the server counts as a
+ * stop.
+ */
+function seemsStopped(cluster: Cluster, server: Server, at: PacketPosition, closed: number): boolean {
+  const silence = lacksPackets(cluster) && closed >= MIN_CONNECTIONS ? silenceAt(cluster, server, at) : undefined;
+  return Boolean(silence?.from) && elapsed(at, silence?.to ?? cluster.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
+}
+
+const history = derived((cluster) => ({
+  unanswered: indexed(
+    cluster.connections.unanswered.all().flatMap(({ origin, reason }) => (isClosed(reason) ? origin : [])),
+    (origin) => connectionOf(cluster, origin),
+  ),
+  redirects: indexed(cluster.servers.redirects.values(), ({ server }) => server),
+  silences: indexed(cluster.servers.silences(), ({ server }) => server),
+}));
+
+function stopOf(cluster: Cluster, server: Server, closure: Closure): Stop {
+  const { at, closed, failed } = closure;
+  const { unanswered, redirects } = history(cluster);
+  const cutOff = closed.flatMap((connection) => unanswered.get(connection) ?? []).filter(({ first }) => isAfter(at, first));
+  const transfers = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));
+  const lastProduce = silenceAt(cluster, server, at)?.lastProduce ?? null;
+  const redirect = lastWhere(redirects.get(server) ?? [], (each) => !isAfter(each.at, at))?.at ?? null;
+  // NOT_LEADER responses are sampled every 4 s. So a Produce response 4 s or more after the last sample means that the broker led again.
+  const ledAgain = elapsed(redirect, lastProduce) >= SILENCE_MILLIS;
+  const hasRedirected = elapsed(redirect, at) < SHUTDOWN_MILLIS && !ledAgain;
+  const isServing = transfers.length > 0 || (!hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS);
+  // After its handover a broker still gets Fetch requests: from consumers in its rack (KIP-392), and for partitions without a leader.
+  const wasBusy = isServing && !hasLeftIsr(cluster, server, at, lastProduce);
+  const handover = hasRedirected && !wasBusy ? redirect : null;
+  const before = { ...at, seconds: at.seconds - HANDOVER_MILLIS / 1000 };
+  const isFullyCaptured = (endpoint: string) => wouldShow(cluster, { server, endpoint }, before, at);
+  const wouldShowHandover =
+    transfers.some(({ endpoint }) => isFullyCaptured(endpoint)) || closed.every(({ client }) => isFullyCaptured(client));
+  const isBackAtOnce = elapsed(at, closure.back) < RESTART_MILLIS;
+  const cutOffRecords = transfers.length > 0 && (closed.length >= MIN_CONNECTIONS || !wasBusy);
+  const isProven = failed.length > 0 || (!isBackAtOnce && (handover !== null || cutOffRecords));
+  return { ...closure, server, isProven, handover, cutOff, wasBusy, isAbrupt: wasBusy && !hasRedirected && wouldShowHandover };
+}
+
+/**
+ * Whether the broker left an ISR before it stopped. A controlled shutdown removes it from every ISR while it still runs; after a crash,
+ * that happens only later.
+ */
+function hasLeftIsr(cluster: Cluster, server: Server, at: PacketPosition, lastProduce: PacketPosition | null): boolean {
+  return outOfSyncPeriodsWithin(cluster, server, interval(at, at, SHUTDOWN_MILLIS)).some(({ nodeId, state, back }) => {
+    const wasActiveAgain = elapsed(back, at) > 0 || elapsed(state.since, lastProduce) > EARLY_MILLIS;
+    return nodeId === brokerAt(cluster, server).nodeId && !wasActiveAgain;
+  });
+}
+
+/** Finds the moments at which a server closed connections and no open connection survived. `all` must be sorted by start time. */
+function* closuresOf(cluster: Cluster, server: Server, all: readonly Connection[]): Generator<Closure> {
+  const endOf = ({ ended, last }: Connection) => ended ?? last;
+  const closings = all
+    .filter((each) => each.endedBy === 'server' && isServed(each))
+    .sort((one, other) => compareTimes(endOf(one), endOf(other)));
+  let begun = 0;
+  let lastServed = -1;
+  let stoppedAfter = -1;
+  let servedUntil: PacketPosition | null = null;
+  for (let index = 0; index < closings.length; ) {
+    const from = index++;
+    const at = endOf(closings[from] as Connection);
+    while (index < closings.length && elapsed(at, endOf(closings[index] as Connection)) < STOP_MILLIS) index++;
+    const closed = closings.slice(from, index);
+    const end = endOf(closed.at(-1) as Connection);
+    for (let next = all[begun]; next !== undefined && !isAfter(next.first, end); next = all[++begun]) {
+      if (!isServed(next)) continue;
+      lastServed = begun;
+      if (servedUntil === null || isAfter(endOf(next), servedUntil)) servedUntil = endOf(next);
+    }
+    const closedAll = elapsed(at, servedUntil) < STOP_MILLIS;
+    const isStillDown = stoppedAfter === lastServed;
+    if (isStillDown || !(closedAll || seemsStopped(cluster, server, at, closed.length))) continue;
+    stoppedAfter = lastServed;
+    let again = begun;
+    while (again < all.length && !isServed(all[again] as Connection)) again++;
+    const attempts = all.slice(lastServed + 1, again).filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
+    const failed = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS ? attempts : [];
+    const backlog = attempts.filter(({ first }) => elapsed(at, first) < STOP_MILLIS);
+    // Connections that were both opened and closed after `at` were closed individually, not by the stop.
+    const open = closed.filter(({ first }) => isAfter(at, first));
+    yield { at, closed: failed.length > 0 ? closed : open, backlog, failed, back: all[again]?.first ?? null };
+  }
+}
+
+export function isNotAccepted(connection: Connection): boolean {
+  return connection.answer === 'refused' || isSynUnanswered(connection);
+}
+
+/** A proxy that routes by the TLS server name accepts the connection, and closes it when it cannot reach that broker. */
+function isDroppedByProxy({ server, serverBytes, endedBy }: Connection): boolean {
+  return server.isShared && server.name !== null && serverBytes === 0 && endedBy === 'server';
+}
+
+/** Whether the server accepted the connection and did not just drop it. A lone RST is a refusal whose SYN was not captured. */
+function isServed({ answer, serverBytes, attempts, endedBy, isReset, first, ended }: Connection): boolean {
+  const isLoneReset = isReset && first.number === ended?.number;
+  return answer === 'accepted' && (serverBytes > 0 || (attempts === 0 && !isLoneReset) || endedBy !== 'server');
+}

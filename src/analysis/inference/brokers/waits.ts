@@ -1,0 +1,68 @@
+import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import type { Instant } from '../../../contract/time.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import { compareTimes, elapsed } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { isClosed, type LateResponse } from '../../model/connections.ts';
+import { type Failure, THROTTLED } from '../../model/errors.ts';
+import { capturedUntil } from '../coverage.ts';
+import { faultBehind, type PathFault } from '../network/path-faults.ts';
+
+/** A client's wait for a response, not counting the time that the request allowed the broker to wait. */
+export interface Wait extends LateResponse {
+  readonly outcome: 'late' | 'given-up' | 'overdue';
+  readonly until: Instant | null;
+}
+
+const byFault = derived((cluster) =>
+  indexed(allWaits(cluster), ({ origin, until, millis }) => faultBehind(cluster, origin, until, millis)),
+);
+
+/** The waits for which the broker is responsible, because no network fault explains them. Sorted by start time. */
+export function waits(cluster: Cluster): Wait[] {
+  return byFault(cluster).get(null) ?? [];
+}
+
+/** The waits that a fault explains: the network delayed the request or the response, or the client did not read from its socket. */
+export function waitsByFault(cluster: Cluster): [PathFault, NonEmpty<Wait>][] {
+  return [...byFault(cluster)].flatMap(([fault, group]) => (fault === null ? [] : [[fault, group]]));
+}
+
+function allWaits(cluster: Cluster): Wait[] {
+  const { late, unanswered } = cluster.connections;
+  const withoutResponse = unanswered.all().flatMap(({ origin, reason, allowedWait, behind, answeredAt, isSentWhole }): Wait[] => {
+    const connection = connectionOf(cluster, origin);
+    const isGivenUp = isClosed(reason) && connection?.endedBy === 'client';
+    if (!isSentWhole || !(isGivenUp || reason === 'capture-ended')) return [];
+    const until = isGivenUp ? connection.ended : capturedUntil(cluster, origin.server);
+    // A broker processes one request per connection at a time (`SocketServer`), so the time behind an earlier request doesn't count.
+    const queuedMillis = Math.max(
+      0,
+      elapsed(origin.first, answeredAt) || 0,
+      behind ? behind.allowedWait.allowedMillis - elapsed(behind.origin.first, origin.first) : 0,
+    );
+    const millis = elapsed(origin.first, until) - queuedMillis - allowedWait.allowedMillis - mutedMillis(cluster, origin);
+    const { needsIsr } = behind?.allowedWait ?? allowedWait;
+    return millis > 0 ? [{ origin, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
+  });
+  const answered = late
+    .all()
+    .filter(({ origin, millis }) => millis > 2 * mutedMillis(cluster, origin))
+    .map((each): Wait => ({ ...each, outcome: 'late', until: each.origin.last }));
+  return [...answered, ...withoutResponse].sort((one, other) => compareTimes(one.origin.first, other.origin.first));
+}
+
+const throttles = derived(({ errors }) =>
+  indexed(
+    errors.all().filter(({ code }) => code === THROTTLED),
+    ({ origin }) => origin.client,
+  ),
+);
+
+/** How long the broker may have muted the connection: it doesn't read from a client while throttling it (KIP-219). */
+function mutedMillis(cluster: Cluster, { client, first }: Origin): number {
+  const isAround = (each: Failure) =>
+    elapsed(first, each.first) < each.longestThrottleMillis && elapsed(each.last, first) < each.longestThrottleMillis;
+  return maxOf(throttles(cluster).get(client)?.filter(isAround) ?? [], (each) => each.longestThrottleMillis);
+}

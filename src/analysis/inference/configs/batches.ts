@@ -1,0 +1,43 @@
+import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { elapsed } from '../../instants.ts';
+import type { ConfigChange } from '../../model/configs/facts.ts';
+
+export type Changes = Readonly<NonEmpty<ConfigChange>>;
+
+/** If a client sets the same keys to more different values than this, the changes form a single batch that doesn't list the values. */
+const MAX_VARIANTS = 5;
+
+/** The changes that one client made to the same keys of one or more resources. */
+export interface Batch {
+  readonly changes: Changes;
+  /** The changes to the first resource; the other resources got the same. Null if the values vary too much to list. */
+  readonly parts: Changes | null;
+}
+
+/** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
+export function batches(changes: readonly ConfigChange[]): Batch[] {
+  const requests = indexed(changes, (change) => change.by ?? change);
+  const byKeys = grouped(requests.values(), (parts) => [
+    parts[0].by?.client.serial,
+    parts[0].by?.principal,
+    parts[0].resource.type,
+    parts.map(({ key }) => key),
+  ]);
+  return byKeys
+    .flatMap((group): Batch[] => {
+      const variants = grouped(group, (parts) =>
+        parts.map(({ from, to, edit, isSecret }) => [isSecret || [from.value, to.value ?? edit], to.isSet]),
+      );
+      const batchOf = (some: typeof group, isAlike: boolean) => ({
+        changes: some.flat() as unknown as Changes,
+        parts: isAlike ? some[0] : null,
+      });
+      return variants.length > MAX_VARIANTS ? [batchOf(group, false)] : variants.map((variant) => batchOf(variant, true));
+    })
+    .sort((one, other) => elapsed(other.changes[0].at, one.changes[0].at) || 0);
+}
+
+/** Whether a change deletes a key that may never have been set. A reconciler deletes all keys that are not in its desired state. */
+export function isBlindDelete({ op, effect }: ConfigChange): boolean {
+  return op === 'DELETE' && effect === 'unknown';
+}

@@ -1,0 +1,28 @@
+import { grouped } from '../../../base/collections.ts';
+import { isAfter } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { isAccepted, isCreation, replacesAll } from '../../model/configs/causes.ts';
+import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
+import type { Changes } from './batches.ts';
+
+/** Whether the capture shows which overrides a resource had before a write. */
+export function hasKnownOverrides({ resource, first }: ConfigWrite, { configs }: Cluster): boolean {
+  const { descriptions = [], writes = [] } = configs.get(resource.type, resource.name) ?? {};
+  const earliest = [descriptions.find(({ isComplete }) => isComplete), writes.find((write) => replacesAll(write) && isAccepted(write))];
+  return earliest.some((fact) => fact !== undefined && isAfter(first, fact.first));
+}
+
+/** The accepted alterations that are known to have changed nothing. */
+export const redundantWrites = derived((cluster): ReadonlySet<ConfigWrite | null> => {
+  const changes = cluster.configs.changes();
+  const isKnown = (by: ConfigWrite) => !isCreation(by) && (!replacesAll(by) || hasKnownOverrides(by, cluster));
+  const writes = new Set(changes.filter(({ by, effect }) => effect === 'none' && by !== null && isKnown(by)).map(({ by }) => by));
+  for (const { by, effect } of changes) if (effect !== 'none') writes.delete(by);
+  return writes;
+});
+
+/** The changes whose whole request changed nothing, grouped by sender. */
+export function repeatsAmong(changes: readonly ConfigChange[], cluster: Cluster): Changes[] {
+  const redundant = changes.filter(({ by }) => redundantWrites(cluster).has(by));
+  return grouped(redundant, ({ by, resource }) => [by?.client.serial, by?.principal, resource.type]);
+}

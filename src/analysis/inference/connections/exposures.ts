@@ -1,0 +1,11 @@
+import { inOrder } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Exposure } from '../../model/connections.ts';
+
+/**
+ * The secrets that were sent in plaintext, sorted by time. A config doesn't count if a broker describes it as not sensitive anywhere in the
+ * capture.
+ */
+export function exposuresOf({ connections, configs }: Cluster): Exposure[] {
+  return inOrder(connections.exposures.all().filter(({ key }) => key === null || !configs.history.secrecy.isDescribedAsPlain(key)));
+}

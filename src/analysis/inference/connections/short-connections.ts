@@ -1,0 +1,133 @@
+import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { uint16 } from '../../../base/wire/bytes.ts';
+import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
+import type { Connection } from '../../entities/connections.ts';
+import { carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
+import { elapsed, isAfter } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { TIMEOUT_MILLIS } from '../../timings.ts';
+
+/** Fewer connections may have ended in the same way by coincidence. */
+const MIN_REPEATS = 3;
+/** When an address exceeds its connection creation rate, the broker closes the connection after a second at most (KIP-612). */
+const REJECTION_MILLIS = 1500;
+/**
+ * The server must have been the first to close in at least this fraction of the connections. When it refuses a login, it is first in about
+ * half.
+ */
+const MIN_DISMISSED_SHARE = 0.2;
+const TLS_RECORD_HEADER_BYTES = 5;
+/** The sizes of an encrypted alert and of a Finished with SHA-256, including their record headers (RFC 8446, sections 4.4.4 and 5.2). */
+const [ALERT_BYTES, FINISHED_BYTES] = [24, 58];
+/** The responses of a complete login: two handshake flights, a session ticket, ApiVersions, SaslHandshake and the two rounds of SCRAM. */
+export const MAX_LOGIN_RESPONSES = 7;
+/** The most bytes that a client sends to log in, allowing for a certificate chain or a Kerberos ticket. */
+const MAX_LOGIN_BYTES = 16 << 10;
+
+/**
+ * Why a connection ended within seconds, as far as sizes and times show:
+ *
+ * - `rejected`: the server closed it without sending data, but kept older connections of that host open.
+ * - `aborted`: the client did not finish the TLS handshake.
+ * - `dismissed`: the server closed it after no more data than a login needs.
+ * - `done`: the client closed it after getting responses.
+ */
+type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
+
+const byEnding = derived((cluster) => {
+  const all = tcpConnections(cluster).filter(({ server }) => carriesKafka(cluster, server));
+  const groups = grouped(all, (each) => [peerHost(each), each.server]).flatMap((ofPath) => {
+    let older: Connection | null = null;
+    const endings = indexed(ofPath, (connection) => {
+      const ending = endingOf(cluster, connection, older);
+      if (connection.serverBytes > 0 && outlives(connection, older)) older = connection;
+      return ending;
+    });
+    mergeRefusedLogins(endings);
+    return [...endings].filter(([, group]) => group.length >= MIN_REPEATS);
+  });
+  return indexed(groups, ([ending]) => ending);
+});
+
+/** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
+export function shortConnections(cluster: Cluster, ending: Ending): NonEmpty<Connection>[] {
+  return (
+    byEnding(cluster)
+      .get(ending)
+      ?.map(([, group]) => group) ?? []
+  );
+}
+
+function outlives({ ended }: Connection, other: Connection | null): boolean {
+  return other === null || (other.ended !== null && (ended === null || isAfter(ended, other.ended)));
+}
+
+/**
+ * Moves refused logins from `done` to `dismissed`. A refused client may be the first to close; such connections are recognized by having
+ * about as many server bytes as those that the server closed. If the server closed only a few of all these, it refused no login.
+ */
+function mergeRefusedLogins(endings: Map<Ending | null, NonEmpty<Connection>>): void {
+  const [dismissed, done] = [endings.get('dismissed'), endings.get('done')];
+  if (dismissed === undefined || done === undefined || dismissed.length < MIN_REPEATS) return;
+  const alike = indexed(done, ({ serverBytes }) => Math.abs(serverBytes - dismissed[0].serverBytes) <= FINISHED_BYTES);
+  const [same = [], others] = [alike.get(true), alike.get(false)];
+  if (dismissed.length < MIN_DISMISSED_SHARE * (dismissed.length + same.length)) {
+    endings.delete('dismissed');
+    return;
+  }
+  endings.set('dismissed', [...dismissed, ...same]);
+  if (others === undefined) endings.delete('done');
+  else endings.set('done', others);
+}
+
+/** `older` is the earlier connection of the same peer that the server kept open longest. */
+function endingOf(cluster: Cluster, connection: Connection, older: Connection | null): Ending | null {
+  const { attempts, answer, first, ended, endedBy, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
+  const millis = elapsed(first, ended);
+  const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
+  if (!isShort) return null;
+  if (serverBytes === 0)
+    return older !== null && isRejected(connection, older) && beginsValidly(cluster, connection, older) ? 'rejected' : null;
+  if (cluster.network.byStream.has(connection.stream)) return endedBy === 'client' ? 'done' : null;
+  return isTls(clientFirstBytes) && isTls(serverFirstBytes) ? encryptedEnding(connection) : null;
+}
+
+function bytesAfterHello({ clientBytes, clientFirstBytes }: Connection): number {
+  return clientBytes - TLS_RECORD_HEADER_BYTES - uint16(clientFirstBytes, 3);
+}
+
+/** Whether the client began a TLS handshake, and sent too little to have finished it. */
+export function isHandshakeUnfinished(connection: Connection): boolean {
+  return isTls(connection.clientFirstBytes) && bytesAfterHello(connection) < FINISHED_BYTES;
+}
+
+function encryptedEnding(connection: Connection): Ending | null {
+  const { clientBytes, endedBy, firstToAlert, responses } = connection;
+  if (isHandshakeUnfinished(connection)) return bytesAfterHello(connection) >= ALERT_BYTES ? 'aborted' : null;
+  // The FIN that answers a close_notify may come before the FIN of the alert's sender (RFC 8446, section 6.1), so the first alert decides.
+  const closedBy = endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
+  // A health check ends right after the handshake, with fewer responses.
+  if (closedBy === 'client') return responses > 3 ? 'done' : null;
+  return closedBy === 'server' && responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES ? 'dismissed' : null;
+}
+
+function isRejected({ first, ended, endedBy }: Connection, older: Connection): boolean {
+  // A server that is shutting down closes the older connections soon afterwards.
+  const isOlderKept = older.ended === null || elapsed(ended, older.ended) > (older.endedBy === 'server' ? TIMEOUT_MILLIS : 0);
+  return endedBy === 'server' && elapsed(first, ended) < REJECTION_MILLIS && isOlderKept;
+}
+
+/** Whether the client gave the server no reason to close. */
+function beginsValidly(cluster: Cluster, { clientFirstBytes, clientBytes, server }: Connection, older: Connection): boolean {
+  if (clientBytes === 0) return true;
+  if (!speaksPlaintextKafka(cluster, server)) return isTls(clientFirstBytes);
+  // A broker before Kafka 0.10 closes the connection when it receives ApiVersions.
+  const acceptsApiVersions = older.attempts === 0 || cluster.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
+  return acceptsApiVersions && uint16(clientFirstBytes, 0) === 0 && uint16(clientFirstBytes, 4) === API_VERSIONS;
+}
+
+/** The connections of {@link shortConnections}, except groups in which a TLS alert could be read. */
+export function unexplainedTls(cluster: Cluster, ending: Ending): Connection[] {
+  const { alerted } = cluster.network;
+  return shortConnections(cluster, ending).flatMap((group) => (group.some(({ stream }) => alerted.has(stream)) ? [] : group));
+}

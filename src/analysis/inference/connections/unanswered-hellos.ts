@@ -1,0 +1,30 @@
+import { indexed } from '../../../base/collections.ts';
+import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
+import { type Connection, isForKafka, isTls, serverClosedAfter, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
+import { derived } from '../../model/cluster.ts';
+import { outageConnections } from '../brokers/outages.ts';
+import { shortConnections } from './short-connections.ts';
+
+/** The reasons which mean that TLS records were seen, but could not be decrypted. */
+const ENCRYPTED: readonly (TlsReason | null)[] = ['no-key-log', 'no-secret', 'no-handshake'];
+
+/** Addresses that replied to a ClientHello, or sent encrypted records. */
+const tlsAddresses = derived(({ connections }) => {
+  const all = Array.from(connections.tls.values(), ({ facts }) => facts);
+  const encrypted = all.filter(({ version, reason }) => version !== null || ENCRYPTED.includes(reason));
+  return new Set(encrypted.map(({ server }) => server));
+});
+
+/**
+ * The connections that a server closed after the ClientHello without a reply, unless an outage or a connection limit explains that.
+ * `atTlsListeners` went to an address that uses TLS on other connections. `others` may have gone to plaintext listeners.
+ */
+export const unansweredHellos = derived((cluster) => {
+  const limited = new Set(shortConnections(cluster, 'rejected').map(([{ server }]) => server));
+  const isPlaintext = ({ server }: Connection) => speaksPlaintextKafka(cluster, server);
+  const closed = tcpConnections(cluster)
+    .filter((each) => serverClosedAfter(isTls, each) && isForKafka(cluster, each.server) && !outageConnections(cluster).has(each))
+    .filter((each) => isPlaintext(each) || !limited.has(each.server));
+  const usesTls = indexed(closed, (each) => !isPlaintext(each) && tlsAddresses(cluster).has(each.server.address));
+  return { atTlsListeners: usesTls.get(true) ?? [], others: usesTls.get(false) ?? [] };
+});

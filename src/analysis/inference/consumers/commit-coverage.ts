@@ -1,0 +1,71 @@
+import { indexed, lastWhere, type NonEmpty } from '../../../base/collections.ts';
+import { connectionOf, tcpConnections } from '../../entities/connections.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { topicAt } from '../../entities/topics.ts';
+import type { CommittedOffset } from '../../entities/traffic.ts';
+import { elapsed } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
+import { IDLE_MILLIS } from '../../timings.ts';
+import { wouldShow } from '../coverage.ts';
+import { rebalancesOf } from '../groups/rebalances.ts';
+
+// Checks whether the capture would have shown a commit, a request of a group member, or a new member.
+
+/** The number of points in time that are searched to find when packets first went missing. */
+const SEARCH_STEPS = 32;
+
+/**
+ * The time, in seconds since 1970, until which a committed offset is known to be unchanged: it was fetched or committed again with the same
+ * value, or the partition's owner was fully captured and sent no commit.
+ */
+export function confirmedUntil(cluster: Cluster, lag: CommittedOffset, owner: Member | null): number {
+  const { seen } = lag.committed;
+  if (owner === null || seen === null || secondsOf(owner.steadySince) > secondsOf(seen)) return secondsAt(seen);
+  // With transactions, the producer commits the offsets, on a connection of its own.
+  const places = [owner.latest, ...(lag.member === owner && lag.committer ? [lag.committer] : [])];
+  const [from, to] = [secondsOf(seen), Math.max(secondsOf(seen), secondsOf(owner.latest.last))];
+  const times = Array.from({ length: SEARCH_STEPS }, (_, step) => to - ((to - from) * (SEARCH_STEPS - 1 - step)) / SEARCH_STEPS);
+  return lastWhere(times, (time) => places.every((place) => wouldShow(cluster, place, seen, instantAt(time)))) ?? from;
+}
+
+/** Whether the capture would show further requests of the consumer. They also vanish from a capture when its coordinator moves or stops. */
+export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner: Member | null): boolean {
+  const latest = owner?.latest ?? lag.committer;
+  if (latest === null) return false;
+  const connection = connectionOf(cluster, latest);
+  if (connection?.endedBy === 'server' && elapsed(latest.last, connection.ended) < IDLE_MILLIS) return false;
+  return !owner?.hasLostCoordinator && wouldShow(cluster, latest, lag.committed.seen ?? latest.last, null);
+}
+
+/** Whether the capture has all members of the group that owns these offsets, and would show a new member. */
+export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
+  const [{ server, group }] = lags;
+  return (
+    capturedServers(cluster).has(server) && !partlySeenGroups(cluster).has(groupAt(cluster, group, server)) && !lacksCommits(cluster, lags)
+  );
+}
+
+/** The servers on whose own host the capture seems to have been taken, because it has loopback traffic or several client hosts. */
+const capturedServers = derived((cluster) => {
+  const byServer = [...indexed(tcpConnections(cluster), ({ server }) => server).values()];
+  const own = byServer.filter((all) => all.some(({ server, host }) => server.isLoopback || host !== all[0].host));
+  return new Set(own.map(([{ server }]) => server));
+});
+
+/** Groups with a rebalance that names a member whose requests are not in the capture. */
+export const partlySeenGroups = derived((cluster) => {
+  const partial = rebalancesOf(cluster).filter(
+    ({ isClassic, leader, participants }) => isClassic && !(leader && participants.every(({ member }) => member)),
+  );
+  return new Set(partial.map(({ group }) => group));
+});
+
+/** The group commits some partitions of a topic in the capture, but not all. */
+function lacksCommits(cluster: Cluster, lags: readonly CommittedOffset[]): boolean {
+  const committed = lags.filter(({ commits }) => commits > 0);
+  return [...indexed(committed, ({ topic }) => topic)].some(
+    ([topic, same]) => same.length < (topicAt(cluster, topic, same[0].server).partitionCount ?? 0),
+  );
+}

@@ -1,0 +1,64 @@
+import { type CommittedOffset, knownSince, logOf } from '../../entities/traffic.ts';
+import type { Cluster } from '../../model/cluster.ts';
+
+// Estimates how often a consumer usually commits. Times are seconds since 1970, as in the model's time series.
+
+/** The number of commit intervals that are needed to know the usual interval. */
+export const MIN_INTERVALS = 3;
+/** A stall lasts more than this multiple of the longest other interval. */
+export const STALL_FACTOR = 3;
+/** A consumer that has worked through a backlog for this long has shown its usual interval. */
+const BACKLOG_SECONDS = 60;
+
+export interface Span {
+  readonly from: number;
+  readonly to: number;
+}
+
+export function lengthOf({ from, to }: Span): number {
+  return to - from;
+}
+
+export function middleOf(span: Span): number {
+  return span.to - lengthOf(span) / 2;
+}
+
+/** When the committed offset last changed. */
+export function movedAt({ committed }: CommittedOffset): number {
+  return committed.last?.time ?? 0;
+}
+
+/**
+ * The longest time, in seconds, between two changes of the offset. Time in which no records were waiting doesn't count, and neither do
+ * intervals that overlap `except`.
+ */
+export function longestWait(cluster: Cluster, lag: CommittedOffset, except: Span | null): number {
+  const highWatermark = logOf(cluster, lag)?.highWatermark;
+  let longest = 0;
+  let before = lag.committed.first;
+  for (const move of lag.committed.points()) {
+    const { time, value } = before ?? move;
+    const isExcepted = except !== null && time < except.to && move.time > except.from;
+    if (move.time - time > longest && !isExcepted)
+      longest = Math.max(longest, move.time - Math.max(time, highWatermark?.roseAboveAt(value) ?? 0));
+    before = move;
+  }
+  return longest;
+}
+
+/** Whether there are enough commits to know the usual interval. A few quick commits while catching up on a backlog are not enough. */
+export function showsUsualInterval(cluster: Cluster, lag: CommittedOffset): boolean {
+  const [first, ...moves] = lag.committed.points();
+  if (first === undefined || moves.length < MIN_INTERVALS) return false;
+  const backlogEnd = logOf(cluster, lag)?.highWatermark.at(knownSince(cluster, lag) ?? 0) ?? Number.POSITIVE_INFINITY;
+  const afterBacklog = moves.filter(({ value }) => value > backlogEnd);
+  return afterBacklog.length >= MIN_INTERVALS || movedAt(lag) - (moves[0] ?? first).time >= BACKLOG_SECONDS;
+}
+
+/** Whether, in the middle third of a span, the consumer committed records that had been written before that third. */
+export function workedOnBacklog(cluster: Cluster, lags: readonly CommittedOffset[], span: Span): boolean {
+  const [from, to] = [span.from + lengthOf(span) / 3, span.to - lengthOf(span) / 3];
+  const hasBacklog = (lag: CommittedOffset) =>
+    (lag.committed.at(to) ?? 0) < (logOf(cluster, lag)?.highWatermark.at(from) ?? Number.POSITIVE_INFINITY);
+  return lags.some((lag) => lag.committed.at(from) !== lag.committed.at(to) && hasBacklog(lag));
+}

@@ -1,0 +1,246 @@
+import { indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { type Group, groupAt } from '../../entities/groups.ts';
+import { isGone, memberships } from '../../entities/memberships.ts';
+import { type CommittedOffset, firstUncommittedOffset, knownSince, logOf } from '../../entities/traffic.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
+import { wouldShow } from '../coverage.ts';
+import { confirmedUntil, wouldShowAllMembers, wouldShowRequests } from './commit-coverage.ts';
+import {
+  lengthOf,
+  longestWait,
+  MIN_INTERVALS,
+  middleOf,
+  movedAt,
+  type Span,
+  STALL_FACTOR,
+  showsUsualInterval,
+  workedOnBacklog,
+} from './commit-rhythm.ts';
+import { grewAt, lagsByGroup, MARKERS, ownerOf } from './consumers.ts';
+import { positionsOfGroup, startsIn } from './readers.ts';
+
+// Finds committed offsets that did not advance although records were waiting. Times are seconds since 1970, as in the model's series.
+//
+// An offset is stalled if at least MIN_RECORDS waited, for at least MIN_STALL_SECONDS and more than STALL_FACTOR times as long as
+// records usually do. Only time in which the capture would have shown a commit counts, except in the rows marked (a).
+// The first row that matches decides; test/analysis/rules/progress.test.ts has a capture for each.
+//
+//   signs                                                                                   verdict
+//   --------------------------------------------------------------------------------------  ----------------------
+//   The offset moved again later, and
+//     the usual interval is unknown, or the consumer worked on a backlog meanwhile          no stall
+//     otherwise                                                                             resumed
+//   Nobody is known to own the partition, and it has few commits or none                    no stall: no longer read
+//   The consumer left or sends nothing, the group no longer fetches the partition, and
+//     the group rebalanced since, or a consumer of no known group began to fetch it         skip the two rows marked (a)
+//     no OffsetFetch showed it since, and the group may have members outside the capture    left or silent, unconfirmed (a)
+//     otherwise                                                                             left or silent (a)
+//   The consumer committed records of other partitions that were written much later         overtaken
+//   The consumer committed only older records of other partitions                           no stall: it has a backlog
+//   The consumer committed nothing new, and it
+//     left the group                                                                        left
+//     is a member that sends nothing                                                        silent
+//     otherwise                                                                             present
+
+export const MIN_RECORDS = 5;
+
+/** A period in which the committed offset of one partition did not advance. */
+interface PartitionStall extends Span {
+  readonly committedOffset: CommittedOffset;
+  readonly offset: number;
+  /** The verdict of the table above. */
+  readonly state: 'present' | 'overtaken' | 'left' | 'silent' | 'resumed';
+  /** A member outside the capture may have taken over. */
+  readonly isUnconfirmed?: boolean;
+}
+
+/** The stalled partitions of one topic at one consumer. The times are those of the longest stall. */
+export interface CommitStall extends PartitionStall {
+  readonly group: Group;
+  readonly committedOffsets: readonly CommittedOffset[];
+  readonly owner: Member | null;
+  readonly records: number;
+  /** The longest time that records waited outside this stall; null if the capture has too few commits to tell. */
+  readonly usualSeconds: number | null;
+  readonly isFetching: boolean;
+}
+
+interface GroupState {
+  readonly isEmpty: boolean;
+  /** The group is empty, and the capture would have shown any other member. */
+  readonly isCertainlyEmpty: boolean;
+  readonly rebalancedAt: number;
+  /** Whether a member with an unknown assignment may read a topic. Groups keep the offsets of topics that they no longer read. */
+  mayRead(topic: string): boolean;
+}
+
+interface ConsumerState {
+  readonly group: GroupState;
+  /** Null if the consumer is not a group member, or if the capture doesn't show which member it is. */
+  readonly owner: Member | null;
+  /** When the consumer last advanced its offset in any partition. */
+  readonly advancedAt: number;
+  /** When the newest record that the consumer has committed was produced. */
+  readonly newestWrittenAt: number;
+}
+
+export function* stallsOf(cluster: Cluster): Generator<CommitStall> {
+  for (const committedOffsets of lagsByGroup(cluster).values()) {
+    const candidates = new Set(
+      committedOffsets.filter((committedOffset) => mayStillBeStalled(cluster, committedOffset) || pastStall(cluster, committedOffset)),
+    );
+    if (candidates.size === 0) continue;
+    const group = stateOfGroup(cluster, committedOffsets);
+    for (const [memberOrEndpoint, own] of indexed(
+      committedOffsets,
+      (committedOffset) => ownerOf(cluster, committedOffset) ?? committedOffset.committer?.endpoint,
+    )) {
+      if (!own.some((committedOffset) => candidates.has(committedOffset))) continue;
+      const owner = typeof memberOrEndpoint === 'object' ? memberOrEndpoint : null;
+      const consumer = { group, owner, ...progressOf(cluster, memberOrEndpoint === undefined ? committedOffsets : own) };
+      for (const ofTopic of indexed(own, ({ topic }) => topic).values()) {
+        const stalled = ofTopic.filter((committedOffset) => candidates.has(committedOffset));
+        const current = stalled.flatMap((committedOffset) => currentStall(cluster, committedOffset, consumer) ?? []);
+        const past = stalled.flatMap((committedOffset) => pastStall(cluster, committedOffset) ?? []);
+        for (const same of indexed([...current, ...past], ({ state }) => state).values())
+          yield* unusuallyLong(cluster, same, owner, ofTopic);
+      }
+    }
+  }
+}
+
+/** A cheap first check: at the end of the capture, the offset has not moved for an unusually long time. */
+function mayStillBeStalled(cluster: Cluster, committedOffset: CommittedOffset): boolean {
+  if (committedOffset.unsettledCommits > 0) return false;
+  const span = whileWaiting(
+    cluster,
+    committedOffset,
+    firstUncommittedOffset(cluster, committedOffset),
+    movedAt(committedOffset),
+    secondsAt(cluster.capture.end),
+  );
+  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(cluster, committedOffset, null);
+}
+
+/**
+ * The part of the period from `since` to `to` in which records beyond `offset` were waiting; null if it is shorter than MIN_STALL_SECONDS.
+ */
+function whileWaiting(cluster: Cluster, committedOffset: CommittedOffset, offset: number, since: number, to: number): Span | null {
+  const end = logOf(cluster, committedOffset)?.highWatermark;
+  if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MARKERS) return null;
+  const from = Math.max(since, end.roseAboveAt(offset + MARKERS) ?? knownSince(cluster, committedOffset) ?? to);
+  return to - from >= MIN_STALL_SECONDS ? { from, to } : null;
+}
+
+function stateOfGroup(cluster: Cluster, committedOffsets: NonEmpty<CommittedOffset>): GroupState {
+  const { members = [], rebalances } =
+    memberships(cluster).get(groupAt(cluster, committedOffsets[0].group, committedOffsets[0].server)) ?? {};
+  const topics = new Set(committedOffsets.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
+  const isEmpty = members.every((member) => isGone(cluster, member));
+  const hasUnknownAssignment = members.some(
+    ({ isNew, assignment, origin, latest }) =>
+      !isNew && assignment === null && secondsOf(latest.last) - secondsOf(origin.first) >= MIN_STALL_SECONDS,
+  );
+  return {
+    isEmpty,
+    isCertainlyEmpty: isEmpty && wouldShowAllMembers(cluster, committedOffsets),
+    rebalancedAt: secondsAt(rebalances?.last),
+    mayRead: (topic) => hasUnknownAssignment && (topics.size === 0 || topics.has(topic)),
+  };
+}
+
+function progressOf(cluster: Cluster, committedOffsets: readonly CommittedOffset[]): Pick<ConsumerState, 'advancedAt' | 'newestWrittenAt'> {
+  const moved = committedOffsets.filter(({ committed }) => committed.first?.value !== committed.value);
+  const writtenAt = (committedOffset: CommittedOffset) =>
+    logOf(cluster, committedOffset)?.highWatermark.roseAboveAt((committedOffset.committed.value ?? 0) - 1) ?? 0;
+  return { advancedAt: maxOf(moved, movedAt), newestWrittenAt: maxOf(moved, writtenAt) };
+}
+
+/** The stall of an offset that did not move again before the capture ended. */
+function currentStall(cluster: Cluster, committedOffset: CommittedOffset, consumer: ConsumerState): PartitionStall | null {
+  const { group, owner } = consumer;
+  if (!mayStillBeStalled(cluster, committedOffset)) return null;
+  if (owner === null && committedOffset.commits <= MIN_INTERVALS && !group.mayRead(committedOffset.topic)) return null;
+
+  const offset = firstUncommittedOffset(cluster, committedOffset);
+  const confirmed = confirmedUntil(cluster, committedOffset, owner);
+  const idleSince = Math.max(movedAt(committedOffset), consumer.advancedAt);
+  const lastRequestAt = secondsAt((owner?.latest ?? committedOffset.committer)?.last);
+  const logSeen = secondsAt(logOf(cluster, committedOffset)?.highWatermark.seen);
+  const hasLeft = owner?.end?.how === 'left';
+  const isAbsent = (hasLeft || logSeen - lastRequestAt >= MIN_STALL_SECONDS) && wouldShowRequests(cluster, committedOffset, owner);
+  const hasRebalanced = !group.isEmpty && group.rebalancedAt > lastRequestAt;
+
+  const absence = isAbsent && !hasRebalanced ? whileWaiting(cluster, committedOffset, offset, idleSince, logSeen) : null;
+  if (absence !== null && ceasedFetching(cluster, committedOffset, absence, hasLeft)) {
+    const isUnconfirmed = confirmed < middleOf(absence) && !group.isCertainlyEmpty;
+    return { ...absence, committedOffset, offset, state: hasLeft ? 'left' : 'silent', isUnconfirmed };
+  }
+
+  const ofPartition = whileWaiting(cluster, committedOffset, offset, movedAt(committedOffset), confirmed);
+  if (ofPartition !== null && !hasLeft && consumer.newestWrittenAt > middleOf(ofPartition))
+    return { ...ofPartition, committedOffset, offset, state: 'overtaken' };
+
+  // With a backlog a consumer works through one partition at a time, so only the time without any progress counts.
+  const ofConsumer = whileWaiting(cluster, committedOffset, offset, idleSince, confirmed);
+  return (
+    ofConsumer && { ...ofConsumer, committedOffset, offset, state: hasLeft ? 'left' : isAbsent && owner !== null ? 'silent' : 'present' }
+  );
+}
+
+/**
+ * Whether the group stopped fetching the partition. Unless its member left, the log must have grown at a broker that the group used to
+ * fetch from; otherwise the group may just be fetching elsewhere.
+ */
+function ceasedFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Span, hasLeft: boolean): boolean {
+  // A Fetch names no group, so a consumer of an unknown group that started after the last commit may have replaced the member.
+  const isReplaced = startsIn(cluster, committedOffset).latestWithoutGroup > movedAt(committedOffset);
+  const hasGrown = positionsOfGroup(cluster, committedOffset).some((position) => grewAt(cluster, position, span.from, span.to));
+  return (hasLeft || hasGrown) && !isReplaced && !isFetching(cluster, committedOffset, span);
+}
+
+function isFetching(cluster: Cluster, committedOffset: CommittedOffset, span: Span): boolean {
+  const logEnd = logOf(cluster, committedOffset)?.highWatermark.value;
+  return positionsOfGroup(cluster, committedOffset).some(
+    ({ behind, offset }) => secondsAt(behind?.seen) > middleOf(span) || offset === logEnd,
+  );
+}
+
+/** The longest stall after which the offset moved again. */
+function pastStall(cluster: Cluster, committedOffset: CommittedOffset): PartitionStall | null {
+  if (committedOffset.pause === null) return null;
+  const { offset, from, confirmed, endedBy, isOneMember } = committedOffset.pause;
+  const whole = whileWaiting(cluster, committedOffset, offset, from, secondsOf(endedBy.last));
+  if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(cluster, committedOffset, whole)) return null;
+  const isCovered = isOneMember && wouldShow(cluster, endedBy, instantAt(from), endedBy.last);
+  const span = isCovered ? whole : whileWaiting(cluster, committedOffset, offset, from, secondsOf(confirmed));
+  return span && { ...span, committedOffset, offset, state: 'resumed' };
+}
+
+/** Keeps the stalls that are much longer than their consumer's usual commit interval. `siblings` are all its offsets in the topic. */
+function unusuallyLong(
+  cluster: Cluster,
+  all: NonEmpty<PartitionStall>,
+  owner: Member | null,
+  siblings: readonly CommittedOffset[],
+): CommitStall[] {
+  const longest = all.reduce((one, other) => (lengthOf(other) > lengthOf(one) ? other : one));
+  const isOver = longest.state === 'resumed';
+  const fetching = !isOver && isFetching(cluster, longest.committedOffset, longest);
+  // A sink that commits a partition whenever a file is full has a different interval for each partition.
+  const peers = fetching ? all.map(({ committedOffset }) => committedOffset) : siblings;
+  const usual = maxOf(peers, (committedOffset) => longestWait(cluster, committedOffset, isOver ? longest : null));
+  const isKnown = peers.some((committedOffset) => showsUsualInterval(cluster, committedOffset));
+  const stalled = all.filter((each) => lengthOf(each) > STALL_FACTOR * usual);
+  const records = sumOf(
+    stalled,
+    ({ committedOffset, offset, to }) => (logOf(cluster, committedOffset)?.highWatermark.at(to) ?? offset) - offset,
+  );
+  if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(cluster, siblings, longest)))) return [];
+  const group = groupAt(cluster, longest.committedOffset.group, longest.committedOffset.server);
+  const committedOffsets = stalled.map(({ committedOffset }) => committedOffset);
+  return [{ ...longest, group, committedOffsets, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching }];
+}

@@ -1,0 +1,138 @@
+import { indexed, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import type { Instant } from '../../../contract/time.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { JOIN_GROUP, SYNC_GROUP } from '../../../protocol/schema/api-keys.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import type { Group } from '../../entities/groups.ts';
+import { memberships } from '../../entities/memberships.ts';
+import { elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { type Participant, PENDING } from '../../model/participants.ts';
+import type { Server } from '../../model/server.ts';
+import { wouldShow } from '../coverage.ts';
+
+/** Requests within this time of each other count as simultaneous. */
+const SIMULTANEOUS_MILLIS = 1000;
+/** The time allowed for a SyncGroup. A leader may refresh its metadata before it computes the assignment. */
+const SYNC_MILLIS = 5000;
+
+/** A classic group has no members before this generation. */
+export const FIRST_GENERATION = 1;
+
+/** The rebalance that formed one generation or epoch of a group. */
+export interface Rebalance {
+  readonly group: Group;
+  readonly server: Server;
+  /** Null if it had not completed when the capture ended. */
+  readonly generation: number | null;
+  readonly isClassic: boolean;
+  readonly first: PacketPosition;
+  /** When the coordinator stopped waiting for joins. */
+  readonly joinedAt: Instant;
+  readonly last: Instant;
+  readonly participants: readonly Participant[];
+  /** The group leader. Its JoinGroup response lists all members, so if it is known, `participants` is complete. */
+  readonly leader: Participant | undefined;
+  /** Members whose join or revocation the others waited for. */
+  readonly late: readonly Member[];
+  /** Members of the previous generation that the coordinator waited for, but that never joined. */
+  readonly absent: readonly Member[];
+  /** The absent members that are static. They stay in the group although they did not join. */
+  readonly retained: readonly Member[];
+  /** Members of the previous generation that left the group. */
+  readonly left: readonly Member[];
+  readonly unsynced: readonly Member[];
+}
+
+/** All rebalances, sorted by time. */
+export const rebalancesOf = derived((cluster): Rebalance[] => {
+  const all: { first: PacketPosition; rebalance: Rebalance }[] = [];
+  for (const { group, members, participants } of memberships(cluster).values()) {
+    if (participants.length === 0) continue;
+    const byLastGeneration = indexed(members, ({ generation }) => generation);
+    for (const same of generationsOf(cluster, participants)) {
+      const rebalance = buildRebalance(cluster, group, same, byLastGeneration);
+      const before = all.at(-1);
+      // Keep generations in order: a JoinGroup may be sent before those of the previous generation, but be handled after them.
+      const follows = before?.rebalance.group === group && (before.rebalance.generation ?? Infinity) < (rebalance.generation ?? Infinity);
+      all.push({ rebalance, first: follows && isAfter(before.first, rebalance.first) ? before.first : rebalance.first });
+    }
+  }
+  return inOrder(all).map(({ rebalance }) => rebalance);
+});
+
+type Generation = NonEmpty<Participant>;
+
+/** Groups participants by coordinator, generation and leader. A deleted group restarts its generation numbers, under another leader. */
+function generationsOf(cluster: Cluster, participants: readonly Participant[]): Generation[] {
+  return [...indexed(participants, ({ origin }) => brokerAt(cluster, origin.server)).values()]
+    .flatMap((atCoordinator) => [...indexed(atCoordinator, ({ generation }) => generation).values()])
+    .flatMap((same) => {
+      const leaderId = same.find((each) => each.leaderId)?.leaderId;
+      return [...indexed(same, (each) => each.leaderId ?? leaderId).values()];
+    });
+}
+
+function buildRebalance(
+  cluster: Cluster,
+  group: Group,
+  participants: Generation,
+  byLastGeneration: ReadonlyMap<number, readonly Member[]>,
+): Rebalance {
+  const [{ generation, origin }] = participants;
+  const isPending = generation === PENDING;
+  const isClassic = origin.apiKey === JOIN_GROUP || origin.apiKey === SYNC_GROUP;
+  // A member that is not the leader may repeat its JoinGroup after the rebalance.
+  const inTime = participants.filter(({ join }) => isPending || !isClassic || !join || !isAfter(join.first, origin.last));
+  const { first, last } = spanOf([origin, ...inTime.flatMap(({ join, sync }) => [join ?? [], sync ?? []].flat())]);
+  const joinedAt = isPending ? (cluster.capture.end ?? last) : isClassic ? origin.last : last;
+  const leader = participants.find(({ join, memberId, leaderId }) => join && memberId === leaderId);
+
+  const isLate = ({ join }: Participant) => {
+    if (join === undefined || isPending) return false;
+    if (!isClassic) return elapsed(join.first, join.last) >= SIMULTANEOUS_MILLIS;
+    return (
+      generation > FIRST_GENERATION &&
+      elapsed(first, join.first) >= SIMULTANEOUS_MILLIS &&
+      elapsed(join.first, joinedAt) < SIMULTANEOUS_MILLIS
+    );
+  };
+  const late = inTime.filter(isLate).flatMap(({ member }) => member ?? []);
+
+  const joined = new Set(participants.map(({ memberId }) => memberId));
+  const isAbsent = ({ id, end, latest, sessionTimeoutMillis }: Member) => {
+    const heldMillis = elapsed(end?.origin.first ?? latest.last, joinedAt);
+    const wasMember = heldMillis < SIMULTANEOUS_MILLIS + (end === null ? sessionTimeoutMillis : 0);
+    return wasMember && !joined.has(id) && wouldShow(cluster, latest, first, joinedAt);
+  };
+  const hasWaited = isClassic && late.length === 0 && elapsed(first, joinedAt) >= SIMULTANEOUS_MILLIS;
+  const previous = isPending ? maxOf([...byLastGeneration.keys()], (each) => each) : generation - 1;
+  const earlier = isClassic && previous > 0 ? (byLastGeneration.get(previous) ?? []) : [];
+  const retained = hasWaited ? retainedMembers(cluster, participants, first, joinedAt) : [];
+  const absent = hasWaited ? [...retained, ...earlier.filter(isAbsent)] : [];
+  const left = earlier.filter(({ end }) => end?.how === 'left' && elapsed(end.origin.first, joinedAt) >= 0);
+
+  const unsynced = participants.flatMap((each) => (isClassic && !isPending && neverSynced(cluster, each) ? (each.member ?? []) : []));
+  const times = { first, joinedAt, last: isPending ? joinedAt : last };
+  const members = { participants, leader, late, absent, retained, left, unsynced };
+  return { group, server: origin.server, generation: isPending ? null : generation, isClassic, ...times, ...members };
+}
+
+/**
+ * The static members that did not rejoin. At the rebalance timeout the coordinator removes only dynamic members. A static one stays in the
+ * leader's list, and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
+ */
+function retainedMembers(cluster: Cluster, participants: Generation, from: Instant, to: Instant): Member[] {
+  return participants.flatMap(({ groupId, generation, memberId, join, sync }) => {
+    const member = join || sync ? undefined : cluster.groups.member(groupId, memberId);
+    return member?.instanceId && member.generation < generation && wouldShow(cluster, member.latest, from, to) ? member : [];
+  });
+}
+
+function neverSynced(cluster: Cluster, { join, sync, member }: Participant): boolean {
+  if (join === undefined || sync !== undefined) return false;
+  // If the member moved to another connection, the capture may have missed its SyncGroup.
+  const hasMoved = member?.latest.endpoint !== join.endpoint;
+  return !hasMoved && elapsed(join.last, cluster.capture.end) >= SYNC_MILLIS && wouldShow(cluster, join, join.last, null);
+}

@@ -1,0 +1,146 @@
+import { grouped, lastWhere } from '../../../base/collections.ts';
+import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
+import { type CommittedOffset, knownSince, logOf } from '../../entities/traffic.ts';
+import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import { secondsOf } from '../../model/series.ts';
+import { lagsByGroup, MARKERS } from '../consumers/consumers.ts';
+import { wouldShow } from '../coverage.ts';
+
+/** Joins further apart are separate events: three times the default `max.poll.interval.ms`. */
+const CYCLE_MILLIS = 900_000;
+/** The number of consecutive memberships that make a loop. Two are just one restart. */
+const MIN_MEMBERSHIPS = 3;
+/** The most ended memberships to remember. The limit keeps the search for a member's predecessor linear. */
+const MAX_ENDED_MEMBERS = 256;
+/** A supervisor restarts a process within this time. */
+const RESPAWN_MILLIS = 10_000;
+
+/** A member that replaced an earlier one on the same host. Its client id may differ, because the Java client numbers its default ids. */
+export interface Rejoin {
+  readonly before: Member;
+  readonly after: Member;
+  /** The new member uses the connection of the earlier one, so the process kept running. */
+  readonly isSameProcess: boolean;
+}
+
+/** One consumer that left and rejoined repeatedly. */
+export interface Loop {
+  readonly rejoins: readonly Rejoin[];
+  /**
+   * During its last complete membership, no long-lived member shared the group, and the consumer committed all available records. Null if
+   * the offsets are unknown.
+   */
+  readonly commitsAllRecords: boolean | null;
+  /** The consumer finishes its work and then stays away for a while, like a scheduled job. */
+  readonly isJob: boolean;
+}
+
+/** The rejoin loops of each group that rebalanced more than once, the longest loop first. */
+export const rejoinLoops = derived((cluster) => {
+  const unstable = [...memberships(cluster).values()].filter(({ rebalances }) => (rebalances?.count ?? 0) > 1);
+  return new Map(unstable.map((membership) => [membership, loopsOf(cluster, membership)]));
+});
+
+export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => boolean): boolean {
+  return rejoins.filter(holds).length * 2 >= rejoins.length;
+}
+
+function loopOf(rejoins: readonly Rejoin[], commitsAllRecords: boolean | null): Loop {
+  const isRun = ({ before, after, isSameProcess }: Rejoin) => {
+    const [present, away] = [elapsed(before.origin.first, endOf(before).last), elapsed(endOf(before).last, after.origin.first)];
+    if (isSameProcess) return false;
+    return commitsAllRecords === null
+      ? before.end?.how === 'left' && away > Math.max(present, RESPAWN_MILLIS)
+      : commitsAllRecords && away > RESPAWN_MILLIS;
+  };
+  return { rejoins, commitsAllRecords, isJob: mostly(rejoins, isRun) };
+}
+
+function loopsOf(cluster: Cluster, { group, members }: Membership): Loop[] {
+  const runs = grouped(members, ({ origin }) => origin.client.host)
+    .flatMap((ofHost) => runsOf(cluster, ofHost))
+    .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_MEMBERSHIPS)
+    .sort((one, other) => other.length - one.length);
+  if (runs.length === 0) return [];
+  const lastOf = (run: readonly Rejoin[]) => run.at(-1) as Rejoin;
+  const lags = (lagsByGroup(cluster).get(group) ?? []).filter((lag) => knownSince(cluster, lag) !== null);
+  // If other members stay in the group, they do the work of the failing one, and each of its rejoins interrupts them.
+  const hasStayingMember = stayingMemberTest(members);
+  const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
+  const verdicts = new Map<Rejoin, boolean | null>();
+  // Consumers of the same generations share the partitions, so they are judged together.
+  for (const together of grouped(alone, ({ before, after }) => `${before.generation} ${after.generation}`)) {
+    const verdict = hasDrained(cluster, lags, together);
+    for (const rejoin of together) verdicts.set(rejoin, verdict);
+  }
+  return runs.map((run) => {
+    const verdict = verdicts.get(lastOf(run));
+    return loopOf(run, verdict === undefined ? false : verdict);
+  });
+}
+
+/**
+ * Returns a test, by binary search, of whether some member joined before `rejoin.before` and was still active after `rejoin.after` joined.
+ */
+function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => boolean {
+  const byJoin = members.toSorted((one, other) => compareTimes(one.origin.first, other.origin.first));
+  /** Each join, with the last packet of any member that had joined by then. */
+  const joins: Span[] = [];
+  for (const { origin, latest } of byJoin) {
+    const heard = joins.at(-1)?.last ?? latest.last;
+    joins.push({ first: origin.first, last: isAfter(heard, latest.last) ? heard : latest.last });
+  }
+  return ({ before, after }) => {
+    const earlier = lastWhere(joins, ({ first }) => isAfter(before.origin.first, first));
+    return earlier !== undefined && isAfter(earlier.last, after.origin.first);
+  };
+}
+
+/**
+ * Whether the consumers committed all records that existed when they joined; null if no offsets are known. The period includes the next
+ * member, whose OffsetFetch reveals a commit that the capture missed.
+ */
+function hasDrained(cluster: Cluster, lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
+  const { first, last } = spanOf(rejoins.map(({ before, after }) => ({ first: before.origin.first, last: after.latest.last })));
+  const isDrained = (lag: CommittedOffset) => {
+    const end = logOf(cluster, lag)?.highWatermark.at(secondsOf(first)) ?? 0;
+    return (lag.committed.at(secondsOf(last)) ?? end) >= end - MARKERS;
+  };
+  return lags.length === 0 ? null : lags.every(isDrained);
+}
+
+/** The last request that a member sent as a member. */
+export function endOf({ end, latest }: Member): Origin {
+  return end?.origin ?? latest;
+}
+
+/**
+ * Chains the memberships of one host into runs of rejoins. Each join continues the membership that ended last, preferably one with the same
+ * client id, so that a rolling restart gives runs of length one.
+ */
+function runsOf(cluster: Cluster, members: readonly Member[]): Rejoin[][] {
+  const isSeenGone = (member: Member) =>
+    member.end !== null || (isGone(cluster, member) && wouldShow(cluster, member.latest, member.latest.last, null));
+  const admitted = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
+  const events = [
+    ...admitted.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.origin.first })),
+    ...admitted.filter(isSeenGone).map((member) => ({ member, isJoin: false, at: endOf(member).first })),
+  ].sort((one, other) => compareTimes(one.at, other.at));
+  const ended: Member[] = [];
+  const runs = new Map<Member, Rejoin[]>();
+  for (const { member, isJoin, at } of events) {
+    if (!isJoin && ended.push(member) > MAX_ENDED_MEMBERS) ended.shift();
+    const isOwn = ({ origin }: Member) => origin.client === member.origin.client;
+    // If no client id matches, the index is -1, and `splice` takes the last entry.
+    const [before] = isJoin ? ended.splice(ended.findLastIndex(isOwn), 1) : [];
+    if (before === undefined || elapsed(before.origin.first, at) > CYCLE_MILLIS) continue;
+    const run = runs.get(before) ?? [];
+    run.push({ before, after: member, isSameProcess: endOf(before).endpoint === member.origin.endpoint });
+    runs.delete(before);
+    runs.set(member, run);
+  }
+  return [...runs.values()];
+}

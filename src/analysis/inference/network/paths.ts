@@ -1,0 +1,112 @@
+import { indexed, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import type { PacketTime } from '../../../pipeline/capture/packet.ts';
+import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection-facts.ts';
+import type { Stall } from '../../entities/connections.ts';
+import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved } from '../../entities/connections.ts';
+import { inOrder } from '../../instants.ts';
+import type { Client } from '../../model/clients.ts';
+import { derived } from '../../model/cluster.ts';
+import { PathMeter } from '../../model/network.ts';
+import { type Counter, secondsOf } from '../../model/series.ts';
+import type { AtServer, Server } from '../../model/server.ts';
+
+export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
+  /** The sum of these counters gives the bytes sent over time. */
+  readonly counters: readonly Counter[];
+}
+
+/** The network between a client host and a server. */
+export interface Path extends Pick<PathFacts, 'connections' | 'resets' | 'taps' | 'episodes'> {
+  readonly host: string;
+  /** The server's address and port. All TLS server names at that address share one path. */
+  readonly server: Server;
+  /** Empty if the Kafka traffic could not be decoded. */
+  readonly clients: readonly Client[];
+  /** The minimum round-trip time. */
+  readonly rttMillis: number | null;
+  readonly toServer: PathDirection;
+  readonly toClient: PathDirection;
+  /** In order of time. */
+  readonly stalls: readonly Stall[];
+}
+
+/** The key of the path between a client, given with or without its port, and a server. */
+export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): string {
+  return `${peerHost({ client })} ${server.address}`;
+}
+
+/** The stalls of connections that may carry Kafka, sorted by time. */
+export const stalls = derived((cluster): Stall[] => {
+  const all = cluster.connections.watched.stalls().flatMap((stall) => {
+    if (!isReversed(cluster, stall)) return stall;
+    return stall.kind === 'unanswered' ? [] : { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
+  });
+  return inOrder(all.map((stall) => resolved(cluster, stall)).filter(({ server }) => carriesKafka(cluster, server)));
+});
+
+/** The paths to servers that may be Kafka brokers, by {@link pathKey}. */
+export const paths = derived((cluster): Map<string, Path> => {
+  const all = pathFacts(cluster)
+    .map((facts) => (isReversed(cluster, facts) ? reversed(facts) : facts))
+    .map((facts) => resolved(cluster, facts))
+    .filter(({ server }) => carriesKafka(cluster, server));
+  const stallsByPath = indexed(stalls(cluster), pathKey);
+  const pathOf = (key: string, parts: NonEmpty<AtServer<PathFacts>>): Path => {
+    const [host, server] = [peerHost(parts[0]), parts[0].server];
+    const toServer = sum(parts.map((part) => part.toServer));
+    const toClient = sum(parts.map((part) => part.toClient));
+    return {
+      host,
+      server,
+      clients: cluster.network.useOf(host, server)?.clients ?? [],
+      connections: sumOf(parts, ({ connections }) => connections),
+      resets: sumOf(parts, ({ resets }) => resets),
+      taps: maxOf(parts, ({ taps }) => taps),
+      rttMillis: toServer.ackMillis === null || toClient.ackMillis === null ? null : toServer.ackMillis + toClient.ackMillis,
+      toServer,
+      toClient,
+      episodes: parts.flatMap(({ episodes }) => episodes),
+      stalls: stallsByPath.get(key) ?? [],
+    };
+  };
+  return new Map([...indexed(all, pathKey)].map(([key, parts]) => [key, pathOf(key, parts)]));
+});
+
+function reversed({ client, server, toServer, toClient, episodes, ...rest }: PathFacts): PathFacts {
+  const turned = episodes.map((episode) => ({
+    ...episode,
+    sender: otherSide(episode.sender),
+    examples: episode.examples.map((example) => ({ ...example, client: server, sender: otherSide(example.sender) })),
+  }));
+  return { ...rest, client: server, server: client, toServer: toClient, toClient: toServer, episodes: turned };
+}
+
+function sum(parts: readonly DirectionFacts[]): PathDirection {
+  const [fastest] = parts
+    .filter(({ ackMillis }) => ackMillis !== null)
+    .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
+  const mtus = parts.flatMap(({ mtu }) => mtu ?? []);
+  return {
+    isSeen: parts.some(({ isSeen }) => isSeen),
+    bytes: sumOf(parts, ({ bytes }) => bytes),
+    segments: sumOf(parts, ({ segments }) => segments),
+    lost: sumOf(parts, ({ lost }) => lost),
+    spurious: sumOf(parts, ({ spurious }) => spurious),
+    zeroWindows: sumOf(parts, ({ zeroWindows }) => zeroWindows),
+    ackMillis: fastest?.ackMillis ?? null,
+    isAckBare: fastest?.isAckBare ?? false,
+    mtu: mtus.length === 0 ? null : Math.min(...mtus),
+    counters: parts.flatMap(({ meter }) => (meter instanceof PathMeter ? meter.counter : [])),
+  };
+}
+
+/** The sum of a counter over both directions. */
+export function bothWays({ toServer, toClient }: Path, count: 'bytes' | 'segments' | 'lost' | 'spurious' | 'zeroWindows'): number {
+  return toServer[count] + toClient[count];
+}
+
+/** Whether a direction certainly carried new data within `millis` after a time. */
+export function hasDataWithin({ counters }: PathDirection, at: PacketTime, millis: number): boolean {
+  const from = secondsOf(at);
+  return counters.some((counter) => counter.hasBucketWithin(from, from + millis / 1000));
+}

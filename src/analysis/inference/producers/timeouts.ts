@@ -1,0 +1,35 @@
+import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
+import { compareTimes, isAfter } from '../../instants.ts';
+import type { Client } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { Failure } from '../../model/errors.ts';
+import type { Transaction } from '../../model/transaction.ts';
+import { abortedErrors } from '../../model/transactions.ts';
+
+/** The transactions of one client that timed out in one cluster, in order of time. */
+export interface Timeouts {
+  readonly client: Client;
+  readonly transactions: NonEmpty<Transaction>;
+}
+
+export const timeoutsOf = derived((cluster): Timeouts[] => {
+  const all = cluster.transactions.timedOut().sort((one, other) => compareTimes(one.origin.first, other.origin.first));
+  const groups = grouped(all, ({ client, origin }) => [client.serial, clusterIdOf(cluster, origin.server)]);
+  return groups.map((transactions) => ({ client: transactions[0].client, transactions }));
+});
+
+const byClient = derived((cluster) => indexed(timeoutsOf(cluster), ({ client }) => client));
+
+/** The group of timed-out transactions that includes the one that caused this error, if any. */
+export function timeoutsBehind(cluster: Cluster, { code, origin, details }: Failure): Timeouts | undefined {
+  if (!abortedErrors.has(code)) return undefined;
+  const isCause = ({ producer, refusals }: Transaction) =>
+    refusals !== null &&
+    producer.transactionalId === (details.transactionalId ?? producer.transactionalId) &&
+    !isAfter(refusals.first.last, origin.last) &&
+    !isAfter(origin.last, refusals.latest.last);
+  return byClient(cluster)
+    .get(origin.client)
+    ?.find(({ transactions }) => transactions.some(isCause));
+}

@@ -1,0 +1,237 @@
+import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
+import { errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
+import { brokerAt, clusterIdOf, mayBeOneCluster } from '../../entities/brokers.ts';
+import { isForUnnamedTopic, sameErrorsByName, topicAt, topicOfFailure } from '../../entities/topics.ts';
+import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import type { ConfigChange } from '../../model/configs/facts.ts';
+import { type Failure, THROTTLED } from '../../model/errors.ts';
+import type { Operation } from '../../model/operations.ts';
+import type { Server } from '../../model/server.ts';
+import { PROPAGATION_MILLIS } from '../../timings.ts';
+import { aclEffect } from './acl-decisions.ts';
+import { flowsBefore } from './earlier-use.ts';
+import { adjacentOperations } from './operations.ts';
+import { loweredQuota, sentFarLessThan } from './quota-decisions.ts';
+
+/** Errors must begin within this time after a change to count as immediate. A quota is measured over 11 s (`quota.window.num`). */
+const ONSET_MILLIS = 15_000;
+/** Fewer errors after the deletion of a topic may be those of a client that was about to stop anyway. */
+const MIN_UNKNOWN_TOPIC_ERRORS = 3;
+/** At most this many of the latest changes are examined for one failure. */
+const MAX_SUSPECTS = 1000;
+const PSEUDONYM = /^value-[\da-f]{12}$/;
+
+/** A change that can make requests fail. */
+export interface CausingChange {
+  readonly change: ConfigChange | Operation;
+  /** Null where its request isn't in the capture. */
+  readonly origin: Origin | null;
+  /** A server of the cluster that was changed. */
+  readonly server: Server;
+  readonly at: PacketPosition;
+  /** The next change to the same config, ACL, quota, password or topic. */
+  next?: CausingChange | undefined;
+  /** Whether, according to Kafka's source code, the state after this change produces this error for this resource and principal. */
+  causes(failure: Failure): boolean;
+}
+
+type Mechanism = readonly [errors: ReadonlySet<number>, breaks: (from: string | null, to: string, failure: Failure) => boolean];
+
+/** Whether a lowered size limit explains a refused batch. It doesn't if the batch exceeded the old limit as well. */
+const limitExcludesBatch: Mechanism[1] = (from, to, { smallestBatchBytes: bytes }) =>
+  (from === null || (Number(to) < Number(from) && bytes <= Number(from))) && (bytes === 0 || bytes > Number(to));
+export const minIsrErrors = errorCodesOf('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
+const timestampLimit: Mechanism = [errorCodesOf('INVALID_TIMESTAMP'), (from, to) => from === null || Number(to) < Number(from)];
+
+/** For each topic config, the errors that it can cause and the condition for that (`UnifiedLog`, `LogValidator`, `Partition`). */
+const mechanisms = new Map<string | null, Mechanism>([
+  ['max.message.bytes', [errorCodesOf('MESSAGE_TOO_LARGE'), limitExcludesBatch]],
+  ['segment.bytes', [errorCodesOf('RECORD_LIST_TOO_LARGE'), limitExcludesBatch]],
+  ['min.insync.replicas', [minIsrErrors, (from, to) => Number(to) > Number(from ?? 1)]],
+  [
+    'cleanup.policy',
+    [
+      errorCodesOf('INVALID_RECORD'),
+      (from, to, { details }) => !from?.includes('compact') && to.includes('compact') && /key/i.test(details.message ?? 'key'),
+    ],
+  ],
+  ...['before', 'after', 'difference'].map((word) => [`message.timestamp.${word}.max.ms`, timestampLimit] as const),
+]);
+
+const loginErrors = errorCodesOf('SASL_AUTHENTICATION_FAILED');
+export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'INCONSISTENT_TOPIC_ID');
+
+/**
+ * Maps each failure to the change that caused it: the latest change that was in effect and can produce that error. A change is not blamed
+ * if the same error had already occurred before it.
+ */
+export const causingChanges = derived((cluster) => {
+  const found = new Map<Failure, CausingChange>();
+  if (suspectsByTopic(cluster).size === 0) return found;
+  const symptomOf = (failure: Failure) => {
+    const { code, origin, details } = failure;
+    const isPerClient = code === THROTTLED || details.login !== null || isAuthorizationError(code);
+    const sender = isPerClient && [origin.client.serial, origin.apiKey, details.login];
+    return [code, clusterIdOf(cluster, origin.server), topicOfFailure(cluster, failure), sender];
+  };
+  const failures = inOrder(cluster.errors.all());
+  for (const alike of grouped(failures, symptomOf)) {
+    const candidates = candidatesFor(cluster, alike);
+    for (const failure of alike) {
+      const causingChange = candidates.findLast((each) => each.causes(failure) && wasInEffect(cluster, each, failure));
+      if (causingChange !== undefined) found.set(failure, causingChange);
+      // An error that no change explains has another cause, which explains the later errors too. Unknown-topic errors are the exception,
+      // since they also occur before a topic is created.
+      else if (!unknownTopicErrors.has(failure.code)) break;
+    }
+  }
+  for (const failure of found.size === 0 ? [] : failures.filter((each) => isForUnnamedTopic(cluster, each) && !found.has(each))) {
+    const [causingChange] = sameErrorsByName(cluster, failure).flatMap((other) => found.get(other) ?? []);
+    if (causingChange !== undefined && wasInEffect(cluster, causingChange, failure)) found.set(failure, causingChange);
+  }
+  return found;
+});
+
+/** The candidate changes by topic name. The key is null for changes that are not limited to one topic. */
+const suspectsByTopic = derived((cluster) => indexed(suspectsOf(cluster), ({ change }) => topicOfChange(change)));
+
+/** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
+const suspectsWithUnknownIds = derived((cluster) =>
+  [...suspectsByTopic(cluster)]
+    .flatMap(([name, suspects]) => (name === null ? [] : suspects.filter(({ server }) => topicAt(cluster, name, server).hasUnknownId)))
+    .slice(-MAX_SUSPECTS),
+);
+
+/**
+ * The changes that may explain a series of similar failures, with the best candidate last. A change that is not certain to apply counts
+ * only if it is the only such change right before the first failure.
+ */
+function candidatesFor(cluster: Cluster, [onset]: NonEmpty<Failure>): CausingChange[] {
+  const topics = new Set([null, topicOfFailure(cluster, onset)?.name ?? null]);
+  const suspects = [...topics].flatMap((topic) => suspectsByTopic(cluster).get(topic)?.slice(-MAX_SUSPECTS) ?? []);
+  const isCertain = (each: CausingChange) => doubtAbout(cluster, each, onset) === null;
+  const likely = suspects
+    .concat(isForUnnamedTopic(cluster, onset) ? suspectsWithUnknownIds(cluster) : [])
+    .filter((each) => !isCertain(each) && errorsBeganAfter(cluster, each, onset));
+  return [...(likely.length === 1 ? likely : []), ...suspects.filter(isCertain)];
+}
+
+/** Why the capture can't prove that a change applies to a failure; null if it can. */
+export function doubtAbout(cluster: Cluster, { change }: CausingChange, failure: Failure) {
+  if (topicOfChange(change) !== null && isForUnnamedTopic(cluster, failure)) return 'the requests have only a topic id';
+  if (!('entity' in change)) return null;
+  const isOfUser = change.entity.some(({ type, name }) => type === 'user' && name !== null);
+  if (isOfUser && failure.origin.principal === null) return 'the login is not in the capture';
+  const quota = loweredQuota(cluster, change, failure);
+  return quota !== null && sentFarLessThan(cluster, quota, failure) ? 'the captured producers sent far less than this quota' : null;
+}
+
+/** Whether a client that had been working began to fail right after a change, with the error that the change produces. */
+function errorsBeganAfter(cluster: Cluster, causingChange: CausingChange, onset: Failure): boolean {
+  const { origin, resource, first } = onset;
+  if (!(elapsed(causingChange.at, first) < ONSET_MILLIS) || !wasInEffect(cluster, causingChange, onset) || !causingChange.causes(onset))
+    return false;
+  return flowsBefore(cluster, origin, causingChange.at).some(({ topic }) => resource === null || topic === resource.name);
+}
+
+/** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
+export const fixingChanges = derived((cluster) => {
+  const fixes = new Set<CausingChange['change']>();
+  for (const [causingChange, entries] of indexed(causingChanges(cluster), ([, causingChange]) => causingChange)) {
+    // If the old value is known, `isUndo` already says whether it was restored.
+    if (!('from' in causingChange.change) || causingChange.change.from.value !== null) continue;
+    const failures = entries.map(([failure]) => failure);
+    const fix = fixOf(causingChange, failures);
+    if (fix !== undefined) fixes.add(fix.change);
+  }
+  return fixes;
+});
+
+/** The changes that caused failures. */
+export const blamedChanges = derived((cluster) => new Set([...causingChanges(cluster).values()].map(({ change }) => change)));
+
+function wasInEffect(cluster: Cluster, { server, at, next }: CausingChange, failure: Failure): boolean {
+  if (!isAfter(failure.first, at) || elapsed(next?.at ?? null, failure.first) > PROPAGATION_MILLIS) return false;
+  return mayBeOneCluster(cluster, server, failure.origin.server);
+}
+
+/** The change after which the failures stopped, if there is one. */
+export function fixOf({ next }: CausingChange, failures: readonly Failure[]): CausingChange | undefined {
+  const { last } = spanOf(failures);
+  return next !== undefined && elapsed(next.at, last) < PROPAGATION_MILLIS && !failures.some((each) => next.causes(each))
+    ? next
+    : undefined;
+}
+
+function topicOfChange(change: CausingChange['change']): string | null {
+  if ('resource' in change) return change.resource.type === TOPIC ? change.resource.name : null;
+  if ('acl' in change) return change.acl.typeName === 'TOPIC' && !change.acl.isPrefixed && change.acl.name !== '*' ? change.acl.name : null;
+  return 'topic' in change ? change.topic : null;
+}
+
+function suspectsOf(cluster: Cluster): CausingChange[] {
+  const all = new Map<CausingChange['change'] | null | undefined, CausingChange>();
+  for (const change of cluster.configs.changes()) {
+    const key = change.resource.type === BROKER ? topicKeyOf(change.key) : change.key;
+    if (
+      key === null ||
+      !mechanisms.has(key) ||
+      change.inherited.length > 0 ||
+      change.op === 'CREATE' ||
+      change.effect === 'none' ||
+      change.effect === 'not-applied'
+    )
+      continue;
+    all.set(change, {
+      change,
+      origin: change.by,
+      server: change.server,
+      at: change.by ? change.at : change.notBefore,
+      causes: (failure) => configCauses(cluster, change, key, failure),
+    });
+  }
+  for (const change of adjacentOperations(cluster).keys())
+    all.set(change, {
+      change,
+      origin: change.origin,
+      server: change.origin.server,
+      at: change.origin.first,
+      causes: (failure) => operationCauses(cluster, change, failure),
+    });
+  for (const each of all.values())
+    each.next = all.get('resource' in each.change ? each.change.next : adjacentOperations(cluster).get(each.change)?.next);
+  return [...all.values()].sort((one, other) => compareTimes(one.at, other.at));
+}
+
+function configCauses(cluster: Cluster, change: ConfigChange, key: string, failure: Failure): boolean {
+  const { resource, from, to } = change;
+  const [errors, breaks] = mechanisms.get(key) as Mechanism;
+  if (!errors.has(failure.code) || to.value === null) return false;
+  // A redacted extract has pseudonyms instead of values, which can't be compared. There the errors must begin right after the change.
+  const isPrompt = !change.isUndo && elapsed(change.at, failure.first) < ONSET_MILLIS;
+  if (!(PSEUDONYM.test(to.value) ? isPrompt : breaks(from.value, to.value, failure))) return false;
+  if (resource.type !== BROKER) return resource.type === TOPIC;
+  // A topic's own value overrides the broker's.
+  const topic = { type: TOPIC, name: topicOfFailure(cluster, failure)?.name ?? '' };
+  const { nodeId } = brokerAt(cluster, failure.origin.server);
+  const isItsBroker = resource.name === '' || nodeId === null || resource.name === String(nodeId);
+  return isItsBroker && cluster.configs.valueAt(topic, key, failure.first, failure.origin.server)?.source !== DYNAMIC_TOPIC_CONFIG;
+}
+
+function operationCauses(cluster: Cluster, operation: Operation, failure: Failure): boolean {
+  const { code, origin, details } = failure;
+  if ('acl' in operation) return aclEffect(cluster, operation, failure) !== null;
+  if ('user' in operation)
+    return loginErrors.has(code) && details.login?.user === operation.user && details.login.mechanism === operation.mechanism;
+  if (operation.kind === 'quota') return loweredQuota(cluster, operation, failure) !== null;
+  // Ignore the client that deleted the topic, which checks that it is gone, and followers, which fetch until they learn of the deletion.
+  const isUninvolvedClient = origin.client !== operation.origin.client && origin.client.nodeId === null;
+  return (
+    operation.kind === 'topic-deleted' && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS && isUninvolvedClient
+  );
+}

@@ -1,0 +1,58 @@
+import { indexed } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Access } from '../../../protocol/schema/acls.ts';
+import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
+import { mayBeOneCluster } from '../../entities/brokers.ts';
+import { committedOffsetsOf, flowsOf, groupOfFlow } from '../../entities/traffic.ts';
+import { isAfter } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { secondsOf } from '../../model/series.ts';
+
+const flowsByClient = derived((cluster) => indexed(flowsOf(cluster), ({ origin }) => origin.client));
+const writersById = derived(({ transactions }) => indexed(transactions.writers.values(), ({ transactionalId }) => transactionalId));
+const commitsByClient = derived((cluster) => indexed(committedOffsetsOf(cluster), ({ committer }) => committer?.client));
+
+/** The flows that the sender of a request had started in the same cluster before the given time. */
+export function flowsBefore(cluster: Cluster, { client, server }: Origin, before: PacketPosition) {
+  const flows = flowsByClient(cluster).get(client) ?? [];
+  return flows.filter(({ first, origin }) => isAfter(before, first) && mayBeOneCluster(cluster, origin.server, server));
+}
+
+/** Whether the sender of a request had used this access (resource and operation) in the same cluster before the given time. */
+export function hadAccess(cluster: Cluster, requester: Origin, access: Access, before: PacketPosition): boolean {
+  const { typeName, name, operation } = access;
+  if (operation.startsWith('DESCRIBE') && describedConfigsBefore(cluster, requester, access, before)) return true;
+  const { client, server } = requester;
+  const flows = flowsBefore(cluster, requester, before);
+  if (typeName === 'TRANSACTIONAL_ID')
+    return (
+      flows.length > 0 &&
+      writersById(cluster)
+        .get(name)
+        ?.some(({ origin }) => origin.client === client && mayBeOneCluster(cluster, origin.server, server)) === true
+    );
+  const otherRole = operation === 'WRITE' ? 'consumer' : operation === 'READ' ? 'producer' : null;
+  const committed = (commitsByClient(cluster).get(client) ?? []).filter(
+    (lag) => operation !== 'WRITE' && mayBeOneCluster(cluster, lag.server, server) && lag.committed.at(secondsOf(before)) !== null,
+  );
+  const used = flows.filter(({ role }) => role !== otherRole).map((flow) => ({ topic: flow.topic, group: groupOfFlow(cluster, flow) }));
+  return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group : topic) === name);
+}
+
+/**
+ * Whether the client had described the resource's configs before. For ACLs, broker configs belong to the cluster resource (`ConfigHelper`).
+ */
+function describedConfigsBefore(cluster: Cluster, { client, server }: Origin, { typeName, name }: Access, before: PacketPosition): boolean {
+  const { configs } = cluster;
+  const type = typeName === 'TOPIC' ? TOPIC : typeName === 'GROUP' ? GROUP : null;
+  const resources = typeName === 'CLUSTER' ? [...configs.resources(BROKER)] : type === null ? [] : [configs.get(type, name)];
+  return resources
+    .flatMap((resource) => resource?.descriptions ?? [])
+    .some(
+      (each) =>
+        isAfter(before, each.first) &&
+        (each.clientId === client.id || each.otherClients?.has(client.id)) &&
+        mayBeOneCluster(cluster, each.server, server),
+    );
+}

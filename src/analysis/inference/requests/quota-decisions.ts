@@ -1,0 +1,80 @@
+import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { type Quota, type QuotaClient, quotaEntitiesOf, quotaId, quotaKeysOf, quotasInOrder } from '../../../protocol/schema/quotas.ts';
+import { accessControlAt, principalOf } from '../../entities/access.ts';
+import type { Moment } from '../../entities/entry-history.ts';
+import { flowsOf } from '../../entities/traffic.ts';
+import { elapsed } from '../../instants.ts';
+import type { Origin } from '../../model/clients.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { type Failure, THROTTLED } from '../../model/errors.ts';
+import type { Operation } from '../../model/operations.ts';
+import { secondsOf } from '../../model/series.ts';
+
+export const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
+/** A broker measures a rate over 10 to 11 s (`quota.window.num`). */
+const WINDOW_SECONDS = 11;
+/** Producers that sent less than this fraction of a quota can't have caused the throttling. */
+const FAR_BELOW = 0.1;
+
+export function quotaClientOf(cluster: Cluster, origin: Origin): QuotaClient {
+  return { user: principalOf(cluster, origin)?.replace(/^[^:]*:/, '') ?? null, clientId: origin.client.id };
+}
+
+/** The known quotas of one key for the sender of a request, in order of precedence. */
+export function quotasFor(cluster: Cluster, origin: Origin, key: string): Quota[] {
+  const { quotas } = accessControlAt(cluster, origin.server);
+  return quotasInOrder(quotaClientOf(cluster, origin), key, (target) => quotas.entryAt(target, { at: origin.last }));
+}
+
+/**
+ * Whether the capture proves that no entity with higher precedence than `quota` had a quota of this key. Without `quota`, it checks all
+ * entities that match the client.
+ */
+export function showsAllQuotasBefore(cluster: Cluster, origin: Origin, key: string, quota: Quota | undefined): boolean {
+  const { quotas } = accessControlAt(cluster, origin.server);
+  const client = quotaClientOf(cluster, origin);
+  const entries = quotaEntitiesOf(client).map((entity) => quotas.entryAt({ entity, key }, { at: origin.last }));
+  const preceding = quota === undefined ? entries : entries.slice(0, entries.indexOf(quota));
+  return client.user !== null && cluster.operations.hasAllChanges && !preceding.includes(undefined);
+}
+
+/**
+ * The quota that applied to a throttled client as a result of a change. Null unless it is lower than the previous one, and still applied
+ * when the client was throttled.
+ */
+export function loweredQuota(cluster: Cluster, change: Extract<Operation, { kind: 'quota' }>, failure: Failure): Quota | null {
+  const { entity, key, value, origin } = change;
+  if (!quotaErrors.has(failure.code) || !quotaKeysOf(failure.origin.apiKey).includes(key)) return null;
+  const { user, clientId } = quotaClientOf(cluster, failure.origin);
+  // A client whose login the capture lacks may be the user that the change names.
+  const client = { user: user ?? entity.find(({ type }) => type === 'user')?.name ?? null, clientId };
+  const { quotas } = accessControlAt(cluster, origin.server);
+  const applied = (moment: Moment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
+  const rankOf = (target: Pick<Quota, 'entity'>) =>
+    quotaEntitiesOf(client).findIndex((each) => quotaId({ entity: each, key }) === quotaId({ entity: target.entity, key }));
+  const after = applied({ at: origin.first });
+  if (after === undefined || rankOf(change) < 0 || rankOf(after) < rankOf(change) || applied({ at: failure.first }) !== after) return null;
+  // After a quota is removed, the next one in order of precedence applies. If the removed value is unknown, it may have been higher.
+  if (value === null && quotas.entryAt(change, { at: origin.first, isBefore: true }) === undefined) return after;
+  const before = applied({ at: origin.first, isBefore: true });
+  return before === undefined || after.value < before.value ? after : null;
+}
+
+const producerFlows = derived((cluster) => flowsOf(cluster).filter(({ role }) => role === 'producer'));
+
+/** Whether the captured producers that may share a quota sent far too little to exceed it, before one of them was throttled. */
+export function sentFarLessThan(cluster: Cluster, { entity, key, value }: Quota, { origin, first }: Failure): boolean {
+  if (key !== 'producer_byte_rate' || origin.apiKey !== PRODUCE) return false;
+  const isByClientId = entity.some(({ type }) => type === 'client-id');
+  const end = secondsOf(first);
+  const capturedSeconds = Math.min(WINDOW_SECONDS, elapsed(cluster.capture.start, first) / 1000);
+  let bytesLeft = FAR_BELOW * value * capturedSeconds;
+  for (const { origin: sender, principal, volume } of producerFlows(cluster)) {
+    if (isByClientId ? sender.client.id !== origin.client.id : principal !== origin.principal) continue;
+    const start = volume.resolution.bucketOf(end - WINDOW_SECONDS);
+    for (const { time, bytes } of volume.buckets()) if (time >= start && time <= end) bytesLeft -= bytes;
+    if (bytesLeft <= 0) break;
+  }
+  return bytesLeft > 0;
+}

@@ -1,0 +1,158 @@
+import { grouped, indexed, type NonEmpty } from '../../../base/collections.ts';
+import {
+  apiKeysOf,
+  DESCRIBE_CONFIGS,
+  FETCH,
+  PRODUCE,
+  recordApis,
+  SASL_AUTHENTICATE,
+  SASL_HANDSHAKE,
+} from '../../../protocol/schema/api-keys.ts';
+import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
+import { errorFacts } from '../../../protocol/schema/error-table.ts';
+import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
+import { inOrder } from '../../instants.ts';
+import { type Cluster, derived } from '../../model/cluster.ts';
+import { type Failure, THROTTLED } from '../../model/errors.ts';
+import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
+import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
+import { type CausingChange, causingChanges, unknownTopicErrors } from './blame.ts';
+
+/**
+ * Thresholds for retriable errors. Such an error is harmful once `count` retries in a row have failed, over at least `unendedMillis`. If a
+ * retry then succeeded, or if no producer or consumer depends on the request, it must have lasted `endedMillis` instead, or `recordsMillis`
+ * for a Produce.
+ */
+const LASTING = { count: 5, unendedMillis: 5000, endedMillis: 30_000, recordsMillis: 10_000 };
+
+/** The number of findings that the table of `summary` shows. */
+const MAX_GROUPS = 20;
+
+/** Retriable errors that a healthy cluster never returns, unlike those that redirect a client to another leader or coordinator. */
+const unhealthyClusterErrors = errorCodesOf(
+  ...['NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'REQUEST_TIMED_OUT', 'KAFKA_STORAGE_ERROR', 'CORRUPT_MESSAGE'],
+  ...['THROTTLING_QUOTA_EXCEEDED', 'LISTENER_NOT_FOUND', 'REBOOTSTRAP_REQUIRED'],
+);
+/** Errors that the loss of a broker can cause. */
+const outageErrors = errorCodesOf(
+  ...[
+    'NOT_ENOUGH_REPLICAS',
+    'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+    'REQUEST_TIMED_OUT',
+    'LEADER_NOT_AVAILABLE',
+    'NOT_LEADER_OR_FOLLOWER',
+    'NETWORK_EXCEPTION',
+  ],
+  ...[
+    'COORDINATOR_NOT_AVAILABLE',
+    'NOT_COORDINATOR',
+    'REPLICA_NOT_AVAILABLE',
+    'LISTENER_NOT_FOUND',
+    'DUPLICATE_BROKER_REGISTRATION',
+    'BROKER_NOT_AVAILABLE',
+  ],
+  // These last while replication is stalled: a transaction can't complete, and a new leader or coordinator can't start to serve.
+  ...['CONCURRENT_TRANSACTIONS', 'COORDINATOR_LOAD_IN_PROGRESS', 'OFFSET_NOT_AVAILABLE', 'NOT_CONTROLLER'],
+);
+/** The rules about consumers report these. */
+const fetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH');
+const notFoundErrors = new Set([...unknownTopicErrors, ...errorCodesOf('GROUP_ID_NOT_FOUND')]);
+/** The APIs that producers and consumers need in order to work. */
+export const dataPathApis = apiKeysOf(
+  ...[
+    'Produce',
+    'Fetch',
+    'ShareFetch',
+    'ListOffsets',
+    'Metadata',
+    'FindCoordinator',
+    'JoinGroup',
+    'SyncGroup',
+    'Heartbeat',
+    'ConsumerGroupHeartbeat',
+    'ShareGroupHeartbeat',
+  ],
+  ...['OffsetCommit', 'OffsetFetch', 'InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'TxnOffsetCommit', 'EndTxn'],
+);
+export const configWriteApis = apiKeysOf('CreateTopics', 'AlterConfigs', 'IncrementalAlterConfigs');
+
+/** A failure that is worth a finding. */
+export interface ReportableError {
+  readonly failure: Failure;
+  readonly family: 'throttle' | 'acl' | 'login' | 'records' | 'request';
+  readonly isHarmful: boolean;
+  readonly cause: CausingChange | Outage | Timeouts | undefined;
+}
+
+/** All failures except routine ones, sorted by time. */
+export const reportableErrors = derived((cluster): ReportableError[] =>
+  inOrder(cluster.errors.all()).flatMap((failure) => {
+    const causingChange = causingChanges(cluster).get(failure);
+    const verdict = failure.isResent ? 'notable' : causingChange === undefined ? verdictOn(failure) : 'harmful';
+    if (verdict === 'routine') return [];
+    return {
+      failure,
+      family: familyOf(failure),
+      isHarmful: verdict === 'harmful',
+      cause: causingChange ?? timeoutsBehind(cluster, failure) ?? outageBehindFailure(cluster, failure),
+    };
+  }),
+);
+
+function verdictOn({ code, origin, recovered, longestCount, longestMillis }: Failure): 'routine' | 'notable' | 'harmful' {
+  const { apiKey } = origin;
+  if (code === THROTTLED) return 'notable';
+  if (apiKey === FETCH && fetchErrors.has(code)) return 'routine';
+  const isAboutConfigs = apiKey === DESCRIBE_CONFIGS || configWriteApis.has(apiKey);
+  // A mistyped name, or a check whether something exists.
+  if (notFoundErrors.has(code) && !dataPathApis.has(apiKey)) return isAboutConfigs || longestCount >= LASTING.count ? 'notable' : 'routine';
+  const isRepeated = longestCount >= LASTING.count;
+  // Brokers retry all their requests to each other, until a session or an election has timed out.
+  const isInternal =
+    origin.client.nodeId !== null ||
+    (!dataPathApis.has(apiKey) && requiredAcl(apiKey, CLUSTER_AUTHORIZATION_FAILED)?.operation === 'CLUSTER_ACTION');
+  const failed = isInternal && !isRepeated && !isAuthorizationError(code) ? 'notable' : 'harmful';
+  if (errorFacts(apiKey, code).kind === 'failure') return failed;
+  const canWait = recovered !== null || !dataPathApis.has(apiKey) || isInternal;
+  const millis = !canWait ? LASTING.unendedMillis : apiKey === PRODUCE ? LASTING.recordsMillis : LASTING.endedMillis;
+  if (isRepeated && longestMillis >= millis) return 'harmful';
+  if (unhealthyClusterErrors.has(code) || isAboutConfigs) return recovered === null ? failed : 'notable';
+  return isRepeated && recovered === null && notFoundErrors.has(code) ? 'notable' : 'routine';
+}
+
+function familyOf({ code, origin: { apiKey } }: Failure): ReportableError['family'] {
+  if (code === THROTTLED) return 'throttle';
+  if (isAuthorizationError(code)) return 'acl';
+  if (apiKey === SASL_HANDSHAKE || apiKey === SASL_AUTHENTICATE) return 'login';
+  return apiKey === PRODUCE ? 'records' : 'request';
+}
+
+function outageBehindFailure(cluster: Cluster, { code, origin, resource, first, longestSince }: Failure): Outage | undefined {
+  if (!outageErrors.has(code)) return undefined;
+  const isAffected = (outage: Outage) => resource === null || !recordApis.has(origin.apiKey) || mayHost(cluster, outage, resource.name);
+  return [longestSince, first, origin.first].map((at) => outageAt(cluster, origin.server, at, isAffected)).find(Boolean);
+}
+
+/** The reportable errors of one family, grouped by cause and cluster. */
+export function errorsByCause(cluster: Cluster, family: ReportableError['family']): NonEmpty<ReportableError>[] {
+  const errors = reportableErrors(cluster).filter((each) => each.family === family);
+  return [...indexed(errors, ({ cause }) => cause).values()].flatMap((same) =>
+    grouped(same, ({ failure }) => clusterIdOf(cluster, failure.origin.server)),
+  );
+}
+
+/**
+ * The groups of {@link errorsByCause}, split further by `identity`. If that would give too many findings, they are split only by API and
+ * error code.
+ */
+export function errorGroups(
+  cluster: Cluster,
+  family: ReportableError['family'],
+  identity: (failure: Failure) => unknown,
+): NonEmpty<ReportableError>[] {
+  return errorsByCause(cluster, family).flatMap((errors) => {
+    const groups = grouped(errors, ({ failure }) => identity(failure));
+    return groups.length <= MAX_GROUPS ? groups : grouped(errors, ({ failure }) => [failure.origin.apiKey, failure.code]);
+  });
+}
