@@ -1,8 +1,7 @@
 import { indexed, maxOf } from '../../base/collections.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
-import { groupAt } from '../entities/groups.ts';
 import { type CommittedOffset, committedOffsetsOf, flowsOf, lagSums } from '../entities/traffic.ts';
-import { partlySeenGroups } from '../inference/consumers/commit-coverage.ts';
+import { isCapturedAtCoordinator } from '../inference/consumers/commit-coverage.ts';
 import { ownerOf } from '../inference/consumers/consumers.ts';
 import { type Cluster, derived } from '../model/cluster.ts';
 import type { Member } from '../model/members.ts';
@@ -75,22 +74,6 @@ function memberVisibleUntil(member: Member, end: number): number {
   const lastRequestAt = secondsOf(member.latest.last);
   return end - lastRequestAt <= silenceMillis / 1000 ? end : lastRequestAt;
 }
-
-function isCapturedAtCoordinator(cluster: Cluster, { server, group }: CommittedOffset): boolean {
-  const showsAllClients = server.isLoopback || hostsWithSeveralClientHosts(cluster).has(server.host);
-  return showsAllClients && !partlySeenGroups(cluster).has(groupAt(cluster, group, server));
-}
-
-/** Server hosts that got requests from several client hosts. A capture taken on a client's host would have requests from that host only. */
-const hostsWithSeveralClientHosts = derived((cluster) => {
-  const origins = [
-    ...flowsOf(cluster).map(({ origin }) => origin),
-    ...[...cluster.groups.members()].flatMap(({ origin, latest }) => [origin, latest]),
-    ...committedOffsetsOf(cluster).flatMap(({ committer }) => committer ?? []),
-  ];
-  const byHost = [...indexed(origins, ({ server }) => server.host)];
-  return new Set(byHost.flatMap(([host, all]) => (all.some(({ client }) => client.host !== all[0].client.host) ? [host] : [])));
-});
 
 const fetchesByReader = derived((cluster) => {
   const fetches = flowsOf(cluster).filter(({ role }) => role === 'consumer');

@@ -1,5 +1,5 @@
 import { indexed, lastWhere, type NonEmpty } from '../../../base/collections.ts';
-import { connectionOf, tcpConnections } from '../../entities/connections.ts';
+import { connectionOf } from '../../entities/connections.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { CommittedOffset } from '../../entities/traffic.ts';
@@ -8,6 +8,7 @@ import { type Cluster, derived } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
 import { IDLE_MILLIS } from '../../timings.ts';
+import { isCapturedAtServer } from '../capture-point.ts';
 import { wouldShow } from '../coverage.ts';
 import { rebalancesOf } from '../groups/rebalances.ts';
 
@@ -41,21 +42,16 @@ export function wouldShowRequests(cluster: Cluster, lag: CommittedOffset, owner:
 
 /** Whether the capture has all members of the group that owns these offsets, and would show a new member. */
 export function wouldShowAllMembers(cluster: Cluster, lags: NonEmpty<CommittedOffset>): boolean {
-  const [{ server, group }] = lags;
-  return (
-    capturedServers(cluster).has(server) && !partlySeenGroups(cluster).has(groupAt(cluster, group, server)) && !lacksCommits(cluster, lags)
-  );
+  return isCapturedAtCoordinator(cluster, lags[0]) && !lacksCommits(cluster, lags);
 }
 
-/** The servers on whose own host the capture seems to have been taken, because it has loopback traffic or several client hosts. */
-const capturedServers = derived((cluster) => {
-  const byServer = [...indexed(tcpConnections(cluster), ({ server }) => server).values()];
-  const own = byServer.filter((all) => all.some(({ server, host }) => server.isLoopback || host !== all[0].host));
-  return new Set(own.map(([{ server }]) => server));
-});
+/** Whether the capture was taken at the coordinator of the offset's group, and no rebalance contradicts that. */
+export function isCapturedAtCoordinator(cluster: Cluster, { server, group }: CommittedOffset): boolean {
+  return isCapturedAtServer(cluster, server) && !partlySeenGroups(cluster).has(groupAt(cluster, group, server));
+}
 
 /** Groups with a rebalance that names a member whose requests are not in the capture. */
-export const partlySeenGroups = derived((cluster) => {
+const partlySeenGroups = derived((cluster) => {
   const partial = rebalancesOf(cluster).filter(
     ({ isClassic, leader, participants }) => isClassic && !(leader && participants.every(({ member }) => member)),
   );
