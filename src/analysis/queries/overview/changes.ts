@@ -6,6 +6,15 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { brokerWithId } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
+import {
+  keysMessage,
+  repeatsAction,
+  resourcesMessage,
+  valueMessage,
+  valuesMessage,
+  verbOf,
+} from '../../findings/wording/config-changes.ts';
+import { operationMessage } from '../../findings/wording/operations.ts';
 import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { isHarmful } from '../../inference/configs/config-harm.ts';
 import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
@@ -15,15 +24,6 @@ import type { Origin } from '../../model/clients.ts';
 import { isAccepted, isCreation } from '../../model/configs/causes.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
 import { type ConfigValue, isSameValue } from '../../model/configs/values.ts';
-import {
-  keysMessage,
-  repeatsAction,
-  resourcesMessage,
-  valueMessage,
-  valuesMessage,
-  verbOf,
-} from '../../rules/configs/shared/config-changes.ts';
-import { operationMessage } from '../../rules/requests/shared/operation-findings.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
 import type { OverviewContext } from './context.ts';

@@ -7,6 +7,8 @@ import { topicAt } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { aboutResource } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { resourcesInShort } from '../../findings/wording/config-changes.ts';
+import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
 import { type ConfigResource, LOOK_BACK } from '../../model/configs/facts.ts';
@@ -14,8 +16,6 @@ import { type Run, runsOf, varyingKeys } from '../../model/configs/series.ts';
 import { isSameValue } from '../../model/configs/values.ts';
 import type { Server } from '../../model/server.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { resourcesInShort } from './shared/config-changes.ts';
-import { sourcedMessage } from './shared/config-values.ts';
 
 export const brokersDisagree: Rule = {
   code: 'brokers-disagree',

@@ -1,9 +1,9 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { authorMessage, keysInShort, repeatsAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
 import { changeFinding } from './shared/change-finding.ts';
-import { authorMessage, keysInShort, repeatsAction, resourcesInShort } from './shared/config-changes.ts';
 import { isRespelled, spellingSentence } from './shared/read-back.ts';
 
 export const changeRedundant: Rule = {

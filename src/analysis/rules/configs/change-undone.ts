@@ -2,9 +2,6 @@ import { grouped, maxOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { conflictingWrites } from '../../inference/configs/config-harm.ts';
-import { elapsed } from '../../instants.ts';
-import { changeFinding } from './shared/change-finding.ts';
 import {
   authorMessage,
   keysInShort,
@@ -14,7 +11,10 @@ import {
   unconfirmedSentence,
   valuesMessage,
   verbOf,
-} from './shared/config-changes.ts';
+} from '../../findings/wording/config-changes.ts';
+import { conflictingWrites } from '../../inference/configs/config-harm.ts';
+import { elapsed } from '../../instants.ts';
+import { changeFinding } from './shared/change-finding.ts';
 
 export const changeUndone: Rule = {
   code: 'change-undone',

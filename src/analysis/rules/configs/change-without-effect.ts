@@ -5,12 +5,6 @@ import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { isOneCluster } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import type { Changes } from '../../inference/configs/batches.ts';
-import { elapsed } from '../../instants.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import { type ConfigChange, LOOK_BACK } from '../../model/configs/facts.ts';
-import { PROPAGATION_MILLIS } from '../../timings.ts';
-import { changeFinding } from './shared/change-finding.ts';
 import {
   authorMessage,
   keysInShort,
@@ -19,8 +13,14 @@ import {
   resourcesMessage,
   unconfirmedSentence,
   valueMessage,
-} from './shared/config-changes.ts';
-import { sourcedMessage } from './shared/config-values.ts';
+} from '../../findings/wording/config-changes.ts';
+import { sourcedMessage } from '../../findings/wording/config-values.ts';
+import type { Changes } from '../../inference/configs/batches.ts';
+import { elapsed } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { type ConfigChange, LOOK_BACK } from '../../model/configs/facts.ts';
+import { PROPAGATION_MILLIS } from '../../timings.ts';
+import { changeFinding } from './shared/change-finding.ts';
 import { replicasAfter } from './shared/read-back.ts';
 
 export const changeWithoutEffect: Rule = {

@@ -1,12 +1,19 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import {
+  batchSentences,
+  isShortValue,
+  keysInShort,
+  resourcesInShort,
+  valueMessage,
+  verbOf,
+} from '../../findings/wording/config-changes.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { alterations, conflictingWrites, isHarmful } from '../../inference/configs/config-harm.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { isSameValue } from '../../model/configs/values.ts';
 import { changeFinding } from './shared/change-finding.ts';
-import { batchSentences, isShortValue, keysInShort, resourcesInShort, valueMessage, verbOf } from './shared/config-changes.ts';
 import { isRespelled, replicasAfter, spellingSentence } from './shared/read-back.ts';
 
 export const configChanged: Rule = {

@@ -5,12 +5,18 @@ import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import {
+  authorMessage,
+  resourcesInShort,
+  resourcesMessage,
+  unconfirmedSentence,
+  valueMessage,
+} from '../../findings/wording/config-changes.ts';
 import { alterations } from '../../inference/configs/config-harm.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
 import { isClusterDefault, isSameValue, listItems } from '../../model/configs/values.ts';
 import { changeFinding } from './shared/change-finding.ts';
-import { authorMessage, resourcesInShort, resourcesMessage, unconfirmedSentence, valueMessage } from './shared/config-changes.ts';
 
 /**
  * Kafka's internal topics. Brokers create them with the overrides that they need, such as the compaction that keeps committed offsets

@@ -4,11 +4,11 @@ import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { replacementAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { hasKnownOverrides } from '../../inference/configs/redundant-writes.ts';
 import { isAccepted } from '../../model/configs/causes.ts';
 import type { ConfigWrite } from '../../model/configs/facts.ts';
 import { writeFinding } from './shared/change-finding.ts';
-import { replacementAction, resourcesInShort } from './shared/config-changes.ts';
 
 export const configsReplaced: Rule = {
   code: 'configs-replaced',

@@ -1,11 +1,6 @@
 import { message, plain } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { batches } from '../../inference/configs/batches.ts';
-import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
-import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
-import { isSameValue } from '../../model/configs/values.ts';
-import { changeFinding, undoingClients } from './shared/change-finding.ts';
 import {
   authorMessage,
   keysInShort,
@@ -15,7 +10,12 @@ import {
   unconfirmedSentence,
   undoneSentence,
   valueMessage,
-} from './shared/config-changes.ts';
+} from '../../findings/wording/config-changes.ts';
+import { batches } from '../../inference/configs/batches.ts';
+import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
+import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
+import { isSameValue } from '../../model/configs/values.ts';
+import { changeFinding, undoingClients } from './shared/change-finding.ts';
 
 export const configsReset: Rule = {
   code: 'configs-reset',

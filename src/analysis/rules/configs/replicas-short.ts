@@ -5,10 +5,10 @@ import { topicAt } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { aboutResource } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { resourcesInShort, valueMessage } from '../../findings/wording/config-changes.ts';
+import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { resourcesInShort, valueMessage } from './shared/config-changes.ts';
-import { sourcedMessage } from './shared/config-values.ts';
 
 const KEY = 'min.insync.replicas';
 

@@ -1,11 +1,11 @@
 import { type Message, message, plain } from '../../../contract/message.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { batchSentences, resourcesInShort, undoneSentence, valueMessage } from '../../findings/wording/config-changes.ts';
 import { type Batch, batches } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-harm.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { changeFinding, undoingClients } from './shared/change-finding.ts';
-import { batchSentences, resourcesInShort, undoneSentence, valueMessage } from './shared/config-changes.ts';
 
 export const retentionCut: Rule = {
   code: 'retention-cut',

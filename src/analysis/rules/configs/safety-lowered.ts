@@ -1,11 +1,11 @@
 import { indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { batchSentences, resourcesInShort, undoneSentence } from '../../findings/wording/config-changes.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { alterations, riskOf } from '../../inference/configs/config-harm.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { changeFinding, undoingClients } from './shared/change-finding.ts';
-import { batchSentences, resourcesInShort, undoneSentence } from './shared/config-changes.ts';
 
 export const safetyLowered: Rule = {
   code: 'safety-lowered',

@@ -7,6 +7,8 @@ import { topicAt } from '../../entities/topics.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { resourcesInShort, resourcesMessage, valueMessage } from '../../findings/wording/config-changes.ts';
+import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { elapsed, inOrder, isAfter } from '../../instants.ts';
 import { type Cluster, derived } from '../../model/cluster.ts';
@@ -15,8 +17,6 @@ import type { ConfigResource, ConfigWrite } from '../../model/configs/facts.ts';
 import { isSameValue, listItems } from '../../model/configs/values.ts';
 import { PROPAGATION_MILLIS } from '../../timings.ts';
 import { writeFinding } from './shared/change-finding.ts';
-import { resourcesInShort, resourcesMessage, valueMessage } from './shared/config-changes.ts';
-import { sourcedMessage } from './shared/config-values.ts';
 
 const [TOPIC_ALREADY_EXISTS] = errorCodesOf('TOPIC_ALREADY_EXISTS');
 /** This many differences get a sentence each. Further ones are only named. */

@@ -7,6 +7,7 @@ import { knownSince, logOf } from '../../entities/traffic.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { type Finding, latestRequest, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { memberName } from '../../findings/wording/member-name.ts';
 import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
 import { committedPartition, lagsByGroup, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
@@ -20,7 +21,6 @@ import { POLL_INTERVAL_MILLIS } from '../../model/groups.ts';
 import type { Member } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
-import { memberName } from '../groups/shared/member-name.ts';
 import { countedPartitions } from './shared/wording.ts';
 
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */

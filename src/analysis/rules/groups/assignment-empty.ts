@@ -5,12 +5,12 @@ import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { memberName } from '../../findings/wording/member-name.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { elapsed, isAfter } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { groupFields } from './shared/group-findings.ts';
-import { memberName } from './shared/member-name.ts';
 
 /**
  * In an incremental rebalance, a new member waits until the others have revoked its partitions. That takes two heartbeat intervals of 5 s

@@ -5,13 +5,13 @@ import { memberships } from '../../entities/memberships.ts';
 import { type Partition, type Topic, topicAt } from '../../entities/topics.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { memberName } from '../../findings/wording/member-name.ts';
 import { lagsByGroup } from '../../inference/consumers/consumers.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Participant } from '../../model/participants.ts';
 import { groupFields } from './shared/group-findings.ts';
-import { memberName } from './shared/member-name.ts';
 
 /** A mismatch must last this long. A member that rejects its assignment rejoins at once, and the others follow at their next heartbeat. */
 const LASTING_MILLIS = 10_000;

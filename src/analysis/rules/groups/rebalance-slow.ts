@@ -4,6 +4,7 @@ import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { memberName } from '../../findings/wording/member-name.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { FIRST_GENERATION, type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
@@ -12,7 +13,6 @@ import { elapsed, isAfter, spanOf } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Member } from '../../model/members.ts';
 import { groupFields } from './shared/group-findings.ts';
-import { memberName } from './shared/member-name.ts';
 
 /** Members learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
 const SLOW_MILLIS = 10_000;

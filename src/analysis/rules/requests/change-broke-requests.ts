@@ -4,6 +4,11 @@ import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import { type About, aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { aclResourceMessage } from '../../findings/wording/acl-names.ts';
+import { changeMessage } from '../../findings/wording/config-changes.ts';
+import { aboutOperations, operationMessage, operationTitle, resourceOfOperation } from '../../findings/wording/operations.ts';
+import { namesInQuotas, quotaMessage, quotaValueMessage } from '../../findings/wording/quota-sentences.ts';
+import { resourcesAt } from '../../findings/wording/resources.ts';
 import { aclEffect, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { type CausingChange, causingChanges, doubtAbout, fixOf } from '../../inference/requests/blame.ts';
 import { loweredQuota } from '../../inference/requests/quota-decisions.ts';
@@ -12,12 +17,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigChange } from '../../model/configs/facts.ts';
 import type { Failure } from '../../model/errors.ts';
 import type { Operation } from '../../model/operations.ts';
-import { changeMessage } from '../configs/shared/config-changes.ts';
-import { aclResourceMessage } from './shared/acl-names.ts';
 import { type ErrorSummary, effectSentence, errorFinding, recoverySentence, summarize } from './shared/error-findings.ts';
-import { resourcesAt } from './shared/names.ts';
-import { aboutOperations, operationMessage, operationTitle, resourceOfOperation } from './shared/operation-findings.ts';
-import { namesInQuotas, quotaMessage, quotaValueMessage } from './shared/quota-sentences.ts';
 
 export const changeBrokeRequests: Rule = {
   code: 'change-broke-requests',

@@ -1,8 +1,8 @@
 import type { Rule } from '../../findings/rule.ts';
+import { operationFindings } from '../../findings/wording/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import type { Operation } from '../../model/operations.ts';
-import { operationFindings } from './shared/operation-findings.ts';
 import { replacementFinding, replacements } from './shared/replacements.ts';
 
 const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);

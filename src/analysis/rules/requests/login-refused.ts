@@ -3,11 +3,11 @@ import { message, plain, typed } from '../../../contract/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { briefClients } from '../../findings/wording/resources.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ErrorSummary, errorFinding, frequencyMessage, reasonSentences, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
-import { briefClients } from './shared/names.ts';
 
 export const loginRefused: Rule = {
   code: 'login-refused',

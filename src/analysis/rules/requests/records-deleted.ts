@@ -2,12 +2,12 @@ import { indexed } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { operationFindings } from '../../findings/wording/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { adjacentOperations, adminOperations, earlierUsers, isTemporaryTopic } from '../../inference/requests/operations.ts';
 import { elapsed } from '../../instants.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Operation } from '../../model/operations.ts';
-import { operationFindings } from './shared/operation-findings.ts';
 
 /** A test creates, uses and deletes its topic within this time. */
 const TEMPORARY_TOPIC_MILLIS = 60_000;

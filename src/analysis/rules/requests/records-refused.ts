@@ -7,6 +7,8 @@ import { type Topic, topicAt } from '../../entities/topics.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { hintOf } from '../../findings/wording/hints.ts';
+import { briefClients } from '../../findings/wording/resources.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import { elapsed, spanOf } from '../../instants.ts';
@@ -22,8 +24,6 @@ import {
   summarize,
 } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
-import { hintOf } from './shared/hints.ts';
-import { briefClients } from './shared/names.ts';
 
 const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
 /** A broker closes the connection as soon as the append has failed (`KafkaApis.handleProduceRequest`). */

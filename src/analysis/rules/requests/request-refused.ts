@@ -3,6 +3,8 @@ import { apiKeysOf, DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.t
 import { topicOfFailure } from '../../entities/topics.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { hintOf } from '../../findings/wording/hints.ts';
+import { briefClients } from '../../findings/wording/resources.ts';
 import { unknownTopicErrors } from '../../inference/requests/blame.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -17,8 +19,6 @@ import {
   summarize,
 } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
-import { hintOf } from './shared/hints.ts';
-import { briefClients } from './shared/names.ts';
 
 /**
  * APIs whose errors are reported per client id. A refusal of these is a mistake of the tool that sent the request, not a state of the

@@ -2,14 +2,14 @@ import { grouped, type NonEmpty, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../contract/message.ts';
 import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { aclMessage } from '../../findings/wording/acl-names.ts';
+import { explainRefusal, type Refusal, refusalOf } from '../../findings/wording/acl-sentences.ts';
+import { briefClients } from '../../findings/wording/resources.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acls.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { aclMessage } from './shared/acl-names.ts';
-import { explainRefusal, type Refusal, refusalOf } from './shared/acl-sentences.ts';
 import { errorFinding, frequencyMessage, recoverySentence, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
-import { briefClients } from './shared/names.ts';
 
 /** If there would be more findings than this, clients that lack the same operation on different resources share a finding. */
 const MAX_FINDINGS = 5;

@@ -1,10 +1,10 @@
 import { message } from '../../../contract/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { explainThrottle, namesInQuotas } from '../../findings/wording/quota-sentences.ts';
+import { briefClients } from '../../findings/wording/resources.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import { effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
-import { briefClients } from './shared/names.ts';
-import { explainThrottle, namesInQuotas } from './shared/quota-sentences.ts';
 
 export const throttled: Rule = {
   code: 'throttled',

@@ -3,12 +3,12 @@ import { type Message, message } from '../../../../contract/message.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { topicAt } from '../../../entities/topics.ts';
 import * as say from '../../../findings/say.ts';
+import { quotedValue } from '../../../findings/wording/config-changes.ts';
 import { isAfter } from '../../../instants.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { ConfigChange } from '../../../model/configs/facts.ts';
 import { isSameValue } from '../../../model/configs/values.ts';
 import type { PartitionState } from '../../../model/topics.ts';
-import { quotedValue } from './config-changes.ts';
 
 // What later responses showed about the result of a config change.
 

@@ -6,13 +6,13 @@ import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type About, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import type { Hint } from '../../../findings/wording/hints.ts';
+import { type Resources, resourcesAt } from '../../../findings/wording/resources.ts';
 import { configWriteApis, dataPathApis, type ReportableError } from '../../../inference/requests/triage.ts';
 import { elapsed, spanOf } from '../../../instants.ts';
 import type { Client } from '../../../model/clients.ts';
 import type { Cluster } from '../../../model/cluster.ts';
 import { type Failure, type NamedResource, THROTTLED } from '../../../model/errors.ts';
-import type { Hint } from './hints.ts';
-import { type Resources, resourcesAt } from './names.ts';
 
 /** Errors that the rules about groups and about fencing may explain. */
 export const membershipErrors = errorCodesOf(

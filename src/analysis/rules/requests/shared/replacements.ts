@@ -4,14 +4,14 @@ import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { type Topic, topicAt } from '../../../entities/topics.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { valuesMessage } from '../../../findings/wording/config-changes.ts';
+import { operationFinding } from '../../../findings/wording/operations.ts';
 import { adjacentOperations, isTemporaryTopic } from '../../../inference/requests/operations.ts';
 import { compareTimes, elapsed } from '../../../instants.ts';
 import type { Origin } from '../../../model/clients.ts';
 import { type Cluster, derived } from '../../../model/cluster.ts';
 import type { ConfigChange } from '../../../model/configs/facts.ts';
 import type { Operation } from '../../../model/operations.ts';
-import { valuesMessage } from '../../configs/shared/config-changes.ts';
-import { operationFinding } from './operation-findings.ts';
 
 /** At most this many changed configs get a sentence of their own. */
 const MAX_DESCRIBED = 3;

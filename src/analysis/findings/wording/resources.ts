@@ -1,13 +1,13 @@
-import { unique } from '../../../../base/collections.ts';
-import { type Message, message } from '../../../../contract/message.ts';
-import { groupAt } from '../../../entities/groups.ts';
-import { topicAt } from '../../../entities/topics.ts';
-import type { About } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
-import type { Client } from '../../../model/clients.ts';
-import type { Cluster } from '../../../model/cluster.ts';
-import type { NamedResource } from '../../../model/errors.ts';
-import type { Server } from '../../../model/server.ts';
+import { unique } from '../../../base/collections.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { topicAt } from '../../entities/topics.ts';
+import type { Client } from '../../model/clients.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { NamedResource } from '../../model/errors.ts';
+import type { Server } from '../../model/server.ts';
+import type { About } from '../rule.ts';
+import * as say from '../say.ts';
 
 /** The distinct resources that requests to one cluster named: topics, groups and others. */
 export interface Resources {

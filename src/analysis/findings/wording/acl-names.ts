@@ -1,6 +1,6 @@
-import { type Message, message, plain } from '../../../../contract/message.ts';
-import * as say from '../../../findings/say.ts';
-import type { MissingAcl } from '../../../inference/requests/acls.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import type { MissingAcl } from '../../inference/requests/acls.ts';
+import * as say from '../say.ts';
 
 /** `topic "orders"`, `the cluster` */
 export function aclResourceMessage({ typeName, name }: MissingAcl): Message {

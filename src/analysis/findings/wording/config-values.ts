@@ -1,18 +1,18 @@
-import { grouped } from '../../../../base/collections.ts';
-import { sourceText } from '../../../../base/text/config-values.ts';
-import { type Message, message, messageText, plain } from '../../../../contract/message.ts';
-import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
-import type { Resource } from '../../../../protocol/decode/resources.ts';
-import { configKey, configKeys, isClientKey, isMislabelledDefault } from '../../../../protocol/schema/config-keys.ts';
-import { BROKER, codeName, configSources, TOPIC } from '../../../../protocol/schema/enums.ts';
-import type { Finding } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
-import { elapsed, isAfter } from '../../../instants.ts';
-import type { Cluster } from '../../../model/cluster.ts';
-import { allDescriptions } from '../../../model/configs/causes.ts';
-import { MAX_LAG_MILLIS } from '../../../model/configs/facts.ts';
-import { type ConfigValue, isSameValue } from '../../../model/configs/values.ts';
-import type { Server } from '../../../model/server.ts';
+import { grouped } from '../../../base/collections.ts';
+import { sourceText } from '../../../base/text/config-values.ts';
+import { type Message, message, messageText, plain } from '../../../contract/message.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { configKey, configKeys, isClientKey, isMislabelledDefault } from '../../../protocol/schema/config-keys.ts';
+import { BROKER, codeName, configSources, TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed, isAfter } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { allDescriptions } from '../../model/configs/causes.ts';
+import { MAX_LAG_MILLIS } from '../../model/configs/facts.ts';
+import { type ConfigValue, isSameValue } from '../../model/configs/values.ts';
+import type { Server } from '../../model/server.ts';
+import type { Finding } from '../rule.ts';
+import * as say from '../say.ts';
 import { resourcesMessage, valueMessage } from './config-changes.ts';
 
 /** Config values are looked up for at most this many of a finding's topics. */

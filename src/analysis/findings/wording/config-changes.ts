@@ -1,15 +1,15 @@
-import { unique } from '../../../../base/collections.ts';
-import { configQuantity } from '../../../../base/text/config-values.ts';
-import { type Message, message, plain, typed } from '../../../../contract/message.ts';
-import type { Resource } from '../../../../protocol/decode/resources.ts';
-import { codeName, resourceTypes, TOPIC } from '../../../../protocol/schema/enums.ts';
-import type { Sentences } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
-import { type Batch, type Changes, isBlindDelete } from '../../../inference/configs/batches.ts';
-import { elapsed } from '../../../instants.ts';
-import { isAccepted } from '../../../model/configs/causes.ts';
-import type { ConfigChange, ConfigWrite } from '../../../model/configs/facts.ts';
-import { canonical, isSameValue } from '../../../model/configs/values.ts';
+import { unique } from '../../../base/collections.ts';
+import { configQuantity } from '../../../base/text/config-values.ts';
+import { type Message, message, plain, typed } from '../../../contract/message.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { codeName, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
+import { type Batch, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
+import { elapsed } from '../../instants.ts';
+import { isAccepted } from '../../model/configs/causes.ts';
+import type { ConfigChange, ConfigWrite } from '../../model/configs/facts.ts';
+import { canonical, isSameValue } from '../../model/configs/values.ts';
+import type { Sentences } from '../rule.ts';
+import * as say from '../say.ts';
 
 // The phrases and sentences for configs and their changes.
 

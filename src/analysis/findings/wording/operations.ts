@@ -1,19 +1,19 @@
-import { grouped, type NonEmpty } from '../../../../base/collections.ts';
-import { type Message, message, plain } from '../../../../contract/message.ts';
-import { clusterIdOf } from '../../../entities/brokers.ts';
-import { topicAt } from '../../../entities/topics.ts';
-import { requestsLike } from '../../../findings/evidence.ts';
-import { type About, aboutResource, type Finding, type Sentences, sentBy } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
-import { topicOfOperation } from '../../../inference/requests/operations.ts';
-import { spanOf } from '../../../instants.ts';
-import type { Cluster } from '../../../model/cluster.ts';
-import type { NamedResource } from '../../../model/errors.ts';
-import type { OffsetMove } from '../../../model/offsets.ts';
-import type { Operation } from '../../../model/operations.ts';
+import { grouped, type NonEmpty } from '../../../base/collections.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
+import { clusterIdOf } from '../../entities/brokers.ts';
+import { topicAt } from '../../entities/topics.ts';
+import { topicOfOperation } from '../../inference/requests/operations.ts';
+import { spanOf } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { NamedResource } from '../../model/errors.ts';
+import type { OffsetMove } from '../../model/offsets.ts';
+import type { Operation } from '../../model/operations.ts';
+import { requestsLike } from '../evidence.ts';
+import { type About, aboutResource, type Finding, type Sentences, sentBy } from '../rule.ts';
+import * as say from '../say.ts';
 import { grantMessage, patternMessage } from './acl-sentences.ts';
-import { resourcesAt } from './names.ts';
 import { namesInQuotas, quotaEntityMessage, quotaMessage, quotaValueMessage } from './quota-sentences.ts';
+import { resourcesAt } from './resources.ts';
 
 /** At most this many different actions of one client and API get a sentence of their own. */
 const MAX_DESCRIBED = 4;

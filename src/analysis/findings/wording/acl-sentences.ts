@@ -1,4 +1,4 @@
-import { type Message, message, plain } from '../../../../contract/message.ts';
+import { type Message, message, plain } from '../../../contract/message.ts';
 import {
   type Access,
   type Acl,
@@ -9,17 +9,17 @@ import {
   isForAnyResource,
   mismatchesOf,
   WILDCARD,
-} from '../../../../protocol/schema/acls.ts';
-import { accessControlAt } from '../../../entities/access.ts';
-import { isForUnnamedTopic } from '../../../entities/topics.ts';
-import type { Sentences } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
-import { refusedAccess, showsAllAclsOn } from '../../../inference/requests/acl-decisions.ts';
-import { nearestBy } from '../../../inference/requests/nearest-entry.ts';
-import { elapsed } from '../../../instants.ts';
-import type { Cluster } from '../../../model/cluster.ts';
-import type { Failure } from '../../../model/errors.ts';
-import { PROPAGATION_MILLIS } from '../../../timings.ts';
+} from '../../../protocol/schema/acls.ts';
+import { accessControlAt } from '../../entities/access.ts';
+import { isForUnnamedTopic } from '../../entities/topics.ts';
+import { refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
+import { nearestBy } from '../../inference/requests/nearest-entry.ts';
+import { elapsed } from '../../instants.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Failure } from '../../model/errors.ts';
+import { PROPAGATION_MILLIS } from '../../timings.ts';
+import type { Sentences } from '../rule.ts';
+import * as say from '../say.ts';
 import { aclResourceMessage } from './acl-names.ts';
 
 /** A refused request, and what the ACLs that the capture shows say about it. */

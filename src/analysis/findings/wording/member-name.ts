@@ -1,8 +1,8 @@
-import { type Message, message } from '../../../../contract/message.ts';
-import * as say from '../../../findings/say.ts';
-import { withSharedId } from '../../../inference/consumers/consumers.ts';
-import type { Cluster } from '../../../model/cluster.ts';
-import type { Member } from '../../../model/members.ts';
+import { type Message, message } from '../../../contract/message.ts';
+import { withSharedId } from '../../inference/consumers/consumers.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { Member } from '../../model/members.ts';
+import * as say from '../say.ts';
 
 /** `client "worker-1"`; with its connection where other members have the same client id: `client "rdkafka" (10.0.0.9:40000)`. */
 export function memberName(cluster: Cluster, member: Member): Message {
