@@ -49,6 +49,38 @@ export class Capacity {
 }
 
 /**
+ * The capacity of a store whose entries differ in size. Once it is used up, new entries are refused and counted in {@link Limits}. The last
+ * entry may exceed it.
+ */
+export class Budget {
+  readonly #limits: Limits;
+  readonly #what: string;
+  readonly #capacity: Capacity;
+
+  constructor(limits: Limits, what: string, size: number) {
+    this.#limits = limits;
+    this.#what = what;
+    this.#capacity = new Capacity(size);
+  }
+
+  get isUsedUp(): boolean {
+    return !this.#capacity.fits(1, 'context');
+  }
+
+  /** Returns whether the entry may be stored. */
+  take(cost = 1, priority: Priority = 'context'): boolean {
+    const fits = this.#capacity.fits(1, priority);
+    if (fits) this.#capacity.take(cost, priority);
+    else if (priority !== 'unrelated') this.#limits.drop(this.#what);
+    return fits;
+  }
+
+  release(cost = 1): void {
+    this.#capacity.take(-cost, 'context');
+  }
+}
+
+/**
  * A map that evicts its oldest entries when it exceeds a number of entries or {@link MAX_STORE_TEXT}, and counts them in {@link Limits}.
  */
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
@@ -56,6 +88,7 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   readonly #what: string;
   readonly #maxEntries: number;
   readonly #textOf: (value: Value) => number;
+  readonly #entryOf: (value: Value) => unknown;
   #text = 0;
   /** Kept between evictions: a new iterator would walk over all deleted entries each time. */
   #oldest: Iterator<Key> | null = null;
@@ -65,14 +98,21 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
 
   /**
    * `textOf` counts the characters from the capture that a value holds besides its key. The count must not change while the value is
-   * stored.
+   * stored. `entryOf` returns the part of a value that determines its priority; of an array, the first item does.
    */
-  constructor(limits: Limits, what: string, maxEntries: number, textOf: (value: Value) => number = () => 0) {
+  constructor(
+    limits: Limits,
+    what: string,
+    maxEntries: number,
+    textOf: (value: Value) => number = () => 0,
+    entryOf: (value: Value) => unknown = (value) => value,
+  ) {
     super();
     this.#limits = limits;
     this.#what = what;
     this.#maxEntries = maxEntries;
     this.#textOf = textOf;
+    this.#entryOf = entryOf;
   }
 
   /** The value of a key, which `create` makes if there is none. */
@@ -104,7 +144,7 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     this.#oldestSkipped ??= this.#skipped.keys();
     const areAllSkipped = this.#skipped.size === this.size;
     const key: Key = (areAllSkipped ? this.#oldestSkipped : this.#oldest).next().value;
-    const value = this.get(key);
+    const value = this.#entryOf(this.get(key) as Value);
     const priority = areAllSkipped ? 'context' : this.#limits.priorityOf((Array.isArray(value) ? value[0] : value) ?? {});
     if (priority === 'chosen') this.#skipped.add(key);
     else this.delete(key);
@@ -126,6 +166,27 @@ export class BoundedList<Item> extends BoundedMap<number, Item> {
 
   all(): Item[] {
     return [...this.values()];
+  }
+}
+
+/** A part of the model. It declares each of its collections in one line, with the plural noun that a report of its limit uses. */
+export abstract class Store {
+  protected readonly limits: Limits;
+
+  constructor(limits: Limits) {
+    this.limits = limits;
+  }
+
+  protected map<Key, Value>(what: string, maxEntries: number, textOf?: (value: Value) => number): BoundedMap<Key, Value> {
+    return new BoundedMap(this.limits, what, maxEntries, textOf);
+  }
+
+  protected list<Item>(what: string, maxEntries: number, textOf?: (item: Item) => number): BoundedList<Item> {
+    return new BoundedList(this.limits, what, maxEntries, textOf);
+  }
+
+  protected budget(what: string, size: number): Budget {
+    return new Budget(this.limits, what, size);
   }
 }
 

@@ -1,0 +1,132 @@
+import { sumOf } from '../../base/collections.ts';
+import { MAX_CLUSTERS_PER_NAME } from '../../limits.ts';
+import { BoundedMap, type Limits, Store } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
+import type { Server } from './server.ts';
+
+/** The entry of a further cluster takes as much memory as this many characters. */
+const ENTRY_TEXT = 256;
+
+interface Entry<Value> {
+  readonly value: Value;
+  /** The server that the value came from. */
+  readonly server: Server | undefined;
+  /** While that server's cluster is unknown, the entry belongs to the first known cluster that used it. */
+  usedBy: string | null;
+}
+
+/** A single entry is stored without an array, because nearly all keys exist in only one cluster. */
+type Entries<Value> = Entry<Value> | Entry<Value>[];
+
+/**
+ * A bounded map whose keys are unique only within a cluster, as topic names, group ids and producer ids are. A server selects the cluster.
+ *
+ * The cluster id is not part of the key, because the capture may show it only later, or never. Instead, each value remembers its server,
+ * and clusters are compared at each lookup. A server gets the value of its own cluster. If there is none, it gets the only value that may
+ * be of its cluster; if several may be, it gets none. `undefined` stands for a server of unknown cluster.
+ */
+export class PerCluster<Key, Value> {
+  readonly #entries: BoundedMap<Key, Entries<Value>>;
+  readonly #brokers: Brokers;
+  readonly #reportDrop: () => void;
+
+  /** The other parameters are those of {@link BoundedMap}. */
+  constructor(brokers: Brokers, limits: Limits, what: string, maxKeys: number, textOf: (value: Value) => number = () => 0) {
+    const textOfAll = (entries: Entries<Value>) =>
+      Array.isArray(entries) ? sumOf(entries, ({ value }) => ENTRY_TEXT + textOf(value)) : textOf(entries.value);
+    this.#entries = new BoundedMap(limits, what, maxKeys, textOfAll, (entries) => listOf(entries)[0]?.value);
+    this.#brokers = brokers;
+    this.#reportDrop = () => limits.drop(what);
+  }
+
+  get(server: Server | undefined, key: Key): Value | undefined {
+    return this.#find(server, key)?.value;
+  }
+
+  /** The value of a key, which `create` makes if there is none. */
+  ensure(server: Server | undefined, key: Key, create: () => Value): Value {
+    const entry = this.#find(server, key);
+    if (entry === undefined) return this.#replace(key, undefined, { value: create(), server, usedBy: null });
+    if (entry.server !== server) entry.usedBy ??= this.#clusterOf(server);
+    return entry.value;
+  }
+
+  set(server: Server | undefined, key: Key, value: Value): void {
+    const entry = this.#find(server, key);
+    this.#replace(key, entry, { value, server, usedBy: entry ? this.#ownerOf(entry) : null });
+  }
+
+  delete(server: Server | undefined, key: Key): void {
+    const others = this.#without(key, this.#find(server, key));
+    if (others.length === 0) this.#entries.delete(key);
+    else this.#entries.set(key, others);
+  }
+
+  /** The cluster in which a server means a key: its own, or if that is unknown, the cluster of the value that it gets. */
+  clusterOf(server: Server | undefined, key: Key): string | null {
+    const own = this.#clusterOf(server);
+    const entry = own === null ? this.#find(server, key) : undefined;
+    return entry ? this.#ownerOf(entry) : own;
+  }
+
+  /** The values of a key in all clusters. */
+  allOf(key: Key): Value[] {
+    return listOf(this.#entries.get(key)).map(({ value }) => value);
+  }
+
+  *values(): Generator<Value> {
+    for (const entries of this.#entries.values()) for (const { value } of listOf(entries)) yield value;
+  }
+
+  #find(server: Server | undefined, key: Key): Entry<Value> | undefined {
+    const entries = this.#entries.get(key);
+    if (entries === undefined) return undefined;
+    if (!Array.isArray(entries) && (entries.server === server || this.#brokers.clusterIds.size < 2)) return entries;
+    const own = this.#clusterOf(server);
+    const all = listOf(entries);
+    const ofOwn = all.findLast((each) => each.server === server || this.#ownerOf(each) === own);
+    if (ofOwn !== undefined) return ofOwn;
+    const possible = own === null ? all : all.filter((each) => this.#ownerOf(each) === null);
+    return possible.length === 1 ? possible[0] : undefined;
+  }
+
+  #replace(key: Key, old: Entry<Value> | undefined, entry: Entry<Value>): Value {
+    const others = this.#without(key, old);
+    if (others.length >= MAX_CLUSTERS_PER_NAME) {
+      others.shift();
+      this.#reportDrop();
+    }
+    this.#entries.set(key, others.length === 0 ? entry : others.concat(entry));
+    return entry.value;
+  }
+
+  #without(key: Key, entry: Entry<Value> | undefined): Entry<Value>[] {
+    return listOf(this.#entries.get(key)).filter((each) => each !== entry);
+  }
+
+  #ownerOf({ server, usedBy }: Entry<Value>): string | null {
+    return this.#clusterOf(server) ?? usedBy;
+  }
+
+  #clusterOf(server: Server | undefined): string | null {
+    return server === undefined ? null : this.#brokers.clusterOf(server);
+  }
+}
+
+function listOf<Value>(entries: Entries<Value> = []): Entry<Value>[] {
+  return Array.isArray(entries) ? entries : [entries];
+}
+
+/** A {@link Store} that keeps state for each cluster. */
+export abstract class PerClusterStore extends Store {
+  protected readonly brokers: Brokers;
+
+  constructor(limits: Limits, brokers: Brokers) {
+    super(limits);
+    this.brokers = brokers;
+  }
+
+  protected perCluster<Key, Value>(what: string, maxKeys: number, textOf?: (value: Value) => number): PerCluster<Key, Value> {
+    return new PerCluster(this.brokers, this.limits, what, maxKeys, textOf);
+  }
+}
