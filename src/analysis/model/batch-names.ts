@@ -1,5 +1,5 @@
 import { MAX_TOPIC_NAMES } from '../../limits.ts';
-import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import { type Limits, Store, textLength } from './bounded.ts';
 import type { Server } from './server.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
@@ -33,17 +33,16 @@ interface Slot {
  * Infers the names of topic ids from record batches. If the same batch appears at the same host, partition and offset, once under a topic
  * name and once under a topic id, then that name and that id belong to the same topic.
  */
-export class BatchNames {
+export class BatchNames extends Store {
   readonly #slots: (Slot | undefined)[] = new Array(SLOTS);
   /** Names by id, and ids by name; null where the batches contradict each other. */
-  readonly #names: BoundedMap<string, string | null>;
-  readonly #ids: BoundedMap<string, string | null>;
+  readonly #names = this.map<string, string | null>('topic names', MAX_TOPIC_NAMES, textLength);
+  readonly #ids = this.map<string, string | null>('topic ids', MAX_TOPIC_NAMES);
   readonly #isKnown: (id: string, name: string) => boolean;
 
   /** `isKnown` returns whether a message has already given the name of that id, or the id of that name. */
   constructor(limits: Limits, isKnown: (id: string, name: string) => boolean) {
-    this.#names = new BoundedMap<string, string | null>(limits, 'topic names', MAX_TOPIC_NAMES, textLength);
-    this.#ids = new BoundedMap(limits, 'topic ids', MAX_TOPIC_NAMES);
+    super(limits);
     this.#isKnown = isKnown;
   }
 

@@ -1,7 +1,7 @@
 import { isIP } from '../../base/platform/node.ts';
 import { hostOf, portOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
-import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import { type BoundedMap, Store, textLength } from './bounded.ts';
 import type { Server } from './server.ts';
 
 const LOCALHOST = ['127.0.0.1', '::1'];
@@ -26,44 +26,29 @@ export interface Listener {
 }
 
 /** Which address belongs to which broker and cluster. Host names are never resolved, except `localhost`. */
-export class Brokers {
-  /** Numbered from 0, in the order in which they appeared. */
-  readonly clusterIds: BoundedMap<string, number>;
-  #clusterCount = 0;
+export class Brokers extends Store {
+  /** In the order in which they appeared. */
+  readonly clusterIds = this.map<string, true>('clusters', MAX_BROKER_ADDRESSES);
   /** The cluster id that each server reported. */
-  readonly #clusterIdByServer: BoundedMap<Server, string>;
-  readonly #byAddress: BoundedMap<string, BrokerIdentity>;
+  readonly #clusterIdByServer = this.map<Server, string>('listeners', MAX_BROKER_ADDRESSES, textLength);
+  readonly #byAddress = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, textOf);
   /** Listeners that are advertised by host name, by `node:port`. */
-  readonly #byNodeAndPort: BoundedMap<string, BrokerIdentity>;
+  readonly #byNodeAndPort = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, textOf);
   /** Listeners that are advertised by host name, by `name:port`; null if several nodes advertise the same name and port. */
-  readonly #byName: BoundedMap<string, BrokerIdentity | null>;
+  readonly #byName = this.map<string, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, textOf);
   /** Servers that returned the configs of a node in DescribeConfigs, and so are that node. */
-  readonly #byDescribedConfigs: BoundedMap<Server, BrokerIdentity>;
+  readonly #byDescribedConfigs = this.map<Server, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES);
   /** Hosts of the listeners that are advertised by address, by `node host`. */
-  readonly #hosts: BoundedMap<string, BrokerIdentity>;
+  readonly #hosts = this.map<string, BrokerIdentity>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
   /** By host, the only node that is advertised on it; null if there are several. */
-  readonly #soleNodes: BoundedMap<string, BrokerIdentity | null>;
+  readonly #soleNodes = this.map<string, BrokerIdentity | null>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
   /** Servers that accepted or served records, which controllers don't. */
-  readonly recordServers: BoundedMap<Server, true>;
+  readonly recordServers = this.map<Server, true>('listeners', MAX_BROKER_ADDRESSES);
   /** The node whose partitions each server served as their leader; null if it served the partitions of several leaders. */
-  readonly #leaders: BoundedMap<Server, BrokerIdentity | null>;
-
-  constructor(limits: Limits) {
-    const textOf = ({ clusterId }: BrokerIdentity) => textLength(clusterId);
-    this.clusterIds = new BoundedMap(limits, 'clusters', MAX_BROKER_ADDRESSES);
-    this.#byAddress = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
-    this.#clusterIdByServer = new BoundedMap<Server, string>(limits, 'listeners', MAX_BROKER_ADDRESSES, textLength);
-    this.#hosts = new BoundedMap(limits, 'hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
-    this.#soleNodes = new BoundedMap(limits, 'hosts of brokers', MAX_BROKER_ADDRESSES, (node) => textLength(node?.clusterId));
-    this.recordServers = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
-    this.#leaders = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
-    this.#byName = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, (node) => textLength(node?.clusterId));
-    this.#byDescribedConfigs = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES);
-    this.#byNodeAndPort = new BoundedMap(limits, 'listeners', MAX_BROKER_ADDRESSES, textOf);
-  }
+  readonly #leaders = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES);
 
   advertised({ clusterId, nodeId, host, port }: Listener): void {
-    if (clusterId !== null) this.#noteCluster(clusterId);
+    if (clusterId !== null) this.clusterIds.set(clusterId, true);
     const note = (brokers: Map<string, BrokerIdentity>, key: string) => {
       if (clusterId !== null || !brokers.has(key)) brokers.set(key, nodeOf(clusterId, nodeId));
     };
@@ -86,7 +71,7 @@ export class Brokers {
 
   /** Records that a server reported this cluster id, or accepted a request that contains it. */
   noteClusterOf(server: Server, clusterId: string): void {
-    this.#noteCluster(clusterId);
+    this.clusterIds.set(clusterId, true);
     this.#clusterIdByServer.set(server, clusterId);
   }
 
@@ -174,10 +159,10 @@ export class Brokers {
     const node = !this.recordServers.has(server) || LOCALHOST.includes(server.host) ? null : this.#soleNodes.get(server.host);
     return node && mayBeSame(node.clusterId, this.#clusterIdByServer.get(server) ?? null) ? node : this.#leaders.get(server);
   }
+}
 
-  #noteCluster(clusterId: string): void {
-    this.clusterIds.ensure(clusterId, () => this.#clusterCount++);
-  }
+function textOf(node: BrokerIdentity | null): number {
+  return textLength(node?.clusterId);
 }
 
 function mayBeSame(oneId: string | null, otherId: string | null): boolean {

@@ -4,6 +4,7 @@
 // - Each fact is stored once, with its time.
 // - Servers and topic ids are stored as the messages had them, because a server's node id or a topic's name may appear later in the
 //   capture. entities/ resolves them for each query.
+// - Names and ids are unique only within a cluster. All state that is kept under one is in a PerCluster (per-cluster.ts).
 // - Each store has its own limit and reports what it drops (bounded.ts), so that 50,000 described topics can't displace one error.
 // - transactions.ts tracks the latest transactions of each transactional id. The counts that are made for a filter share this store with
 //   the full model, so a filter can't hide an abort.
@@ -57,7 +58,7 @@ export class Cluster {
   readonly clients = new Clients(this.limits);
   readonly profiles = new Profiles(this.limits);
   readonly topics = new Topics(this.limits, this.brokers);
-  readonly servers = new Servers(this.limits);
+  readonly servers = new Servers(this.limits, this.brokers);
   readonly connections = new Connections(this.limits);
   readonly network = new Network();
   readonly bootstraps = new Bootstraps(this.limits);
@@ -66,11 +67,11 @@ export class Cluster {
   readonly logins = new Logins();
   readonly operations = new Operations(this.limits, this.brokers);
   readonly traffic = new Traffic(this.limits, this.topics);
-  readonly offsets = new Offsets(this.limits, this.traffic.resolution);
-  readonly groups = new Groups(this.limits, this.topics);
-  readonly groupStarts = new GroupStarts(this.limits);
+  readonly offsets = new Offsets(this.limits, this.brokers, this.traffic.resolution);
+  readonly groups = new Groups(this.limits, this.brokers, this.topics);
+  readonly groupStarts = new GroupStarts(this.limits, this.brokers);
   readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
-  readonly producers = new Producers(this.limits, this.traffic.resolution);
+  readonly producers = new Producers(this.limits, this.brokers, this.traffic.resolution);
   readonly transactions = new Transactions(this.limits, this.brokers, this.traffic);
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 

@@ -1,7 +1,7 @@
 import { MAX_PRODUCERS } from '../../limits.ts';
 import { type Attempt, Resends } from '../../protocol/decode/records/resends.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import { secondsOf } from './series.ts';
 import type { Produced } from './traffic-events.ts';
 
@@ -18,13 +18,11 @@ export interface Repeats {
 }
 
 /** Counts the batches that non-idempotent producers wrote twice, or may have written twice. */
-export class Duplicates {
-  readonly repeats: BoundedMap<string, Repeats>;
+export class Duplicates extends PerClusterStore {
+  readonly repeats = this.perCluster<string, Repeats>('topics with duplicated batches', MAX_PRODUCERS, ({ retry }) =>
+    originText(retry.origin),
+  );
   readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
-
-  constructor(limits: Limits) {
-    this.repeats = new BoundedMap(limits, 'topics with duplicated batches', MAX_PRODUCERS, ({ retry }) => originText(retry.origin));
-  }
 
   /** `stream` is the number of the connection. */
   sent(stream: number, event: Produced): void {
@@ -45,13 +43,17 @@ export class Duplicates {
       answeredAt: secondsOf(origin.last) * 1000,
       event,
     });
-    if (resend !== null && resend.kind !== 'retry') this.#count(resend.original.event, resend.retry.event, resend.kind === 'duplicate');
+    if (resend === null || resend.kind === 'retry') return;
+    const [original, retry] = [resend.original.event, resend.retry.event];
+    // A client that writes each batch to two clusters repeats nothing.
+    if (this.brokers.mayBeOneCluster(original.origin.server, retry.origin.server))
+      this.#count(original, retry, resend.kind === 'duplicate');
   }
 
   #count(original: Produced, retry: Produced, isProven: boolean): void {
     const { origin, topic, batches } = retry;
     const create = () => ({ original, retry, isProven, batches: 0, records: 0, latest: origin });
-    const repeats = this.repeats.ensure(`${origin.client.serial} ${isProven} ${topic}`, create);
+    const repeats = this.repeats.ensure(origin.server, `${origin.client.serial} ${isProven} ${topic}`, create);
     repeats.batches++;
     repeats.records += batches.records;
     repeats.latest = origin;

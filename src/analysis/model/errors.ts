@@ -1,11 +1,12 @@
+import { sumOf } from '../../base/collections.ts';
 import type { Software } from '../../contract/profile-row.ts';
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { elapsed, isAfter } from '../instants.ts';
-import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
-import type { Brokers } from './brokers.ts';
+import { textLength } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import { MESSAGE_TOO_LARGE } from './splits.ts';
 
 /** Used in place of an error code for a response that throttled its client. */
@@ -105,31 +106,23 @@ export class Failure {
 }
 
 /** The errors and throttles in responses of all APIs, and whether clients recovered from them. */
-export class Errors {
-  /** The latest episode of each code in each cluster, by client, API and resource. */
-  readonly #current: BoundedMap<string, Failure[]>;
-  readonly #past: BoundedList<Failure>;
+export class Errors extends PerClusterStore {
+  /** The latest episode of each code, by client, API and resource. */
+  readonly #current = this.perCluster<string, Failure[]>('errors', MAX_SUMMARY_ROWS, (all) => sumOf(all, textOf));
+  readonly #past = this.list<Failure>('errors', MAX_SUMMARY_ROWS, textOf);
   /** For each client, the number of failures without a recovery, by API key. */
   readonly #open = new WeakMap<Client, Record<number, number>>();
-  readonly #brokers: Brokers;
-
-  constructor(limits: Limits, brokers: Brokers) {
-    this.#brokers = brokers;
-    const textOf = ({ origin, resource, details: { message, group, transactionalId, fields, software } }: Failure) =>
-      originText(origin) + textLength(resource?.name, message, group, transactionalId, fields.join(), software?.name, software?.version);
-    this.#current = new BoundedMap(limits, 'errors', MAX_SUMMARY_ROWS, (all) => all.reduce((sum, each) => sum + textOf(each), 0));
-    this.#past = new BoundedList(limits, 'errors', MAX_SUMMARY_ROWS, textOf);
-  }
 
   /** Counts one response. */
   failed(origin: Origin, code: number, resource: NamedResource | null, partitions: readonly number[], details: ErrorDetails): Failure {
     const key = keyOf(origin, resource, details.login);
-    const latest = this.#inCluster(key, origin).find((each) => each.code === code);
+    const current = this.#current.get(origin.server, key) ?? [];
+    const latest = current.find((each) => each.code === code);
     let failure = latest;
     if (failure === undefined || elapsed(failure.last, origin.first) >= PAUSE_MILLIS) {
       if (latest !== undefined) this.#past.push(latest);
       failure = new Failure(origin, code, resource, details);
-      this.#current.set(key, (this.#current.get(key) ?? []).filter((each) => each !== latest).concat(failure));
+      this.#current.set(origin.server, key, current.filter((each) => each !== latest).concat(failure));
     }
     if (code !== THROTTLED && (failure.count === 0 || failure.recovered !== null)) this.#countOpen(origin, 1);
     failure.failed(origin, partitions);
@@ -142,26 +135,17 @@ export class Errors {
   }
 
   succeeded(origin: Origin, resource: NamedResource | null, partition: number): void {
-    for (const failure of this.#inCluster(keyOf(origin, resource, null), origin))
+    for (const failure of this.#current.get(origin.server, keyOf(origin, resource, null)) ?? [])
       if (failure.recovers(origin, partition)) this.#countOpen(origin, -1);
   }
 
   /** Records that the producer resent, in a smaller batch, some records of a batch that was too large. */
   sentAgain(origin: Origin, name: string, records: number): void {
-    const failure = this.#inCluster(keyOf(origin, { typeName: 'TOPIC', name }, null), origin).find(
-      ({ code }) => code === MESSAGE_TOO_LARGE,
-    );
+    const current = this.#current.get(origin.server, keyOf(origin, { typeName: 'TOPIC', name }, null));
+    const failure = current?.find(({ code }) => code === MESSAGE_TOO_LARGE);
     if (failure === undefined || failure.records < records) return;
     failure.records -= records;
     failure.isResent = failure.records === 0;
-  }
-
-  /**
-   * The failures under a key that may be in the origin's cluster. The cluster isn't part of the key, because a server's cluster id may
-   * become known in the middle of an episode.
-   */
-  #inCluster(key: string, { server }: Origin): Failure[] {
-    return this.#current.get(key)?.filter(({ origin }) => this.#brokers.mayBeOneCluster(origin.server, server)) ?? [];
   }
 
   #countOpen({ client, apiKey }: Origin, change: number): void {
@@ -173,6 +157,10 @@ export class Errors {
   all(): Failure[] {
     return [...this.#past.values(), ...[...this.#current.values()].flat()];
   }
+}
+
+function textOf({ origin, resource, details: { message, group, transactionalId, fields, software } }: Failure): number {
+  return originText(origin) + textLength(resource?.name, message, group, transactionalId, fields.join(), software?.name, software?.version);
 }
 
 function keyOf({ client, apiKey, principal, server }: Origin, resource: NamedResource | null, login: SaslFacts | null): string {

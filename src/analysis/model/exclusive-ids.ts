@@ -1,8 +1,7 @@
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
-import type { Brokers } from './brokers.ts';
 import type { Origin } from './clients.ts';
+import { PerClusterStore } from './per-cluster.ts';
 
 /** An id that only one client may use at a time: the `group.instance.id` in a group, or without a group a `transactional.id`. */
 export interface ExclusiveId {
@@ -30,52 +29,36 @@ interface Holding {
 }
 
 /** Tracks which client holds each exclusive id, and which clients were fenced as a result. */
-export class ExclusiveIds {
-  readonly fencings: BoundedMap<string, Fencing>;
-  readonly #holders: BoundedMap<string, Holding>;
-
-  readonly #brokers: Brokers;
-
-  constructor(limits: Limits, brokers: Brokers) {
-    this.#brokers = brokers;
-    this.fencings = new BoundedMap(limits, 'fenced clients', MAX_GROUP_MEMBERS);
-    this.#holders = new BoundedMap(limits, 'transactional and instance ids', MAX_GROUP_MEMBERS);
-  }
+export class ExclusiveIds extends PerClusterStore {
+  readonly fencings = this.perCluster<string, Fencing>('fenced clients', MAX_GROUP_MEMBERS);
+  readonly #holders = this.perCluster<string, Holding>('transactional and instance ids', MAX_GROUP_MEMBERS);
 
   /** Records that the coordinator accepted a request with this id. */
   held(holder: Origin, used: ExclusiveId): void {
-    const key = this.#keyOf(holder, used);
-    const known = this.#holders.get(key);
+    const key = keyOf(used);
+    const known = this.#holders.get(holder.server, key);
     if (known?.holder.endpoint === holder.endpoint) return;
-    this.#holders.set(key, { holder, previous: known?.holder, since: known?.holder.client === holder.client ? known.since : holder.first });
+    const since = known?.holder.client === holder.client ? known.since : holder.first;
+    this.#holders.set(holder.server, key, { holder, previous: known?.holder, since });
   }
 
   /** Records a fencing error, but only if another holder of the id was seen: a producer is also fenced when its transaction times out. */
   fenced(origin: Origin, { group, id }: ExclusiveId, errorCode: number): void {
-    const key = this.#keyOf(origin, { group, id });
-    const holding = this.#holders.get(key);
+    const key = keyOf({ group, id });
+    const holding = this.#holders.get(origin.server, key);
     if (holding === undefined) return;
     const { holder: rival, previous, since } = holding;
     const { client, last } = origin;
     // Two processes with the same client id on one host can be distinguished only by their connections to the coordinator.
     if (rival.client === client && previous?.endpoint !== origin.endpoint) return;
     const takenAt = rival.client === client ? rival.first : since;
-    const fencing = this.fencings.ensure(`${client.serial} ${key}`, () => ({
-      group,
-      id,
-      origin,
-      rival,
-      takenAt,
-      errorCode,
-      count: 0,
-      last,
-    }));
+    const create = () => ({ group, id, origin, rival, takenAt, errorCode, count: 0, last });
+    const fencing = this.fencings.ensure(origin.server, `${client.serial} ${key}`, create);
     fencing.count++;
     fencing.last = last;
   }
+}
 
-  /** An id is exclusive only within its cluster. */
-  #keyOf({ server }: Origin, { group, id }: ExclusiveId): string {
-    return JSON.stringify([this.#brokers.clusterIds.size > 1 ? this.#brokers.clusterOf(server) : null, group, id]);
-  }
+function keyOf({ group, id }: ExclusiveId): string {
+  return JSON.stringify([group, id]);
 }

@@ -1,7 +1,7 @@
 import { MAX_FETCH_POSITIONS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../instants.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
+import { type Limits, Store } from './bounded.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import { FetchPosition, type SessionRun } from './fetch-position.ts';
 import { takeReplaced } from './replaced.ts';
@@ -98,22 +98,19 @@ export class Fetcher {
 }
 
 /** How consumers fetch, and where they are in each partition. */
-export class Fetchers {
-  readonly #fetchers: BoundedMap<number, Fetcher>;
+export class Fetchers extends Store {
+  readonly #fetchers = this.map<number, Fetcher>('fetching connections', MAX_FETCH_POSITIONS, ({ text }) => text);
   readonly #clients = new WeakSet<Client>();
   /**
    * How often ListOffsets returned a log start offset, by client, partition and offset. The key omits the topic, because ListOffsets gives
    * its name and Fetch may give its id.
    */
-  readonly #listedStarts: BoundedMap<string, number>;
-  readonly #limits: Limits;
+  readonly #listedStarts = this.map<string, number>('log start offsets that consumers listed', MAX_FETCH_POSITIONS);
+  readonly #positions = this.budget('fetch offsets of further partitions', MAX_FETCH_POSITIONS);
   readonly #resolution: Resolution;
-  #capacityLeft = MAX_FETCH_POSITIONS;
 
   constructor(limits: Limits, resolution: Resolution) {
-    this.#fetchers = new BoundedMap(limits, 'fetching connections', MAX_FETCH_POSITIONS, ({ text }) => text);
-    this.#listedStarts = new BoundedMap(limits, 'log start offsets that consumers listed', MAX_FETCH_POSITIONS);
-    this.#limits = limits;
+    super(limits);
     this.#resolution = resolution;
   }
 
@@ -127,7 +124,7 @@ export class Fetchers {
 
   forgetReplaced(): void {
     for (const { positions } of takeReplaced(this.#fetchers, ({ latest }) => latest.origin))
-      for (const [topic, kept] of positions) this.#capacityLeft += costOf(topic) * itemsOf(kept).length;
+      for (const [topic, kept] of positions) this.#positions.release(costOf(topic) * itemsOf(kept).length);
   }
 
   /** `stream` is the number of the connection. */
@@ -161,11 +158,7 @@ export class Fetchers {
   position(fetcher: Fetcher, topic: string, partition: number): FetchPosition | null {
     const known = fetcher.position(topic, partition);
     if (known !== undefined) return known;
-    if (this.#capacityLeft <= 0) {
-      this.#limits.drop('fetch offsets of further partitions');
-      return null;
-    }
-    this.#capacityLeft -= costOf(topic);
+    if (!this.#positions.take(costOf(topic))) return null;
     const position = new FetchPosition(fetcher.latest.origin, topic, partition, this.#resolution);
     fetcher.positions.set(topic, withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, byPartition));
     return position;

@@ -1,5 +1,5 @@
 import { MAX_FETCH_POSITIONS } from '../../limits.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
 /** A member learned that its group has no committed offset in a partition. */
@@ -9,23 +9,19 @@ export interface GroupStart extends PartitionEvent {
 }
 
 /** The partitions in which `auto.offset.reset` decides where a group begins. Topics are given by name. */
-export class GroupStarts {
-  readonly #starts: BoundedMap<string, GroupStart>;
-
-  constructor(limits: Limits) {
-    this.#starts = new BoundedMap(limits, 'partitions without a committed offset', MAX_FETCH_POSITIONS);
-  }
+export class GroupStarts extends PerClusterStore {
+  readonly #starts = this.perCluster<string, GroupStart>('partitions without a committed offset', MAX_FETCH_POSITIONS);
 
   all(): GroupStart[] {
     return [...this.#starts.values()];
   }
 
   uncommitted(event: PartitionEvent): void {
-    this.#starts.ensure(keyOf(event), () => ({ ...event, end: null }));
+    this.#starts.ensure(event.origin.server, keyOf(event), () => ({ ...event, end: null }));
   }
 
   listedEnd(event: PartitionEvent, offset: number): void {
-    const start = this.#starts.get(keyOf(event));
+    const start = this.#starts.get(event.origin.server, keyOf(event));
     if (start !== undefined) start.end ??= offset;
   }
 }

@@ -1,10 +1,12 @@
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { isAfter } from '../instants.ts';
-import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
+import type { Limits } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
 import { type Client, type Origin, originText } from './clients.ts';
 import type { Member } from './members.ts';
 import { Participants } from './participants.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import type { Server } from './server.ts';
 import type { Topics } from './topics.ts';
 
@@ -26,42 +28,35 @@ export interface Subscription {
 
 /**
  * The members of groups. The cluster of a coordinator may become known only later, so entities/memberships.ts assigns the members to groups
- * for each query. Member ids contain a UUID, and are unique over all clusters. Committed offsets are in offsets.ts.
+ * for each query. Committed offsets are in offsets.ts.
  */
-export class Groups {
-  readonly participants: Participants;
+export class Groups extends PerClusterStore {
+  readonly participants = new Participants(this.limits, this.brokers);
   readonly #topics: Topics;
-  readonly #members: BoundedList<Member>;
-  readonly #byMemberId: BoundedMap<string, Member>;
+  readonly #members = this.list<Member>(
+    'group members',
+    MAX_GROUP_MEMBERS,
+    ({ groupId, firstId, origin }) => groupId.length + firstId.length + originText(origin),
+  );
+  readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS);
   /** By coordinator and group: the highest generation or member epoch that an exchange showed, and when it first did. */
-  readonly #generations: BoundedMap<string, { readonly generation: number; readonly since: PacketPosition }>;
+  readonly #generations = this.map<string, { readonly generation: number; readonly since: PacketPosition }>('groups', MAX_GROUP_MEMBERS);
   /** By coordinator, group and `group.instance.id`. */
-  readonly #staticMembers: BoundedMap<string, Member>;
-  readonly #memberships: BoundedMap<string, true>;
+  readonly #staticMembers = this.map<string, Member>('static members', MAX_GROUP_MEMBERS);
+  readonly #memberships = this.map<string, true>('clients of groups', MAX_GROUP_MEMBERS);
   /** By client and topic. */
-  readonly #subscriptions: BoundedMap<string, Subscription>;
+  readonly #subscriptions = this.perCluster<string, Subscription>('subscriptions', MAX_GROUP_MEMBERS);
   /** The group of a client that is in only one group, as long as none of its topics is known; otherwise null. */
   readonly #onlyGroup = new WeakMap<Client, string | null>();
 
-  constructor(limits: Limits, topics: Topics) {
-    this.participants = new Participants(limits);
+  constructor(limits: Limits, brokers: Brokers, topics: Topics) {
+    super(limits, brokers);
     this.#topics = topics;
-    this.#members = new BoundedList(
-      limits,
-      'group members',
-      MAX_GROUP_MEMBERS,
-      ({ groupId, firstId, origin }) => groupId.length + firstId.length + originText(origin),
-    );
-    this.#byMemberId = new BoundedMap(limits, 'member ids', MAX_GROUP_MEMBERS);
-    this.#generations = new BoundedMap(limits, 'groups', MAX_GROUP_MEMBERS);
-    this.#staticMembers = new BoundedMap(limits, 'static members', MAX_GROUP_MEMBERS);
-    this.#memberships = new BoundedMap(limits, 'clients of groups', MAX_GROUP_MEMBERS);
-    this.#subscriptions = new BoundedMap(limits, 'subscriptions', MAX_GROUP_MEMBERS);
   }
 
   /** Records a request of a member, and returns that member. `isNew`: the member joins the group with this request. */
   seen(origin: Origin, groupId: string, memberId: string, generation: number, isNew = false): Member {
-    const known = isNew ? undefined : this.member(groupId, memberId);
+    const known = isNew ? undefined : this.member(groupId, memberId, origin.server);
     const member = known ?? this.#add(origin, groupId, memberId, isNew);
     // A request without a response is reported late.
     if (isAfter(member.latest.last, origin.last)) return member;
@@ -97,11 +92,11 @@ export class Groups {
   }
 
   /** Records that a new process replaced a static member, under a new member id. */
-  replaced(member: Member, { client }: Origin, memberId: string): void {
+  replaced(member: Member, { client, server }: Origin, memberId: string): void {
     const { groupId } = member;
     // The former process may go on sending requests, which are fenced. They update a copy that no query sees.
-    this.#byMemberId.set(memberKey(groupId, member.id), { ...member });
-    this.#byMemberId.set(memberKey(groupId, memberId), member);
+    this.#byMemberId.set(server, memberKey(groupId, member.id), { ...member });
+    this.#byMemberId.set(server, memberKey(groupId, memberId), member);
     this.#addClient(client, groupId);
     member.id = memberId;
     member.end = null;
@@ -123,12 +118,12 @@ export class Groups {
   consumes({ groupId, latest: { client, server } }: Member, topic: string | null): void {
     this.#onlyGroup.set(client, null);
     if (topic === null) return;
-    const subscription = this.#subscriptions.ensure(`${client.serial} ${topic}`, () => ({ topic, groupId, server }));
+    const subscription = this.#subscriptions.ensure(server, `${client.serial} ${topic}`, () => ({ topic, groupId, server }));
     if (subscription.groupId !== groupId) subscription.groupId = null;
   }
 
-  member(groupId: string, memberId: string): Member | undefined {
-    return this.#byMemberId.get(memberKey(groupId, memberId));
+  member(groupId: string, memberId: string, server?: Server): Member | undefined {
+    return this.#byMemberId.get(server, memberKey(groupId, memberId));
   }
 
   /** The past and present members of all groups, in the order in which they appeared. */
@@ -141,9 +136,11 @@ export class Groups {
   }
 
   /** The id of the group in which a client reads a topic, given by name or id; null where none or several are seen. */
-  groupOf(client: Client, topic: string): string | null {
+  groupOf(client: Client, topic: string, server?: Server): string | null {
     const name = this.#topics.name(topic);
-    const [byName, byId] = [name, this.#topics.id(name) ?? topic].map((key) => this.#subscriptions.get(`${client.serial} ${key}`));
+    const [byName, byId] = [name, this.#topics.id(name, server) ?? topic].map((key) =>
+      this.#subscriptions.get(server, `${client.serial} ${key}`),
+    );
     if (byName && byId && byName.groupId !== byId.groupId) return null;
     return (byName ?? byId)?.groupId ?? this.#onlyGroup.get(client) ?? null;
   }
@@ -173,7 +170,7 @@ export class Groups {
       end: null,
     };
     this.#members.push(member);
-    this.#byMemberId.set(memberKey(groupId, memberId), member);
+    this.#byMemberId.set(origin.server, memberKey(groupId, memberId), member);
     this.#addClient(origin.client, groupId);
     return member;
   }

@@ -1,7 +1,7 @@
 import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../instants.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
+import { Store } from './bounded.ts';
 import type { Server } from './server.ts';
 
 /** If a connection has more holes than this, the two closest are merged. */
@@ -17,12 +17,11 @@ export interface Hole {
 }
 
 /** The periods in which messages of a connection may be missing from the capture. */
-export class Holes {
-  readonly #byConnection: BoundedMap<string, { readonly server: Server; readonly holes: Hole[] }>;
-
-  constructor(limits: Limits) {
-    this.#byConnection = new BoundedMap(limits, 'connections with missing bytes', MAX_SUMMARY_ROWS);
-  }
+export class Holes extends Store {
+  readonly #byConnection = this.map<string, { readonly server: Server; readonly holes: Hole[] }>(
+    'connections with missing bytes',
+    MAX_SUMMARY_ROWS,
+  );
 
   /** The caller sets the end of the hole. */
   open(client: string, server: Server, from: PacketPosition | null): Hole {

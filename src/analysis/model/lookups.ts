@@ -3,7 +3,7 @@ import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import { elapsed } from '../instants.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
+import { Store } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 
 /** How long a resolver waits for its name servers (`timeout` in resolv.conf(5)). */
@@ -22,16 +22,11 @@ export interface FailedLookup {
 }
 
 /** DNS lookups of the names that brokers advertise. */
-export class Lookups {
-  readonly advertised: BoundedMap<string, Origin>;
-  readonly failures: BoundedMap<string, FailedLookup>;
+export class Lookups extends Store {
+  readonly advertised = this.map<string, Origin>('names of brokers', MAX_BROKER_ADDRESSES, originText);
+  readonly failures = this.map<string, FailedLookup>('failed DNS lookups', MAX_SUMMARY_ROWS);
   /** When each host last resolved each name. A bootstrap server's name is resolved before it is advertised. */
   readonly #resolvedAt = new Recent<string, PacketPosition>();
-
-  constructor(limits: Limits) {
-    this.advertised = new BoundedMap(limits, 'names of brokers', MAX_BROKER_ADDRESSES, originText);
-    this.failures = new BoundedMap(limits, 'failed DNS lookups', MAX_SUMMARY_ROWS);
-  }
 
   advertise(host: string, origin: Origin): void {
     if (isIP(host) === 0) this.advertised.ensure(dnsName(host), () => origin);

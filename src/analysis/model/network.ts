@@ -2,7 +2,7 @@ import { hostOf } from '../../contract/address.ts';
 import { MAX_LISTED_PER_CLIENT, MAX_PATHS, MAX_STORE_TEXT, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
-import { BoundedMap, Limits, textLength } from './bounded.ts';
+import { Limits, Store, textLength } from './bounded.ts';
 import type { Client, Origin } from './clients.ts';
 import { Counter, Resolution, secondsOf } from './series.ts';
 import type { Server } from './server.ts';
@@ -69,24 +69,24 @@ export interface ConnectionUse {
  * Links the connections and paths that TCP analysis knows by address to their Kafka clients. Evictions aren't reported here, because TCP
  * analysis reports the same limits. A client whose entry was evicted is named by its host.
  */
-export class Network {
+export class Network extends Store {
   readonly resolution = new Resolution();
-  readonly byStream = new BoundedMap<number, ConnectionUse>(new Limits(), '', MAX_WATCHED_CONNECTIONS, ({ client }) =>
-    textLength(client.id),
-  );
+  readonly byStream = this.map<number, ConnectionUse>('', MAX_WATCHED_CONNECTIONS, ({ client }) => textLength(client.id));
   /** Streams with a TLS alert that could be read. */
-  readonly alerted = new BoundedMap<number, true>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
+  readonly alerted = this.map<number, true>('', MAX_WATCHED_CONNECTIONS);
   /** Streams on which a proxy forwards the requests of another stream. */
-  readonly forwarded = new BoundedMap<number, true>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
-  readonly #paths = new BoundedMap<string, PathUse>(new Limits(), '', MAX_PATHS);
-  #listedText = 0;
+  readonly forwarded = this.map<number, true>('', MAX_WATCHED_CONNECTIONS);
+  readonly #paths = this.map<string, PathUse>('', MAX_PATHS);
+  readonly #listedText = this.budget('', MAX_STORE_TEXT);
+
+  constructor() {
+    super(new Limits());
+  }
 
   opened(stream: number, { client, endpoint, server }: Origin): ConnectionUse {
     const path = this.#paths.ensure(`${hostOf(endpoint)} ${server.address}`, () => new PathUse());
-    if (path.clients.length < MAX_LISTED_PER_CLIENT && this.#listedText < MAX_STORE_TEXT && !path.clients.includes(client)) {
+    if (path.clients.length < MAX_LISTED_PER_CLIENT && !path.clients.includes(client) && this.#listedText.take(textLength(client.id)))
       path.clients = path.clients.concat(client);
-      this.#listedText += textLength(client.id);
-    }
     return this.byStream.ensure(stream, () => ({ client, path, produces: 0 }));
   }
 

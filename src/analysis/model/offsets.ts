@@ -1,8 +1,10 @@
 import { MAX_COMMITTED_OFFSETS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
+import type { Limits } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
 import type { Client, Origin } from './clients.ts';
 import type { Member } from './members.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
 import type { Server } from './server.ts';
 import { observe } from './traffic.ts';
@@ -75,20 +77,24 @@ export interface Producer {
   readonly producerEpoch: number;
 }
 
+/** The offsets that a producer has committed in a transaction that hasn't ended. */
+interface OpenTransaction {
+  readonly epoch: number;
+  readonly commits: Map<GroupOffset, Commit>;
+}
+
 /** Committed offsets, by coordinator and by the topic name or id that the messages use. entities/traffic.ts merges them for each query. */
-export class Offsets {
-  readonly #offsets: BoundedMap<string, GroupOffset>;
-  /** Commits in open transactions, by producer id. */
-  readonly #open = new Map<number, { readonly epoch: number; readonly commits: Map<GroupOffset, Commit> }>();
-  #openCommits = 0;
-  readonly #nonMembers: BoundedMap<string, NonMemberClient>;
-  readonly #limits: Limits;
+export class Offsets extends PerClusterStore {
+  readonly #offsets = this.map<string, GroupOffset>('committed offsets', MAX_COMMITTED_OFFSETS);
+  /** By producer id. */
+  readonly #open = this.perCluster<number, OpenTransaction>('offsets in open transactions', MAX_COMMITTED_OFFSETS);
+  readonly #openCommits = this.budget('offsets in open transactions', MAX_COMMITTED_OFFSETS);
+  /** By client and group. */
+  readonly #nonMembers = this.perCluster<string, NonMemberClient>('admin clients of groups', MAX_COMMITTED_OFFSETS);
   readonly #resolution: Resolution;
 
-  constructor(limits: Limits, resolution: Resolution) {
-    this.#offsets = new BoundedMap(limits, 'committed offsets', MAX_COMMITTED_OFFSETS);
-    this.#nonMembers = new BoundedMap(limits, 'admin clients of groups', MAX_COMMITTED_OFFSETS);
-    this.#limits = limits;
+  constructor(limits: Limits, brokers: Brokers, resolution: Resolution) {
+    super(limits, brokers);
     this.#resolution = resolution;
   }
 
@@ -106,17 +112,18 @@ export class Offsets {
     offset.unsettledCommits = 0;
   }
 
-  nonMember(client: Client, group: string): Readonly<NonMemberClient> | undefined {
-    return this.#nonMembers.get(`${client.serial} ${group}`);
+  nonMember(client: Client, group: string, server?: Server): Readonly<NonMemberClient> | undefined {
+    return this.#nonMembers.get(server, `${client.serial} ${group}`);
   }
 
-  described({ client }: Origin, group: string): void {
-    this.#nonMember(client, group).hasDescribed = true;
+  described(origin: Origin, group: string): void {
+    this.#nonMember(origin, group).hasDescribed = true;
   }
 
   /** Records an OffsetCommit from a client that isn't a member. Call this before passing its offsets to {@link committed}. */
-  committedByNonMember({ client, endpoint }: Origin, group: string, events: readonly Committed[]): void {
-    const nonMember = this.#nonMember(client, group);
+  committedByNonMember(origin: Origin, group: string, events: readonly Committed[]): void {
+    const { endpoint } = origin;
+    const nonMember = this.#nonMember(origin, group);
     const isFirst = nonMember.endpoint === null;
     nonMember.isRegular ||= endpoint === nonMember.endpoint;
     nonMember.endpoint = endpoint;
@@ -135,8 +142,8 @@ export class Offsets {
     }
   }
 
-  #nonMember(client: Client, group: string): NonMemberClient {
-    return this.#nonMembers.ensure(`${client.serial} ${group}`, () => ({
+  #nonMember({ client, server }: Origin, group: string): NonMemberClient {
+    return this.#nonMembers.ensure(server, `${client.serial} ${group}`, () => ({
       hasDescribed: false,
       endpoint: null,
       isRegular: false,
@@ -156,27 +163,24 @@ export class Offsets {
    * an outcome that the capture didn't show.
    */
   committedInTransaction({ producerId, producerEpoch: epoch }: Producer, event: Commit): void {
-    if (this.#open.get(producerId)?.epoch !== epoch) this.transactionEnded(producerId, null, event.origin);
-    if (this.#openCommits >= MAX_COMMITTED_OFFSETS) {
-      this.#limits.drop('offsets in open transactions');
-      return;
-    }
-    const open = this.#open.get(producerId) ?? { epoch, commits: new Map() };
+    const { server } = event.origin;
+    if (this.#open.get(server, producerId)?.epoch !== epoch) this.transactionEnded(producerId, null, event.origin);
+    if (!this.#openCommits.take()) return;
+    const { commits } = this.#open.ensure(server, producerId, () => ({ epoch, commits: new Map() }));
     const offset = this.#of(event);
-    if (!open.commits.has(offset)) this.#openCommits++;
-    open.commits.set(offset, event);
+    if (commits.has(offset)) this.#openCommits.release();
+    commits.set(offset, event);
     offset.unsettledCommits++;
-    this.#open.set(producerId, open);
   }
 
   /** `isCommitted` is null if the capture doesn't show the outcome. */
-  transactionEnded(producerId: number, isCommitted: boolean | null, { last }: Origin): void {
-    for (const [offset, event] of this.#open.get(producerId)?.commits ?? []) {
-      this.#openCommits--;
+  transactionEnded(producerId: number, isCommitted: boolean | null, { last, server }: Origin): void {
+    for (const [offset, event] of this.#open.get(server, producerId)?.commits ?? []) {
+      this.#openCommits.release();
       if (isCommitted !== null) offset.unsettledCommits = 0;
       if (isCommitted) this.committed(event, last);
     }
-    this.#open.delete(producerId);
+    this.#open.delete(server, producerId);
   }
 
   #of({ origin: { server }, group, topic, partition }: Committed): GroupOffset {

@@ -2,11 +2,11 @@ import { MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { Acl, AclFilter } from '../../protocol/schema/acls.ts';
 import type { Quota, QuotaEntity, QuotaFilter } from '../../protocol/schema/quotas.ts';
 import { compareTimes, elapsed } from '../instants.ts';
-import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
-import type { Brokers } from './brokers.ts';
+import { textLength } from './bounded.ts';
 import type { Origin } from './clients.ts';
 import { Listings } from './listings.ts';
 import type { OffsetMove } from './offsets.ts';
+import { PerClusterStore } from './per-cluster.ts';
 
 /** An admin action that a broker accepted. */
 export type Action =
@@ -28,30 +28,19 @@ export type Action =
 export type Operation = Action & { readonly origin: Origin };
 
 /** Admin operations other than changes of configs. */
-export class Operations {
-  readonly aclListings: Listings<AclFilter, Acl>;
-  readonly quotaListings: Listings<QuotaFilter, Quota>;
-  readonly #operations: BoundedList<{ readonly action: Action; origin: Origin }>;
+export class Operations extends PerClusterStore {
+  readonly aclListings = new Listings<AclFilter, Acl>(this.limits, 'lists of ACLs');
+  readonly quotaListings = new Listings<QuotaFilter, Quota>(this.limits, 'lists of quotas');
+  readonly #operations = this.list<{ readonly action: Action; origin: Origin }>(
+    'admin operations',
+    MAX_SUMMARY_ROWS,
+    ({ action, origin }) => textLength(JSON.stringify(action), origin.client.id),
+  );
   /** By client id and action. */
-  readonly #latest: BoundedMap<string, { origin: Origin }>;
-  /** The periodic actions that have been recorded, by client, cluster and action. */
-  readonly #periodic: BoundedMap<string, true>;
-  readonly #brokers: Brokers;
+  readonly #latest = this.perCluster<string, { origin: Origin }>('admin operations', MAX_SUMMARY_ROWS);
+  /** The periodic actions that have been recorded, by client and action. */
+  readonly #periodic = this.perCluster<string, true>('admin operations', MAX_SUMMARY_ROWS);
   #recorded = 0;
-
-  constructor(limits: Limits, brokers: Brokers) {
-    this.#brokers = brokers;
-    this.aclListings = new Listings(limits, 'lists of ACLs');
-    this.quotaListings = new Listings(limits, 'lists of quotas');
-    this.#operations = new BoundedList(
-      limits,
-      'admin operations',
-      MAX_SUMMARY_ROWS,
-      ({ action, origin }) => JSON.stringify(action).length + (origin.client.id?.length ?? 0),
-    );
-    this.#latest = new BoundedMap(limits, 'admin operations', MAX_SUMMARY_ROWS);
-    this.#periodic = new BoundedMap(limits, 'admin operations', MAX_SUMMARY_ROWS);
-  }
 
   /** False once the oldest operations have been dropped. */
   get hasAllChanges(): boolean {
@@ -61,13 +50,9 @@ export class Operations {
   done(origin: Origin, action: Action): void {
     if (this.#isRepetition(origin, action)) return;
     const key = JSON.stringify([origin.client.id, action]);
-    const earlier = this.#latest.get(key);
+    const earlier = this.#latest.get(origin.server, key);
     // A request begins before, and completes after, the copy that a broker or a proxy forwards. That copy may come from another host.
-    if (
-      earlier &&
-      elapsed(origin.first, earlier.origin.first) >= 0 &&
-      this.#brokers.mayBeOneCluster(origin.server, earlier.origin.server)
-    ) {
+    if (earlier && elapsed(origin.first, earlier.origin.first) >= 0) {
       earlier.origin = { ...origin, principal: origin.principal ?? earlier.origin.principal };
       return;
     }
@@ -76,7 +61,7 @@ export class Operations {
     if (action.kind === 'quota') this.quotaListings.changed();
     this.#recorded++;
     this.#operations.push(operation);
-    this.#latest.set(key, operation);
+    this.#latest.set(origin.server, key, operation);
   }
 
   /**
@@ -85,9 +70,9 @@ export class Operations {
    */
   #isRepetition({ client, server }: Origin, action: Action): boolean {
     if (action.kind !== 'offsets-set' && action.kind !== 'records-deleted') return false;
-    const key = JSON.stringify([client.serial, this.#brokers.clusterOf(server), action]);
-    if (this.#periodic.has(key)) return true;
-    this.#periodic.set(key, true);
+    const key = JSON.stringify([client.serial, action]);
+    if (this.#periodic.get(server, key)) return true;
+    this.#periodic.set(server, key, true);
     return false;
   }
 

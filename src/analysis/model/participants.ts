@@ -1,8 +1,9 @@
 import { sumOf } from '../../base/collections.ts';
 import { MAX_GROUP_MEMBERS } from '../../limits.ts';
-import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import { textLength } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 import type { Member } from './members.ts';
+import { PerClusterStore } from './per-cluster.ts';
 
 /** The generation of a JoinGroup that the coordinator still held when the capture ended. */
 export const PENDING = -1;
@@ -42,9 +43,9 @@ export interface Participant extends Facts {
   readonly origin: Origin;
 }
 
-/** Which members took part in which rebalance. rules/groups/shared/rebalances.ts assembles whole rebalances from these entries. */
-export class Participants {
-  readonly #all: BoundedMap<string, Participant>;
+/** Which members took part in which rebalance. inference/groups/rebalances.ts assembles whole rebalances from these entries. */
+export class Participants extends PerClusterStore {
+  readonly #all = this.perCluster<string, Participant>('members in rebalances', MAX_GROUP_MEMBERS, (each): number => this.#textOf(each));
   #latestTopics: readonly string[] = [];
   /**
    * The members of a group mostly share one array of subscribed topics. Its size is counted only for the first of them, whose key this
@@ -52,24 +53,20 @@ export class Participants {
    */
   readonly #firstSubscribers = new WeakMap<readonly string[], string>();
 
-  constructor(limits: Limits) {
-    this.#all = new BoundedMap(limits, 'members in rebalances', MAX_GROUP_MEMBERS, (each) => this.#textOf(each));
-  }
-
   all(): Iterable<Participant> {
     return this.#all.values();
   }
 
   /** The entry for a member's latest generation. */
-  of({ groupId, generation, id }: Pick<Member, 'groupId' | 'generation' | 'id'>): Participant | undefined {
-    return this.#all.get(keyOf(groupId, generation, id));
+  of({ groupId, generation, id, latest }: Member): Participant | undefined {
+    return this.#all.get(latest.server, keyOf(groupId, generation, id));
   }
 
   learned(origin: Origin, groupId: string, generation: number, memberId: string, facts: Facts): void {
     const key = keyOf(groupId, generation, memberId);
-    const known = this.#all.get(key);
+    const known = this.#all.get(origin.server, key);
     const topics = known?.topics ?? (facts.topics && this.#shared(facts.topics, key));
-    this.#all.set(key, { groupId, generation, memberId, origin, ...known, ...facts, topics });
+    this.#all.set(origin.server, key, { groupId, generation, memberId, origin, ...known, ...facts, topics });
   }
 
   #shared(topics: readonly string[], key: string): readonly string[] {

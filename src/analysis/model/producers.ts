@@ -1,8 +1,10 @@
 import { MAX_PRODUCERS } from '../../limits.ts';
 import { elapsed } from '../instants.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
+import type { Limits } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
 import { type Origin, originText } from './clients.ts';
 import { Duplicates } from './duplicates.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
 import type { PartitionEvent, Produced } from './traffic-events.ts';
 
@@ -45,16 +47,16 @@ export function isSkewed(origin: Origin, timestamp: number): boolean {
 }
 
 /** What rules need of producers besides their volume. */
-export class Producers {
-  readonly senders: BoundedMap<number, Sender>;
-  readonly skewed: BoundedMap<string, SkewedRecords>;
-  readonly duplicates: Duplicates;
+export class Producers extends PerClusterStore {
+  readonly senders = this.map<number, Sender>('producing connections', MAX_PRODUCERS, ({ origin }) => originText(origin));
+  readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ origin }) =>
+    originText(origin),
+  );
+  readonly duplicates = new Duplicates(this.limits, this.brokers);
   readonly #resolution: Resolution;
 
-  constructor(limits: Limits, resolution: Resolution) {
-    this.senders = new BoundedMap(limits, 'producing connections', MAX_PRODUCERS, ({ origin }) => originText(origin));
-    this.skewed = new BoundedMap(limits, 'topics with skewed timestamps', MAX_PRODUCERS, ({ origin }) => originText(origin));
-    this.duplicates = new Duplicates(limits);
+  constructor(limits: Limits, brokers: Brokers, resolution: Resolution) {
+    super(limits, brokers);
     this.#resolution = resolution;
   }
 
@@ -82,7 +84,7 @@ export class Producers {
 
   #wroteSkewed({ origin, topic, partition, baseOffset, logStartOffset, batches: { maxTimestamp: timestamp, records } }: Produced): void {
     const create = () => ({ origin, topic, partition, baseOffset, timestamp, records: 0, latest: origin, isDeleted: false });
-    const skewed = this.skewed.ensure(`${origin.client.serial} ${topic}`, create);
+    const skewed = this.skewed.ensure(origin.server, `${origin.client.serial} ${topic}`, create);
     skewed.records += records;
     skewed.latest = origin;
     skewed.isDeleted ||= partition === skewed.partition && skewed.baseOffset >= 0 && logStartOffset > skewed.baseOffset;

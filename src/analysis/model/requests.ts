@@ -9,7 +9,7 @@ import {
   MAX_WINDOW_REQUESTS,
 } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
+import { Store, textLength } from './bounded.ts';
 import { BusiestWindow } from './busiest-window.ts';
 import { type Origin, originText } from './clients.ts';
 import { TimeHistogram } from './percentiles.ts';
@@ -54,22 +54,28 @@ export class ConfigClient extends RequestCounts {
   }
 }
 
-/** Counts of requests: by API, by client id for DescribeConfigs, and for API versions that brokers reject. */
-export class Requests {
-  readonly apis = new Map<number, ApiStatistics>();
-  readonly configClients: BoundedMap<string | null, ConfigClient>;
-  readonly unsupported: BoundedList<{ readonly origin: Origin; readonly apiVersion: number; readonly outcome: UnsupportedRow['outcome'] }>;
-  /** By {@link versionKey}. */
-  readonly belowKafka4: BoundedMap<string, { readonly origin: Origin; readonly apiVersion: number; requests: number; answered: number }>;
-  readonly #limits: Limits;
-  #listedText = 0;
+interface RequestOfVersion {
+  readonly origin: Origin;
+  readonly apiVersion: number;
+}
 
-  constructor(limits: Limits) {
-    this.#limits = limits;
-    this.configClients = new BoundedMap(limits, 'clients of DescribeConfigs', MAX_SUMMARY_CLIENTS);
-    this.unsupported = new BoundedList(limits, 'requests in unsupported versions', MAX_SUMMARY_ROWS, ({ origin }) => originText(origin));
-    this.belowKafka4 = new BoundedMap(limits, 'clients of old versions', MAX_SUMMARY_ROWS);
-  }
+const LISTED = 'addresses, principals and software of clients';
+
+/** Counts of requests: by API, by client id for DescribeConfigs, and for API versions that brokers reject. */
+export class Requests extends Store {
+  readonly apis = new Map<number, ApiStatistics>();
+  readonly configClients = this.map<string | null, ConfigClient>('clients of DescribeConfigs', MAX_SUMMARY_CLIENTS);
+  readonly unsupported = this.list<RequestOfVersion & Pick<UnsupportedRow, 'outcome'>>(
+    'requests in unsupported versions',
+    MAX_SUMMARY_ROWS,
+    ({ origin }) => originText(origin),
+  );
+  /** By {@link versionKey}. */
+  readonly belowKafka4 = this.map<string, RequestOfVersion & { requests: number; answered: number }>(
+    'clients of old versions',
+    MAX_SUMMARY_ROWS,
+  );
+  readonly #listedText = this.budget(LISTED, MAX_STORE_TEXT);
 
   ofApi(apiKey: number): ApiStatistics {
     let api = this.apis.get(apiKey);
@@ -100,12 +106,9 @@ export class Requests {
   }
 
   #with<Item>(items: readonly Item[], item: Item, text: number): readonly Item[] {
-    if (items.length >= MAX_LISTED_PER_CLIENT || this.#listedText + text > MAX_STORE_TEXT) {
-      this.#limits.drop('addresses, principals and software of clients');
-      return items;
-    }
-    this.#listedText += text;
-    return items.concat([item]);
+    if (items.length < MAX_LISTED_PER_CLIENT) return this.#listedText.take(text) ? items.concat([item]) : items;
+    this.limits.drop(LISTED);
+    return items;
   }
 }
 

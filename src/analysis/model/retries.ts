@@ -14,7 +14,7 @@ interface Run {
   readonly recent: number[];
 }
 
-/** Recognises a batch that is sent again, even to another broker. `topic` is a serial number that identifies the topic. */
+/** Recognises a batch that is sent again, even to another broker. `topic` is a serial number that identifies the topic and its cluster. */
 export class Retries<Attempt> {
   readonly #runs = new Recent<string, Run>();
   readonly #failed = new Recent<string, Attempt>();

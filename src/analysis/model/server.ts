@@ -1,6 +1,6 @@
 import { hostOf, isLoopback, portOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
-import { BoundedMap, Limits } from './bounded.ts';
+import { BoundedMap, Limits, Store } from './bounded.ts';
 
 /**
  * What a client connects to: an address, a port and, under TLS, a server name. Confluent Cloud and Kubernetes ingresses put all brokers
@@ -50,8 +50,8 @@ export type AtServer<Facts extends { readonly server: string }> = Omit<Facts, 's
  * handshake the capture lacks. Once it has several names, those connections can't be assigned to any of them, and belong to a separate
  * server without a name.
  */
-export class ServerDirectory {
-  readonly #servers: BoundedMap<string, Server>;
+export class ServerDirectory extends Store {
+  readonly #servers = this.map<string, Server>('servers', MAX_BROKER_ADDRESSES);
   /** Servers with requests of connections that gave no name. */
   readonly #usedWithoutName = new WeakSet<Server>();
   /**
@@ -59,10 +59,6 @@ export class ServerDirectory {
    * limit.
    */
   readonly #byStream = new BoundedMap<number, Server>(new Limits(), '', MAX_WATCHED_CONNECTIONS);
-
-  constructor(limits: Limits) {
-    this.#servers = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
-  }
 
   /** Records a connection that has Kafka requests, and returns its server. */
   connected(address: string, stream: number, name: string | null): Server {

@@ -2,8 +2,8 @@ import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { elapsed } from '../instants.ts';
-import { BoundedList, BoundedMap, type Limits } from './bounded.ts';
 import type { Origin } from './clients.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import type { Server } from './server.ts';
 
 /**
@@ -42,36 +42,37 @@ export interface Silence extends Readonly<Pick<ServerState, 'lastProduce'>> {
 
 export type AnnouncementKind = 'shutdown' | 'handed-over' | 'start';
 
+interface Announcement {
+  readonly kind: AnnouncementKind;
+  readonly nodeId: number;
+  readonly server: Server;
+  readonly at: PacketPosition;
+}
+
+/** A period in which a follower fetched from no leader in the capture. `to` is null if it lasts to the end of the capture. */
+interface FollowerSilence {
+  readonly nodeId: number;
+  lastFetch: Origin;
+  readonly to: PacketPosition | null;
+}
+
 /** When each server responded, and when each follower fetched, as evidence of whether brokers were up. */
-export class Servers {
-  readonly states: BoundedMap<Server, ServerState>;
+export class Servers extends PerClusterStore {
+  readonly states = this.map<Server, ServerState>('servers', MAX_BROKER_ADDRESSES);
   /**
    * Times at which a server responded that it isn't the leader or the coordinator; at most one every {@link SILENCE_MILLIS} for each
    * server.
    */
-  readonly redirects: BoundedList<{ readonly server: Server; readonly at: PacketPosition }>;
+  readonly redirects = this.list<{ readonly server: Server; readonly at: PacketPosition }>('redirects', MAX_SUMMARY_ROWS);
   /**
    * A broker requested a controlled shutdown (`shutdown`), was allowed to shut down (`handed-over`), or registered with the controller
    * (`start`).
    */
-  readonly announcements: BoundedList<{
-    readonly kind: AnnouncementKind;
-    readonly nodeId: number;
-    readonly server: Server;
-    readonly at: PacketPosition;
-  }>;
-  readonly #silences: BoundedList<Silence>;
-  readonly #lastFetches: BoundedMap<number, { origin: Origin }>;
-  readonly #followerSilences: BoundedList<{ readonly nodeId: number; readonly lastFetch: Origin; readonly to: PacketPosition | null }>;
-
-  constructor(limits: Limits) {
-    this.states = new BoundedMap(limits, 'servers', MAX_BROKER_ADDRESSES);
-    this.redirects = new BoundedList(limits, 'redirects', MAX_SUMMARY_ROWS);
-    this.announcements = new BoundedList(limits, 'starts and shutdowns', MAX_SUMMARY_ROWS);
-    this.#silences = new BoundedList(limits, 'pauses of servers', MAX_SUMMARY_ROWS);
-    this.#lastFetches = new BoundedMap(limits, 'followers', MAX_BROKER_ADDRESSES);
-    this.#followerSilences = new BoundedList(limits, 'pauses of followers', MAX_SUMMARY_ROWS);
-  }
+  readonly announcements = this.list<Announcement>('starts and shutdowns', MAX_SUMMARY_ROWS);
+  readonly #silences = this.list<Silence>('pauses of servers', MAX_SUMMARY_ROWS);
+  /** By node id, the silence since each follower's latest Fetch. */
+  readonly #sinceLastFetch = this.perCluster<number, FollowerSilence>('followers', MAX_BROKER_ADDRESSES);
+  readonly #followerSilences = this.list<FollowerSilence>('pauses of followers', MAX_SUMMARY_ROWS);
 
   of(server: Server): Readonly<ServerState> {
     return this.states.get(server) ?? newState(server);
@@ -100,10 +101,9 @@ export class Servers {
   }
 
   followerFetched(nodeId: number, origin: Origin): void {
-    const latest = this.#lastFetches.ensure(nodeId, () => ({ origin }));
-    if (elapsed(latest.origin.last, origin.first) >= SILENCE_MILLIS)
-      this.#followerSilences.push({ nodeId, lastFetch: latest.origin, to: origin.first });
-    if (elapsed(latest.origin.last, origin.last) > 0) latest.origin = origin;
+    const silence = this.#sinceLastFetch.ensure(origin.server, nodeId, () => ({ nodeId, lastFetch: origin, to: null }));
+    if (elapsed(silence.lastFetch.last, origin.first) >= SILENCE_MILLIS) this.#followerSilences.push({ ...silence, to: origin.first });
+    if (elapsed(silence.lastFetch.last, origin.last) > 0) silence.lastFetch = origin;
   }
 
   /**
@@ -119,10 +119,8 @@ export class Servers {
     return [...this.#silences.values(), ...open];
   }
 
-  /** Times in which a follower fetched from no leader in the capture. */
-  followerSilences() {
-    const open = [...this.#lastFetches].map(([nodeId, { origin }]) => ({ nodeId, lastFetch: origin, to: null }));
-    return [...this.#followerSilences.values(), ...open];
+  followerSilences(): Readonly<FollowerSilence>[] {
+    return [...this.#followerSilences.values(), ...this.#sinceLastFetch.values()];
   }
 }
 

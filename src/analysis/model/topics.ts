@@ -3,8 +3,8 @@ import { millisBetween } from '../../contract/time.ts';
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_STATES, MAX_TOPIC_NAMES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BatchNames } from './batch-names.ts';
-import { BoundedList, BoundedMap, type Limits, textLength } from './bounded.ts';
-import type { Brokers } from './brokers.ts';
+import { textLength } from './bounded.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import type { Server } from './server.ts';
 
 /** `Uuid.ZERO_UUID`: no topic id. */
@@ -15,7 +15,6 @@ const NO_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
  */
 const STALE_MILLIS = 2000;
 const SHARED_STATES = 10_000;
-const SEVERAL_CLUSTERS = -1;
 
 export interface PartitionState {
   /** -1 for none. */
@@ -42,51 +41,48 @@ export interface PartitionChange {
   readonly to: PartitionState;
 }
 
+/** A topic of one cluster. */
+interface KnownTopic {
+  /** Its name or id. */
+  readonly topic: string;
+  /** Unique over all clusters. */
+  readonly serial: number;
+  id: string | null;
+  partitionCount: number | null;
+}
+
 /**
  * Topics, and the leaders and ISRs of their partitions. A topic may be given by its name or its id, because the name of an id may appear
  * later. A name is unique only within a cluster, which the parameter `server` selects. Without `server`, nothing is returned for a name
  * that exists in several clusters.
  */
-export class Topics {
+export class Topics extends PerClusterStore {
   /** Changes of a partition's leader, ISR or replicas. */
-  readonly changes: BoundedList<PartitionChange>;
-  /** The offset of the latest record of the metadata log that was applied, by cluster id. */
-  readonly logOffsets: BoundedMap<string | null, number>;
-  readonly batchNames: BatchNames;
-  readonly #brokers: Brokers;
-  /** By topic name, the number of the cluster that has the topic, or SEVERAL_CLUSTERS. No entry if only the first cluster has it. */
-  readonly #clusterNumbers: BoundedMap<string, number>;
-  readonly #names: BoundedMap<string, string>;
-  readonly #ids: BoundedMap<string, string>;
-  readonly #states: BoundedMap<string, KeptState>;
-  readonly #partitionCounts: BoundedMap<string, number>;
+  readonly changes = this.list<PartitionChange>('changes of partitions', MAX_PARTITION_STATES, ({ topic }) => topic.length);
+  /** The offset of the latest record of the metadata log that was applied. */
+  readonly logOffsets = this.perCluster<'latest', number>('clusters', MAX_BROKER_ADDRESSES);
+  readonly batchNames: BatchNames = new BatchNames(this.limits, (id, name) => this.#names.has(id) || this.hasStatedId(name));
+  /** By id. Topic ids are unique over all clusters. */
+  readonly #names = this.map<string, string>('topic names', MAX_TOPIC_NAMES, textLength);
+  readonly #topics = this.perCluster<string, KnownTopic>('topics', MAX_TOPIC_NAMES);
+  #topicCount = 0;
+  /** By {@link stateKey}. */
+  readonly #states = this.map<string, KeptState>('states of partitions', MAX_PARTITION_STATES);
   /** Most partitions of one response are in one of a few states, which they share. */
   readonly #shared = new Map<string, KeptState>();
   #sharedSince: PacketPosition | null = null;
-
-  constructor(limits: Limits, brokers: Brokers) {
-    this.#brokers = brokers;
-    this.batchNames = new BatchNames(limits, (id, name) => this.#names.has(id) || this.#ids.has(name));
-    this.logOffsets = new BoundedMap(limits, 'clusters', MAX_BROKER_ADDRESSES);
-    this.#clusterNumbers = new BoundedMap(limits, 'topics', MAX_TOPIC_NAMES);
-    this.changes = new BoundedList(limits, 'changes of partitions', MAX_PARTITION_STATES, ({ topic }) => topic.length);
-    this.#names = new BoundedMap<string, string>(limits, 'topic names', MAX_TOPIC_NAMES, textLength);
-    this.#ids = new BoundedMap(limits, 'topic ids', MAX_TOPIC_NAMES);
-    this.#states = new BoundedMap(limits, 'states of partitions', MAX_PARTITION_STATES);
-    this.#partitionCounts = new BoundedMap(limits, 'topics', MAX_TOPIC_NAMES);
-  }
 
   /** Records that a message has both the id and the name of a topic. */
   named(id: string | undefined, name: string | null, server?: Server): void {
     if (id === undefined || id === NO_ID || !name) return;
     if (this.#names.get(id) !== name) this.#names.set(id, name);
-    const key = this.key(name, server);
-    const known = this.#ids.get(key);
     // Without a server, a second id may be another cluster's.
-    if (known === id || (known !== undefined && server === undefined)) return;
-    this.#ids.set(key, id);
-    // The topic was created again, and its leader epochs start over.
-    for (let partition = 0; known !== undefined && this.#states.delete(`${partition} ${key}`); ) partition++;
+    if (server === undefined && this.hasStatedId(name)) return;
+    const known = this.#ensure(name, server);
+    const isCreatedAgain = known.id !== null && known.id !== id;
+    known.id = id;
+    // Its leader epochs start over.
+    for (let partition = 0; isCreatedAgain && this.#states.delete(stateKey(known, partition)); ) partition++;
   }
 
   /** The name of a topic, or its id if no name is known so far. */
@@ -96,34 +92,35 @@ export class Topics {
 
   /** The latest id of the topic with this name. */
   id(name: string, server?: Server): string | null {
-    return this.#ids.get(this.key(name, server)) ?? this.batchNames.idOf(name) ?? null;
+    return this.#topics.get(server, name)?.id ?? this.batchNames.idOf(name) ?? null;
   }
 
   /** Whether a message gave the id of the topic with this name. An inferred id doesn't count. */
   hasStatedId(name: string): boolean {
-    return this.#ids.has(name);
+    return this.#topics.allOf(name).some(({ id }) => id !== null);
   }
 
   notePartitionCount(name: string, partitions: number, server: Server): void {
-    const cluster = this.#clusterOf(name, server);
-    const knownCluster = this.#clusterNumbers.get(name) ?? (this.#partitionCounts.has(name) ? 0 : cluster);
-    if (cluster !== 0 || knownCluster !== 0) this.#clusterNumbers.set(name, knownCluster === cluster ? knownCluster : SEVERAL_CLUSTERS);
-    this.#partitionCounts.set(this.key(name, server), partitions);
+    this.#ensure(name, server).partitionCount = partitions;
   }
 
   partitionCount(topic: string, server?: Server): number | null {
-    return this.#partitionCounts.get(this.key(this.name(topic), server)) ?? null;
+    return this.#topics.get(server, this.name(topic))?.partitionCount ?? null;
   }
 
   /** The latest state of a partition. */
   partition(topic: string, partition: number, server?: Server): KeptState | undefined {
     const name = this.name(topic);
-    const stateOf = (key: string | null) => (key === null ? undefined : this.#states.get(`${partition} ${this.key(key, server)}`));
+    const stateOf = (nameOrId: string | null) => {
+      const known = nameOrId === null ? undefined : this.#topics.get(server, nameOrId);
+      return known && this.#states.get(stateKey(known, partition));
+    };
     return stateOf(name) ?? stateOf(this.id(name, server));
   }
 
   deleted(name: string, partition: number, server: Server): void {
-    this.#states.delete(`${partition} ${this.key(name, server)}`);
+    const known = this.#topics.get(server, name);
+    if (known !== undefined) this.#states.delete(stateKey(known, partition));
   }
 
   /** Records the state of a partition, as the controller decided it or as a broker has it in its metadata cache. */
@@ -132,7 +129,7 @@ export class Topics {
     if (from !== undefined && (isSameState(from, state) || this.#isStale(state, from, source))) return;
     const to = this.#share(state, from !== undefined);
     if (from !== undefined) this.changes.push({ topic, partition, from, to });
-    this.#states.set(`${partition} ${this.key(this.name(topic), state.server)}`, to);
+    this.#states.set(stateKey(this.#ensure(this.name(topic), state.server), partition), to);
   }
 
   /** The brokers that hold a replica of any partition of a topic; none where that isn't known. */
@@ -143,28 +140,31 @@ export class Topics {
 
   /** The states, in order of time, of the partitions that changed or are under-replicated. */
   *histories(): Generator<{ topic: string; partition: number; states: NonEmpty<PartitionState> }> {
-    const changes = indexed(this.changes.values(), ({ topic, partition, to }) => `${partition} ${this.key(this.name(topic), to.server)}`);
+    const keyOf = (topic: string, partition: number, { server }: PartitionState) => `${partition} ${this.key(this.name(topic), server)}`;
+    const changes = indexed(this.changes.values(), ({ topic, partition, to }) => keyOf(topic, partition, to));
     for (const all of changes.values()) {
       const [{ topic, partition, from }] = all;
       yield { topic: this.name(topic), partition, states: [from, ...all.map(({ to }) => to)] };
     }
     for (const [key, state] of this.#states) {
-      if (state.isr.length < state.replicas.length && !changes.has(key))
-        yield { topic: this.name(key.replace(/^\S+ |\n-?\d+$/g, '')), partition: Number.parseInt(key, 10), states: [state] };
+      if (state.isr.length >= state.replicas.length) continue;
+      const [topic, partition] = [this.name(key.replace(/^\S+ \d+ /, '')), Number.parseInt(key, 10)];
+      if (!changes.has(keyOf(topic, partition, state))) yield { topic, partition, states: [state] };
     }
   }
 
-  #clusterOf(name: string, server: Server | undefined): number {
-    const { clusterIds } = this.#brokers;
-    return clusterIds.size < 2
-      ? 0
-      : (clusterIds.get((server && this.#brokers.clusterOf(server)) ?? '') ?? this.#clusterNumbers.get(name) ?? 0);
+  /** Distinguishes topics with the same name in different clusters. Later messages may change it, so it must not be stored. */
+  key(name: string, server: Server | undefined): string {
+    return this.brokers.clusterIds.size < 2 ? name : `${name}\n${this.#topics.clusterOf(server, name)}`;
   }
 
-  /** A map key that distinguishes topics with the same name in different clusters. */
-  key(name: string, server: Server | undefined): string {
-    const cluster = this.#clusterOf(name, server);
-    return cluster === 0 ? name : `${name}\n${cluster}`;
+  /** Like {@link key}, but it never changes. Only for readers, because it adds the topic if it is new. */
+  serialOf(topic: string, server: Server): number {
+    return (this.#topics.get(server, topic) ?? this.#ensure(topic, server)).serial;
+  }
+
+  #ensure(topic: string, server: Server | undefined): KnownTopic {
+    return this.#topics.ensure(server, topic, () => ({ topic, serial: this.#topicCount++, id: null, partitionCount: null }));
   }
 
   #share({ leader, leaderEpoch, isr, replicas, since, server }: PartitionState, isChange: boolean): KeptState {
@@ -181,6 +181,10 @@ export class Topics {
       return state.leaderEpoch < known.leaderEpoch;
     return source === 'broker' && known.isChange && (millisBetween(known.since, state.since) ?? STALE_MILLIS) < STALE_MILLIS;
   }
+}
+
+function stateKey({ serial, topic }: KnownTopic, partition: number): string {
+  return `${partition} ${serial} ${topic}`;
 }
 
 function isSameState(one: PartitionState, other: PartitionState): boolean {

@@ -4,7 +4,7 @@ import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { errorFacts } from '../../protocol/schema/error-table.ts';
 import { type Outcome, outcomeOf } from '../../protocol/schema/produce-outcome.ts';
 import { isAfter } from '../instants.ts';
-import { Capacity, type Limits, type PrioritizedEntry } from './bounded.ts';
+import { type Budget, type Limits, type PrioritizedEntry, Store } from './bounded.ts';
 import { type Origin, originText } from './clients.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Retries } from './retries.ts';
@@ -20,7 +20,7 @@ const ACKS_ALL = -1;
 /** This many characters take as much memory as one entry. */
 const ENTRY_TEXT = 256;
 
-/** What one client wrote to one topic, or read from it. */
+/** What one client wrote to one topic of one cluster, or read from it. */
 export interface Flow {
   readonly role: Role;
   /** A copy of `origin.client.serial`, which speeds up finding the flow of each request. */
@@ -78,7 +78,6 @@ export interface PartitionLog {
 
 /** The traffic under one name or id of a topic. */
 interface TopicTraffic {
-  readonly serial: number;
   readonly topic: string;
   isId: boolean;
   flows: SmallIndex<Flow>;
@@ -99,19 +98,19 @@ interface Attempt {
  * Counts Produce and Fetch. The name of a topic id and the cluster of a server may become known only later, so entities/traffic.ts merges
  * the counts for each query. At a limit new entries are refused instead of old ones evicted, so that every total is complete.
  */
-export class Traffic {
+export class Traffic extends Store {
   readonly resolution = new Resolution();
   readonly #topics = new Map<string, TopicTraffic>();
   readonly #retries = new Retries<Attempt>();
   readonly #splits = new Splits();
-  readonly #capacity = { flows: new Capacity(MAX_FLOWS), partitions: new Capacity(MAX_TRAFFIC_PARTITIONS) };
-  readonly #limits: Limits;
+  readonly #flows = this.budget('Produce and Fetch results of further flows', MAX_FLOWS);
+  readonly #partitions = this.budget('Produce and Fetch results of further partitions', MAX_TRAFFIC_PARTITIONS);
   readonly #states: Topics;
   #cachedKey = '';
   #cachedTraffic: TopicTraffic | undefined;
 
   constructor(limits: Limits, states: Topics) {
-    this.#limits = limits;
+    super(limits);
     this.#states = states;
   }
 
@@ -146,7 +145,7 @@ export class Traffic {
     let flow = flowOf(this.#find(topic), origin, role, this.#states);
     if (flow?.origin === origin) return flow;
     if (flow === undefined) {
-      if (!this.#reserve('flows', topic.length + originText(origin), { origin, topic })) return null;
+      if (!this.#reserve(this.#flows, topic.length + originText(origin), { origin, topic })) return null;
       const known = this.#topic(topic);
       flow = newFlow(origin, role, known.topic, this.resolution);
       known.isId = isId && known.topic === topic;
@@ -170,7 +169,7 @@ export class Traffic {
     if (batches.problem !== null) flow.uncounted++;
     const log = this.ensureLog(event);
     if (log === null || batches.count === 0) return false;
-    const { serial } = this.#topic(event.topic);
+    const serial = this.#states.serialOf(flow.topic, origin.server);
     const outcome = outcomeOf(errorCode);
     if (outcome !== 'refused' && this.#retries.isDuplicate(serial, event, outcome === 'accepted')) return false;
     const earlier = this.#retries.replaced(serial, event);
@@ -211,7 +210,7 @@ export class Traffic {
   }
 
   failed(flow: Flow, errorCode: number): void {
-    if (!flow.errors?.has(errorCode) && !this.#reserve('flows', 0, flow)) return;
+    if (!flow.errors?.has(errorCode) && !this.#reserve(this.#flows, 0, flow)) return;
     flow.errors ??= new Map();
     flow.errors.set(errorCode, (flow.errors.get(errorCode) ?? 0) + 1);
   }
@@ -244,7 +243,7 @@ export class Traffic {
 
   #addLog({ origin, topic, partition }: PartitionEvent): PartitionLog | null {
     const logs = candidates(this.#find(topic)?.logs, partition);
-    if (!this.#reserve('partitions', topic.length + logs.length, { origin, topic })) return null;
+    if (!this.#reserve(this.#partitions, topic.length + logs.length, { origin, topic })) return null;
     const known = this.#topic(topic);
     const log = newLog(known.topic, partition, origin.server, this.resolution);
     known.logs = withItem(known.logs, log, byPartition);
@@ -265,18 +264,14 @@ export class Traffic {
     let known = this.#find(nameOrId);
     if (known === undefined) {
       const topic = this.#states.name(nameOrId);
-      known = { serial: this.#topics.size, topic, isId: false, flows: NO_ITEMS, logs: NO_ITEMS };
+      known = { topic, isId: false, flows: NO_ITEMS, logs: NO_ITEMS };
       this.#topics.set(topic, known);
     }
     return known;
   }
 
-  #reserve(what: 'flows' | 'partitions', text: number, owned: PrioritizedEntry): boolean {
-    const priority = this.#limits.priorityOf(owned);
-    const hasRoom = this.#capacity[what].fits(1, priority);
-    if (hasRoom) this.#capacity[what].take(1 + Math.floor(text / ENTRY_TEXT), priority);
-    else if (priority !== 'unrelated') this.#limits.drop(`Produce and Fetch results of further ${what}`);
-    return hasRoom;
+  #reserve(budget: Budget, text: number, entry: PrioritizedEntry): boolean {
+    return budget.take(1 + Math.floor(text / ENTRY_TEXT), this.limits.priorityOf(entry));
   }
 }
 

@@ -3,9 +3,10 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Marker } from '../../protocol/decode/records/skipped-batches.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import { isAfter } from '../instants.ts';
-import { BoundedMap, type Limits } from './bounded.ts';
+import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import type { Client, Origin } from './clients.ts';
+import { PerClusterStore } from './per-cluster.ts';
 import type { Flow, Traffic } from './traffic.ts';
 import type { Fetched, PartitionEvent, Produced } from './traffic-events.ts';
 import { type Outcome, type ProducerOfId, Transaction } from './transaction.ts';
@@ -60,32 +61,23 @@ interface ClientState {
 }
 
 /** Tracks the latest transactions of each transactional.id. Older transactions remain only as counts, unless they timed out. */
-export class Transactions {
-  readonly writers: BoundedMap<string, TransactionalWriter>;
-  readonly #ids: BoundedMap<string, IdState>;
-  readonly #byProducerId: BoundedMap<string, IdState>;
+export class Transactions extends PerClusterStore {
+  readonly writers = this.perCluster<string, TransactionalWriter>('partitions of transactional producers', MAX_PRODUCERS);
+  readonly #ids = this.perCluster<string, IdState>('transactional producers', MAX_PRODUCERS);
+  readonly #byProducerId = this.perCluster<number, IdState>('producer ids of transactions', MAX_PRODUCERS);
   /** By the number of a connection to a coordinator. */
-  readonly #byStream: BoundedMap<number, IdState>;
-  readonly #clients: BoundedMap<Client, ClientState>;
+  readonly #byStream = this.map<number, IdState>('connections of transactional producers', MAX_PRODUCERS);
+  readonly #clients = this.map<Client, ClientState>('clients with transactions', MAX_PRODUCERS);
   readonly #earlierTimeouts: Transaction[] = [];
-  /** Counts towards MAX_TRANSACTION_WRITES: one for each transaction that is kept, and one for each partition that it wrote to. */
-  #size = 0;
+  /** Counts one for each transaction that is kept, and one for each partition that it wrote to. */
+  readonly #budget = this.budget('transactions and their partitions', MAX_TRANSACTION_WRITES);
   /** The latest request that ended a transaction, or was the first to be rejected because that transaction had ended. */
   #lastEnd: { readonly origin: Origin; readonly transaction: Transaction } | null = null;
   #lastProduce: Origin | null = null;
-  readonly #limits: Limits;
-  readonly #brokers: Brokers;
   readonly #traffic: Traffic;
 
   constructor(limits: Limits, brokers: Brokers, traffic: Traffic) {
-    const what = 'transactional producers';
-    this.writers = new BoundedMap(limits, `partitions of ${what}`, MAX_PRODUCERS);
-    this.#ids = new BoundedMap(limits, what, MAX_PRODUCERS);
-    this.#byProducerId = new BoundedMap(limits, 'producer ids of transactions', MAX_PRODUCERS);
-    this.#byStream = new BoundedMap(limits, `connections of ${what}`, MAX_PRODUCERS);
-    this.#clients = new BoundedMap(limits, 'clients with transactions', MAX_PRODUCERS);
-    this.#limits = limits;
-    this.#brokers = brokers;
+    super(limits, brokers);
     this.#traffic = traffic;
   }
 
@@ -108,7 +100,7 @@ export class Transactions {
 
   /** Whether a request was refused because its transaction had timed out. */
   isRefusedAfterTimeout(origin: Origin, transactionalId: string): boolean {
-    const transactions = this.#ids.get(this.#keyOf(origin, transactionalId))?.transactions ?? [];
+    const transactions = this.#ids.get(origin.server, transactionalId)?.transactions ?? [];
     return transactions.some(({ refusals, isTimedOut }) => refusals?.latest === origin && isTimedOut);
   }
 
@@ -181,7 +173,7 @@ export class Transactions {
     const transaction = batches.producerId < 0 ? undefined : this.added(origin, producer);
     const whole = this.#traffic.logOf(event);
     const log = traffic.logOf(event);
-    if (transaction && whole && log && (transaction.writes.has(whole) || this.#reserve())) transaction.wrote(whole, flow, log, event);
+    if (transaction && whole && log && (transaction.writes.has(whole) || this.#budget.take())) transaction.wrote(whole, flow, log, event);
   }
 
   /** Records an EndTxn that was accepted. `outcome` is null if it has no response. */
@@ -214,7 +206,7 @@ export class Transactions {
 
   /** A marker of a WriteTxnMarkers request. */
   markerWritten(origin: Origin, producerId: number, producerEpoch: number, outcome: Outcome): void {
-    const state = this.#byProducerId.get(this.#keyOf(origin, producerId));
+    const state = this.#byProducerId.get(origin.server, producerId);
     const transaction = state?.transactions.findLast(
       (each) => each.producer.producerId === producerId && isAfter(origin.first, each.origin.last),
     );
@@ -230,7 +222,7 @@ export class Transactions {
    * an abort.
    */
   markerFetched({ origin, topic, partition }: Fetched, { producerId, producerEpoch, offset, abortedFrom }: Marker): void {
-    const state = this.#byProducerId.get(this.#keyOf(origin, producerId));
+    const state = this.#byProducerId.get(origin.server, producerId);
     if (state === undefined) return;
     const logs = this.#traffic.logsOf(topic, partition);
     for (const transaction of state.transactions) {
@@ -252,21 +244,14 @@ export class Transactions {
     const timeoutMillis = init?.client === client ? init.timeoutMillis : null;
     const previous = transactions.at(-1);
     if (previous !== undefined) previous.ended ??= origin.first;
-    if (transactions.length === KEPT_TRANSACTIONS || (previous && this.#size >= MAX_TRANSACTION_WRITES)) this.#retire(transactions);
-    if (!this.#reserve()) return undefined;
+    if (transactions.length === KEPT_TRANSACTIONS || (previous && this.#budget.isUsedUp)) this.#retire(transactions);
+    if (!this.#budget.take()) return undefined;
     const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, origin, timeoutMillis);
     transactions.push(transaction);
     const create = () => ({ earlier: { committed: 0, aborted: 0, timedOut: 0, open: 0 }, kept: new Map() });
     this.#clients.ensure(client, create).kept.set(transaction, state);
-    this.#byProducerId.set(this.#keyOf(origin, producerId), state);
+    this.#byProducerId.set(origin.server, producerId, state);
     return transaction;
-  }
-
-  #reserve(): boolean {
-    const hasRoom = this.#size < MAX_TRANSACTION_WRITES;
-    if (hasRoom) this.#size++;
-    else this.#limits.drop('transactions and their partitions');
-    return hasRoom;
   }
 
   /** Removes the oldest transaction from the list, and adds it to its client's counts. */
@@ -275,29 +260,24 @@ export class Transactions {
     const known = this.#clients.get(transaction.client);
     if (known?.kept.delete(transaction)) count(transaction, known.earlier);
     if (transaction.isTimedOut) this.#earlierTimeouts.push(transaction);
-    else this.#size -= 1 + transaction.writes.size;
+    else this.#budget.release(1 + transaction.writes.size);
   }
 
   #noteWriter(transactionalId: string, { origin, topic, partition, baseOffset, batches }: Produced): void {
     const create = () => ({ transactionalId, origin, topic, partition, starts: [], nextOffset: -1 });
-    const writer = this.writers.ensure(`${origin.client.serial} ${partition} ${topic} ${transactionalId}`, create);
+    const writer = this.writers.ensure(origin.server, `${origin.client.serial} ${partition} ${topic} ${transactionalId}`, create);
     if (baseOffset !== writer.nextOffset && writer.starts.push(baseOffset) > KEPT_STARTS) writer.starts.splice(1, 1);
     writer.nextOffset = baseOffset + batches.records;
     writer.origin = origin;
   }
 
   #stateOf(origin: Origin, transactionalId: string): IdState {
-    return this.#ids.ensure(this.#keyOf(origin, transactionalId), () => ({
+    return this.#ids.ensure(origin.server, transactionalId, () => ({
       transactionalId,
       init: null,
       hasCoordinator: false,
       transactions: [],
     }));
-  }
-
-  /** Transactional ids and producer ids are unique only within a cluster. */
-  #keyOf({ server }: Origin, id: string | number): string {
-    return `${this.#brokers.clusterIds.size > 1 ? this.#brokers.clusterOf(server) : ''} ${id}`;
   }
 }
 

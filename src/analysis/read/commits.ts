@@ -16,7 +16,7 @@ export const commits: Reader = {
   TxnOffsetCommit(exchange, { offsets, groups }) {
     const { request } = exchange;
     if (request === null) return;
-    const member = groups.member(request.groupId, request.memberId ?? '') ?? null;
+    const member = groups.member(request.groupId, request.memberId ?? '', exchange.origin.server) ?? null;
     for (const event of accepted(exchange, member)) offsets.committedInTransaction(request, event);
   },
   DescribeGroups({ origin, request }, { offsets }) {

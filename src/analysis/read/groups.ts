@@ -69,7 +69,7 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Cluster): voi
     previous !== undefined && (isStable ? previous.generation === generation : rejoinsInTime(previous, origin, generation));
   if (isReplacement) groups.replaced(previous, origin, memberId);
   const startsMembership = request.memberId === '' && !isReplacement && !isStable;
-  const known = groups.member(groupId, memberId);
+  const known = groups.member(groupId, memberId, origin.server);
   const isNew = startsMembership || (known?.isNew && known.generation === 0);
   const member = groups.seen(origin, groupId, memberId, generation, startsMembership);
   readInstanceId(groups, member, groupInstanceId, response);

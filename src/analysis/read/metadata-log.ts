@@ -21,8 +21,8 @@ export const metadataLog: Reader = {
       for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, entryOf(partition, 'records')) ?? []) {
         const isFresh = Math.abs(origin.last.seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
         // Every broker fetches every record.
-        if (!isFresh || Number(record.offset) <= (logOffsets.get(clusterId) ?? -1) || !meaning.value?.data) continue;
-        logOffsets.set(clusterId, Number(record.offset));
+        if (!isFresh || Number(record.offset) <= (logOffsets.get(origin.server, 'latest') ?? -1) || !meaning.value?.data) continue;
+        logOffsets.set(origin.server, 'latest', Number(record.offset));
         readRecord(meaning.value.data, origin, cluster);
       }
     }
