@@ -71,7 +71,7 @@ export class Cluster {
   readonly groups = new Groups(this.limits, this.brokers, this.topics);
   readonly groupStarts = new GroupStarts(this.limits, this.brokers);
   readonly fetchers = new Fetchers(this.limits, this.traffic.resolution);
-  readonly producers = new Producers(this.limits, this.brokers, this.traffic.resolution);
+  readonly producers = new Producers(this.limits, this.brokers, this.topics, this.traffic.resolution);
   readonly transactions = new Transactions(this.limits, this.brokers, this.traffic);
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 

@@ -1,8 +1,11 @@
 import { MAX_PRODUCERS } from '../../limits.ts';
 import { type Attempt, Resends } from '../../protocol/decode/records/resends.ts';
+import type { Limits } from './bounded.ts';
+import type { Brokers } from './brokers.ts';
 import { type Origin, originText } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { secondsOf } from './series.ts';
+import type { Topics } from './topics.ts';
 import type { Produced } from './traffic-events.ts';
 
 /** The batches that one client sent twice to one topic. */
@@ -23,6 +26,12 @@ export class Duplicates extends PerClusterStore {
     originText(retry.origin),
   );
   readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
+  readonly #topics: Topics;
+
+  constructor(limits: Limits, brokers: Brokers, topics: Topics) {
+    super(limits, brokers);
+    this.#topics = topics;
+  }
 
   /** `stream` is the number of the connection. */
   sent(stream: number, event: Produced): void {
@@ -35,7 +44,8 @@ export class Duplicates extends PerClusterStore {
       stream,
       topic,
       partition,
-      checksum,
+      // The same batch in another topic or cluster is no retry, and must not displace this one.
+      checksum: checksum ^ this.#topics.serialOf(topic, origin.server),
       maxTimestamp,
       errorCode,
       baseOffset,
@@ -43,11 +53,7 @@ export class Duplicates extends PerClusterStore {
       answeredAt: secondsOf(origin.last) * 1000,
       event,
     });
-    if (resend === null || resend.kind === 'retry') return;
-    const [original, retry] = [resend.original.event, resend.retry.event];
-    // A client that writes each batch to two clusters repeats nothing.
-    if (this.brokers.mayBeOneCluster(original.origin.server, retry.origin.server))
-      this.#count(original, retry, resend.kind === 'duplicate');
+    if (resend !== null && resend.kind !== 'retry') this.#count(resend.original.event, resend.retry.event, resend.kind === 'duplicate');
   }
 
   #count(original: Produced, retry: Produced, isProven: boolean): void {

@@ -6,6 +6,7 @@ import { type Origin, originText } from './clients.ts';
 import { Duplicates } from './duplicates.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { Gauge, type Resolution, secondsOf } from './series.ts';
+import type { Topics } from './topics.ts';
 import type { PartitionEvent, Produced } from './traffic-events.ts';
 
 /** Delays are rounded to this, so that the series of a healthy producer hardly changes. */
@@ -52,11 +53,12 @@ export class Producers extends PerClusterStore {
   readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ origin }) =>
     originText(origin),
   );
-  readonly duplicates = new Duplicates(this.limits, this.brokers);
+  readonly duplicates: Duplicates;
   readonly #resolution: Resolution;
 
-  constructor(limits: Limits, brokers: Brokers, resolution: Resolution) {
+  constructor(limits: Limits, brokers: Brokers, topics: Topics, resolution: Resolution) {
     super(limits, brokers);
+    this.duplicates = new Duplicates(limits, brokers, topics);
     this.#resolution = resolution;
   }
 
