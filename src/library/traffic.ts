@@ -1,4 +1,3 @@
-import type { Cluster } from '../analysis/model/cluster.ts';
 import { itemsOf } from '../analysis/model/small-index.ts';
 import { TrafficQuery } from '../analysis/queries/traffic.ts';
 import { commits } from '../analysis/read/commits.ts';
@@ -53,7 +52,7 @@ export function trafficAnswer(
     query,
     report(diagnostics) {
       pass.report(diagnostics);
-      reportUnnamed(scope.filteredCounts.volumes, scope.filter, diagnostics);
+      reportUnnamed(scope, diagnostics);
     },
     rows(record) {
       const asked = query(record);
@@ -63,7 +62,8 @@ export function trafficAnswer(
   };
 }
 
-function reportUnnamed({ traffic, topics }: Cluster, filter: Filter | null, diagnostics: DiagnosticSink): void {
+function reportUnnamed({ cluster: { topics }, filteredCounts, filter }: Scope, diagnostics: DiagnosticSink): void {
+  const { traffic } = filteredCounts.volumes;
   const all = [...traffic.topics()];
   // Kafka's internal topics are fetched only by followers, and few messages name them. Warning about them would affect every capture.
   const ofClients = all.filter(({ flows }) => itemsOf(flows).some(({ role }) => role !== 'follower'));

@@ -161,7 +161,7 @@ export class Transactions extends PerClusterStore {
   }
 
   /**
-   * `traffic` is the store that holds `flow`: that of the full model, or that of a filtered count, which gets the same event afterwards.
+   * `traffic` is the store that holds `flow`: the model's own, or that of a filter's counts, which gets the same event afterwards.
    */
   produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string): void {
     const { origin, errorCode, batches } = event;

@@ -19,6 +19,7 @@ import { elapsed, type PacketNames, spanOf } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Exposure } from '../model/connections.ts';
 import { tlsKey } from '../model/connections.ts';
+import type { Counts } from '../model/counts.ts';
 import type { NamedResource } from '../model/errors.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ConfigOptions } from './config-members.ts';
@@ -54,7 +55,7 @@ function captureRow(cluster: Cluster, { packets, bytes, firstTime, lastTime, con
   return { type: 'capture', packets, bytes, firstTime, lastTime, seconds, connections, exchanges, lost, clusters, withoutBeginning };
 }
 
-function apiRows({ requests: { apis } }: Cluster): ApiRow[] {
+function apiRows({ requests: { apis } }: Counts): ApiRow[] {
   return [...apis]
     .sort(([one], [other]) => one - other)
     .map(([apiKey, { requests, answered, errors, routineErrors, requestBytes, responseBytes, times, throttled }]) => ({
@@ -74,7 +75,7 @@ function apiRows({ requests: { apis } }: Cluster): ApiRow[] {
     }));
 }
 
-function clientRows({ requests }: Cluster, seconds: number | null, packets: PacketNames): ClientRow[] {
+function clientRows({ requests }: Counts, seconds: number | null, packets: PacketNames): ClientRow[] {
   return [...requests.configClients]
     .sort(([, one], [, other]) => other.requests - one.requests)
     .map(([clientId, client]) => ({

@@ -30,6 +30,7 @@ import {
 } from '../entities/traffic.ts';
 import { isAfter } from '../instants.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { viewWith } from '../model/counts.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
 import type { Server } from '../model/server.ts';
 import type { PartitionChange } from '../model/topics.ts';
@@ -50,6 +51,7 @@ export class TrafficQuery {
   readonly #scope: Scope;
   readonly #flows: readonly Flow[];
   readonly #groupOf: (flow: Flow) => string | null;
+  readonly #volumes: Cluster;
   /** The model as it was at the end of the selected time window. `#lags` and their partitions come from it. */
   readonly #offsets: Cluster;
   readonly #lags: readonly CommittedOffset[];
@@ -63,8 +65,9 @@ export class TrafficQuery {
     this.#cluster = scope.cluster;
     this.#scope = scope;
     this.#groupOf = groupsOfFlows(scope.cluster);
-    this.#offsets = scope.filteredCounts.offsets;
-    this.#flows = flowsOf(scope.filteredCounts.volumes)
+    this.#volumes = viewWith(scope.cluster, scope.filteredCounts.volumes);
+    this.#offsets = viewWith(scope.cluster, scope.filteredCounts.offsets);
+    this.#flows = flowsOf(this.#volumes)
       .filter((flow) => this.#isChosen(flow.topic, this.#groupOf(flow)))
       .sort((one, other) => other.bytes - one.bytes);
     const { start, end } = scope.span;
@@ -152,7 +155,7 @@ export class TrafficQuery {
   }
 
   *partitions(): Generator<PartitionRow> {
-    const { volumes, offsets } = this.#scope.filteredCounts;
+    const [volumes, offsets] = [this.#volumes, this.#offsets];
     const read = new Set(this.#scope.filter && this.#lags.map(({ topic }) => topic));
     const chosen = partitionsOf(volumes).filter(({ topic }) => read.has(topic) || this.#isChosen(topic, null));
     const written = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);

@@ -57,13 +57,13 @@ export class ClusterReader implements TrafficObserver {
   /** The model as it is now, for queries. Reading may go on afterwards. */
   snapshot(record: SummaryRecord): Cluster {
     const [start = null, end = null] = [record.firstTime, record.lastTime].map((time) => (time === null ? null : parseIsoTime(time)));
-    for (const model of this.#scope.models) model.capture = { record, start, end };
+    this.#cluster.capture = { record, start, end };
     return this.#cluster;
   }
 
   /** Reports what the model dropped at its limits. */
   report(diagnostics: DiagnosticSink): void {
-    for (const [what, count] of new Map(this.#scope.models.flatMap(({ limits }) => [...limits.dropped]))) {
+    for (const [what, count] of this.#scope.dropped) {
       const text = `a limit was reached, and ${count} ${what} were dropped; narrow the question with --resource, --key or --since`;
       diagnostics.report({ code: 'answer-limited', message: text, count });
     }

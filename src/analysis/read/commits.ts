@@ -5,35 +5,37 @@ import type { ReadExchange, Reader } from './reader.ts';
 
 /** The committed offsets of groups. */
 export const commits: Reader = {
-  OffsetCommit(exchange, { offsets, groups }) {
+  OffsetCommit(exchange, cluster, counts = cluster) {
     const { origin, request } = exchange;
+    const { offsets } = counts;
     if (request === null) return;
     const { groupId, memberId, generationIdOrMemberEpoch: generation = 0 } = request;
-    const events = accepted(exchange, memberId ? groups.seen(origin, groupId, memberId, generation) : null);
+    if (memberId && counts === cluster) cluster.groups.seen(origin, groupId, memberId, generation);
+    const events = accepted(exchange, memberId ? (cluster.groups.member(groupId, memberId, origin.server) ?? null) : null);
     if (generation < 0 && events.length > 0) offsets.committedByNonMember(origin, groupId, events);
     for (const event of events) offsets.committed(event);
   },
-  TxnOffsetCommit(exchange, { offsets, groups }) {
+  TxnOffsetCommit(exchange, cluster, { offsets } = cluster) {
     const { request } = exchange;
     if (request === null) return;
-    const member = groups.member(request.groupId, request.memberId ?? '', exchange.origin.server) ?? null;
+    const member = cluster.groups.member(request.groupId, request.memberId ?? '', exchange.origin.server) ?? null;
     for (const event of accepted(exchange, member)) offsets.committedInTransaction(request, event);
   },
-  DescribeGroups({ origin, request }, { offsets }) {
+  DescribeGroups({ origin, request }, cluster, { offsets } = cluster) {
     for (const group of request?.groups ?? []) offsets.described(origin, group);
   },
-  ConsumerGroupDescribe({ origin, request }, { offsets }) {
+  ConsumerGroupDescribe({ origin, request }, cluster, { offsets } = cluster) {
     for (const group of request?.groupIds ?? []) offsets.described(origin, group);
   },
-  EndTxn({ origin, request, response }, { offsets }) {
+  EndTxn({ origin, request, response }, cluster, { offsets } = cluster) {
     if (request !== null && response?.errorCode === 0) offsets.transactionEnded(request.producerId, request.committed, origin);
   },
   // In a capture at the group coordinator, this is the only evidence that a transaction has ended.
-  WriteTxnMarkers({ origin, request, response }, { offsets }) {
+  WriteTxnMarkers({ origin, request, response }, cluster, { offsets } = cluster) {
     if (request === null || response === null) return;
     for (const { producerId, transactionResult } of request.markers) offsets.transactionEnded(producerId, transactionResult, origin);
   },
-  OffsetFetch({ origin, request, response }, { offsets }) {
+  OffsetFetch({ origin, request, response }, cluster, { offsets } = cluster) {
     for (const { groupId: group, topics = [] } of response?.groups ?? [{ groupId: request?.groupId, topics: response?.topics }]) {
       if (group === undefined) continue;
       for (const each of topics) {

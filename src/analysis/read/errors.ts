@@ -12,6 +12,7 @@ import { errorCodesOf, UNSUPPORTED_VERSION } from '../../protocol/schema/error-c
 import { errorFacts, isRoutineError } from '../../protocol/schema/error-table.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
 import type { Cluster } from '../model/cluster.ts';
+import type { Counts } from '../model/counts.ts';
 import { type ErrorDetails, THROTTLED } from '../model/errors.ts';
 import { batchesOf } from './partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
@@ -43,52 +44,52 @@ type AnyRequest = Partial<
 
 /** Errors, throttles, and the successes that end them, in responses of all APIs and sizes. */
 export const errors: Reader = {
-  every(exchange, cluster) {
+  every(exchange, cluster, counts = cluster) {
     const { origin, decoded } = exchange;
     const { response } = decoded;
     if (response === null) return;
     // The field has one name in all APIs.
     const throttleMillis = exchange.responseOutline?.throttleTimeMs ?? partialViewOf<'MetadataResponse'>(response).throttleTimeMs ?? 0;
-    if (throttleMillis > 0) readThrottle(exchange, throttleMillis, cluster);
+    if (throttleMillis > 0) readThrottle(exchange, throttleMillis, counts);
     const hasError = firstError(response) !== NO_ENTRY;
-    if (hasError || cluster.errors.isFailing(origin)) readResults(exchange, response, hasError, cluster);
+    if (hasError || counts.errors.isFailing(origin)) readResults(exchange, response, hasError, cluster, counts);
   },
 };
 
-function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, cluster: Cluster): void {
+function readResults(exchange: ReadExchange, response: Decoded, hasError: boolean, cluster: Cluster, counts: Counts): void {
   const { results } = mentionsOf(response);
-  for (const { code, resource, partition } of results) if (code === 0) cluster.errors.succeeded(exchange.origin, resource, partition);
+  for (const { code, resource, partition } of results) if (code === 0) counts.errors.succeeded(exchange.origin, resource, partition);
   const failed = results.filter(({ code }) => code !== 0);
-  if (hasError) readErrors(exchange, response, failed, cluster);
+  if (hasError) readErrors(exchange, response, failed, cluster, counts);
 }
 
-function readThrottle({ origin }: ReadExchange, millis: number, cluster: Cluster): void {
-  const { throttled } = cluster.requests.ofApi(origin.apiKey);
+function readThrottle({ origin }: ReadExchange, millis: number, counts: Counts): void {
+  const { throttled } = counts.requests.ofApi(origin.apiKey);
   throttled.responses++;
   throttled.maxMs = Math.max(throttled.maxMs, millis);
-  const failure = cluster.errors.failed(origin, THROTTLED, null, [], NO_DETAILS);
+  const failure = counts.errors.failed(origin, THROTTLED, null, [], NO_DETAILS);
   failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
 }
 
-function readErrors(exchange: ReadExchange, response: Decoded, results: readonly Result[], cluster: Cluster): void {
+function readErrors(exchange: ReadExchange, response: Decoded, results: readonly Result[], cluster: Cluster, counts: Counts): void {
   const { origin, decoded } = exchange;
   const { apiKey } = origin;
-  const statistics = cluster.requests.ofApi(apiKey);
+  const statistics = counts.requests.ofApi(apiKey);
   statistics.errors++;
   if (results.every(({ code }) => isRoutineError(apiKey, code))) statistics.routineErrors++;
   const batches = apiKey === PRODUCE ? producedBatches(exchange) : null;
   for (const alike of indexed(results, ({ code }) => code).values()) {
     const [{ code, struct }] = alike;
-    if (redirects.has(code)) cluster.servers.redirected(origin);
+    if (redirects.has(code) && counts === cluster) cluster.servers.redirected(origin);
     if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))
-      cluster.requests.unsupported.push({ origin, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
+      counts.requests.unsupported.push({ origin, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
     if (isRoutineError(apiKey, code) && apiKey !== DESCRIBE_CONFIGS) continue;
     const asked = detailsOf(exchange, code, struct !== bodyEntry(response));
     for (const same of grouped(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
       const [{ resource, struct: holder }] = same;
       const message = messageIn(response, holder);
       const partitions = same.map(({ partition }) => partition);
-      const failure = cluster.errors.failed(origin, code, resource, partitions, message === null ? asked : { ...asked, message });
+      const failure = counts.errors.failed(origin, code, resource, partitions, message === null ? asked : { ...asked, message });
       for (const batch of partitions.flatMap((partition) => batches?.get(`${partition} ${resource?.name}`) ?? [])) {
         failure.records += batch.records;
         failure.smallestBatchBytes = Math.min(failure.smallestBatchBytes || batch.bytes, batch.bytes);

@@ -3,6 +3,7 @@ import { skippedBatchesOf } from '../../protocol/decode/records/skipped-batches.
 import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { isSampled } from '../model/batch-names.ts';
 import type { Cluster } from '../model/cluster.ts';
+import type { Counts } from '../model/counts.ts';
 import type { Flow } from '../model/traffic.ts';
 import type { Fetched } from '../model/traffic-events.ts';
 import { READ_COMMITTED, readFetcher } from './fetch-positions.ts';
@@ -20,9 +21,9 @@ const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset:
  * that changed (KIP-227).
  */
 export const fetches: Reader = {
-  Fetch: (exchange, cluster) => readFetch(exchange, cluster, true),
+  Fetch: (exchange, cluster) => readFetch(exchange, cluster, cluster, true),
 
-  ShareFetch({ origin, request, decoded, responseOutline: response }, { traffic }) {
+  ShareFetch({ origin, request, decoded, responseOutline: response }, cluster, { traffic } = cluster) {
     const flowOf = (topic: string) => {
       const flow = traffic.requested(origin, 'consumer', topic, true, latencyNanos(decoded));
       if (flow !== null) flow.shareGroup = request?.groupId ?? flow.shareGroup;
@@ -49,7 +50,7 @@ export const fetches: Reader = {
     }
   },
 
-  ListOffsets({ origin, request, response }, { traffic, groupStarts, fetchers }) {
+  ListOffsets({ origin, request, response }, cluster, counts = cluster) {
     if (request?.replicaId !== CONSUMER || response === null) return;
     const asked = new ByPartition<number>();
     for (const { name, partitions } of request.topics) for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
@@ -57,22 +58,25 @@ export const fetches: Reader = {
     for (const { name: topic, partitions } of response.topics) {
       for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
         const timestamp = errorCode === 0 ? asked.get(topic, partition) : undefined;
-        if (timestamp === EARLIEST) fetchers.listedStart(origin.client, partition, offset);
+        if (timestamp === EARLIEST && counts === cluster) cluster.fetchers.listedStart(origin.client, partition, offset);
         if (timestamp !== LATEST) continue;
-        groupStarts.listedEnd({ origin, topic, partition }, offset);
+        if (counts === cluster) cluster.groupStarts.listedEnd({ origin, topic, partition }, offset);
         const [highWatermark, lastStableOffset] = isStable ? [-1, offset] : [offset, -1];
-        traffic.watermarks({ origin, topic, partition, highWatermark, lastStableOffset, logStartOffset: -1 });
+        counts.traffic.watermarks({ origin, topic, partition, highWatermark, lastStableOffset, logStartOffset: -1 });
       }
     }
   },
 };
 
 /** Like {@link fetches}, but without the positions of consumers, which only rules need. */
-export const fetchedVolumes: Reader = { ...fetches, Fetch: (exchange, cluster) => readFetch(exchange, cluster, false) };
+export const fetchedVolumes: Reader = {
+  ...fetches,
+  Fetch: (exchange, cluster, counts = cluster) => readFetch(exchange, cluster, counts, false),
+};
 
-function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositions: boolean): void {
+function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, counts: Counts, withPositions: boolean): void {
   const { origin, decoded, requestOutline: request, responseOutline: response } = exchange;
-  const { traffic, fetchers } = cluster;
+  const { traffic } = counts;
   if (request === null || decoded.isOfMetadataLog) return;
   // From version 15 a follower names itself at the very end of its request (KIP-903).
   if (request.replicaId === null && decoded.request?.error) return;
@@ -98,10 +102,10 @@ function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositi
       reportProblem(decoded, 'response', partition, batches);
       const event = { origin, topic, partition, errorCode, highWatermark, lastStableOffset, logStartOffset, batches };
       traffic.fetched(flow, event);
-      if (batches.count > 0 && isSampled(flow.batches, batches.checksum))
+      if (counts === cluster && batches.count > 0 && isSampled(flow.batches, batches.checksum))
         cluster.topics.batchNames.seen(event, fetched.isId, batches.firstOffset, batches.checksum);
-      if (role === 'consumer' && batches.bytes > 0) readSkipped(exchange, cluster, data, flow, event);
-      if (fetcher !== null) fetchers.fetched(fetcher, event);
+      if (role === 'consumer' && batches.bytes > 0) readSkipped(exchange, cluster, counts, data, flow, event);
+      if (fetcher !== null) cluster.fetchers.fetched(fetcher, event);
     }
   }
   fetcher?.ended();
@@ -109,7 +113,8 @@ function readFetch(exchange: ReadExchange<'Fetch'>, cluster: Cluster, withPositi
 
 function readSkipped(
   { decoded, requestOutline }: ReadExchange<'Fetch'>,
-  { traffic, transactions }: Cluster,
+  cluster: Cluster,
+  counts: Counts,
   data: PartitionOutline,
   flow: Flow,
   event: Fetched,
@@ -122,7 +127,7 @@ function readSkipped(
     data,
     Boolean(decoded.exchange.response?.omittedBytes),
   );
-  if (skippedFromOffset >= 0) traffic.skipped(event, skippedFromOffset);
+  if (skippedFromOffset >= 0) counts.traffic.skipped(event, skippedFromOffset);
   if (abortedRecords > 0) flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
-  for (const marker of markers) transactions.markerFetched(event, marker);
+  if (counts === cluster) for (const marker of markers) cluster.transactions.markerFetched(event, marker);
 }

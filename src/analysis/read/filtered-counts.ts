@@ -5,8 +5,7 @@ import type { CountReaders } from './matcher.ts';
 import { produces } from './produce.ts';
 import { requests } from './requests.ts';
 
-// With a filter, these readers see a matching exchange twice: once for the full model, and once for a filtered count. Filtered counts share
-// the session, brokers, clients, servers, topics and transactions with the full model, so writes to those must be idempotent.
+// With a filter, these readers see a matching exchange twice: first for the model, and then for a filter's `Counts` (model/counts.ts).
 
 export const trafficCountReaders = {
   volumes: [produces, fetchedVolumes],

@@ -1,21 +1,24 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
+import type { Counts } from '../model/counts.ts';
 import { isMalformed, type Read, ReadExchange, type Reader } from './reader.ts';
 
 /**
- * Calls the functions of a list of readers, which are looked up once, with the model that they write. A message that doesn't match its
+ * Calls the functions of a list of readers, which are looked up once, with the model and the counts that they write. A message that doesn't match its
  * schema is withheld from all readers except those with `readsMalformed`.
  */
 export class Hooks {
-  readonly cluster: Cluster;
   readonly byApi: ReadonlyMap<number, readonly Read[]>;
   readonly request: readonly NonNullable<Reader['request']>[];
   readonly call: readonly NonNullable<Reader['call']>[];
+  readonly #cluster: Cluster;
+  readonly #counts: Counts;
   readonly #metadataLog: readonly Read[];
   readonly #readsOfMalformed: ReadonlySet<Read>;
 
-  constructor(readers: readonly Reader[], cluster: Cluster) {
-    this.cluster = cluster;
+  constructor(readers: readonly Reader[], cluster: Cluster, counts: Counts = cluster) {
+    this.#cluster = cluster;
+    this.#counts = counts;
     this.byApi = readsByApi(readers);
     this.request = readers.flatMap(({ request }) => request ?? []);
     this.call = readers.flatMap(({ call }) => call ?? []);
@@ -25,12 +28,12 @@ export class Hooks {
 
   exchange(exchange: ReadExchange): void {
     const wellFormed = withoutMalformed(exchange);
-    if (exchange.decoded.isOfMetadataLog) for (const read of this.#metadataLog) read(wellFormed, this.cluster);
+    if (exchange.decoded.isOfMetadataLog) for (const read of this.#metadataLog) read(wellFormed, this.#cluster);
     const reads = this.byApi.get(exchange.origin.apiKey);
     if (reads === undefined) return;
     for (let i = 0; i < reads.length; i++) {
       const read = reads[i] as Read;
-      read(wellFormed === exchange || this.#readsOfMalformed.has(read) ? exchange : wellFormed, this.cluster);
+      read(wellFormed === exchange || this.#readsOfMalformed.has(read) ? exchange : wellFormed, this.#cluster, this.#counts);
     }
   }
 }

@@ -22,8 +22,9 @@ export class Matcher {
   readonly #offsets: Hooks;
 
   constructor(scope: Scope, readers: CountReaders) {
+    const { cluster, filteredCounts } = scope;
     const hooksOf = (name: keyof CountReaders) =>
-      new Hooks(scope.filteredCounts[name] === scope.cluster ? [] : (readers[name] ?? []), scope.filteredCounts[name]);
+      new Hooks(filteredCounts[name] === cluster ? [] : (readers[name] ?? []), cluster, filteredCounts[name]);
     this.#scope = scope;
     this.#filter = readers.requests ? scope.filter : scope.exchanges;
     this.#requests = hooksOf('requests');
@@ -79,10 +80,10 @@ export class Matcher {
    */
   #count(call: Call, session: Session): void {
     const { apiKey, clientId, first, connection } = call;
-    const { cluster } = this.#requests;
+    const { cluster, filteredCounts } = this.#scope;
     const { clients, servers, duplicateConnections } = this.#scope.matches;
-    for (const read of this.#requests.request) read(apiKey, clientId, first, session, cluster);
-    for (const read of this.#requests.call) read(call, session, cluster);
+    for (const read of this.#requests.request) read(apiKey, clientId, first, session, cluster, filteredCounts.requests);
+    for (const read of this.#requests.call) read(call, session, cluster, filteredCounts.requests);
     clients.ensure(session.origin(cluster.clients, clientId, apiKey, first, first).client, present);
     servers.ensure(session.server, present);
     if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);

@@ -1,6 +1,7 @@
 import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import { isSampled } from '../model/batch-names.ts';
 import type { Cluster } from '../model/cluster.ts';
+import type { Counts } from '../model/counts.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, reportProblem } from './partitions.ts';
 import type { ReadExchange, Reader } from './reader.ts';
 
@@ -8,14 +9,17 @@ import type { ReadExchange, Reader } from './reader.ts';
 const MAX_LINEAR_SEARCH = 16;
 
 /** Reads which clients write which records. A truncated request is counted as far as its batch headers were captured. */
-export const produces: Reader = { Produce: (exchange, cluster) => readProduce(exchange, cluster, true) };
+export const produces: Reader = { Produce: (exchange, cluster, counts) => readProduce(exchange, cluster, true, counts) };
 
 /** If `withVolumes` is false, this only tracks transactions, and skips the traffic totals, producer state and inference of topic names. */
 export function readProduce(
   { origin, decoded, session, requestOutline: request, responseOutline: response }: ReadExchange<'Produce'>,
-  { topics, traffic, producers, errors, transactions }: Cluster,
+  cluster: Cluster,
   withVolumes: boolean,
+  counts: Counts = cluster,
 ): void {
+  const { topics, producers, transactions } = cluster;
+  const { traffic, errors } = counts;
   if (request === null || request.acks === null) return;
   const { acks, transactionalId } = request;
   const results = response && resultsOf(response);
@@ -34,12 +38,13 @@ export function readProduce(
       reportProblem(decoded, 'request', partition, batches);
       const baseOffset = result?.offset ?? -1;
       const event = { origin, topic, partition, acks, batches, errorCode, baseOffset, logStartOffset: result?.logStartOffset ?? -1 };
-      if (withVolumes) {
-        if (traffic.produced(flow, event)) errors.sentAgain(origin, topic, batches.records);
+      if (!withVolumes) traffic.ensureLog(event);
+      else if (traffic.produced(flow, event)) errors.sentAgain(origin, topic, batches.records);
+      if (withVolumes && counts === cluster) {
         if (errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum))
           topics.batchNames.seen(event, sent.isId, baseOffset, batches.checksum);
         producers.sent(session.connection.stream, event, response?.throttleTimeMs);
-      } else traffic.ensureLog(event);
+      }
       if (transactionalId) transactions.produced(traffic, flow, event, transactionalId);
     }
   }

@@ -12,6 +12,7 @@ import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import { apiNames, FETCH, PRODUCE, SHARE_FETCH } from '../../protocol/schema/api-keys.ts';
 import type { Origin } from '../model/clients.ts';
 import type { Cluster } from '../model/cluster.ts';
+import type { Counts } from '../model/counts.ts';
 import type { Session } from './session.ts';
 
 export const SIZE_PREFIX_BYTES = 4;
@@ -61,7 +62,11 @@ export function isMalformed(message: Decoded | null, frame: Frame | null): boole
 
 type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
-export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster) => void;
+/**
+ * `counts` is given only to the readers of filtered-counts.ts, when they see an exchange a second time. They then write to `counts`, and
+ * otherwise to the model's own counts.
+ */
+export type Read<Name extends Api = Api> = (exchange: ReadExchange<Name>, cluster: Cluster, counts?: Counts) => void;
 
 /** Turns the exchanges of some APIs, in any version, into events of the model. `every` is called for the exchanges of all APIs. */
 export type Reader = { readonly [Name in Api]?: Read<Name> } & {
@@ -69,11 +74,18 @@ export type Reader = { readonly [Name in Api]?: Read<Name> } & {
   /** The reader also gets the messages that don't match their schema. Set this only if no finding depends on what it reads from them. */
   readonly readsMalformed?: true;
   /** Called when a request begins. `first` is valid only during the call. */
-  readonly request?: (apiKey: number, clientId: Uint8Array | null, first: PacketPosition, session: Session, cluster: Cluster) => void;
+  readonly request?: (
+    apiKey: number,
+    clientId: Uint8Array | null,
+    first: PacketPosition,
+    session: Session,
+    cluster: Cluster,
+    counts?: Counts,
+  ) => void;
   /**
    * Called when a request gets its response or is declared unanswered, even if it can't be decoded. Comes before the request's exchange.
    */
-  readonly call?: (call: Call, session: Session, cluster: Cluster) => void;
+  readonly call?: (call: Call, session: Session, cluster: Cluster, counts?: Counts) => void;
   /** Bytes of a connection are missing. */
   readonly gap?: (session: Session, cluster: Cluster) => void;
   /** Called when a SASL token without a Kafka header held a secret. `first` is valid only during the call. */

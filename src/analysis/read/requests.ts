@@ -5,6 +5,7 @@ import type { Call } from '../../pipeline/kafka/exchange.ts';
 import { apiFacts, DESCRIBE_CONFIGS, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isClosed } from '../model/connections.ts';
+import type { Counts } from '../model/counts.ts';
 import { type RequestCounts, versionKey } from '../model/requests.ts';
 import { type Reader, SIZE_PREFIX_BYTES } from './reader.ts';
 import type { Session } from './session.ts';
@@ -12,9 +13,9 @@ import type { Session } from './session.ts';
 /** Counts requests, their bytes and their times. */
 export const requests: Reader = {
   readsMalformed: true,
-  request(apiKey, clientId, first, session, cluster) {
+  request(apiKey, clientId, first, session, cluster, counts = cluster) {
     if (apiKey !== DESCRIBE_CONFIGS) return;
-    const client = cluster.requests.ofConfigClient(clientId && utf8Text(clientId));
+    const client = counts.requests.ofConfigClient(clientId && utf8Text(clientId));
     client.busiest.add(first);
     if (client.last === null || isLater(first, client.last)) client.last = copyPosition(first);
     if (client.first === null || isLater(client.first, first)) client.first = copyPosition(first);
@@ -23,9 +24,9 @@ export const requests: Reader = {
     session.configClients.add(client);
   },
 
-  call(call, session, cluster) {
+  call(call, session, cluster, counts = cluster) {
     const { apiKey, apiVersion, connection, last, response, waited } = call;
-    const api = cluster.requests.ofApi(apiKey);
+    const api = counts.requests.ofApi(apiKey);
     count(api, call);
     if (api.times !== null && response !== null) {
       const nanos = last === null ? Number.NaN : nanosBetween(last, response.first);
@@ -35,17 +36,17 @@ export const requests: Reader = {
       if (last !== null && response.last !== null) api.times.latency.record(nanosBetween(last, response.last));
       if (response.last !== null) api.times.transfer.record(nanosBetween(response.first, response.last));
     }
-    if (apiVersion < (apiFacts(apiKey)?.minimumInKafka4 ?? apiVersion)) countOldVersion(call, session, cluster);
+    if (apiVersion < (apiFacts(apiKey)?.minimumInKafka4 ?? apiVersion)) countOldVersion(call, session, cluster, counts);
     if (apiKey !== DESCRIBE_CONFIGS) return;
-    const client = cluster.requests.ofConfigClient(call.clientId && utf8Text(call.clientId));
+    const client = counts.requests.ofConfigClient(call.clientId && utf8Text(call.clientId));
     count(client, call);
     client.versions[apiVersion] = (client.versions[apiVersion] ?? 0) + 1;
-    cluster.requests.identify(client, hostOf(connection.proxiedFor ?? connection.client), session.principal, session.software);
+    counts.requests.identify(client, hostOf(connection.proxiedFor ?? connection.client), session.principal, session.software);
   },
 
-  DescribeConfigs({ origin, request }, cluster) {
+  DescribeConfigs({ origin, request }, cluster, counts = cluster) {
     if (request === null) return;
-    const client = cluster.requests.ofConfigClient(origin.client.id);
+    const client = counts.requests.ofConfigClient(origin.client.id);
     client.decoded++;
     for (const { configurationKeys } of request.resources) {
       client.resources++;
@@ -71,13 +72,13 @@ function count(counts: RequestCounts, { requestBytes, response, reason }: Call):
   if (!isClosed(reason)) counts.answered++;
 }
 
-function countOldVersion(call: Call, session: Session, cluster: Cluster): void {
+function countOldVersion(call: Call, session: Session, cluster: Cluster, counts: Counts): void {
   const { apiKey, apiVersion } = call;
   // A client that chose the broker's highest version will choose a higher one with a newer broker. Produce is an exception, because Kafka 4
   // lists versions of Produce that it rejects (KIP-896).
   if (apiKey !== PRODUCE && cluster.servers.of(session.server).offer?.versions.get(apiKey)?.max === apiVersion) return;
   const origin = session.origin(cluster.clients, call.clientId, apiKey, call.first, call.first);
-  const old = cluster.requests.belowKafka4.ensure(versionKey(origin, apiVersion), () => ({ origin, apiVersion, requests: 0, answered: 0 }));
+  const old = counts.requests.belowKafka4.ensure(versionKey(origin, apiVersion), () => ({ origin, apiVersion, requests: 0, answered: 0 }));
   old.requests++;
   if (call.response !== null) old.answered++;
 }

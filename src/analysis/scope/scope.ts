@@ -11,7 +11,7 @@ import { elapsed } from '../instants.ts';
 import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
 import type { Origin } from '../model/clients.ts';
 import { type CaptureState, Cluster } from '../model/cluster.ts';
-import { Traffic } from '../model/traffic.ts';
+import { type Counts, emptyCounts } from '../model/counts.ts';
 import { Matches } from './matches.ts';
 import { resourceOf } from './names.ts';
 
@@ -29,7 +29,7 @@ interface Occurrence {
 /**
  * The part of the model that a filter selects. The model is built from all exchanges, just as Wireshark dissects every packet regardless of
  * its display filter. Sums can't be filtered afterwards, so the matching exchanges are counted a second time, in
- * {@link Scope.filteredCounts}. Without a filter, those counts are the model itself.
+ * {@link Scope.filteredCounts}. Without a filter, those are the model's own counts.
  */
 export class Scope {
   readonly filter: Filter | null;
@@ -42,11 +42,11 @@ export class Scope {
   readonly cluster = new Cluster();
   readonly filteredCounts: {
     /** Requests and errors of the exchanges that {@link filter} matches. */
-    readonly requests: Cluster;
+    readonly requests: Counts;
     /** Records and bytes of the exchanges that {@link exchanges} matches. */
-    readonly volumes: Cluster;
+    readonly volumes: Counts;
     /** Watermarks and committed offsets of all exchanges before `--until`. */
-    readonly offsets: Cluster;
+    readonly offsets: Counts;
   };
   readonly matches = new Matches(this.cluster.limits);
   /** The start of the request for each response that was not quick ({@link QUICK_MILLIS}). `--since` compares the times of requests. */
@@ -68,9 +68,13 @@ export class Scope {
     if (filter !== null) this.cluster.limits.priorityOf = (item) => this.#priorityOf(item);
   }
 
-  /** The models with filtered counts, followed by the unfiltered model. */
   get models(): Cluster[] {
-    return [...Object.values(this.filteredCounts).filter((counts) => counts !== this.cluster), this.cluster];
+    return [this.cluster];
+  }
+
+  /** How many entries of each kind were dropped at a limit, by the model or else by a filtered count. */
+  get dropped(): ReadonlyMap<string, number> {
+    return new Map([...Object.values(this.filteredCounts), this.cluster].flatMap(({ limits }) => [...limits.dropped]));
   }
 
   /** The part of the capture's time that `--since` and `--until` select; both are null if that part is empty or unknown. */
@@ -153,11 +157,4 @@ export class Scope {
       typeof topic === 'string' && (this.filter.asksFor(GROUP) || this.filter.topics.mayBeId(this.cluster.topics.name(topic)));
     return named.length === 0 || mayBeNeeded ? 'context' : 'unrelated';
   }
-}
-
-/** An empty model that shares the names and the transactions of the unfiltered model. */
-function emptyCounts({ limits, directory, brokers, clients, servers, topics, transactions }: Cluster): Cluster {
-  const counts = new Cluster();
-  counts.limits.priorityOf = (item) => limits.priorityOf(item);
-  return Object.assign(counts, { directory, brokers, clients, servers, topics, transactions, traffic: new Traffic(counts.limits, topics) });
 }

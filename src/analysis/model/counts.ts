@@ -1,0 +1,30 @@
+import { Limits } from './bounded.ts';
+import type { Cluster } from './cluster.ts';
+import { Errors } from './errors.ts';
+import { Offsets } from './offsets.ts';
+import { Requests } from './requests.ts';
+import { Traffic } from './traffic.ts';
+
+/**
+ * The stores that hold sums or latest values, from which no exchange can be taken out afterwards. The model has them for all exchanges. A
+ * filter needs its own, in which the matching exchanges are counted a second time.
+ */
+export type Counts = Pick<Cluster, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets'>;
+
+/** Counts for a filter. They use the model's brokers and topics, and have their own limits. */
+export function emptyCounts(cluster: Cluster): Counts {
+  const { brokers, topics } = cluster;
+  const limits = new Limits();
+  limits.priorityOf = (entry) => cluster.limits.priorityOf(entry);
+  const traffic = new Traffic(limits, topics);
+  const offsets = new Offsets(limits, brokers, traffic.resolution);
+  return { limits, requests: new Requests(limits), errors: new Errors(limits, brokers), traffic, offsets };
+}
+
+/**
+ * The model with a filter's traffic and offsets in place of its own, for the functions of entities/traffic.ts. Only for reading, and only
+ * for one query. Its own `capture` object gives it its own cache of derived values.
+ */
+export function viewWith(cluster: Cluster, counts: Counts): Cluster {
+  return counts === cluster ? cluster : { ...cluster, traffic: counts.traffic, offsets: counts.offsets, capture: { ...cluster.capture } };
+}
